@@ -807,7 +807,7 @@ inline configure_old(n) {
     config[n] = old
 }
 
-/* highest_known: nobody can have had a timestamp of TimeLock. */
+/* prove_highest_timestamp: nobody can have had a timestamp of TimeLock. */
 #ifdef NO_NEVER_SWITCHED
 #define NEVER_ON_TIMELOCK   true
 #else

@@ -51,7 +51,7 @@ end:
 #define ON_RECORD(n)        (unfinished && is_current -> noted[n] : UNKNOWN)
 #endif
 
-/* decide_starts: no node may live on another side. */
+/* decide_nodes_to_start: no node may live on another side. */
 #define ALLOWS(to)          (absent == NODES || side[absent] == HELD || side[absent] == (to))
 
 #ifdef NO_ABSENT_AT_GOAL
@@ -66,7 +66,7 @@ end:
 #define MAY_GO_BACK         ALLOWS(1 - goal)
 #endif
 
-/* sides_to_record: a node that was read with its own file for the goal keeps that side, though it is gone. */
+/* build_sources_update: a node that was read with its own file for the goal keeps that side, though it is gone. */
 #define SO_FAR(n)           (side[n] == HELD && n != unread && file[n] == goal -> goal : side[n])
 
 /* An earlier release knows nothing of the sides on record. */

@@ -14,24 +14,24 @@ from ..module_utils.client_config.node_facts import NodeConfig, describe
 from ..module_utils.client_config.reading import TIMELOCK
 from ..module_utils.client_config.transform import SSL_OPTIONS
 from ..module_utils.findings import NOTE, UNCHECKED, Finding
-from ..module_utils.look import NodeInfo, NodeLook, Rendered
 from ..module_utils.operations.client_config_info import ARGUMENT_SPEC, CONFIG, TARGET, TIMELOCK_BLOCK
-from ..module_utils.operations.kvs_login_info import try_login_on_node
-from ..module_utils.planning.node_reach import first_reach_request, reach_result
+from ..module_utils.operations.kvs_login_info import check_login_from_node
+from ..module_utils.planning.reachability_request import build_first_reachability_request, resolve_reachability
 from ..module_utils.printable import key_name
 from ..module_utils.proofs import stamp_now
 from ..module_utils.refusal import Refusal
-from ..module_utils.route import INTO_KUBERNETES
+from ..module_utils.route import VIA_KUBERNETES_VARIABLE
 from ..module_utils.run.operation import went_wrong
+from ..module_utils.snapshot import NodeInfo, NodeSnapshot, RenderedTemplate
 from ..plugin_utils.actions.node_action import NodeAction, call_workload, is_workload
-from ..plugin_utils.actions.preload import preload
-from ..plugin_utils.ansible_insides.features import describe_moved
+from ..plugin_utils.actions.preload import preload_plugins
+from ..plugin_utils.ansible_insides.features import describe_missing_names
 from ..plugin_utils.hooks.rendering import Rendering
 from ..plugin_utils.hooks.task_files import find_moved_names, has_all_variables, runs_hooks, try_task_files
 from ..plugin_utils.inventory.options import refuse_options
 from ..plugin_utils.kubernetes_binding import begin_binding
 
-preload("filter.fleet")
+preload_plugins("filter.fleet")
 
 _AFTER_THE_PLAN = ("timelock_step", "timelock_to_read")
 
@@ -68,9 +68,9 @@ def _is_first_look(task_vars: dict) -> bool:
     return "timelock_direction" in task_vars and not any(name in task_vars for name in _AFTER_THE_PLAN)
 
 
-def _find_change(params: dict, look: NodeLook, probe: NodeInfo, rendered: str | None) -> dict | None:
+def _find_change(params: dict, look: NodeSnapshot, probe: NodeInfo, rendered: str | None) -> dict | None:
     """Return the files that a run would give a workload that serves; None if it gives none, or is refused anyway."""
-    is_refused = look["problems"] or any(Finding.of(objection).refuses for objection in probe["objections"])
+    is_refused = look["problems"] or any(Finding.from_data(objection).is_refusal for objection in probe["objections"])
     if is_refused or not probe["workload"]["ready"]:
         return None
     from_timelock = look["config"]["shared"]["mode"] == TIMELOCK
@@ -103,11 +103,11 @@ class ActionModule(Rendering, NodeAction):
                 moved = find_moved_names(task_vars, self._templar)
         except Refusal as refusal:
             return refusal.result()
-        if _is_first_look(task_vars) and (is_workload(self._task.args) or task_vars.get(INTO_KUBERNETES)):
+        if _is_first_look(task_vars) and (is_workload(self._task.args) or task_vars.get(VIA_KUBERNETES_VARIABLE)):
             begin_binding(task_vars["hostvars"].raw_get("localhost").get("timelock_plan", {}).get("run_id", ""))
         hooked = bool(self._templar.template(task_vars.get("atlasdb_before_stop_tasks", "")))
-        look = cast("NodeLook", {"taken": stamp_now(), **super().run(tmp, task_vars)})
-        faults = [finding for finding in hooks if finding.refuses]
+        look = cast("NodeSnapshot", {"taken": stamp_now(), **super().run(tmp, task_vars)})
+        faults = [finding for finding in hooks if finding.is_refusal]
         warnings = [finding for finding in hooks if finding.kind is NOTE]
         are_sure = faults and has_all_variables(task_vars, self._task)
         look["hook_faults"] = [finding.found for finding in faults] if are_sure else []
@@ -118,17 +118,17 @@ class ActionModule(Rendering, NodeAction):
         look["unseen_tasks"] = [finding.found for finding in hooks if finding.kind is UNCHECKED]
         hook_warnings = [finding.found for finding in warnings]
         if moved and self._would_stop(look, task_vars) and not self._is_resume_or_abort(task_vars):
-            found = f"{describe_moved(moved)}. So a hook that fails could end the run with nodes down."
+            found = f"{describe_missing_names(moved)}. So a hook that fails could end the run with nodes down."
             refusal = Refusal("controller-requirements", found, "Install an earlier release of ansible-core.")
             look["problems"] = [*look["problems"], refusal.as_data()]
         elif moved:
-            hook_warnings.append(f"{describe_moved(moved)}, so its failure could end the run")
+            hook_warnings.append(f"{describe_missing_names(moved)}, so its failure could end the run")
         return {**look, "hook_warnings": hook_warnings, "has_stop_hook": hooked}
 
     def _is_resume_or_abort(self, task_vars: dict) -> bool:
         return self._templar.template(task_vars.get("timelock_direction")) in ("resume", "abort")
 
-    def _would_stop(self, look: NodeLook, task_vars: dict) -> bool:
+    def _would_stop(self, look: NodeSnapshot, task_vars: dict) -> bool:
         """Whether the run would begin an outage of the node. A faulty hook must not keep a service down."""
         if not look.get("config") or task_vars.get("timelock_is_rolling_back"):
             return False
@@ -140,21 +140,21 @@ class ActionModule(Rendering, NodeAction):
         target = {key: params[key] for key in TARGET if params[key] is not None}
         answer = call_workload("dry_run", {**target, "change": change}, self._task.check_mode)
         if went_wrong(answer):
-            return [Refusal.of(answer).as_objection()]
+            return [Refusal.from_data(answer).as_objection_entry()]
         return answer["objections"]
 
-    def act(self, params: dict, task_vars: dict) -> NodeLook:
+    def act(self, params: dict, task_vars: dict) -> NodeSnapshot:
         target = {key: params[key] for key in (*TARGET, "library_paths", "log_path")}
         target["required_files"] = _absolute_files(params["timelock"])
 
         def look_at_node(question: dict | None) -> NodeInfo:
             return self.on_node("node_info", {**target, "timelock": question}, task_vars)
 
-        probe = look_at_node(first_reach_request(params))
+        probe = look_at_node(build_first_reachability_request(params))
         if went_wrong(probe):
             return probe
         leaving = params["reverse"] or params["rename_to"]
-        rendering, unrendered = Rendered(), []
+        rendering, unrendered = RenderedTemplate(), []
         try:
             rendering = {} if leaving else self.rendering(params, task_vars)
         except Refusal as refusal:  # The status still says how the node is.
@@ -174,8 +174,10 @@ class ActionModule(Rendering, NodeAction):
             "ports": [int(port) for port in check_type_list(params["service"].get("ports") or [])],
             "unit": params["service"].get("unit") or "",
             "servers": params["timelock"]["servers"] if params["timelock"] else [],
-            "reach": reach_result(params, config, look, rendered, lambda question: look_at_node(question).get("reach")),
-            "login_tried": try_login_on_node(
+            "reach": resolve_reachability(
+                params, config, look, rendered, lambda question: look_at_node(question).get("reach")
+            ),
+            "login_tried": check_login_from_node(
                 look, login, lambda asked: self.on_node("kvs_login_info", asked, task_vars)
             ),
             **look,

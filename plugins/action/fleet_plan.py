@@ -12,20 +12,24 @@ from ansible.utils.display import Display
 
 from ..module_utils.findings import NODE_REACH
 from ..module_utils.operations.fleet_plan import fleet_plan, viewpoint_of
-from ..module_utils.planning.checks.workflow_job import JOB, refuse_job
-from ..module_utils.planning.outputs.plan_lines import hook_warnings, shown_table
-from ..module_utils.planning.plan_file import KeptPlan, kept_service, parse_plan
-from ..module_utils.planning.service_plan import PlanResult, ServicePlan, service_plans
+from ..module_utils.planning.checks.workflow_job import JOB_VARIABLE, check_workflow_job
+from ..module_utils.planning.outputs.plan_lines import format_displayed_table, format_hook_warnings
+from ..module_utils.planning.plan_file import SavedPlan, get_saved_service_plan, parse_plan
+from ..module_utils.planning.service_plan import PlanResult, ServicePlan, parse_service_plans
 from ..module_utils.planning.waves import waves
 from ..module_utils.printable import printable
 from ..module_utils.proofs import boot_id
 from ..module_utils.refusal import Refusal
-from ..module_utils.route import Viewpoint
+from ..module_utils.route import DnsViewpoint
 from ..module_utils.run.operation import Call
 from ..plugin_utils.actions.operation_action import OperationAction
-from ..plugin_utils.ansible_insides.features import SIDE_BY_SIDE, describe_moved
+from ..plugin_utils.ansible_insides.features import SIDE_BY_SIDE, describe_missing_names
 from ..plugin_utils.inventory.internal_variables import refuse_internal, refuse_left_in_the_inventory
-from ..plugin_utils.inventory.misspelt_options import find_misspelt, find_unknown, warnings_of
+from ..plugin_utils.inventory.misspelt_options import (
+    find_misspelt_options,
+    find_non_option_variables,
+    format_misspelling_warnings,
+)
 from ..plugin_utils.inventory.options import (
     OF_THE_PLAN,
     file_warnings,
@@ -33,9 +37,14 @@ from ..plugin_utils.inventory.options import (
     report_warnings,
     version_warnings,
 )
-from ..plugin_utils.inventory.service_names import named_nodes
+from ..plugin_utils.inventory.service_names import add_service_assignments
 from ..plugin_utils.inventory.task_variables import TaskVariables
-from ..plugin_utils.inventory.variable_places import EXTRA, OF_THE_PLAY, Place, VariablePlaces
+from ..plugin_utils.inventory.variable_origins import (
+    EXTRA_VARS_ORIGIN,
+    PLAY_VARS_ORIGIN,
+    VariableOrigin,
+    VariableOriginReader,
+)
 
 
 class ActionModule(OperationAction):
@@ -58,24 +67,26 @@ class ActionModule(OperationAction):
         if task_vars.get("timelock_step") == "prepare":
             _warn_of_trials(self._task.args.get("kept") or {}, result["services"])
         # Play variables are exempt: the playbook sets some of a role's internal variables there.
-        left = find_unknown([place for place in given if place.where not in (EXTRA, OF_THE_PLAY)])
+        left = find_non_option_variables(
+            [place for place in given if place.where not in (EXTRA_VARS_ORIGIN, PLAY_VARS_ORIGIN)]
+        )
         refusals = refuse_internal(self._loader), refuse_left_in_the_inventory(left)
-        job = self._value_of(task_vars[JOB]) if JOB in task_vars else None
+        job = self._value_of(task_vars[JOB_VARIABLE]) if JOB_VARIABLE in task_vars else None
         handed = None if self._task.check_mode else task_vars
-        astray = refuse_job(job, self._task.args.get("kept"), result["services"], handed)
+        astray = check_workflow_job(job, self._task.args.get("kept"), result["services"], handed)
         for refusal in filter(None, (*refusals, astray)):
             result = _refused(result, refusal)
         result = self._check_side_by_side(result, task_vars)
         warnings = [
-            *warnings_of(find_misspelt(given)),
+            *format_misspelling_warnings(find_misspelt_options(given)),
             *version_warnings(given),
             *file_warnings(task_vars, self._value_of),
         ]
         warnings += report_warnings(task_vars, self._value_of)
-        warnings += hook_warnings(self._task.args.get("nodes") or [], result["services"])
-        return {**result, "table": [*shown_table(result, bool(self._task.args.get("way_out"))), *warnings]}
+        warnings += format_hook_warnings(self._task.args.get("nodes") or [], result["services"])
+        return {**result, "table": [*format_displayed_table(result, bool(self._task.args.get("way_out"))), *warnings]}
 
-    def viewpoint(self, task_vars: dict) -> Viewpoint:
+    def viewpoint(self, task_vars: dict) -> DnsViewpoint:
         """That of the first workload, whichever host runs the task."""
         return viewpoint_of(self._task.args.get("nodes") or []) or super().viewpoint(task_vars)
 
@@ -87,17 +98,17 @@ class ActionModule(OperationAction):
         is_first_plan = "timelock_direction" in task_vars and "timelock_step" not in task_vars
         if not (is_first_plan and self._value_of(task_vars.get("timelock_starts_nodes", True))):
             return plan
-        moved, wanted = SIDE_BY_SIDE.find_moved(), self._value_of(task_vars.get("timelock_side_by_side", 1))
+        moved, wanted = SIDE_BY_SIDE.find_missing_names(), self._value_of(task_vars.get("timelock_side_by_side", 1))
         if not moved or waves(plan["services"], 1, int(wanted), task_vars.get("ansible_forks"))["at_once"] == 1:
             return plan
-        found = f"timelock_side_by_side cannot be used, since {describe_moved(moved)}."
+        found = f"timelock_side_by_side cannot be used, since {describe_missing_names(moved)}."
         if self._task.args.get("way_out"):
             warning = f"Warning: {found} The services move in waves."
             return {**plan, "in_waves": True, "table": [*plan["table"], warning]}
         refusal = Refusal("controller-requirements", found, "Add -e timelock_side_by_side=1.")
         return _refused({**plan, "in_waves": True}, refusal)
 
-    def _look_at_inventory(self, task_vars: dict) -> list[Place]:
+    def _look_at_inventory(self, task_vars: dict) -> list[VariableOrigin]:
         """Add to each node the services that it is assigned to. Return the places that set the nodes' variables.
 
         This is done for the whole fleet only: when a service is planned again at its turn, none of it has changed.
@@ -106,10 +117,12 @@ class ActionModule(OperationAction):
         fleet = groups.get("atlasdb_services")
         if not fleet or [isinstance(node, Mapping) and node.get("name") for node in nodes] != fleet:
             return []
-        places = VariablePlaces(self._task.get_play(), self._loader, task_vars.get("ansible_inventory_sources", []))
-        named = named_nodes(nodes, places, TaskVariables(task_vars["hostvars"], self._task), self._templar)
+        places = VariableOriginReader(
+            self._task.get_play(), self._loader, task_vars.get("ansible_inventory_sources", [])
+        )
+        named = add_service_assignments(nodes, places, TaskVariables(task_vars["hostvars"], self._task), self._templar)
         self._task.args = {**self._task.args, "nodes": named}
-        return places.of(*map(places.inventory.get_host, fleet))
+        return places.list_origins(*map(places.inventory.get_host, fleet))
 
     def _value_of(self, value):
         return self._templar.template(value)
@@ -127,11 +140,11 @@ class ActionModule(OperationAction):
         return _refused(result, Refusal("delegate-elsewhere", found))
 
 
-def _warn_of_trials(first: KeptPlan, services: Mapping[str, PlanResult]) -> None:
+def _warn_of_trials(first: SavedPlan, services: Mapping[str, PlanResult]) -> None:
     """Only the ``first`` plan is printed, and no pod has tried TimeLock for that one."""
-    for name, service in service_plans(services).items():
-        printed = ServicePlan.of(kept_service(first, name)).notes
-        for note in service.noted:
+    for name, service in parse_service_plans(services).items():
+        printed = ServicePlan.from_result(get_saved_service_plan(first, name)).notes
+        for note in service.notes_as_findings:
             if note.concerns == NODE_REACH and note.found not in printed:
                 Display().warning(printable(f"{name}: {note.found}"))
 

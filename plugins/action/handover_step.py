@@ -2,24 +2,24 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The module handover_step: gathers what the role has registered, and takes the step."""
+"""The action handover_step, which collects the results of earlier tasks and runs one step of a handover."""
 
 from __future__ import annotations
 
 from typing import Any
 
-from ..module_utils.procedures.arguments import gather_arguments, store_host_probes
+from ..module_utils.procedures.arguments import collect_store_socket_snapshots, gather_step_arguments
 from ..module_utils.procedures.handover_step import ARGUMENT_SPEC, handover_step
 from ..module_utils.refusal import Refusal
 from ..plugin_utils.actions.operation_action import OperationAction
-from ..plugin_utils.actions.preload import preload
-from ..plugin_utils.output.call_secrets import hide_in_prose
+from ..plugin_utils.actions.preload import preload_plugins
+from ..plugin_utils.output.call_secrets import mask_secrets_in_result
 
-preload()
+preload_plugins()
 
 
 class ActionModule(OperationAction):
-    """See the module's documentation."""
+    """The action that runs one step of a service's handover, on the controller."""
 
     def perform(self, task_vars: dict[str, Any]) -> dict[str, Any]:
         _validated, params = self.validate_argument_spec(ARGUMENT_SPEC)
@@ -29,15 +29,20 @@ class ActionModule(OperationAction):
         if not isinstance(task_vars.get("timelock_settings"), dict):
             do = "Give the option known, or run one of the collection's playbooks."
             return Refusal("inventory-vars-invalid", "handover_step is called outside a handover.", do).result()
-        return handover_step(options, self.caller(task_vars), hide_in_prose(_of_the_role(task_vars)))
+        return handover_step(
+            options, self.caller(task_vars), mask_secrets_in_result(_collect_registered_results(task_vars))
+        )
 
 
-def _of_the_role(task_vars: dict[str, Any]) -> dict[str, Any]:
-    """Results hold no template, so they are read as they are: a template would walk through each of them again."""
+def _collect_registered_results(task_vars: dict[str, Any]) -> dict[str, Any]:
+    """Return the arguments of a handover step, built from the results that the role has registered on the hosts.
+
+    Results hold no template, so they are read as they are: templating would walk through each of them again.
+    """
     settings, hostvars = task_vars["timelock_settings"], task_vars["hostvars"]
     nodes = [task_vars, *map(hostvars.raw_get, settings["nodes"][1:])]
     others = (hostvars.raw_get(host) for host in task_vars["ansible_play_batch"] if host not in settings["nodes"])
     return {
-        **gather_arguments(settings, nodes, others),
-        "host_looks": store_host_probes(settings, nodes, hostvars),
+        **gather_step_arguments(settings, nodes, others),
+        "host_looks": collect_store_socket_snapshots(settings, nodes, hostvars),
     }

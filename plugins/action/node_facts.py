@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Gather Ansible's facts of a node that has a hook or a template."""
+"""The action node_facts, which gathers Ansible's facts of a node that has a hook or a configuration template."""
 
 from __future__ import annotations
 
@@ -10,20 +10,20 @@ from collections.abc import Mapping
 from typing import Any
 
 from ansible.errors import AnsibleError
-from ansible.plugins.action.gather_facts import ActionModule as GathersFacts
+from ansible.plugins.action.gather_facts import ActionModule as GatherFactsAction
 
-from ..plugin_utils.actions.preload import preload
-from ..plugin_utils.actions.reconnecting import Reconnecting
-from ..plugin_utils.hooks.containment import contain_hooks
+from ..plugin_utils.actions.preload import preload_plugins
+from ..plugin_utils.actions.reconnecting import ReconnectingAction
+from ..plugin_utils.hooks.containment import contain_hook_failures
 from ..plugin_utils.hooks.task_files import OPTIONS, runs_hooks
 
-preload()
+preload_plugins()
 # The run's own process loads this file before any hook runs, and its workers inherit the change.
-contain_hooks()
+contain_hook_failures()
 
 
-class ActionModule(Reconnecting, GathersFacts):  # type: ignore[misc]
-    """See the module's documentation."""
+class ActionModule(ReconnectingAction, GatherFactsAction):  # type: ignore[misc]
+    """The action that gathers a node's facts once, and only if a hook or a configuration template may need them."""
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         variables = task_vars or {}

@@ -2,19 +2,19 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The module node_info, repeated if its connection fails."""
+"""The action node_info, which inspects a host or a Kubernetes workload, and retries after a lost connection."""
 
 from __future__ import annotations
 
 from typing import Any
 
-from ansible.plugins.action.normal import ActionModule as RunsModule
+from ansible.plugins.action.normal import ActionModule as NormalAction
 
 from ..plugin_utils.actions.node_action import CallsNode, is_workload
 
 
-class ActionModule(CallsNode, RunsModule):  # type: ignore[misc]
-    """See the module's documentation."""
+class ActionModule(CallsNode, NormalAction):  # type: ignore[misc]
+    """The action that runs the module node_info on a host, or inspects a Kubernetes workload from the controller."""
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         if is_workload(self._task.args):

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Remove a run's finalizers from the pods of a workload that was deleted."""
+"""The action release_pods, which removes a run's finalizers from the pods of a deleted Kubernetes workload."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from ..plugin_utils.actions.node_action import call_workload
 
 
 class ActionModule(ActionBase):  # type: ignore[misc]
-    """See the module's documentation."""
+    """The action that removes a run's finalizers from the pods of a deleted Kubernetes workload."""
 
     _supports_check_mode = True
 

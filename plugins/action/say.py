@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Show lines to the operator, whichever callback prints the run."""
+"""The action say, which shows lines of text to the operator, whichever stdout callback the run uses."""
 
 from __future__ import annotations
 
@@ -13,11 +13,11 @@ from ansible.utils.display import Display
 
 from ..module_utils.printable import printable
 from ..modules.say import ARGUMENT_SPEC
-from ..plugin_utils.output.last_screen import note_good_verdict, prints_like_the_default_callback
+from ..plugin_utils.output.last_screen import remember_success_verdict, uses_default_stdout_callback
 
 
 class ActionModule(ActionBase):  # type: ignore[misc]
-    """See the module's documentation."""
+    """The action that prints lines of text to the operator, or returns them for a non-default callback to show."""
 
     _requires_connection = False
     _supports_async = False
@@ -26,13 +26,13 @@ class ActionModule(ActionBase):  # type: ignore[misc]
         result = super().run(tmp, task_vars)
         _validated, params = self.validate_argument_spec(ARGUMENT_SPEC)
         result.update(changed=False, msg=params["lines"])
-        if not prints_like_the_default_callback():
+        if not uses_default_stdout_callback():
             # Such a callback may print one JSON document, so it shows the result itself, as that of a debug task.
             return {**result, "_ansible_verbose_always": True}
         if params["lines"] and not self._task.no_log:
             lines = [printable(part) for line in params["lines"] for part in line.split("\n")]
             Display().display("\n".join(lines))
             if params["is_good_verdict"]:
-                note_good_verdict(lines)
+                remember_success_verdict(lines)
         # With -v the callback would print the lines again.
         return {**result, "_ansible_verbose_override": True}

@@ -2,23 +2,26 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The module timelock_server_info. It makes the first connection to a server, so it notes the call's secrets."""
+"""The action timelock_server_info, which inspects a TimeLock server.
+
+It makes the first connection to a server, so it registers the call's secrets for masking.
+"""
 
 from __future__ import annotations
 
 from typing import Any
 
-from ansible.plugins.action.normal import ActionModule as RunsModule
+from ansible.plugins.action.normal import ActionModule as NormalAction
 
-from ..plugin_utils.output.call_secrets import hide_on_screen, note_secrets
+from ..plugin_utils.output.call_secrets import install_display_masking, register_secrets
 
-hide_on_screen()
+install_display_masking()
 
 
-class ActionModule(RunsModule):  # type: ignore[misc]
-    """See the module's documentation."""
+class ActionModule(NormalAction):  # type: ignore[misc]
+    """The action that registers the call's secrets for masking, and then runs the module timelock_server_info."""
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
-        note_secrets(self._connection, task_vars or {})
+        register_secrets(self._connection, task_vars or {})
         result: dict[str, Any] = super().run(tmp, task_vars)
         return result

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The module timestamp_open, in the controller's own process."""
+"""The action timestamp_open, which opens a closed store to AtlasDB's own migration. It runs on the controller."""
 
 from __future__ import annotations
 
@@ -11,6 +11,6 @@ from ..plugin_utils.actions.operation_action import OperationAction
 
 
 class ActionModule(OperationAction):
-    """See the module's documentation."""
+    """The action that lets an AtlasDB client migrate a store that a rollback has closed to such migrations."""
 
     operation = timestamp_open

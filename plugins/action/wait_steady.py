@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Wait while the nodes that a run has started must stay up."""
+"""The action wait_steady, which sleeps for the period during which newly started nodes must stay up."""
 
 from __future__ import annotations
 
@@ -13,11 +13,11 @@ from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
 from ..modules.wait_steady import ARGUMENT_SPEC
-from ..plugin_utils.output.last_screen import prints_like_the_default_callback
+from ..plugin_utils.output.last_screen import uses_default_stdout_callback
 
 
 class ActionModule(ActionBase):  # type: ignore[misc]
-    """See the module's documentation."""
+    """The action that sleeps on the controller for the period during which newly started nodes must stay up."""
 
     _requires_connection = False
     _supports_async = False
@@ -25,7 +25,7 @@ class ActionModule(ActionBase):  # type: ignore[misc]
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result = super().run(tmp, task_vars)
         _validated, params = self.validate_argument_spec(ARGUMENT_SPEC)
-        if prints_like_the_default_callback():
+        if uses_default_stdout_callback():
             Display().display(f"The nodes are read again in {params['seconds']} s (timelock_steady_seconds).")
         time.sleep(params["seconds"])
         return {**result, "changed": False}

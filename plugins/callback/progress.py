@@ -37,7 +37,7 @@ from ansible.plugins.callback import CallbackBase
 from ansible.template import Templar
 
 from ..module_utils.printable import printable
-from ..module_utils.procedures.table import PUT_BACK, SHORT
+from ..module_utils.procedures.table import RECOVERY_STEP, SHORT_TITLES
 from ..plugin_utils.output.progress import LONG_SECONDS, Progress, Task
 
 ERASE_LINE = "\r\x1b[K"
@@ -205,7 +205,7 @@ class CallbackModule(CallbackBase):
         # The role sets this fact before the first step.
         steps = (result.result.get("ansible_facts") or {}).get("timelock_steps")
         if steps:
-            lane.titles = {**steps["titles"], PUT_BACK: SHORT[PUT_BACK]}
+            lane.titles = {**steps["titles"], RECOVERY_STEP: SHORT_TITLES[RECOVERY_STEP]}
         if action == "fleet_plan":
             self._planned.update(result.result.get("services") or {})
             lane.progress.planned(self._planned)

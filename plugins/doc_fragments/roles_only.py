@@ -1,13 +1,16 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the modules and filters have in common that only the collection's own roles call."""
+"""Shared documentation for the modules and filters that only the collection's own roles call."""
 
 from __future__ import annotations
 
 
 class ModuleDocFragment:
-    """Used as C(extends_documentation_fragment: atlasdb.timelock.roles_only), or with the name of a part."""
+    """Documentation fragments for the modules and filters that only the collection's own roles call.
+
+    Used as C(extends_documentation_fragment: atlasdb.timelock.roles_only), or with the name of a part.
+    """
 
     DOCUMENTATION = r"""
 author:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The filters that refuse a call of a playbook or of a role, before any plan is made."""
+"""Jinja filters that refuse a wrong invocation of a playbook or a role, before any plan is made."""
 
 from __future__ import annotations
 
@@ -10,11 +10,11 @@ import os
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
-from ..module_utils.planning.plan_file import require_readable
+from ..module_utils.planning.plan_file import require_readable_plan_file
 from ..module_utils.refusal import Refusal
-from ..plugin_utils.selection import refuse_failed_hosts, require_whole_playbook
+from ..plugin_utils.selection import build_failed_hosts_refusal, require_whole_playbook
 
-_MISTAKES = {
+_REFUSALS_BY_MISTAKE = {
     "no entry point": Refusal(
         "inventory-vars-invalid",
         "The role atlasdb.timelock.timelock is named under roles:, or without tasks_from. A migration takes several"
@@ -35,17 +35,17 @@ _MISTAKES = {
 
 
 def refusal_for(mistake: str) -> str:
-    """The message for a mistake that a task has found."""
-    return str(_MISTAKES[mistake])
+    """Return the refusal message for a named usage mistake, such as "no plan"."""
+    return str(_REFUSALS_BY_MISTAKE[mistake])
 
 
 def call_refusal(plan_file: str | None, localhost: Mapping[str, object], tags: Sequence[str] = ()) -> str:
-    """Why no plan is made; empty if it can be. ``plan_file`` is None for a playbook that changes nothing.
+    """Return why this ansible-playbook invocation is refused before planning, or an empty string if it is not.
 
-    Earlier releases took ``tags``, which are not read.
+    ``plan_file`` is None for a playbook that changes nothing. Earlier releases took ``tags``, which are not read.
     """
     try:
-        _require_sound_call(plan_file is not None, localhost)
+        _require_valid_invocation(plan_file is not None, localhost)
         if plan_file:
             _require_plan_file(plan_file)
     except Refusal as refusal:
@@ -56,7 +56,10 @@ def call_refusal(plan_file: str | None, localhost: Mapping[str, object], tags: S
 def selection_refusal(
     hosts: Sequence[str], hostvars: Mapping[str, Any], result: str, has_first_play: bool = True
 ) -> str:
-    """Why the playbook would run in part; empty if it runs whole. Its plan first registers ``result`` on ``hosts``."""
+    """Return a refusal message if only a part of the playbook would run, or else an empty string.
+
+    ``result`` is the variable that the first task of the plan registers on ``hosts``.
+    """
     try:
         require_whole_playbook({host: hostvars[host].get(result) for host in hosts}, has_first_play)
     except Refusal as refusal:
@@ -65,13 +68,13 @@ def selection_refusal(
 
 
 def failed_before(hosts: Sequence[str]) -> dict[str, object]:
-    """The refusal for ``hosts`` that have failed in an earlier play, as the result of a task."""
-    return refuse_failed_hosts(hosts).result()
+    """Return a failed task result that refuses the run, since ``hosts`` have failed in an earlier play."""
+    return build_failed_hosts_refusal(hosts).result()
 
 
-def _require_sound_call(changes: bool, localhost: Mapping[str, object]) -> None:
+def _require_valid_invocation(changes_services: bool, localhost: Mapping[str, object]) -> None:
     # An earlier playbook's results stay on its hosts until Ansible exits.
-    if changes and localhost.get("timelock_has_applied"):
+    if changes_services and localhost.get("timelock_has_applied"):
         found = "Another playbook that changes services ran before this one, by the same call of ansible-playbook."
         raise Refusal("plan-stale", f"{found} Nothing was done by this one.", "Run each by a call of its own.")
     if localhost["inventory_hostname"] != "localhost":
@@ -81,16 +84,19 @@ def _require_sound_call(changes: bool, localhost: Mapping[str, object]) -> None:
 
 
 def _require_plan_file(path: str) -> None:
-    """A lookup would read the whole of a file that is too large, and fail on a missing one without advice."""
+    """Raise a Refusal unless the plan file at ``path`` exists, is readable and is not too large.
+
+    A lookup would read the whole of a file that is too large, and fail on a missing one without advice.
+    """
     expanded = os.path.expanduser(path)
     if not os.path.isfile(expanded):
         do = "Make a plan with the same timelock_plan_file first, and read it."
         raise Refusal("plan-stale", f"There is no file {path}.", do)
-    require_readable(expanded)
+    require_readable_plan_file(expanded)
 
 
 class FilterModule:
-    """The filters that refuse a call."""
+    """The Jinja filters that refuse a wrong invocation of a playbook or a role."""
 
     def filters(self) -> dict[str, Callable[..., object]]:
-        return {one.__name__: one for one in (call_refusal, failed_before, refusal_for, selection_refusal)}
+        return {check.__name__: check for check in (call_refusal, failed_before, refusal_for, selection_refusal)}

@@ -27,41 +27,41 @@ from ansible.parsing.yaml.dumper import AnsibleDumper
 from ansible.utils.vars import load_extra_vars
 from jinja2 import Undefined, UndefinedError
 
-from ..module_utils.look import NodeLook
 from ..module_utils.masking import MASK
 from ..module_utils.node.managers.by_name import has_pid_file
 from ..module_utils.node.managers.scripts import SLS_SCRIPT
 from ..module_utils.planning import waves
+from ..module_utils.planning.action_plan import MIGRATE
 from ..module_utils.planning.checks import task_files
-from ..module_utils.planning.course import MIGRATE
 from ..module_utils.planning.nodes import FleetNode
-from ..module_utils.planning.outputs import document, expected, status, steadiness, verdict
-from ..module_utils.planning.outputs.plan_lines import plan_lines
-from ..module_utils.planning.service_plan import Expected, FleetPlan, RunPlan, ServicePlan, service_plans
+from ..module_utils.planning.outputs import document, status, steadiness, time_estimates, verdict
+from ..module_utils.planning.outputs.plan_lines import format_plan_lines
+from ..module_utils.planning.service_plan import ExpectedDurations, FleetPlan, RunPlan, ServicePlan, parse_service_plans
 from ..module_utils.planning.waves import Waves
 from ..module_utils.procedures import arguments as step_arguments
-from ..module_utils.procedures.arguments import host_looks
-from ..module_utils.procedures.results import registered_results
+from ..module_utils.procedures.arguments import collect_socket_snapshots
+from ..module_utils.procedures.results import select_registered_results
 from ..module_utils.procedures.table import (
+    choose_service_procedures,
+    get_playbook_name,
     get_procedure_for_role,
-    playbook_of_run,
-    procedures_by_service,
-    steps_for_role,
+    get_steps_for_role,
 )
 from ..module_utils.refusal import Refusal
 from ..module_utils.report.handover_report import earlier_reports
 from ..module_utils.report.outcome import ends_of
 from ..module_utils.run import journal
 from ..module_utils.server import configuration
+from ..module_utils.snapshot import NodeSnapshot
 from ..plugin_utils.inventory.options import refuse_options, unread
-from ..plugin_utils.inventory.task_variables import as_seen_here
-from ..plugin_utils.output.call_secrets import hide_in_prose
+from ..plugin_utils.inventory.task_variables import add_task_variables
+from ..plugin_utils.output.call_secrets import mask_secrets_in_result
 from ..plugin_utils.output.command_line import (
-    command_for,
+    add_omitted_options_field,
+    append_plan_file_option,
+    build_playbook_command,
+    format_command_hint,
     lacking_options,
-    noting_options_to_add,
-    to_type,
-    with_plan_file,
 )
 from ..plugin_utils.output.maker import made_by, now
 
@@ -84,7 +84,7 @@ SERVICE_VARIABLES = (
 
 def server_urls(hosts, hostvars, protocol, port, context_path):
     """The base URL of each TimeLock server. A setting in which the inventory's servers differ is each one's own."""
-    urls, own, seen = [], {host: hostvars[host] for host in hosts}, as_seen_here(hostvars)
+    urls, own, seen = [], {host: hostvars[host] for host in hosts}, add_task_variables(hostvars)
     common = ("timelock_protocol", "timelock_port", "timelock_context_path")
     differing = [name for name in common if len({str(_Readable(one).get(name)) for one in own.values()}) > 1]
     for host in hosts:
@@ -155,7 +155,7 @@ def beside_inventory(name, folder, sources, read_again=False):
 def fleet_nodes(hosts, hostvars) -> list[FleetNode]:
     """Each node's inventory settings and look, as input for fleet_plan."""
     nodes: list[FleetNode] = []
-    seen = as_seen_here(hostvars)
+    seen = add_task_variables(hostvars)
     for host in hosts:
         given = seen[host]
         variables = _Readable(given)
@@ -190,7 +190,7 @@ def fleet_nodes(hosts, hostvars) -> list[FleetNode]:
 def _task_files(host: str, given: Mapping, hostvars: Mapping) -> FleetNode:
     """Return the hooks and clean-up among the variables ``given`` to a host. ``hostvars`` lack those of playbooks."""
     named, variables = {}, _Readable(given)
-    for name in filter(given.__contains__, task_files.OPTIONS):
+    for name in filter(given.__contains__, task_files.TASK_FILE_OPTIONS):
         # A name that is made of facts cannot be read for a node that is lost.
         if variables.get(name) or name not in variables or name in load_extra_vars(DataLoader()):
             named[name] = _text(variables, name)
@@ -234,8 +234,8 @@ class _Readable(Mapping):
         return len(self._variables)
 
 
-def _without_secrets(look: Mapping) -> NodeLook:
-    return cast(NodeLook, {key: value for key, value in look.items() if key not in ("kvs", "content")})
+def _without_secrets(look: Mapping) -> NodeSnapshot:
+    return cast(NodeSnapshot, {key: value for key, value in look.items() if key not in ("kvs", "content")})
 
 
 def _look(variables, given):
@@ -315,7 +315,7 @@ def _new_login(variables):
 
 def fleet_stores(hosts, hostvars):
     """The key-value service of each service, as one of its nodes was found to use it, for fleet_plan."""
-    stores, seen = {}, as_seen_here(hostvars)
+    stores, seen = {}, add_task_variables(hostvars)
     for host in hosts:
         variables = _Readable(seen[host])
         service, kvs = _service(variables), (variables.get("atlasdb_look") or {}).get("kvs")
@@ -347,14 +347,14 @@ def released_locks(results: list, nodes: list) -> dict:
 
 def known_so_far(settings: Mapping, hostvars: Mapping) -> dict:
     """A service's settings, and what its preparation has found out until now."""
-    return step_arguments.known_so_far(settings, [hostvars[node] for node in settings["nodes"]])
+    return step_arguments.build_service_context(settings, [hostvars[node] for node in settings["nodes"]])
 
 
 def node_results(settings: Mapping, hostvars: Mapping) -> dict:
     """The task results of each node of a service, and the nodes' looks at the hosts of its store."""
     nodes = [hostvars[node] for node in settings["nodes"]]
-    looks = step_arguments.store_host_probes(settings, nodes, hostvars)
-    return {**step_arguments.node_results(settings, nodes), "host_looks": looks}
+    looks = step_arguments.collect_store_socket_snapshots(settings, nodes, hostvars)
+    return {**step_arguments.build_node_results(settings, nodes), "host_looks": looks}
 
 
 def service_waves(services, per_wave, side_by_side=1, forks=None):
@@ -365,9 +365,9 @@ def service_waves(services, per_wave, side_by_side=1, forks=None):
         raise AnsibleFilterError(str(error)) from error
 
 
-def expected_times(services: dict, batches: Waves, folder: str, hostvars: Mapping) -> Expected:
+def expected_times(services: dict, batches: Waves, folder: str, hostvars: Mapping) -> ExpectedDurations:
     """The expected durations, from the reports in ``folder`` and the restart times in the inventory."""
-    seen, plans = as_seen_here(hostvars), service_plans(services)
+    seen, plans = add_task_variables(hostvars), parse_service_plans(services)
     restarts = {
         name: float(seen[plan.coordinator].get("atlasdb_restart_seconds", 0))
         for name, plan in plans.items()
@@ -375,13 +375,16 @@ def expected_times(services: dict, batches: Waves, folder: str, hostvars: Mappin
     }
     together = {
         name
-        for name, way in procedures_by_service(services, repair=False).items()
+        for name, way in choose_service_procedures(services, repair=False).items()
         if way == MIGRATE and _said(seen[plans[name].coordinator], "timelock_start_together")
     }
     probes = {name: seen[plan.coordinator].get("atlasdb_look", {}).get("probe") for name, plan in plans.items()}
-    workloads = {name: expected.Pods.of((probe or {}).get("workload") or {}) for name, probe in probes.items()}
+    workloads = {
+        name: time_estimates.PodTiming.from_workload((probe or {}).get("workload") or {})
+        for name, probe in probes.items()
+    }
     reports, moment = earlier_reports(folder), datetime.fromisoformat(now())
-    return expected.expected_times(services, batches, reports, restarts, moment, together, workloads)
+    return time_estimates.estimate_durations(services, batches, reports, restarts, moment, together, workloads)
 
 
 def failed_services(facts, services, lost, wave=()):
@@ -394,30 +397,32 @@ def failed_services(facts, services, lost, wave=()):
     failed = {name for name in facts if re.fullmatch("timelock_failed_[0-9]+", name)}
     in_hook = [name for name in facts if re.fullmatch("timelock_in_hook_[0-9]+", name) and facts[name]]
     failed |= {name.replace("in_hook", "failed") for name in in_hook}
-    plans = service_plans(services).values() if lost or failed else ()
+    plans = parse_service_plans(services).values() if lost or failed else ()
     failed |= {f"timelock_failed_{one.number}" for one in plans if one.coordinator in lost}
     return sorted(failed - {f"timelock_failed_{one.number}" for one in plans if one.coordinator in wave})
 
 
 def run_verdict(plan: RunPlan, hostvars, journal_path, check_mode, playbook="migrate.yml"):
     """How the run ended for each service."""
-    voices = {name: _voice(service, hostvars) for name, service in service_plans(plan["services"]).items()}
+    voices = {name: _voice(service, hostvars) for name, service in parse_service_plans(plan["services"]).items()}
     lines = []
     # Without the journal, the verdict is the same but has no times.
     with contextlib.suppress(OSError):
         lines = journal.read(journal_path)
     times = ends_of(journal.by_service(lines), plan["services"], os.path.dirname(journal_path))
-    terminal = verdict.Terminal(with_plan_file(playbook), command_for, to_type, lacking_options())
+    terminal = verdict.Terminal(
+        append_plan_file_option(playbook), build_playbook_command, format_command_hint, lacking_options()
+    )
     return verdict.verdict(plan, voices, times, check_mode, _reading(plan, hostvars), terminal)
 
 
 def last_reading(plan: RunPlan, hostvars: Mapping) -> dict:
     """The ``nodes`` to read at the end of a run, the ``seconds`` to wait before, and whether it ``is_urgent``."""
-    services = {name: ServicePlan.of(plan["services"][name]) for name in verdict.to_read_again(plan)}
+    services = {name: ServicePlan.from_result(plan["services"][name]) for name in verdict.to_read_again(plan)}
     voices = {name: _voice(service, hostvars) for name, service in services.items()}
-    seconds = steadiness.seconds_to_wait(voices, time.time())
+    seconds = steadiness.get_remaining_steady_seconds(voices, time.time())
     nodes = [node for service in services.values() for node in service.nodes]
-    return {"nodes": nodes, "seconds": ceil(seconds), "is_urgent": steadiness.is_urgent(voices)}
+    return {"nodes": nodes, "seconds": ceil(seconds), "is_urgent": steadiness.has_unrestored_service(voices)}
 
 
 def _reading(plan: RunPlan, hostvars: Mapping) -> dict | None:
@@ -431,17 +436,21 @@ def _reading(plan: RunPlan, hostvars: Mapping) -> dict | None:
 def _voice(service: ServicePlan, hostvars):
     """The recorded outcome of a service, from its own play if it had one, else from the run's play."""
     played = hostvars[service.coordinator].get("timelock_service_play")
-    return hide_in_prose(verdict.recorded_results(service, hostvars) if played is None else played.get("voice", {}))
+    return mask_secrets_in_result(
+        verdict.recorded_results(service, hostvars) if played is None else played.get("voice", {})
+    )
 
 
 def fleet_status(plan: FleetPlan):
     """Where every service is now, and what to type."""
-    return status.fleet_status(plan, command_for, lacking_options())
+    return status.fleet_status(plan, build_playbook_command, lacking_options())
 
 
 def run_document(plan, kind):
     """The plan as a document of that kind, in the format that other programs read."""
-    return noting_options_to_add(document.document(kind, plan, now(), made_by(), command_for=command_for))
+    return add_omitted_options_field(
+        document.document(kind, plan, now(), made_by(), command_for=build_playbook_command)
+    )
 
 
 def server_configuration(cluster, member, is_new, keystore_password):
@@ -469,22 +478,24 @@ class FilterModule:
             "fleet_nodes": fleet_nodes,
             "fleet_stores": fleet_stores,
             "released_locks": released_locks,
-            "host_looks": host_looks,
+            "host_looks": collect_socket_snapshots,
             "known_so_far": known_so_far,
             "node_results": node_results,
-            "registered_results": registered_results,
+            "registered_results": select_registered_results,
             "service_waves": service_waves,
             "expected_times": expected_times,
             "failed_services": failed_services,
-            "handover_steps": steps_for_role,
-            "service_ways": procedures_by_service,
-            "called_as": playbook_of_run,
+            "handover_steps": get_steps_for_role,
+            "service_ways": choose_service_procedures,
+            "called_as": get_playbook_name,
             "get_procedure": get_procedure_for_role,
-            "plan_lines": partial(plan_lines, to_type=lambda do, purpose: to_type(with_plan_file(do), purpose)),
+            "plan_lines": partial(
+                format_plan_lines, to_type=lambda do, purpose: format_command_hint(append_plan_file_option(do), purpose)
+            ),
             "run_verdict": run_verdict,
             "last_reading": last_reading,
             "fleet_status": fleet_status,
-            "to_type": to_type,
+            "to_type": format_command_hint,
             "run_document": run_document,
             "server_configuration": server_configuration,
         }

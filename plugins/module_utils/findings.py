@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The one type by which a check reports that something is wrong, and its form in a module's result.
+"""Defines Finding, the one type by which a check reports a problem, and its form in a module's result.
 
 Code decides by a finding's ``kind``, ``code`` and ``concerns``. Its sentences are only for people.
 """
@@ -17,7 +17,7 @@ from .printable import printable
 
 
 class FindingKind(Enum):
-    """What a finding means for a run."""
+    """The severity of a finding: a refusal, an accepted risk, a check that could not be made, or a note."""
 
     REFUSAL = "refusal"
     """The run must not go on."""
@@ -33,34 +33,34 @@ REFUSAL, ACCEPTED, UNCHECKED, NOTE = FindingKind
 
 # The values of ``concerns``. Those of a store's own findings are in stores/interface.py.
 WHOLE_FLEET = "whole fleet"
-"""It is true of every service, and is printed once."""
+"""Marks a finding that is true of every service, and is printed once."""
 NAMED_NODE = "named node"
-"""What was found begins with the names of the nodes that it is about."""
+"""Marks a finding whose text begins with the names of the nodes that it is about."""
 NODE_REACH = "node reach"
-"""It comes from the nodes' attempts to reach TimeLock."""
+"""Marks a finding that comes from the nodes' attempts to reach TimeLock."""
 STORE_USE = "store use"
-"""Nobody has seen the service write to the store that was read."""
+"""Marks the finding that nobody has seen the service write to the store that was read."""
 CLOSED_STORE = "closed store"
-"""A rollback has closed the store."""
+"""Marks the finding that a rollback has closed the store."""
 DRY_RUN = "dry run"
-"""It is the answer of Kubernetes to a dry run."""
+"""Marks a finding that is the answer of Kubernetes to a dry run."""
 CLUSTER_ROUTE = "cluster route"
-"""The route into a cluster of Kubernetes has failed."""
+"""Marks the finding that the route into a Kubernetes cluster has failed."""
 CLOSED_PORT = "closed port"
-"""Nothing listens at a server's address."""
+"""Marks the finding that nothing listens at a server's address."""
 NO_ANSWER = "no answer"
-"""A server has let its time run out."""
+"""Marks the finding that a request to a server has timed out."""
 NO_PROGRAM = "no program"
-"""A container lacks the program that was to run in it."""
+"""Marks the finding that a container lacks the program that was to run in it."""
 
-NOT_CHECKED = "not checked: "
-"""How the plan's notes of the kind UNCHECKED begin."""
+NOT_CHECKED_PREFIX = "not checked: "
+"""The prefix of the plan's notes of the kind UNCHECKED."""
 
-_WEIGHTS = {REFUSAL: "fails", NOTE: "may fail", UNCHECKED: "unchecked"}
+_WEIGHT_BY_KIND = {REFUSAL: "fails", NOTE: "may fail", UNCHECKED: "unchecked"}
 
 
 class FindingData(TypedDict, total=False):
-    """A Finding in a module's result. ``Finding.of`` reads it.
+    """A Finding as a dictionary in a module's result. ``Finding.from_data`` reads it.
 
     Each result has the keys with which it was released, so ``kind`` has two older spellings.
     """
@@ -82,58 +82,63 @@ class Finding:
     """What a check has found, and what to do about it. refusal.Refusal is the finding that can be raised."""
 
     code: str
-    """A key of refusal.CODES; empty if no run could be refused for it."""
+    """The refusal code, a key of refusal.CODES; empty if no run could be refused for the finding."""
     found: str
     """What was found, with its values and without any secret."""
     do: str | None = None
     """The advice; None for the usual one of the code, if there is any."""
     kind: FindingKind = REFUSAL
     concerns: str = ""
-    """What it is about, where some code must tell it from others."""
+    """A tag for the finding's subject, where some code must tell it from other findings."""
     sure_since: str = ""
     """The version of AtlasDB from which a note on a node's TLS settings is a refusal."""
 
     @property
-    def refuses(self) -> bool:
-        """Whether the run must not go on."""
+    def is_refusal(self) -> bool:
+        """Whether this finding forbids the run to go on."""
         return self.kind is REFUSAL
 
     def copy_with(self, **changes: Any) -> Finding:
-        """Return a plain Finding with these ``changes``."""
+        """Return a copy of this finding with the ``changes`` to its fields, always as a plain Finding."""
         return Finding(**{**{field.name: getattr(self, field.name) for field in fields(Finding)}, **changes})
 
     @classmethod
-    def of(cls, data: Mapping[str, Any]) -> Finding:
-        """Read a finding from its FindingData."""
+    def from_data(cls, data: Mapping[str, Any]) -> Finding:
+        """Build a finding from its dictionary in a module's result."""
         kind = REFUSAL if data.get("code") and data.get("is_grave", True) else NOTE
         for known in FindingKind:
-            if data.get("kind") == known.value or data.get("weight", "") == _WEIGHTS.get(known):
+            if data.get("kind") == known.value or data.get("weight", "") == _WEIGHT_BY_KIND.get(known):
                 kind = known
         concerns = DRY_RUN if data.get("is_of_dry_run") else data.get("concerns", "")
         return cls(data.get("code") or "", data["found"], data.get("do"), kind, concerns, data.get("sure_since", ""))
 
     def as_data(self) -> FindingData:
-        """Return its code and sentences, as the ``problems`` of a node have them."""
+        """Return the finding's code, text and advice as a dictionary, as in a node's ``problems``."""
         data: FindingData = {"code": self.code, "found": self.found}
         return {**data, "do": self.do} if self.do else data
 
     def as_advice(self) -> FindingData:
-        """Return its two sentences, for a key of a result that implies the code."""
+        """Return only the finding's text and advice as a dictionary, for a result's key that implies the code."""
         return {"found": self.found, "do": self.do or ""}
 
-    def as_objection(self) -> FindingData:
-        """Return it as an entry of a node's ``objections``."""
+    def as_objection_entry(self) -> FindingData:
+        """Return the finding as a dictionary for ``objections``, the reasons not to stop and start a node."""
         data: FindingData = {
-            "code": self.code, "found": printable(self.found), "do": printable(self.do or ""), "is_grave": self.refuses,
+            "code": self.code, "found": printable(self.found), "do": printable(self.do or ""), "is_grave": self.is_refusal,
         }  # fmt: skip
         return {**data, "is_of_dry_run": True} if self.concerns == DRY_RUN else data
 
-    def as_reach(self) -> FindingData:
-        """Return it as an entry of a node's ``reach``."""
-        return {"weight": _WEIGHTS[self.kind], "code": self.code, **self.as_advice(), "sure_since": self.sure_since}
+    def as_reachability_entry(self) -> FindingData:
+        """Return the finding as a dictionary for ``reach``, the result of a node's attempt to reach TimeLock."""
+        return {
+            "weight": _WEIGHT_BY_KIND[self.kind],
+            "code": self.code,
+            **self.as_advice(),
+            "sure_since": self.sure_since,
+        }
 
-    def as_replication(self) -> dict[str, str | None]:
-        """Return it as an entry of a store's ``replication``, which has null for what is missing."""
+    def as_replication_entry(self) -> dict[str, str | None]:
+        """Return the finding as a dictionary for a store's ``replication`` list, with null for what is missing."""
         data = {"concerns": self.concerns, "found": self.found, "do": self.do, "code": self.code or None}
         return {**data, "kind": self.kind.value} if self.kind is UNCHECKED else data
 
@@ -145,7 +150,7 @@ def note(found: str, concerns: str = "") -> Finding:
 
 def note_unchecked(what: str, concerns: str = "") -> Finding:
     """Return the finding that ``what`` was not checked."""
-    return Finding("", f"{NOT_CHECKED}{what}", kind=UNCHECKED, concerns=concerns)
+    return Finding("", f"{NOT_CHECKED_PREFIX}{what}", kind=UNCHECKED, concerns=concerns)
 
 
 def note_accepted(reason: str | None, what: str) -> Finding:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The command that the planner names for a service, such as ``resume.yml --limit orders``, taken apart."""
+"""Parses a command that the planner recommends for a service, such as ``resume.yml --limit orders``."""
 
 from __future__ import annotations
 
@@ -10,24 +10,27 @@ import re
 import shlex
 from typing import NamedTuple
 
-_COMMAND = re.compile(r"(\w+\.yml)\b(.*)", re.DOTALL)
+_COMMAND_PATTERN = re.compile(r"(\w+\.yml)\b(.*)", re.DOTALL)
 
 
 class PlaybookCommand(NamedTuple):
-    """The file name of a ``playbook``, and the ``options`` that follow it, quoted for a shell."""
+    """A command line, split into the ``playbook``'s file name and the shell-quoted ``options`` that follow it."""
 
     playbook: str = ""
     options: str = ""
 
     @classmethod
     def parse(cls, command: str | None) -> PlaybookCommand:
-        """Take a ``command`` apart. Both fields are empty if it names no playbook, as for a start by hand."""
-        found = _COMMAND.fullmatch(command or "")
-        return cls(*found.groups()) if found else cls()
+        """Split a ``command`` into its playbook and its options.
+
+        Both fields are empty if it names no playbook, as for a start by hand.
+        """
+        match = _COMMAND_PATTERN.fullmatch(command or "")
+        return cls(*match.groups()) if match else cls()
 
     @property
-    def variables(self) -> dict[str, str]:
-        """The extra variables that it sets as ``-e NAME=VALUE``."""
+    def extra_vars(self) -> dict[str, str]:
+        """The extra variables that the command sets as ``-e NAME=VALUE``."""
         words = shlex.split(self.options)
         assignments = (word.partition("=") for option, word in zip(words, words[1:]) if option == "-e")
         return {name: value for name, _equals, value in assignments}

@@ -476,9 +476,9 @@ class Refusal(Finding, Exception):
         Exception.__init__(self, f"{code}: {self.found} {self.do}")
 
     @classmethod
-    def of(cls, data: Mapping[str, Any], before: str = "") -> Refusal:
+    def from_data(cls, data: Mapping[str, Any], before: str = "") -> Refusal:
         """Read a finding, or the result of a refused module, as a refusal. ``before`` precedes what was found."""
-        finding = Finding.of(data)
+        finding = Finding.from_data(data)
         return Refusal(finding.code, before + finding.found, finding.do, finding.concerns)
 
     @property

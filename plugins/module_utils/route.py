@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The route from this process to key-value services and TimeLock: direct, or through a host or a cluster."""
+"""The network route from this process to key-value services and TimeLock: direct, or through a host or a cluster."""
 
 from __future__ import annotations
 
@@ -15,73 +15,76 @@ from . import addresses
 from .findings import Finding
 from .refusal import Refusal
 
-INTO_KUBERNETES = "timelock_via_kubernetes"
-"""The variable that names the namespaces into which the route leads."""
+VIA_KUBERNETES_VARIABLE = "timelock_via_kubernetes"
+"""The name of the Ansible variable that lists the Kubernetes namespaces into which connections are forwarded."""
 
 
-class Viewpoint(NamedTuple):
-    """Where a workload's pods look names up. An empty text is what kubectl takes by itself; a host has no namespace."""
+class DnsViewpoint(NamedTuple):
+    """The Kubernetes context and namespace in which a workload's pods resolve host names.
+
+    An empty text stands for kubectl's default. A host has no namespace.
+    """
 
     context: str
     namespace: str | None
 
 
 class Route:
-    """The direct route, which uses every address as given."""
+    """The direct network route, which uses every address as given. Forwarding routes derive from it."""
 
-    is_straight = True
+    keeps_source_port = True
     """Whether a server sees the same source port for a connection as this process does."""
 
-    def end_of(self, host: str, port: int) -> tuple[str, int]:
-        """Where to connect to, in order to reach ``port`` of ``host``."""
+    def get_connect_address(self, host: str, port: int) -> tuple[str, int]:
+        """Return the host and port to connect to, in order to reach ``port`` of ``host`` on this route."""
         return host, port
 
-    def addresses_of(self, host: str) -> list[str]:
-        """The addresses of ``host`` (a name or an address) on this route; empty if it does not resolve."""
+    def resolve_host(self, host: str) -> list[str]:
+        """Return the IP addresses of ``host``, a name or an address, on this route; empty if it does not resolve."""
         return addresses.addresses_of(host)
 
-    def hindrance(self, host: str, port: int) -> Finding | None:
-        """Return a known obstacle on the route to ``port`` of ``host``. Its code is that of the failed connection."""
+    def find_obstacle(self, host: str, port: int) -> Finding | None:
+        """Return a known reason why this route cannot reach ``port`` of ``host``, with the failed connection's code."""
         return None
 
-    def seen_from(self, viewpoint: Viewpoint | None) -> Route:
-        """This route, with names that mean what they mean to the workload at ``viewpoint``, or with None to a host."""
+    def adapt_to_viewpoint(self, viewpoint: DnsViewpoint | None) -> Route:
+        """Return a route that resolves names as the workload at ``viewpoint`` does, or with None as a host does."""
         return self
 
 
-_current = Route()
-_of_thread = threading.local()
+_process_route = Route()
+_thread_state = threading.local()
 
 
-def current_route() -> Route:
-    """The route that this process takes, in all its threads but those that look from another viewpoint."""
-    return getattr(_of_thread, "route", None) or _current
-
-
-@contextmanager
-def using_route(route: Route) -> Iterator[None]:
-    """Take that ``route`` in the block."""
-    global _current
-    before, _current = _current, route
-    try:
-        yield
-    finally:
-        _current = before
+def get_current_route() -> Route:
+    """Return the network route in use: this thread's own if it has a viewpoint, otherwise that of the process."""
+    return getattr(_thread_state, "route", None) or _process_route
 
 
 @contextmanager
-def looking_from(viewpoint: Viewpoint | None) -> Iterator[None]:
-    """In the block, this thread takes the route as it is seen from ``viewpoint``."""
-    _of_thread.route = _current.seen_from(viewpoint)
+def use_route(route: Route) -> Iterator[None]:
+    """Make ``route`` the network route of the whole process inside the ``with`` block."""
+    global _process_route
+    before, _process_route = _process_route, route
     try:
         yield
     finally:
-        _of_thread.route = None
+        _process_route = before
 
 
-def with_route_obstacle(refusal: Refusal, places: list[tuple[str, int]]) -> Refusal:
-    """The ``refusal`` of a connection to ``places``, extended by the first known obstacle on the route to them."""
-    for host, port in places:
-        if obstacle := current_route().hindrance(host, port):
+@contextmanager
+def resolve_names_from(viewpoint: DnsViewpoint | None) -> Iterator[None]:
+    """Make this thread resolve host names as the workload at ``viewpoint`` does, inside the ``with`` block."""
+    _thread_state.route = _process_route.adapt_to_viewpoint(viewpoint)
+    try:
+        yield
+    finally:
+        _thread_state.route = None
+
+
+def add_route_obstacle(refusal: Refusal, endpoints: list[tuple[str, int]]) -> Refusal:
+    """Return the ``refusal`` of a failed connection, with the first known obstacle on the route to ``endpoints`` added."""
+    for host, port in endpoints:
+        if obstacle := get_current_route().find_obstacle(host, port):
             return Refusal(refusal.code, f"{refusal.found} {obstacle.found}", obstacle.do, obstacle.concerns)
     return refusal

@@ -371,7 +371,7 @@ from ..module_utils.procedures.handover_step import ARGUMENT_SPEC
 
 
 def main() -> None:
-    """Say that this file is documentation: the action of the same name does the work."""
+    """Fail with an explanation: this module only holds the documentation of the action of the same name."""
     module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     module.fail_json(msg="atlasdb.timelock.handover_step is an action, and runs from a playbook's task only.")
 

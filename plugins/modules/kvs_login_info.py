@@ -93,9 +93,9 @@ untried:
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils.addresses import split
-from ..module_utils.node.commands.as_service import Place, in_container_of
-from ..module_utils.node.postgres.client import Login
-from ..module_utils.node.postgres.login_trial import try_login
+from ..module_utils.node.commands.as_service import ExecutionContext, run_in_container
+from ..module_utils.node.postgres.client import LoginParameters
+from ..module_utils.node.postgres.login_check import check_login
 
 
 def main() -> None:
@@ -116,9 +116,9 @@ def main() -> None:
         servers = [split(server) for server in module.params["servers"]]
     except ValueError:
         module.fail_json(msg="Each of servers must be host:port.")
-    login = Login(*(module.params[key] for key in ("username", "password", "database", "sslmode", "ca_path")))
-    place = Place(module.params["pid"], user=None, folder=None)
-    module.exit_json(changed=False, **in_container_of(place, lambda: try_login(servers, login)))
+    login = LoginParameters(*(module.params[key] for key in ("username", "password", "database", "sslmode", "ca_path")))
+    context = ExecutionContext(module.params["pid"], user=None, folder=None)
+    module.exit_json(changed=False, **run_in_container(context, lambda: check_login(servers, login)))
 
 
 if __name__ == "__main__":

@@ -123,7 +123,7 @@ import time
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils.node.module_base import run_module
-from ..module_utils.node.processes.listeners import probe_with_servers
+from ..module_utils.node.processes.listeners import inspect_sockets_and_servers
 from ..module_utils.node.processes.sockets import Sockets, Waiting, look
 
 
@@ -146,7 +146,7 @@ def main() -> None:
             waiting = Waiting(parameters["wait"], parameters["known"], parameters["addresses"])
         except ValueError as error:
             module.fail_json(msg=str(error))
-        looking = probe_with_servers if parameters["servers"] else look
+        looking = inspect_sockets_and_servers if parameters["servers"] else look
         seen, looked_at = looking(Sockets(), parameters["ports"], waiting)
         result.update(seen, elapsed_at_look=looked_at - began)
 

@@ -66,35 +66,41 @@ ARGUMENT_SPEC: dict[str, dict[str, object]] = {
 }
 
 
-class _CompilingOnce(zipimport.zipimporter):
-    """Ansible sends a module as a zip of sources. Python's importer compiles each twice, once to learn its name."""
+class _CompileOnceZipImporter(zipimport.zipimporter):
+    """A zip importer that compiles each source file only once.
+
+    Ansible sends a module as a zip of sources. Python's importer compiles each twice, once to learn its name.
+    """
 
     def get_filename(self, fullname: str) -> str:
         name = fullname.rpartition(".")[2]
         return os.path.join(self.archive, self.prefix, name + ("/__init__.py" if self.is_package(fullname) else ".py"))
 
 
-class _OtherOptions(Exception):
-    """The call has options that the module node_call does not know itself."""
+class _UnknownOptionsError(Exception):
+    """Raised, with the task's arguments, if they include options that node_call itself does not declare."""
 
 
 class _ArgumentReader(AnsibleModule):  # type: ignore[misc]  # Ansible has no types.
-    """Reads a call's arguments. The options of the named module end its check, before any of them is logged."""
+    """An AnsibleModule that only reads the task's arguments, and raises an exception instead of failing the task.
+
+    The options of the named module end its check, before any of them is logged.
+    """
 
     def fail_json(self, *args: object, **kwargs: object) -> None:
-        raise _OtherOptions(self.params)
+        raise _UnknownOptionsError(self.params)
 
 
 def _read_module_name() -> object:
-    """Return the option ``module`` of the call, or None."""
+    """Return the name of the node module to run, from the task's option ``module``; None if it is not given."""
     try:
         return _ArgumentReader(ARGUMENT_SPEC, supports_check_mode=True).params["module"]
-    except _OtherOptions as error:
+    except _UnknownOptionsError as error:
         return error.args[0].get("module")
 
 
 def main() -> None:
-    sys.path_hooks.insert(0, _CompilingOnce)
+    sys.path_hooks.insert(0, _CompileOnceZipImporter)
     # Otherwise Python looks through all imported code for garbage, again and again, and once more as it ends.
     gc.disable()
     # Only what is needed is imported. Ansible finds what to pack by these statements.

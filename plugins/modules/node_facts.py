@@ -40,7 +40,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 
 def main() -> None:
-    """Say that this file is documentation: the action of the same name does the work."""
+    """Fail with an explanation: this module only holds the documentation of the action of the same name."""
     module = AnsibleModule(argument_spec={}, supports_check_mode=True)
     module.fail_json(msg="atlasdb.timelock.node_facts is an action, and runs from a playbook's task only.")
 

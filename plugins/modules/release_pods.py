@@ -48,7 +48,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 
 def main() -> None:
-    """Say that this file is documentation: the action of the same name does the work."""
+    """Fail with an explanation: this module only holds the documentation of the action of the same name."""
     names = {"path": "path", "service_name": "str", "service": "dict"}
     options = {name: {"type": kind, "required": True} for name, kind in names.items()}
     module = AnsibleModule(argument_spec=options, supports_check_mode=True)

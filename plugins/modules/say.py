@@ -51,7 +51,7 @@ ARGUMENT_SPEC = {
 
 
 def main() -> None:
-    """Say that this file is documentation: the action of the same name does the work."""
+    """Fail with an explanation: this module only holds the documentation of the action of the same name."""
     module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     module.fail_json(msg="atlasdb.timelock.say is an action, and runs from a playbook's task only.")
 

@@ -60,7 +60,7 @@ ARGUMENT_SPEC = {
 
 
 def main() -> None:
-    """Say that this file is documentation: the action of the same name does the work."""
+    """Fail with an explanation: this module only holds the documentation of the action of the same name."""
     module = AnsibleModule(argument_spec=ARGUMENT_SPEC)
     module.fail_json(msg="atlasdb.timelock.service_play is an action, and runs from a playbook's task only.")
 

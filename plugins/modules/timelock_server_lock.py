@@ -90,7 +90,7 @@ from ..module_utils.run.operation import run_module
 
 
 def main() -> None:
-    """Run the module."""
+    """Run the Ansible module that takes, checks or releases a run's lock on a TimeLock cluster."""
     run_module(ARGUMENT_SPEC, timelock_server_lock)
 
 

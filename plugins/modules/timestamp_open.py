@@ -46,7 +46,7 @@ from ..module_utils.run.operation import run_module
 
 
 def main() -> None:
-    """Run the module."""
+    """Run the Ansible module that opens a closed store to AtlasDB's own migration."""
     run_module(ARGUMENT_SPEC, timestamp_open)
 
 

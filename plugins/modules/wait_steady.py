@@ -35,7 +35,7 @@ ARGUMENT_SPEC = {"seconds": {"type": "int", "required": True}}
 
 
 def main() -> None:
-    """Say that this file is documentation: the action of the same name does the work."""
+    """Fail with an explanation: this module only holds the documentation of the action of the same name."""
     module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
     module.fail_json(msg="atlasdb.timelock.wait_steady is an action, and runs from a playbook's task only.")
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Files that are only in memory: the workers of a run share them, and no end of the run leaves one behind."""
+"""Anonymous in-memory files, which a run's workers share, and which leave nothing behind however the run ends."""
 
 from __future__ import annotations
 
@@ -13,8 +13,8 @@ import tempfile
 from typing import Any
 
 
-def open_in_memory() -> int:
-    """Open a file without a name, to which all forks of this process can append."""
+def open_memory_file() -> int:
+    """Open an anonymous file to which all forks of this process can append, and return its descriptor."""
     if hasattr(os, "memfd_create"):
         descriptor = os.memfd_create("atlasdb-timelock")
     else:
@@ -24,16 +24,16 @@ def open_in_memory() -> int:
     return descriptor
 
 
-def read_all(descriptor: int) -> bytes:
-    """Return all that the file has."""
+def read_whole_file(descriptor: int) -> bytes:
+    """Return the whole content of the open file ``descriptor``, without moving its offset."""
     return os.pread(descriptor, os.fstat(descriptor).st_size, 0)
 
 
-def append_note(descriptor: int, note: object) -> None:
-    """Append ``note`` as one line of JSON."""
-    os.write(descriptor, json.dumps(note).encode() + b"\n")
+def append_json_line(descriptor: int, value: object) -> None:
+    """Append ``value`` to the open file ``descriptor`` as one line of JSON."""
+    os.write(descriptor, json.dumps(value).encode() + b"\n")
 
 
-def read_notes(descriptor: int) -> list[Any]:
-    """Return the notes that were appended, without a last one that is still being written."""
-    return [json.loads(line) for line in read_all(descriptor).split(b"\n")[:-1]]
+def read_json_lines(descriptor: int) -> list[Any]:
+    """Return the parsed JSON lines of the open file ``descriptor``, without a last one that is still being written."""
+    return [json.loads(line) for line in read_whole_file(descriptor).split(b"\n")[:-1]]

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Find what keeps a playbook from running whole: --start-at-task, a condition on its import, or a host that has failed.
+"""Detects that only part of a playbook would run: by --start-at-task, a condition on its import, or a failed host.
 
 Tags need no check, since all tasks of a playbook have the same ones.
 """
@@ -20,15 +20,15 @@ from ..module_utils.planning.grouping import abbreviate_names
 from ..module_utils.refusal import Refusal
 from .ansible_insides.objects import find_running_task
 
-_MAY_CHANGE = re.compile(r"\bnow\(|\b(lookup|query|q)\((?!\s*['\"](ansible\.builtin\.)?env['\"])")
-_WARNING = (
+_VOLATILE_CONDITION = re.compile(r"\bnow\(|\b(lookup|query|q)\((?!\s*['\"](ansible\.builtin\.)?env['\"])")
+_VOLATILE_CONDITION_WARNING = (
     "Warning: the condition (when) of this playbook's import reads the clock or a lookup. Ansible evaluates it for"
     " each task, so the run ends in the middle if it turns false. Keep its value with set_fact in an earlier play."
 )
 
 
 def require_whole_playbook(results: Mapping[str, Mapping[str, Any] | None], has_first_play: bool) -> None:
-    """Raise a Refusal if the call has left out a part of the playbook, and warn if a condition may do so later.
+    """Raise a Refusal if --start-at-task or a condition skips part of the playbook; warn if one may do so later.
 
     ``results`` has what the first task of the plan has registered on each host.
     """
@@ -42,12 +42,12 @@ def require_whole_playbook(results: Mapping[str, Mapping[str, Any] | None], has_
     if (start := context.CLIARGS.get("start_at_task")) and (None in results.values() or not has_first_play):
         found = f"--start-at-task '{start}' leaves out the beginning of this playbook. Nothing was done."
         raise Refusal("plan-stale", found, "Leave that option out. A whole run goes on with an unfinished one.")
-    if any(_MAY_CHANGE.search(str(condition)) for condition in conditions):
+    if any(_VOLATILE_CONDITION.search(str(condition)) for condition in conditions):
         # Ansible would add a warning to the task's result, and shows none of an include.
-        Display().display(_WARNING, color=constants.COLOR_WARN, stderr=True)
+        Display().display(_VOLATILE_CONDITION_WARNING, color=constants.COLOR_WARN, stderr=True)
 
 
-def refuse_failed_hosts(hosts: Sequence[str]) -> Refusal:
+def build_failed_hosts_refusal(hosts: Sequence[str]) -> Refusal:
     """Return the refusal for ``hosts`` that Ansible has dropped before the playbook began."""
     found = f"Ansible leaves out {abbreviate_names(hosts)}: it failed, or was not reached, in an earlier play."
     return Refusal("node-unreachable", found, "Fix what that play says above, or run this playbook without it.")

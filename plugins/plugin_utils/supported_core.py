@@ -9,8 +9,8 @@ from __future__ import annotations
 from ansible.errors import AnsibleError
 from ansible.release import __version__
 
-OLDEST = "2.19"
-"""The same version as in meta/runtime.yml."""
+MIN_CORE_VERSION = "2.19"
+"""The oldest supported version of ansible-core, the same as in meta/runtime.yml."""
 
 
 def require_supported_core() -> None:
@@ -19,14 +19,16 @@ def require_supported_core() -> None:
     The actions' base modules call this on import, since the next import would fail on an older ansible-core. Every
     playbook loads one of them before it changes anything.
     """
-    if not is_at_least(OLDEST):
-        raise AnsibleError(f"The collection atlasdb.timelock needs ansible-core {OLDEST} or later, not {__version__}.")
+    if not is_core_at_least(MIN_CORE_VERSION):
+        raise AnsibleError(
+            f"The collection atlasdb.timelock needs ansible-core {MIN_CORE_VERSION} or later, not {__version__}."
+        )
 
 
-def is_at_least(release: str) -> bool:
-    """Return whether this ansible-core is ``release``, such as 2.21, or a later one."""
-    return _release(__version__) >= _release(release)
+def is_core_at_least(release: str) -> bool:
+    """Return whether the installed ansible-core is ``release``, such as 2.21, or a later one."""
+    return _parse_major_minor(__version__) >= _parse_major_minor(release)
 
 
-def _release(version: str) -> list[int]:
+def _parse_major_minor(version: str) -> list[int]:
     return [int(number) for number in version.split(".")[:2]]

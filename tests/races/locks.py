@@ -11,7 +11,7 @@ import multiprocessing
 from contextlib import closing, suppress
 from dataclasses import dataclass
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.course import MIGRATE, REVERSE
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.action_plan import MIGRATE, ROLL_BACK
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.checks.rollback import require_same_procedure
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
@@ -26,7 +26,7 @@ ANOTHERS = "what the record says is another's"
 
 def direction_of(operator: str, number: int) -> str:
     """Where an operator goes in a race: bob back in every other one."""
-    return REVERSE if operator == OPERATORS[1] and number % 2 else MIGRATE
+    return ROLL_BACK if operator == OPERATORS[1] and number % 2 else MIGRATE
 
 
 @dataclass
@@ -80,7 +80,7 @@ def tally(count: int, told: list[tuple]) -> Tally:
             wrong.append(f"race {number}: {ends}")
             continue
         wins[winners[0]] += 1
-        back += direction_of(winners[0], number) == REVERSE
+        back += direction_of(winners[0], number) == ROLL_BACK
         if ends[winners[0]] <= last:
             wrong.append(f"race {number}: epoch {ends[winners[0]]} after {last}")
         last = ends[winners[0]]

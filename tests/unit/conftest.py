@@ -22,5 +22,5 @@ def _errors_of_the_planner_fail_the_test():
         raise error
 
     planning = "ansible_collections.atlasdb.timelock.plugins.module_utils.planning"
-    with mock.patch(f"{planning}.internal_errors.refuse_for_error", raise_it):
+    with mock.patch(f"{planning}.internal_errors.refuse_for_exception", raise_it):
         yield

@@ -10,7 +10,7 @@ import ast
 import re
 from pathlib import Path
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import steps_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import list_procedure_steps
 
 ROOT = Path(__file__).parents[2]
 MODEL = (ROOT / "docs/model/handover.pml").read_text(encoding="utf-8")
@@ -53,8 +53,8 @@ def test_every_configuration_that_is_checked_is_explained():
 
 def test_the_models_steps_are_the_steps_of_the_handover():
     labels = re.findall(r"^(\w+):$", part("The handover"), re.MULTILINE)
-    assert [label for label in labels if label not in PLACES] == [*steps_of("migrate"), "put_back"]
-    assert all((STEPS / f"steps/{label}.yml").is_file() for label in steps_of("migrate"))
+    assert [label for label in labels if label not in PLACES] == [*list_procedure_steps("migrate"), "put_back"]
+    assert all((STEPS / f"steps/{label}.yml").is_file() for label in list_procedure_steps("migrate"))
 
 
 def test_the_models_effects_have_the_names_that_the_code_gives_them():

@@ -108,11 +108,11 @@ def test_no_task_decides_by_the_wording_of_a_message():
         "VARIABLE in result['found']",
         "' (line ' in found",
         "PATTERN.search(refusal.found)",
-        "do == remedies.NOT_LISTENING",
+        "do == remedies.CLOSED_PORT_REMEDY",
     ],
 )
 def test_each_way_to_read_a_message_is_noticed(expression):
-    tree = ast.parse(f"NOT_LISTENING = 'Nothing listens there. Start it now.'\n{expression}")
+    tree = ast.parse(f"CLOSED_PORT_REMEDY = 'Nothing listens there. Start it now.'\n{expression}")
     assert list(find_decisions(tree, find_sentences([tree]))) == [expression]
 
 

@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from ..findings import Finding
 from ..refusal import Refusal
 from .documents import Mapping, Node, Scalar, Sequence, at
-from .known_keys import CASSANDRA_RUNTIME_TYPES, Objection, Refused, objection
+from .known_keys import CASSANDRA_RUNTIME_TYPES, KeyFinding, UnsupportedKey, report_unsupported_key
 from .store_settings import (
     Options,
     StoreAddress,
@@ -165,15 +165,15 @@ def _server(item: Node, key: str) -> tuple:
     return found[1].strip("[]"), str(int(found[2]))
 
 
-def _judged(block: Mapping, servers: _Servers, version: str | None) -> Iterator[Objection]:
+def _judged(block: Mapping, servers: _Servers, version: str | None) -> Iterator[KeyFinding]:
     """Objections to keys whose values the collection cannot follow."""
     if isinstance(servers.hosts, list) and servers.cql_hosts and set(servers.cql_hosts) != set(servers.hosts):
-        other = Refused("names other hosts than thriftHosts, and AtlasDB passes it over", ("hosts", "port"))
-        yield objection("keyValueService.servers.cqlHosts", other)
+        other = UnsupportedKey("names other hosts than thriftHosts, and AtlasDB passes it over", ("hosts", "port"))
+        yield report_unsupported_key("keyValueService.servers.cqlHosts", other)
     translated = mapping_of(block, "addressTranslation", "keyValueService.addressTranslation")
     if translated and translated.entries and version and parse_version(version) < NO_TRANSLATION:
-        elsewhere = Refused("leads to other addresses than those that Cassandra names", ("hosts",), is_remark=True)
-        yield objection("keyValueService.addressTranslation", elsewhere)
+        elsewhere = UnsupportedKey("leads to other addresses than those that Cassandra names", ("hosts",), is_note=True)
+        yield report_unsupported_key("keyValueService.addressTranslation", elsewhere)
 
 
 def _flag(block: Mapping, key: str, option: str) -> bool | Finding | None:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The unified diff of two texts, in a time that grows with their length and not with its square."""
+"""Builds the unified diff of two texts, in a time that grows with their length and not with its square."""
 
 from __future__ import annotations
 
@@ -11,32 +11,35 @@ import difflib
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
-_MOST_PAIRS = 1_000_000
-"""difflib may compare each line with every other, more than once. It gets the texts that have at most so many pairs."""
+_MAX_LINE_PAIRS = 1_000_000
+"""The largest product of two texts' line counts that is left to difflib, which may compare all pairs repeatedly."""
 
 
-def diff_of(name: str, before: str, after: str) -> str:
-    """The unified diff of two texts that hold no secret."""
+def build_unified_diff(name: str, before: str, after: str) -> str:
+    """Return the unified diff of two texts, which must hold no secret."""
     old, new = before.splitlines(), after.splitlines()
-    matcher = difflib.SequenceMatcher if len(old) * len(new) <= _MOST_PAIRS else _ByUniqueLines
-    lines = [line for hunk in matcher(None, old, new).get_grouped_opcodes() for line in _lines(hunk, old, new)]
+    matcher = difflib.SequenceMatcher if len(old) * len(new) <= _MAX_LINE_PAIRS else _PatienceMatcher
+    lines = [line for hunk in matcher(None, old, new).get_grouped_opcodes() for line in _format_hunk(hunk, old, new)]
     return "".join(f"{line}\n" for line in (f"--- {name} before", f"+++ {name} after", *lines)) if lines else ""
 
 
-def _lines(hunk: Sequence[tuple[str, int, int, int, int]], old: list[str], new: list[str]) -> Iterator[str]:
-    yield f"@@ -{_span(hunk[0][1], hunk[-1][2])} +{_span(hunk[0][3], hunk[-1][4])} @@"
-    for how, old_start, old_end, new_start, new_end in hunk:
-        yield from (f"{' ' if how == 'equal' else '-'}{line}" for line in old[old_start:old_end])
-        if how != "equal":
+def _format_hunk(hunk: Sequence[tuple[str, int, int, int, int]], old: list[str], new: list[str]) -> Iterator[str]:
+    yield f"@@ -{_format_hunk_range(hunk[0][1], hunk[-1][2])} +{_format_hunk_range(hunk[0][3], hunk[-1][4])} @@"
+    for operation, old_start, old_end, new_start, new_end in hunk:
+        yield from (f"{' ' if operation == 'equal' else '-'}{line}" for line in old[old_start:old_end])
+        if operation != "equal":
             yield from (f"+{line}" for line in new[new_start:new_end])
 
 
-def _span(start: int, end: int) -> str:
+def _format_hunk_range(start: int, end: int) -> str:
     return str(end) if end - start == 1 else f"{start + (end > start)},{end - start}"
 
 
-class _ByUniqueLines(difflib.SequenceMatcher):  # type: ignore[type-arg]  # Python 3.8 takes no argument here
-    """Matches the lines that each text has once, and the equal lines around them: one round of the patience diff."""
+class _PatienceMatcher(difflib.SequenceMatcher):  # type: ignore[type-arg]  # Python 3.8 takes no argument here
+    """A fast matcher for large diffs: it pairs the lines that each text has once, and the equal lines around them.
+
+    This is one round of the patience diff.
+    """
 
     a: list[str]
     b: list[str]
@@ -44,7 +47,7 @@ class _ByUniqueLines(difflib.SequenceMatcher):  # type: ignore[type-arg]  # Pyth
     def get_matching_blocks(self) -> list[difflib.Match]:
         old, new = self.a, self.b
         blocks, old_at, new_at = [], 0, 0
-        for old_end, new_end in [(0, 0), *_in_order(_unique_pairs(old, new)), (len(old), len(new))]:
+        for old_end, new_end in [(0, 0), *_find_longest_increasing(_pair_unique_lines(old, new)), (len(old), len(new))]:
             if old_end < old_at or new_end < new_at:
                 continue
             back = 0
@@ -58,15 +61,15 @@ class _ByUniqueLines(difflib.SequenceMatcher):  # type: ignore[type-arg]  # Pyth
         return [*blocks, difflib.Match(len(old), len(new), 0)]
 
 
-def _unique_pairs(old: list[str], new: list[str]) -> list[tuple[int, int]]:
-    """The two numbers of each line that both texts have once, in the order of ``old``."""
+def _pair_unique_lines(old: list[str], new: list[str]) -> list[tuple[int, int]]:
+    """Return the old and the new line number of each line that occurs once in both texts, in the order of ``old``."""
     in_old, in_new = Counter(old), Counter(new)
     numbers = {line: number for number, line in enumerate(new) if in_old[line] == in_new[line] == 1}
     return [(number, numbers[line]) for number, line in enumerate(old) if line in numbers]
 
 
-def _in_order(pairs: list[tuple[int, int]]) -> list[tuple[int, int]]:
-    """The most ``pairs`` whose second numbers rise too."""
+def _find_longest_increasing(pairs: list[tuple[int, int]]) -> list[tuple[int, int]]:
+    """Return the longest subsequence of ``pairs`` whose second numbers increase."""
     lowest_ends: list[int] = []
     lengths = []
     for _old, new in pairs:

@@ -16,7 +16,7 @@ import re
 from dataclasses import dataclass, field
 
 from ..refusal import Refusal
-from ..sizes import CONFIGURATION
+from ..sizes import CONFIG_LIMIT
 
 try:
     import yaml
@@ -184,8 +184,8 @@ def parse(text: str, name: str = "The file") -> Document:
     if yaml is None:
         raise Refusal("controller-requirements", "The Python library PyYAML is missing.", "pip install PyYAML")
     size = len(text.encode(errors="replace"))
-    if size > CONFIGURATION.most:
-        raise Refusal("config-invalid", f"{name} {CONFIGURATION.exceeded_by(size)}.", "Make the file smaller.")
+    if size > CONFIG_LIMIT.max_bytes:
+        raise Refusal("config-invalid", f"{name} {CONFIG_LIMIT.describe_excess(size)}.", "Make the file smaller.")
     return _parsed(text, name, getattr(yaml, "CSafeLoader", yaml.SafeLoader))
 
 
@@ -272,8 +272,8 @@ class _Builder:
     def _count(self, alias: Alias) -> None:
         """Whoever reads a list of aliases reads the value of each."""
         self._repeated += len(alias.target.value) if isinstance(alias.target, Scalar) else 0
-        if self._repeated > CONFIGURATION.most:
-            found = f"The aliases up to {alias.place} stand for more than {CONFIGURATION.mebibytes} MiB of text."
+        if self._repeated > CONFIG_LIMIT.max_bytes:
+            found = f"The aliases up to {alias.place} stand for more than {CONFIG_LIMIT.mebibytes} MiB of text."
             raise Refusal("config-invalid", found, "Make the file smaller.")
 
     def _begin(self, node, event) -> None:

@@ -21,54 +21,54 @@ from .documents import Mapping, Scalar, at, is_null, resolved
 from .store_settings import given_of, is_unresolved
 from .versions import parse_version
 
-VARIABLE = "atlasdb_config_harmless_keys"
-NULL_IS_NO_TEXT = (0, 107, 0)
-_LEAVE_IT_OUT = "Take the key out of every node's file, or write what the service really uses in quotes."
-_WRITE_THEM_DOWN = "Write the keys that the service uses into the block itself, in every node's file."
+HARMLESS_KEYS_VARIABLE = "atlasdb_config_harmless_keys"
+PARSES_NULL_SINCE = (0, 107, 0)
+_REMOVE_NULL_ADVICE = "Take the key out of every node's file, or write what the service really uses in quotes."
+_INLINE_MERGE_ADVICE = "Write the keys that the service uses into the block itself, in every node's file."
 
 
 @dataclass(frozen=True)
-class Refused:
-    """A key that the collection cannot follow.
+class UnsupportedKey:
+    """A configuration key whose effect the collection cannot reproduce, with the reason.
 
-    ``why`` is the end of a sentence that begins with the key. An operator who gives all options of kvs that the key
-    ``decides`` has settled it. A key that ``is_remark`` decides only how a connection is made, and not where it leads.
+    ``reason`` is the end of a sentence that begins with the key. An operator who gives all options of kvs that the key
+    ``decides`` has settled it. A key that ``is_note`` decides only how a connection is made, and not where it leads.
     """
 
-    why: str
+    reason: str
     decides: tuple[str, ...] = ()
-    is_remark: bool = False
+    is_note: bool = False
 
 
 @dataclass(frozen=True)
-class Keys:
-    """The keys of one block.
+class BlockSchema:
+    """The known keys of one configuration block, grouped by what the collection does with them.
 
     ``followed`` are read, or judged by their value; ``ignored`` do not affect where the bound is. All others are
     refused, unless the list is not closed: a service may keep keys of its own in such a block. If their reader
-    ``skips_others``, those get a remark. ``within`` has the keys of nested blocks: one list, or one for each ``type``
-    that such a block can have. A block without a list is not looked into.
+    ``ignores_unknown`` keys, those get a note. ``nested`` has the schemas of nested blocks: one, or one for each
+    ``type`` that such a block can have. A block without a schema is not checked.
     """
 
     followed: tuple[str, ...] = ()
     ignored: tuple[str, ...] = ()
-    refused: dict[str, Refused] = field(default_factory=dict)
-    within: dict[str, Keys | dict[str, Keys]] = field(default_factory=dict)
+    refused: dict[str, UnsupportedKey] = field(default_factory=dict)
+    nested: dict[str, BlockSchema | dict[str, BlockSchema]] = field(default_factory=dict)
     is_closed: bool = True
-    skips_others: bool = False
+    ignores_unknown: bool = False
 
-    def inner(self, name: str, block: Mapping) -> Keys | None:
-        """The keys of ``block``, which stands under ``name``."""
-        found = self.within.get(name)
-        if not isinstance(found, dict):
-            return found
+    def get_nested_schema(self, name: str, block: Mapping) -> BlockSchema | None:
+        """Return the known keys of the nested ``block`` under ``name``, or None if it has no schema."""
+        schema = self.nested.get(name)
+        if not isinstance(schema, dict):
+            return schema
         kind = block.get("type")
-        return found.get(kind.value) if isinstance(kind, Scalar) else None
+        return schema.get(kind.value) if isinstance(kind, Scalar) else None
 
 
 @dataclass(frozen=True)
-class Objection:
-    """A ``problem`` with one ``key``, which is a full dotted path.
+class KeyFinding:
+    """A refusal or a note about one configuration ``key``, which is a full dotted path.
 
     It holds until the operator declares the key harmless or gives all options that the key ``decides``.
     """
@@ -77,69 +77,69 @@ class Objection:
     problem: Finding
     decides: tuple[str, ...] = ()
 
-    def is_settled(self, overrides: dict[str, Any]) -> bool:
-        """Whether the operator's ``overrides`` of kvs say all that the key decides."""
+    def is_overridden(self, overrides: dict[str, Any]) -> bool:
+        """Return whether the operator's ``overrides`` give every connection option that this key decides."""
         return bool(self.decides) and set(self.decides) <= set(given_of(overrides))
 
 
-def objections(block: Mapping, keys: Keys, version: str | None, path: str = "") -> Iterator[Objection]:
-    """Objections to the keys of ``block`` and its nested blocks.
+def check_block_keys(block: Mapping, schema: BlockSchema, version: str | None, path: str = "") -> Iterator[KeyFinding]:
+    """Yield a finding for each unknown, unsupported or misread key of ``block`` and its nested blocks.
 
     ``path`` is the block's path with a trailing dot. ``version`` is the client's, None for the newest.
     """
-    yield from objections_to(block.names(), keys, path, block)
+    yield from check_key_names(block.names(), schema, path, block)
     for name in block.names():
         entry = block.entry(name)
         value = resolved(entry.value) if entry else None
-        if name in keys.followed and isinstance(value, Scalar) and is_null(value) and _is_text(value, version):
+        if name in schema.followed and isinstance(value, Scalar) and is_null(value) and _reads_null_as_text(value, version):
             found = f"{path}{name} is {value.value}, which AtlasDB takes for a text before 0.107.0{at(value)}."
-            yield Objection(f"{path}{name}", Finding("config-invalid", found, _LEAVE_IT_OUT))
-        inner = keys.inner(name, value) if isinstance(value, Mapping) else None
+            yield KeyFinding(f"{path}{name}", Finding("config-invalid", found, _REMOVE_NULL_ADVICE))
+        inner = schema.get_nested_schema(name, value) if isinstance(value, Mapping) else None
         if isinstance(value, Mapping) and inner is not None:
-            yield from objections(value, inner, version, f"{path}{name}.")
+            yield from check_block_keys(value, inner, version, f"{path}{name}.")
 
 
-def _is_text(null: Scalar, version: str | None) -> bool:
-    """Whether AtlasDB's parser reads this ``null`` as literal text."""
-    return bool(null.value and version) and parse_version(version or "") < NULL_IS_NO_TEXT
+def _reads_null_as_text(null: Scalar, version: str | None) -> bool:
+    """Return whether this ``version`` of AtlasDB reads the YAML ``null`` as literal text."""
+    return bool(null.value and version) and parse_version(version or "") < PARSES_NULL_SINCE
 
 
-def objections_to(
-    names: Iterable[str], keys: Keys, path: str, block: Mapping | None = None
-) -> Iterator[Objection]:
-    """Objections to the key ``names`` alone. ``block`` is the mapping that holds them, if any."""
+def check_key_names(
+    names: Iterable[str], schema: BlockSchema, path: str, block: Mapping | None = None
+) -> Iterator[KeyFinding]:
+    """Yield a finding for each unknown or unsupported key in ``names``. ``block`` is their mapping, if any."""
     for name in names:
         key = path + name
         entry = block.entry(name) if block else None
-        place = at(entry.key) if entry else ""
+        position = at(entry.key) if entry else ""
         if name == "<<":
-            found = f"The configuration has {key}, and AtlasDB does not merge what it stands for{place}."
-            yield Objection(key, Finding("config-invalid", found, _WRITE_THEM_DOWN))
-        elif name in keys.refused:
-            yield objection(key, keys.refused[name])
-        elif keys.is_closed and name not in keys.followed and name not in keys.ignored:
+            found = f"The configuration has {key}, and AtlasDB does not merge what it stands for{position}."
+            yield KeyFinding(key, Finding("config-invalid", found, _INLINE_MERGE_ADVICE))
+        elif name in schema.refused:
+            yield report_unsupported_key(key, schema.refused[name])
+        elif schema.is_closed and name not in schema.followed and name not in schema.ignored:
             shown = path + key_name(name)
-            is_remark = keys.skips_others and not is_unresolved(name)
-            who = "PostgreSQL's driver 42.7 ignores" if is_remark else "the collection does not know"
-            found = f"The configuration has {shown}, a key that {who}{place}."
-            do = f"Correct its name. If the key decides neither store nor namespace, put {shown} into {VARIABLE}."
-            yield Objection(key, Finding("config-invalid", found, do, NOTE if is_remark else REFUSAL))
+            is_note = schema.ignores_unknown and not is_unresolved(name)
+            who = "PostgreSQL's driver 42.7 ignores" if is_note else "the collection does not know"
+            found = f"The configuration has {shown}, a key that {who}{position}."
+            do = f"Correct its name. If the key decides neither store nor namespace, put {shown} into {HARMLESS_KEYS_VARIABLE}."
+            yield KeyFinding(key, Finding("config-invalid", found, do, NOTE if is_note else REFUSAL))
 
 
-def objection(key: str, refused: Refused) -> Objection:
-    """The objection to a ``key`` that the collection cannot follow."""
-    do = f"If that changes neither store nor namespace, put {key} into {VARIABLE}."
-    if refused.decides:
-        do = f"Give {' and '.join(refused.decides)} with atlasdb_kvs_overrides, as it is for the service."
-    problem = Finding("config-store-unsupported", f"{key} {refused.why}.", do, NOTE if refused.is_remark else REFUSAL)
-    return Objection(key, problem, refused.decides)
+def report_unsupported_key(key: str, unsupported: UnsupportedKey) -> KeyFinding:
+    """Return the finding, with its advice, for a configuration ``key`` that the collection does not support."""
+    do = f"If that changes neither store nor namespace, put {key} into {HARMLESS_KEYS_VARIABLE}."
+    if unsupported.decides:
+        do = f"Give {' and '.join(unsupported.decides)} with atlasdb_kvs_overrides, as it is for the service."
+    problem = Finding("config-store-unsupported", f"{key} {unsupported.reason}.", do, NOTE if unsupported.is_note else REFUSAL)
+    return KeyFinding(key, problem, unsupported.decides)
 
 
 # PostgreSQL
 
-_LOCKED_KEY = Refused("is for a client key that the collection cannot open", ("client_cert",), is_remark=True)
+_ENCRYPTED_CLIENT_KEY = UnsupportedKey("is for a client key that the collection cannot open", ("client_cert",), is_note=True)
 
-PARAMETERS = Keys(
+DRIVER_PARAMETERS = BlockSchema(
     followed=(
         "channelBinding", "currentSchema", "gssEncMode", "options", "password", "ssl", "sslcert", "sslfactory",
         "sslkey", "sslmode", "sslrootcert", "targetServerType", "user",
@@ -162,26 +162,26 @@ PARAMETERS = Keys(
         "cloudSqlInstance", "socketFactoryArg",
     ),
     refused={
-        "PGDBNAME": Refused("decides the database, whatever dbName says", ("database",)),
-        "PGHOST": Refused("decides the server, whatever host says", ("hosts",)),
-        "PGPORT": Refused("decides the port, whatever port says", ("port",)),
-        "authenticationPluginClassName": Refused("gives the service another password", ("password",), is_remark=True),
-        "dbname": Refused("decides the database, whatever dbName says", ("database",)),
-        "host": Refused("decides the server, whatever else names one", ("hosts",)),
-        "port": Refused("decides the port, whatever else names one", ("port",)),
-        "service": Refused("takes settings from a file on the node"),
-        "socketFactory": Refused("decides the server, whatever host says", ("hosts",)),
-        "sslpassword": _LOCKED_KEY,
-        "sslpasswordcallback": _LOCKED_KEY,
+        "PGDBNAME": UnsupportedKey("decides the database, whatever dbName says", ("database",)),
+        "PGHOST": UnsupportedKey("decides the server, whatever host says", ("hosts",)),
+        "PGPORT": UnsupportedKey("decides the port, whatever port says", ("port",)),
+        "authenticationPluginClassName": UnsupportedKey("gives the service another password", ("password",), is_note=True),
+        "dbname": UnsupportedKey("decides the database, whatever dbName says", ("database",)),
+        "host": UnsupportedKey("decides the server, whatever else names one", ("hosts",)),
+        "port": UnsupportedKey("decides the port, whatever else names one", ("port",)),
+        "service": UnsupportedKey("takes settings from a file on the node"),
+        "socketFactory": UnsupportedKey("decides the server, whatever host says", ("hosts",)),
+        "sslpassword": _ENCRYPTED_CLIENT_KEY,
+        "sslpasswordcallback": _ENCRYPTED_CLIENT_KEY,
     },
-    skips_others=True,
+    ignores_unknown=True,
 )  # fmt: skip
-"""What PostgreSQL's driver takes: in ``connectionParameters``, in ``hikariProperties``, and after the ? of ``url``."""
+"""The parameters that PostgreSQL's driver takes in ``connectionParameters``, ``hikariProperties`` or ``url``."""
 
-IN_URL_ALONE = ("PGDBNAME", "PGHOST", "PGPORT", "dbname", "host", "port", "service")
+URL_ONLY_PARAMETERS = ("PGDBNAME", "PGHOST", "PGPORT", "dbname", "host", "port", "service")
 """The parameters that have an effect only in ``url``, as long as the URL names a server and a database."""
 
-CONNECTION = Keys(
+CONNECTION_KEYS = BlockSchema(
     followed=(
         "connectionParameters", "dbLogin", "dbName", "dbPassword", "driverClass", "hikariProperties", "host", "port",
         "testQuery", "type", "url",
@@ -194,7 +194,7 @@ CONNECTION = Keys(
     ),
 )  # fmt: skip
 
-DDL = Keys(
+DDL_KEYS = BlockSchema(
     followed=("tablePrefix", "type"),
     ignored=(
         "compactInterval", "fetchBatchSize", "metadataTable", "mutationBatchCount", "mutationBatchSizeBytes",
@@ -202,20 +202,20 @@ DDL = Keys(
     ),
 )  # fmt: skip
 
-RELATIONAL = Keys(
+RELATIONAL_KEYS = BlockSchema(
     followed=("connection", "ddl", "namespace", "type"),
     ignored=(
         "concurrentGetRangesThreadPoolSize", "defaultGetRangesConcurrency",
         "enableNamespaceDeletionDangerousIKnowWhatIAmDoing", "sharedResourcesConfig",
     ),
-    within={"connection": {"postgres": CONNECTION}, "ddl": {"postgres": DDL}},
+    nested={"connection": {"postgres": CONNECTION_KEYS}, "ddl": {"postgres": DDL_KEYS}},
 )  # fmt: skip
 
-RELATIONAL_RUNTIME = Keys(followed=("dbPassword", "type"))
+RELATIONAL_RUNTIME_KEYS = BlockSchema(followed=("dbPassword", "type"))
 
 # Cassandra
 
-CASSANDRA = Keys(
+CASSANDRA_KEYS = BlockSchema(
     followed=(
         "addressTranslation", "credentials", "enableEndpointVerification", "keyspace", "servers", "ssl",
         "sslConfiguration", "type",
@@ -234,44 +234,44 @@ CASSANDRA = Keys(
         "timeBetweenConnectionEvictionRunsSeconds", "timeoutOnConnectionBorrow", "timeoutOnConnectionClose",
         "timestampsGetterBatchSize", "unresponsiveHostBackoffTimeSeconds",
     ),
-    within={
-        "credentials": Keys(followed=("password", "username")),
-        "servers": Keys(
+    nested={
+        "credentials": BlockSchema(followed=("password", "username")),
+        "servers": BlockSchema(
             followed=("cqlHosts", "cqlPort", "hosts", "thriftHosts", "thriftPort", "type"), ignored=("tuning",)
         ),
     },
 )  # fmt: skip
 
-CASSANDRA_RUNTIME = Keys(
+CASSANDRA_RUNTIME_KEYS = BlockSchema(
     followed=("servers", "type"),
     ignored=(
         "cellLoadingConfig", "conservativeRequestExceptionHandler", "fetchBatchCount", "fetchReadLimitPerRow",
         "mutationBatchCount", "mutationBatchSizeBytes", "numberOfRetriesOnAllHosts", "numberOfRetriesOnSameHost",
         "replicationFactor", "sweepReadThreads", "tracing", "unresponsiveHostBackoffTimeSeconds",
     ),
-    within={"servers": CASSANDRA.within["servers"]},
+    nested={"servers": CASSANDRA_KEYS.nested["servers"]},
 )  # fmt: skip
 
 CASSANDRA_RUNTIME_TYPES = ("cassandra", "CassandraKeyValueServiceRuntimeConfig")
 
-STORES = {"cassandra": CASSANDRA, "relational": RELATIONAL}
+STORE_KEYS_BY_TYPE = {"cassandra": CASSANDRA_KEYS, "relational": RELATIONAL_KEYS}
 """The keys of ``keyValueService`` in the install configuration, by its ``type``."""
 
-RUNTIME_STORES = {"relational": RELATIONAL_RUNTIME, **dict.fromkeys(CASSANDRA_RUNTIME_TYPES, CASSANDRA_RUNTIME)}
+RUNTIME_STORE_KEYS_BY_TYPE = {"relational": RELATIONAL_RUNTIME_KEYS, **dict.fromkeys(CASSANDRA_RUNTIME_TYPES, CASSANDRA_RUNTIME_KEYS)}
 """The keys of ``keyValueService`` in the runtime configuration, where a block of any other type is ignored."""
 
 # The enclosing blocks
 
-_OTHER_DATA = Refused("keeps the service's data in a second store, of which the collection sees nothing")
+_SECOND_STORE = UnsupportedKey("keeps the service's data in a second store, of which the collection sees nothing")
 
-INSTALL = Keys(
+INSTALL_KEYS = BlockSchema(
     followed=("namespace",),
-    refused={"dataKeyValueService": _OTHER_DATA, "transactionKeyValueService": _OTHER_DATA},
-    within={"keyValueService": STORES},
+    refused={"dataKeyValueService": _SECOND_STORE, "transactionKeyValueService": _SECOND_STORE},
+    nested={"keyValueService": STORE_KEYS_BY_TYPE},
     is_closed=False,
 )
-RUNTIME = Keys(
-    refused={"dataKeyValueService": _OTHER_DATA, "transactionKeyValueService": _OTHER_DATA},
-    within={"keyValueService": RUNTIME_STORES},
+RUNTIME_KEYS = BlockSchema(
+    refused={"dataKeyValueService": _SECOND_STORE, "transactionKeyValueService": _SECOND_STORE},
+    nested={"keyValueService": RUNTIME_STORE_KEYS_BY_TYPE},
     is_closed=False,
 )

@@ -12,7 +12,7 @@ from ..findings import Finding
 from ..refusal import Refusal
 from .blocks import Block
 from .documents import Mapping, Scalar, at
-from .driver_settings import PATH, DriverSettings, driver_settings
+from .driver_settings import CONNECTION_KEY_PREFIX, DriverSettings, read_driver_settings
 from .plans import Plan
 from .store_settings import is_unresolved, told
 from .values import mapping_of, text_of
@@ -44,7 +44,7 @@ def login_of(key_value_service: Mapping, runtime: Mapping | None = None) -> str 
     inner = mapping_of(key_value_service, block, block) if block else None
     if inner is None:
         return None
-    login = driver_settings(inner, runtime, None).get("user") if kind == "relational" else told(inner, name, block)
+    login = read_driver_settings(inner, runtime, None).get("user") if kind == "relational" else told(inner, name, block)
     return None if isinstance(login, Finding) or is_unresolved(login) else login
 
 
@@ -65,7 +65,7 @@ def put_login(install: Plan, block: Block, runtime: Plan | None, runtime_block: 
     of_runtime = _of_runtime(runtime_block)
     secret_at = of_runtime if of_runtime and of_runtime.node.get(password) is not None else inner
     there = told(inner.node, login, name), told(secret_at.node, password, name)
-    settings = driver_settings(inner.node, of_runtime and of_runtime.node, None) if name == "connection" else None
+    settings = read_driver_settings(inner.node, of_runtime and of_runtime.node, None) if name == "connection" else None
     if settings:
         there = settings.get("user"), settings.get("password")
     is_encrypted = is_unresolved(there[1])
@@ -109,11 +109,11 @@ def put_password_back(runtime: Plan, block: Block, former: Block) -> None:
 
 def _require_own_login(connection: Block, settings: DriverSettings) -> None:
     """Refuse where the driver of PostgreSQL takes its login from elsewhere, so that another dbLogin changes nothing."""
-    keys = {"user": f"{PATH}dbLogin", "password": f"{PATH}dbPassword"}
+    keys = {"user": f"{CONNECTION_KEY_PREFIX}dbLogin", "password": f"{CONNECTION_KEY_PREFIX}dbPassword"}
     used = {name: settings.parameters[name].key for name in keys if name in settings.parameters}
     other = [key for name, key in used.items() if key != keys[name]]
     if is_unresolved(told(connection.node, "url", "connection")):
-        other = [f"{PATH}url, which only the service itself can resolve"]
+        other = [f"{CONNECTION_KEY_PREFIX}url, which only the service itself can resolve"]
     if other or connection.node.get("hikariProperties") is not None:
         found = f"The service takes its login from {' and '.join(other) or 'hikariProperties'}, not from dbLogin."
         raise Refusal("config-invalid", found, "Give the whole file with atlasdb_config_template, with the new login.")

@@ -13,9 +13,9 @@ from dataclasses import asdict
 from typing import cast
 
 from ..findings import Finding, FindingData
-from ..look import Change, ConfigFiles, Content, NodeInfo, NodeLook, TimelockInConfig
 from ..node.files.switching import SWITCHED
 from ..refusal import CODES, Refusal
+from ..snapshot import ConfigContents, ConfigFiles, NodeInfo, NodeSnapshot, PlannedConfigChange, TimelockInConfig
 from .blocks import runtime_block_text
 from .logins import NewLogin
 from .reading import EMBEDDED, LEADER, TIMELOCK, ClientConfig, read_config
@@ -96,7 +96,7 @@ class NodeConfig:
             if found is None:
                 continue
             if found.get("refusal"):
-                raise Refusal.of(found["refusal"])
+                raise Refusal.from_data(found["refusal"])
             if not found["exists"] or found["content_b64"] is None:
                 why = found.get("error") or f"{found['path']} does not exist, or cannot be read."
                 do = f"Correct {variable}. If it is right, let Ansible read the file: set ansible_become."
@@ -214,9 +214,9 @@ _CONTENT = ("files", "kept_content_b64", "embedded", "environment", "in_pod")
 """The keys of a node module's result that hold the files' text, which no plan needs."""
 
 
-def describe(probe: NodeInfo, options: dict, rendered: str | None = None) -> NodeLook:
+def describe(probe: NodeInfo, options: dict, rendered: str | None = None) -> NodeSnapshot:
     """What the result of client_config_info says of the files. ``rendered`` as in NodeConfig."""
-    look: NodeLook = {
+    look: NodeSnapshot = {
         "config": None,
         "digest": None,
         "kvs": None,
@@ -224,7 +224,7 @@ def describe(probe: NodeInfo, options: dict, rendered: str | None = None) -> Nod
         "anew": None,
         "planned": {"diff": "", "changed": False, "files": []},
         "probe": cast("NodeInfo", {key: one for key, one in probe.items() if key not in (*_CONTENT, "invocation")}),
-        "content": cast(Content, {key: one for key, one in probe.items() if key in _CONTENT}),
+        "content": cast(ConfigContents, {key: one for key, one in probe.items() if key in _CONTENT}),
     }
     try:
         node = NodeConfig(probe, options, rendered)
@@ -302,7 +302,7 @@ def _compare_with_pod(template: ClientConfig, probe: NodeInfo, options: dict) ->
     return sorted(key for key in {*given, *found}.difference(unknown) if given.get(key) != found.get(key))
 
 
-def info_of(look: NodeLook) -> NodeInfo:
+def info_of(look: NodeSnapshot) -> NodeInfo:
     """The result of node_info that ``describe`` has taken apart."""
     return cast("NodeInfo", {**look["probe"], **look["content"]})
 
@@ -313,7 +313,7 @@ def diff_to_show(diff: str, probe: NodeInfo) -> str:
     return "".join(line for line in diff.splitlines(keepends=True) if not (is_secret and line.startswith(" ")))
 
 
-def _anew(node: NodeConfig, probe: NodeInfo) -> Change:
+def _anew(node: NodeConfig, probe: NodeInfo) -> PlannedConfigChange:
     """What a switched node would get now. Its ``problems`` count only if it has not come to serve."""
     try:
         new = node.anew()

@@ -10,10 +10,17 @@ import re
 from collections.abc import Callable, Iterator
 
 from ..findings import Finding
-from ..stores.postgres.settings import JUDGED
+from ..stores.postgres.settings import CHECKED_SETTINGS
 from .documents import Mapping
-from .driver_settings import DEFAULT_PORT, PATH, UNKNOWN_PATH, DriverSettings, Setting, driver_settings
-from .known_keys import Objection, Refused, objection
+from .driver_settings import (
+    CONNECTION_KEY_PREFIX,
+    DEFAULT_PORT,
+    UNKNOWN_SEARCH_PATH,
+    DriverParameter,
+    DriverSettings,
+    read_driver_settings,
+)
+from .known_keys import KeyFinding, UnsupportedKey, report_unsupported_key
 from .store_settings import Options, StoreAddress, given_of, is_unresolved, told, wants_all_verified, wrong_port
 from .versions import parse_version
 
@@ -54,7 +61,7 @@ def postgres_address(
     if overrides.get("sslmode") not in (None, *MODES):
         found = f"sslmode in atlasdb_kvs_overrides is {overrides['sslmode']}, which PostgreSQL does not know."
         return StoreAddress(None, [Finding("config-invalid", found, f"It may be {', '.join(MODES)}.")])
-    settings = driver_settings(connection, runtime, version)
+    settings = read_driver_settings(connection, runtime, version)
     user, tls = settings.get("user"), _tls(settings, overrides)
     said = {
         **_server(settings, given_of(overrides)),
@@ -67,13 +74,13 @@ def postgres_address(
     # A login that only the service can resolve may be the same as the operator's override.
     service_user = overrides.get("user") if isinstance(user, Finding) or is_unresolved(user) else user
     if service_user is not user and path is None and not overrides.get("service_user"):
-        path = UNKNOWN_PATH
+        path = UNKNOWN_SEARCH_PATH
     own = _own_settings(settings.get("options"))
     known = {"service_user": service_user, "search_path": path, "service_settings": own or None, **tls}
     said.update({key: value for key, value in known.items() if value is not None})
-    objections = (*settings.objections, *_judged(connection, settings, tls["sslmode"], overrides, version))
+    objections = (*settings.key_findings, *_judged(connection, settings, tls["sslmode"], overrides, version))
     called = {
-        option: settings.parameters[name].key[len(PATH) :]
+        option: settings.parameters[name].key[len(CONNECTION_KEY_PREFIX) :]
         for option, name in _PARAMETERS.items()
         if name in settings.parameters
     }
@@ -133,47 +140,50 @@ def _is_on(ssl: str) -> bool:
 
 def _judged(
     connection: Mapping, settings: DriverSettings, mode: object, overrides: dict, version: str | None
-) -> Iterator[Objection]:
+) -> Iterator[KeyFinding]:
     """Objections to keys whose values the collection cannot follow."""
     is_strict = mode in MODES[3:] and not {"sslmode", "validate_certs"} & set(given_of(overrides))
     target = settings.parameters.get("targetServerType")
-    of_atlasdb = target is not None and target.key.startswith(f"{PATH}connectionParameters")
+    of_atlasdb = target is not None and target.key.startswith(f"{CONNECTION_KEY_PREFIX}connectionParameters")
     is_forced = of_atlasdb and (not version or parse_version(version) >= PRIMARY_SINCE)
-    judgements: dict[str, tuple[Callable[[str], bool], Refused]] = {
+    judgements: dict[str, tuple[Callable[[str], bool], UnsupportedKey]] = {
         "driverClass": (
             lambda name: name != DRIVER,
-            Refused("is another driver than PostgreSQL's own, and may lead elsewhere", ("hosts", "database")),
+            UnsupportedKey("is another driver than PostgreSQL's own, and may lead elsewhere", ("hosts", "database")),
         ),
         "testQuery": (
             query_decides,
-            Refused("is more than a SELECT, and may decide where the service's tables are", ("search_path",)),
+            UnsupportedKey("is more than a SELECT, and may decide where the service's tables are", ("search_path",)),
         ),
-        "options": (options_decide, Refused("may decide where the service's tables are", ("search_path",))),
+        "options": (options_decide, UnsupportedKey("may decide where the service's tables are", ("search_path",))),
         "targetServerType": (
             lambda kind: len(settings.hosts) > 1 and not is_forced and kind not in ("primary", "master"),
-            Refused("may lead to another of the hosts than the primary", ("hosts",)),
+            UnsupportedKey("may lead to another of the hosts than the primary", ("hosts",)),
         ),
         "sslfactory": (
             lambda name: is_strict and not name.endswith(("LibPQFactory", "NonValidatingFactory")),
-            Refused("verifies the server in a way that the collection does not know", ("ca_path",), is_remark=True),
+            UnsupportedKey(
+                "verifies the server in a way that the collection does not know", ("ca_path",), is_note=True
+            ),
         ),
         "channelBinding": (
             _is_required,
-            Refused("asks for a proof that the collection does not", ("sslmode",), is_remark=True),
+            UnsupportedKey("asks for a proof that the collection does not", ("sslmode",), is_note=True),
         ),
         "gssEncMode": (
             _is_required,
-            Refused("asks for an encryption that the collection has not", ("sslmode",), is_remark=True),
+            UnsupportedKey("asks for an encryption that the collection has not", ("sslmode",), is_note=True),
         ),
     }
     of_connection = {
-        name: Setting(PATH + name, told(connection, name, "connection")) for name in ("driverClass", "testQuery")
+        name: DriverParameter(CONNECTION_KEY_PREFIX + name, told(connection, name, "connection"))
+        for name in ("driverClass", "testQuery")
     }
     for name, setting in {**settings.parameters, **of_connection}.items():
         if name in judgements and setting.value is not None:
             speaks_against, refused = judgements[name]
             if isinstance(setting.value, Finding) or speaks_against(setting.value):
-                yield objection(setting.key, refused)
+                yield report_unsupported_key(setting.key, refused)
 
 
 def _is_required(value: str) -> bool:
@@ -206,7 +216,7 @@ def options_decide(options: str) -> bool:
 def _own_settings(options: str | Finding | None) -> dict[str, str]:
     """Those of the settings that a plan judges which the service sets for itself, whatever the server has."""
     found = (_settings_in(options) if isinstance(options, str) else None) or {}
-    return {name: found[name] for name in JUDGED if name in found and not is_unresolved(found[name])}
+    return {name: found[name] for name in CHECKED_SETTINGS if name in found and not is_unresolved(found[name])}
 
 
 def query_decides(query: str) -> bool:

@@ -10,17 +10,17 @@ from collections.abc import Collection
 from dataclasses import dataclass, field, replace
 
 from ..findings import Finding
-from ..look import ServiceRoute, Shared
 from ..node.files.names import is_hold
 from ..refusal import Refusal
+from ..snapshot import ServiceRoute, SharedServiceSettings
 from ..timelock.servers import majority
 from .blocks import Block, find_install, find_runtime
 from .documents import Mapping, at, is_placeholder, parse
-from .java_options import apply_java_options, objections_to_options
-from .known_keys import INSTALL, RUNTIME, objections
+from .java_options import apply_java_options, check_java_options
+from .known_keys import INSTALL_KEYS, RUNTIME_KEYS, check_block_keys
 from .logins import login_of
 from .namespaces import namespace_of
-from .service_route import service_route
+from .service_route import read_service_route
 from .store_address import store_address
 from .store_settings import drop_repeated
 from .values import mapping_of, text_of, texts_of
@@ -81,7 +81,7 @@ class ClientConfig:
     remote_timestamp_servers: list = field(default_factory=list)
     problems: list[Finding] = field(default_factory=list)
 
-    def shared(self) -> Shared:
+    def shared(self) -> SharedServiceSettings:
         """What the nodes of one service must agree on, without secrets and without what belongs to a single node."""
         other = (
             "password", "service_login", "service_user", "service_settings", "ca_path", "client_cert", "client_key",
@@ -189,19 +189,19 @@ def _read(
     found["problems"] += address.problems
     found["punch_interval"] = text_of(install, "punchIntervalMillis", "the AtlasDB block")
     against = [
-        *objections(install, INSTALL, version),
-        *(objections(runtime, RUNTIME, version) if runtime else ()),
+        *check_block_keys(install, INSTALL_KEYS, version),
+        *(check_block_keys(runtime, RUNTIME_KEYS, version) if runtime else ()),
         *address.objections,
-        *objections_to_options(options, in_file, found["store"]),
+        *check_java_options(options, in_file, found["store"]),
     ]
     found["harmless_keys"] = [one.key for one in against if one.key in harmless_keys]
     found["harmless_keys"] += [name for name in java_options if name in harmless_keys]
-    unsettled = [one for one in against if one.key not in harmless_keys and not one.is_settled(overrides)]
-    found["remarks"] = [one.problem.found for one in unsettled if not one.problem.refuses]
-    open_ = [one.problem for one in unsettled if one.problem.refuses]
+    unsettled = [one for one in against if one.key not in harmless_keys and not one.is_overridden(overrides)]
+    found["remarks"] = [one.problem.found for one in unsettled if not one.problem.is_refusal]
+    open_ = [one.problem for one in unsettled if one.problem.is_refusal]
     found["problems"] += open_
     found["kvs"] = None if open_ else address.kvs
-    found["way"] = service_route(kvs, of_runtime, version) if found["kvs"] else None
+    found["way"] = read_service_route(kvs, of_runtime, version) if found["kvs"] else None
 
 
 def _runtime(found: dict, document, runtime_text, name, runtime_root) -> Mapping | None:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from ..refusal import Refusal
-from ..sizes import CONFIGURATION
+from ..sizes import CONFIG_LIMIT
 from .blocks import Block, find_install, find_runtime
 from .documents import DEEPEST, Mapping, Node, Scalar, Sequence, at, is_null, parse, resolved
 from .edits import Unquoted
@@ -176,7 +176,7 @@ def _require_writable(node: Node) -> None:
         else:
             inner = one.items if isinstance(one, Sequence) else []
         size += len(one.value) if isinstance(one, Scalar) else _SIGNS_OF_AN_ITEM * len(inner)
-        if depth > DEEPEST or size > CONFIGURATION.most:
+        if depth > DEEPEST or size > CONFIG_LIMIT.max_bytes:
             raise unsafe(f"the former file's aliases stand for more than a configuration may have{at(node)}.")
         waiting += [(part, depth + 1) for part in inner]
 

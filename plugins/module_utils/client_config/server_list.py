@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from ..look import Shared
 from ..refusal import Refusal
+from ..snapshot import SharedServiceSettings
 from ..timelock.servers import in_order
 from .blocks import Block, find_install, find_runtime
 from .documents import Document, parse
@@ -28,51 +28,51 @@ def replace_servers(
     root: str | None = None,
     runtime_root: str | None = None,
     names: tuple[str, str] = FILE_NAMES,
-    **said: Any,
+    **options: Any,
 ) -> Transformed:
-    """The files with every list of TimeLock servers replaced by ``servers``, and otherwise unchanged.
+    """Return a node's configuration files with every list of TimeLock servers replaced by ``servers``.
 
-    Nothing changes for a node that has that list, or is not on TimeLock. ``said`` as for read_config. Raises Refusal
-    ``config-invalid`` for files that cannot be edited safely.
+    All else stays. So does a node that has that list, or is not on TimeLock. ``options`` are as for read_config. Raises
+    Refusal ``config-invalid`` for files that cannot be edited safely.
     """
-    where = {"root": root, "runtime_root": runtime_root, "names": names, **said}
-    before = read_config(install_text, runtime_text, **where)
+    read_options = {"root": root, "runtime_root": runtime_root, "names": names, **options}
+    before = read_config(install_text, runtime_text, **read_options)
     if before.timelock is None or before.mode != TIMELOCK or in_order(before.timelock.servers) == in_order(servers):
         return Transformed(install_text, runtime_text, [], "", [])
     documents = {"install": parse(install_text, names[0])}
     if runtime_text is not None:
         documents["runtime"] = parse(runtime_text, names[1])
-    plans = _planned(documents, servers, root, runtime_root)
+    plans = _plan_server_edits(documents, servers, root, runtime_root)
     after = carried_out(plans["install"]), carried_out(plans["runtime"]) if "runtime" in plans else None
-    _require_same_but_servers(before, read_config(*after, **where), servers)
+    _require_only_servers_changed(before, read_config(*after, **read_options), servers)
     summary = [f"servers {', '.join(servers)} instead of {', '.join(before.timelock.servers)}."]
     return Transformed.between((install_text, runtime_text), after, summary)
 
 
-def _planned(
+def _plan_server_edits(
     documents: dict[str, Document], servers: list[str], root: str | None, runtime_root: str | None
 ) -> dict[str, Plan]:
     plans = {name: Plan(document) for name, document in documents.items()}
-    of_runtime = "runtime" if "runtime" in documents else "install"
-    _put(plans["install"], find_install(documents["install"], root), "timelock", servers)
-    runtime = find_runtime(documents[of_runtime], runtime_root, of_runtime == "runtime")
+    runtime_file = "runtime" if "runtime" in documents else "install"
+    _plan_list_replacement(plans["install"], find_install(documents["install"], root), "timelock", servers)
+    runtime = find_runtime(documents[runtime_file], runtime_root, runtime_file == "runtime")
     if runtime is not None:
-        _put(plans[of_runtime], runtime, "timelockRuntime", servers)
+        _plan_list_replacement(plans[runtime_file], runtime, "timelockRuntime", servers)
     return plans
 
 
-def _put(plan: Plan, block: Block, name: str, servers: list[str]) -> None:
-    """Plan ``servers`` in place of those that stand under ``name`` in ``block``, if any do."""
+def _plan_list_replacement(plan: Plan, block: Block, name: str, servers: list[str]) -> None:
+    """Add an edit to ``plan`` that replaces the server list under ``name`` in ``block``, if there is one."""
     inner = mapping_of(block.node, name, name) if block.node is not None else None
     listed = mapping_of(inner, "serversList", "serversList") if inner is not None else None
     if listed is not None and texts_of(listed, "servers", "serversList"):
         plan.replace(block, listed, "servers", servers)
 
 
-def _require_same_but_servers(before: ClientConfig, after: ClientConfig, servers: list[str]) -> None:
+def _require_only_servers_changed(before: ClientConfig, after: ClientConfig, servers: list[str]) -> None:
     if after.problems:
         raise Refusal(after.problems[0].code, after.problems[0].found)
     listed = after.timelock.servers if after.timelock else []
-    rest: Shared = {**after.shared(), "timelock_servers": before.shared()["timelock_servers"]}
+    rest: SharedServiceSettings = {**after.shared(), "timelock_servers": before.shared()["timelock_servers"]}
     if in_order(listed) != in_order(servers) or rest != before.shared():
         raise unsafe("the outcome would be another configuration.")

@@ -11,7 +11,7 @@ from dataclasses import replace
 from ..findings import Finding
 from .cassandra_address import cassandra_address
 from .documents import Mapping, at
-from .known_keys import Refused, objection
+from .known_keys import UnsupportedKey, report_unsupported_key
 from .postgres_address import postgres_address
 from .store_settings import StoreAddress, is_unresolved
 from .values import mapping_of, text_of
@@ -19,7 +19,9 @@ from .values import mapping_of, text_of
 NOT_BUILT = ("oracle",)
 
 _SHARED = "sharedResourcesConfig"
-_OF_ANOTHER = Refused("lets the clients of a process share connections, whichever hikariProperties each of them has")
+_OF_ANOTHER = UnsupportedKey(
+    "lets the clients of a process share connections, whichever hikariProperties each of them has"
+)
 
 
 def store_address(
@@ -57,7 +59,9 @@ def store_address(
         runtime = None  # AtlasDB passes over a block of another type.
     address = postgres_address(connection, ddl, runtime, overrides, version)
     if block.get(_SHARED) and connection.get("hikariProperties"):
-        return replace(address, objections=(*address.objections, objection(f"keyValueService.{_SHARED}", _OF_ANOTHER)))
+        return replace(
+            address, objections=(*address.objections, report_unsupported_key(f"keyValueService.{_SHARED}", _OF_ANOTHER))
+        )
     return address
 
 

@@ -10,7 +10,7 @@ import re
 from collections.abc import Collection, Iterator
 
 from ..refusal import Refusal
-from .differences import diff_of
+from .differences import build_unified_diff
 from .documents import Document, Mapping, Node, Scalar, Sequence, parse
 from .logins import NewLogin
 from .reading import TIMELOCK, ClientConfig, read_config
@@ -101,7 +101,7 @@ def _scalars(node: Node | None) -> Iterator[Scalar]:
 
 
 def _diff(old_text: str, new: Document) -> str:
-    return diff_of("install", mask(old_text), masked(new))
+    return build_unified_diff("install", mask(old_text), masked(new))
 
 
 def _require_usable(after: ClientConfig) -> None:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""How a configuration lets its client connect to TimeLock: what stands in ``serversList`` beside the servers."""
+"""Reads the TLS and proxy settings with which a service connects to TimeLock, from its ``serversList`` block."""
 
 from __future__ import annotations
 
@@ -14,42 +14,46 @@ from .transform import SSL_OPTIONS
 from .values import mapping_of, text_of, text_read
 
 
-class Connection(NamedTuple):
-    """``ssl`` is the sslConfiguration, by AtlasDB's keys."""
+class TimelockClientSettings(NamedTuple):
+    """A service's TLS and proxy settings for TimeLock. ``ssl`` is the sslConfiguration, by AtlasDB's keys."""
 
     ssl: dict[str, str]
     has_proxy: bool
 
 
-def connection_of(install: str, runtime: str | None, root: str | None, runtime_root: str | None) -> Connection | None:
-    """The connection of the list that counts, which is the runtime block's if it has one; None if there is no list.
+def read_timelock_client_settings(
+    install: str, runtime: str | None, root: str | None, runtime_root: str | None
+) -> TimelockClientSettings | None:
+    """Return the TLS and proxy settings of the effective ``serversList``, or None if there is no such block.
 
-    Raises Refusal ``config-invalid``.
+    That of the runtime block wins. Raises Refusal ``config-invalid``.
     """
     if "serversList" not in f"{install}{runtime}":
         return None
     document = parse(install)
-    of_runtime = find_runtime(document if runtime is None else parse(runtime), runtime_root, runtime is not None)
-    listed = _listed(of_runtime.node if of_runtime else None, "timelockRuntime")
+    runtime_block = find_runtime(document if runtime is None else parse(runtime), runtime_root, runtime is not None)
+    listed = _find_servers_list(runtime_block.node if runtime_block else None, "timelockRuntime")
     if listed is None:
-        listed = _listed(find_install(document, root).node, "timelock")
+        listed = _find_servers_list(find_install(document, root).node, "timelock")
     if listed is None:
         return None
     proxy = mapping_of(listed, "proxyConfiguration", "proxyConfiguration")
     has_proxy = proxy is not None and (text_of(proxy, "type", "proxyConfiguration") or "").upper() != "DIRECT"
-    return Connection(_settings(mapping_of(listed, "sslConfiguration", "sslConfiguration")), has_proxy)
+    return TimelockClientSettings(
+        _read_ssl_settings(mapping_of(listed, "sslConfiguration", "sslConfiguration")), has_proxy
+    )
 
 
-def _listed(block: Mapping | None, name: str) -> Mapping | None:
+def _find_servers_list(block: Mapping | None, name: str) -> Mapping | None:
     inner = mapping_of(block, name, name) if block is not None else None
     return mapping_of(inner, "serversList", "serversList") if inner is not None else None
 
 
-def _settings(ssl: Mapping | None) -> dict[str, str]:
-    found = {}
+def _read_ssl_settings(ssl: Mapping | None) -> dict[str, str]:
+    settings = {}
     for option, key in SSL_OPTIONS.items():
         for spelling in (key, option.replace("_", "-")):
             value = ssl.get(spelling) if ssl is not None else None
             if isinstance(value, Scalar):
-                found[key] = text_read(value) or value.value
-    return found
+                settings[key] = text_read(value) or value.value
+    return settings

@@ -14,7 +14,7 @@ from ..node.files.names import is_hold
 from ..refusal import Refusal
 from ..timelock.servers import how_to_list, listed_as
 from .blocks import Block, find_install, find_runtime
-from .differences import diff_of
+from .differences import build_unified_diff
 from .documents import Document, Mapping, at, parse
 from .edits import edited
 from .logins import NewLogin, put_login
@@ -273,4 +273,4 @@ def _camel(key: str) -> str:
 
 def diff(name: str, before: Document, after: Document) -> str:
     """The unified diff of a file, without secrets."""
-    return diff_of(name, masked(before), masked(after))
+    return build_unified_diff(name, masked(before), masked(after))

@@ -13,17 +13,20 @@ from ..masking import MASK
 from .workload import Workload
 
 
-def patch_of(workload: Workload) -> str:
-    """Empty if the files are the deployed ones. It has only the changed lines, since the others may be a Secret's.
+def build_chart_patch(workload: Workload) -> str:
+    """Return a unified diff from the deployed configuration to the one that the run wrote; empty if they are equal.
 
-    Of several workloads with one file, only the first has a patch.
+    It has only the changed lines, since the others may be a Secret's. Of several workloads with one file, only the
+    first has a patch.
     """
     if any(sibling.name < workload.name for sibling in workload.siblings):
         return ""
-    switch, lines = workload.notes.switch, []
-    for key, deployed, new in zip(workload.keys, switch.deployed, switch.new) if switch else ():
+    switch, lines = workload.saved.switch, []
+    for key, deployed, new in zip(workload.config_keys, switch.deployed, switch.new) if switch else ():
         if deployed != new:
-            before, after = (mask(workload.text_of(one).decode()).splitlines(keepends=True) for one in (deployed, new))
+            before, after = (
+                mask(workload.get_file_by_hash(digest).decode()).splitlines(keepends=True) for digest in (deployed, new)
+            )
             lines += [f"# {key}\n", *difflib.unified_diff(before, after, f"a/{key.key}", f"b/{key.key}", n=0)]
     if any(MASK in line for line in lines):
         lines.insert(0, f"# Write the real value in the place of each {MASK}\n")

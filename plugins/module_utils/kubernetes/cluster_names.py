@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Which pods a name or an address leads to inside a cluster, as its DNS and its Services would have it."""
+"""Resolves a host name or an address to pods, as a cluster's DNS and Services would."""
 
 from __future__ import annotations
 
@@ -12,16 +12,16 @@ from typing import NamedTuple
 
 from ..addresses import spelled
 from ..findings import CLUSTER_ROUTE, Finding
-from .kubectl import Object
+from .kubectl import ApiObject
 
-_USUAL_DOMAIN = "cluster.local"
-_MOST_ALIASES = 8
+_DEFAULT_CLUSTER_DOMAIN = "cluster.local"
+_MAX_EXTERNAL_NAME_HOPS = 8
 
-Lister = Callable[[str, str, str], Sequence[Object]]
-"""The objects of a resource in a namespace that match a field selector, which may be empty. Raises Obstacle."""
+ObjectLister = Callable[[str, str, str], Sequence[ApiObject]]
+"""A function that lists a resource in a namespace, by a field selector that may be empty. Raises ClusterRouteError."""
 
 
-class Obstacle(Finding, Exception):
+class ClusterRouteError(Finding, Exception):
     """Why a connection into the cluster cannot be made, and what to do, both as sentences.
 
     It has no code: that depends on who wanted the connection.
@@ -42,131 +42,149 @@ class PodName(NamedTuple):
         return f"the pod {self.name} in {self.namespace}"
 
 
-class Target(NamedTuple):
-    """Where a connection arrives. Without a ``pod`` that is outside the cluster, and ``host`` may be a name."""
+class ConnectionTarget(NamedTuple):
+    """The host, port and pod at which a connection arrives. With no ``pod`` it is outside, and ``host`` may be a name."""
 
     host: str
     port: int
     pod: PodName | None = None
 
 
-class _Entry(NamedTuple):
-    """What a host stands for: its ``addresses``, and the ``service`` that translates them, if one does."""
+class _ResolvedHost(NamedTuple):
+    """The ``addresses`` to which a host name resolves, and the ``service`` whose ClusterIPs they are, if any."""
 
     addresses: list[str]
-    service: Object | None = None
+    service: ApiObject | None = None
 
 
-class ClusterNames:
-    """The Services and pods of some ``namespaces``, each given as NAME, or as NAME.svc.DOMAIN for an unusual domain.
+class ClusterResolver:
+    """Resolves host names and addresses to the Services and pods of some ``namespaces`` of a cluster.
 
-    A name of another domain may be that of another cluster, and so is outside. ``home`` gives the namespace of the pod
-    that has a name in its configuration, or None. Each list is read once. All methods raise Obstacle.
+    Each namespace is given as NAME, or as NAME.svc.DOMAIN for an unusual domain. A name of another domain may be that
+    of another cluster, and so is outside. ``home`` gives the namespace of the pod that has a name in its configuration,
+    or None. Each list is read once. All methods raise ClusterRouteError.
     """
 
-    def __init__(self, namespaces: Sequence[str], lister: Lister) -> None:
-        named = [one.lower().rstrip(".").partition(".svc.") for one in namespaces]
-        self._domains = {name: domain or _USUAL_DOMAIN for name, _svc, domain in named}
+    def __init__(self, namespaces: Sequence[str], lister: ObjectLister) -> None:
+        named = [namespace.lower().rstrip(".").partition(".svc.") for namespace in namespaces]
+        self._domains = {name: domain or _DEFAULT_CLUSTER_DOMAIN for name, _svc, domain in named}
         self._lister = lister
         self._lock = threading.Lock()
-        self._lists: dict[tuple[str, str, str], Sequence[Object]] = {}
+        self._lists: dict[tuple[str, str, str], Sequence[ApiObject]] = {}
 
-    def forget(self) -> None:
-        """Read anew from now on: a pod may have been replaced."""
+    def clear_cache(self) -> None:
+        """Drop the cached lists of Services, endpoints and pods, since a pod may have been replaced."""
         self._lists = {}
 
-    def addresses_of(self, host: str, home: Callable[[], str | None]) -> list[str] | str:
-        """The addresses that a pod gets for ``host``; or the name that it stands for outside the cluster."""
-        found = self._entry(host, home)
-        return found if isinstance(found, str) else found.addresses
+    def resolve_addresses(self, host: str, home: Callable[[], str | None]) -> list[str] | str:
+        """Return the addresses that a pod would get for ``host``, or the name that it has outside the cluster."""
+        resolved = self._resolve_host(host, home)
+        return resolved if isinstance(resolved, str) else resolved.addresses
 
-    def targets(self, host: str, port: int, home: Callable[[], str | None]) -> list[Target]:
-        """Where a pod's connection to ``port`` of ``host`` may arrive; never empty."""
-        found = self._entry(host, home)
-        if isinstance(found, str):
-            return [Target(found, port)]
-        if found.service:
-            targets = list(self._behind(found.service, port))
+    def find_targets(self, host: str, port: int, home: Callable[[], str | None]) -> list[ConnectionTarget]:
+        """Return the targets at which a pod's connection to ``host`` and ``port`` may arrive; never empty."""
+        resolved = self._resolve_host(host, home)
+        if isinstance(resolved, str):
+            return [ConnectionTarget(resolved, port)]
+        if resolved.service:
+            targets = list(self._list_service_targets(resolved.service, port))
         else:
-            targets = [Target(address, port, self._pod_at(address)) for address in found.addresses]
+            targets = [
+                ConnectionTarget(address, port, self._find_pod_by_address(address)) for address in resolved.addresses
+            ]
         if not targets:
-            raise Obstacle(f"No pod that is ready stands behind {host}.", "Bring its pods up.")
+            raise ClusterRouteError(f"No pod that is ready stands behind {host}.", "Bring its pods up.")
         return targets
 
-    def _entry(self, host: str, home: Callable[[], str | None]) -> _Entry | str:
-        for _alias in range(_MOST_ALIASES):
+    def _resolve_host(self, host: str, home: Callable[[], str | None]) -> _ResolvedHost | str:
+        for _alias in range(_MAX_EXTERNAL_NAME_HOPS):
             try:
-                return self._of_address(spelled(host))
+                return self._resolve_ip_address(spelled(host))
             except ValueError:
-                found = next(self._of_name(host.lower(), home), None)
-            if not isinstance(found, str):
-                return found or host
-            host = found
-        raise Obstacle(f"The Services of type ExternalName lead in a circle, through {host}.", "Correct them.")
+                resolved = next(self._resolve_dns_name(host.lower(), home), None)
+            if not isinstance(resolved, str):
+                return resolved or host
+            host = resolved
+        raise ClusterRouteError(f"The Services of type ExternalName lead in a circle, through {host}.", "Correct them.")
 
-    def _of_address(self, address: str) -> _Entry:
-        services = (one for namespace in self._domains for one in self._list("services", namespace))
-        return _Entry([address], next((one for one in services if address in _cluster_addresses(one)), None))
+    def _resolve_ip_address(self, address: str) -> _ResolvedHost:
+        services = (service for namespace in self._domains for service in self._list_cached("services", namespace))
+        return _ResolvedHost(
+            [address], next((service for service in services if address in _get_cluster_ips(service)), None)
+        )
 
-    def _of_name(self, name: str, home: Callable[[], str | None]) -> Iterator[_Entry | str]:
-        """What each spelling stands for that a pod's resolver would try, in its order."""
+    def _resolve_dns_name(self, name: str, home: Callable[[], str | None]) -> Iterator[_ResolvedHost | str]:
+        """Yield what ``name`` resolves to under each search domain that a pod's resolver would try, in order."""
         labels = name.split(".")
-        own = home() if len(labels) <= 2 and name != "localhost" else None
-        if own in self._domains:
-            yield from self._of_service(labels, own)
+        home_namespace = home() if len(labels) <= 2 and name != "localhost" else None
+        if home_namespace in self._domains:
+            yield from self._resolve_service_name(labels, home_namespace)
         for namespace, domain in self._domains.items():
             for ending in ("", ".svc", f".svc.{domain}", f".svc.{domain}."):
                 if name.endswith(suffix := f".{namespace}{ending}"):
-                    yield from self._of_service(name[: -len(suffix)].split("."), namespace)
+                    yield from self._resolve_service_name(name[: -len(suffix)].split("."), namespace)
 
-    def _of_service(self, labels: Sequence[str], namespace: str) -> Iterator[_Entry | str]:
-        """``labels`` are a Service's name, alone or after that of one of its pods."""
+    def _resolve_service_name(self, labels: Sequence[str], namespace: str) -> Iterator[_ResolvedHost | str]:
+        """Yield what a Service's name resolves to. ``labels`` are that name, alone or after one of its pods'."""
         *member, name = labels
-        for service in self._list("services", namespace) if len(member) <= 1 else ():
+        for service in self._list_cached("services", namespace) if len(member) <= 1 else ():
             if service["metadata"]["name"] != name:
                 continue
             if service["spec"].get("externalName") and not member:
                 yield service["spec"]["externalName"]
-            elif _cluster_addresses(service) and not member:
-                yield _Entry(_cluster_addresses(service), service)
+            elif _get_cluster_ips(service) and not member:
+                yield _ResolvedHost(_get_cluster_ips(service), service)
             else:
-                ready = [one for part in self._slices(service) for one in _ready(part)]
-                named = [one for one in ready if not member or member[0] in _host_names(one)]
-                yield _Entry(sorted({spelled(one["addresses"][0]) for one in named}))
+                ready = [
+                    endpoint for part in self._list_endpoint_slices(service) for endpoint in _list_ready_endpoints(part)
+                ]
+                named = [
+                    endpoint for endpoint in ready if not member or member[0] in _get_endpoint_host_names(endpoint)
+                ]
+                yield _ResolvedHost(sorted({spelled(endpoint["addresses"][0]) for endpoint in named}))
 
-    def _behind(self, service: Object, port: int) -> Iterator[Target]:
-        """A slice has the number that a named target port has in its pods."""
-        ports = {one["port"]: one.get("name", "") for one in service["spec"]["ports"] if one["protocol"] == "TCP"}
+    def _list_service_targets(self, service: ApiObject, port: int) -> Iterator[ConnectionTarget]:
+        """Yield the ready endpoints behind a Service's ``port``. Its slices have a named target port's number."""
+        ports = {
+            entry["port"]: entry.get("name", "") for entry in service["spec"]["ports"] if entry["protocol"] == "TCP"
+        }
         if port not in ports:
-            about, has = service["metadata"], ", ".join(map(str, ports)) or "none"
-            found = f"The Service {about['name']} in {about['namespace']} has no port {port}, but {has}."
-            raise Obstacle(found, "Correct the port, or add it to the Service.")
-        for part in self._slices(service):
-            for number in (one["port"] for one in part.get("ports") or [] if one.get("name", "") == ports[port]):
-                for address in sorted(spelled(one["addresses"][0]) for one in _ready(part)):
-                    yield Target(address, number, self._pod_at(address))
+            metadata, offered = service["metadata"], ", ".join(map(str, ports)) or "none"
+            found = f"The Service {metadata['name']} in {metadata['namespace']} has no port {port}, but {offered}."
+            raise ClusterRouteError(found, "Correct the port, or add it to the Service.")
+        for part in self._list_endpoint_slices(service):
+            for number in (entry["port"] for entry in part.get("ports") or [] if entry.get("name", "") == ports[port]):
+                for address in sorted(spelled(endpoint["addresses"][0]) for endpoint in _list_ready_endpoints(part)):
+                    yield ConnectionTarget(address, number, self._find_pod_by_address(address))
 
-    def _pod_at(self, address: str) -> PodName | None:
-        """A pod that has ended keeps its address in the API, while another one may have it."""
+    def _find_pod_by_address(self, address: str) -> PodName | None:
+        """Return the ready or running pod with this IP address, or None.
+
+        A pod that has ended keeps its address in the API, while another one may have it.
+        """
         for namespace in self._domains:
-            for endpoint in (one for part in self._list("endpointslices", namespace) for one in _ready(part)):
+            for endpoint in (
+                ready
+                for part in self._list_cached("endpointslices", namespace)
+                for ready in _list_ready_endpoints(part)
+            ):
                 pod = endpoint.get("targetRef", {})
                 if pod.get("kind") == "Pod" and address in map(spelled, endpoint["addresses"]):
                     return PodName(pod.get("namespace", namespace), pod["name"])
         for namespace in self._domains:
-            for one in self._list("pods", namespace, f"status.podIP={address},status.phase=Running"):
-                return PodName(namespace, one["metadata"]["name"])
+            for running_pod in self._list_cached("pods", namespace, f"status.podIP={address},status.phase=Running"):
+                return PodName(namespace, running_pod["metadata"]["name"])
         return None
 
-    def _slices(self, service: Object) -> list[Object]:
-        about = service["metadata"]
+    def _list_endpoint_slices(self, service: ApiObject) -> list[ApiObject]:
+        metadata = service["metadata"]
         return [
-            one
-            for one in self._list("endpointslices", about["namespace"])
-            if one["metadata"].get("labels", {}).get("kubernetes.io/service-name") == about["name"]
+            endpoint_slice
+            for endpoint_slice in self._list_cached("endpointslices", metadata["namespace"])
+            if endpoint_slice["metadata"].get("labels", {}).get("kubernetes.io/service-name") == metadata["name"]
         ]
 
-    def _list(self, resource: str, namespace: str, selector: str = "") -> Sequence[Object]:
+    def _list_cached(self, resource: str, namespace: str, selector: str = "") -> Sequence[ApiObject]:
         with self._lock:
             lists, key = self._lists, (resource, namespace, selector)
             if key not in lists:
@@ -174,16 +192,16 @@ class ClusterNames:
             return lists[key]
 
 
-def _cluster_addresses(service: Object) -> list[str]:
-    """Empty for a headless Service."""
-    return [spelled(one) for one in service["spec"].get("clusterIPs", []) if one != "None"]
+def _get_cluster_ips(service: ApiObject) -> list[str]:
+    """Return the ClusterIPs of a Service; none for a headless one."""
+    return [spelled(address) for address in service["spec"].get("clusterIPs", []) if address != "None"]
 
 
-def _ready(part: Object) -> list[Object]:
-    """The endpoints of a slice that get connections."""
-    endpoints = (part.get("endpoints") or []) if part["addressType"] != "FQDN" else []
-    return [one for one in endpoints if one.get("conditions", {}).get("ready", True)]
+def _list_ready_endpoints(endpoint_slice: ApiObject) -> list[ApiObject]:
+    """Return the endpoints of an EndpointSlice that are ready for connections."""
+    endpoints = (endpoint_slice.get("endpoints") or []) if endpoint_slice["addressType"] != "FQDN" else []
+    return [endpoint for endpoint in endpoints if endpoint.get("conditions", {}).get("ready", True)]
 
 
-def _host_names(endpoint: Object) -> tuple[str | None, str]:
+def _get_endpoint_host_names(endpoint: ApiObject) -> tuple[str | None, str]:
     return endpoint.get("hostname"), endpoint["addresses"][0].replace(".", "-").replace(":", "-")

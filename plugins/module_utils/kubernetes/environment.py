@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The variables of a workload's container, as far as its template shows them and the login may read them."""
+"""Computes a container's environment variables from its pod template, as far as the login may read their sources."""
 
 from __future__ import annotations
 
@@ -12,77 +12,95 @@ from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
 from ..refusal import Refusal
-from .kubectl import Object
-from .mounts import Key
+from .kubectl import ApiObject
+from .mounts import MountedKey
 from .workload import Workload
 
-_PARTS = re.compile(r"\$\$|\$\((?P<name>[^)]*)\)|[^$]+|\$")
-_OF_A_SERVICE = re.compile(r"_(SERVICE_HOST$|PORT($|_))")
-"""The names of the variables that the kubelet adds for each Service."""
+_EXPANSION_TOKEN_PATTERN = re.compile(r"\$\$|\$\((?P<name>[^)]*)\)|[^$]+|\$")
+_SERVICE_VARIABLE_PATTERN = re.compile(r"_(SERVICE_HOST$|PORT($|_))")
+"""Matches the names of the environment variables that the kubelet adds for each Service."""
 
 
-class Variable(NamedTuple):
+class ContainerVariable(NamedTuple):
     value: str
     is_secret: bool
 
 
-def environment_of(workload: Workload, container: Object | None = None) -> dict[str, Variable]:
-    """A later entry replaces an earlier one. One that cannot be read leaves the variable unknown."""
+def read_container_environment(workload: Workload, container: ApiObject | None = None) -> dict[str, ContainerVariable]:
+    """Return the environment variables of a container, by default the service's, from ``envFrom`` and ``env``.
+
+    A later entry replaces an earlier one. One that cannot be read leaves the variable unknown.
+    """
     container = container or workload.container
-    found: dict[str, Variable | None] = {}
-    is_whole = True
+    environment: dict[str, ContainerVariable | None] = {}
+    is_complete = True
     for entry in container.get("envFrom", []):
-        variables = _variables(workload, _source(entry, "Ref"))
-        is_whole = is_whole and bool(variables)
-        found.update({entry.get("prefix", "") + key: one for key, one in variables.items()})
+        variables = _read_object_as_variables(workload, _get_referenced_object_name(entry, "Ref"))
+        is_complete = is_complete and bool(variables)
+        environment.update({entry.get("prefix", "") + key: variable for key, variable in variables.items()})
     for entry in container.get("env", []):
         reference = entry.get("valueFrom", {})
-        if source := _source(reference, "KeyRef"):
+        if source := _get_referenced_object_name(reference, "KeyRef"):
             key = (reference.get("secretKeyRef") or reference["configMapKeyRef"])["key"]
-            found[entry["name"]] = _variables(workload, source).get(key)
+            environment[entry["name"]] = _read_object_as_variables(workload, source).get(key)
         else:
-            found[entry["name"]] = None if reference else _expanded(entry.get("value", ""), found, is_whole)
-    return {name: one for name, one in found.items() if one}
+            environment[entry["name"]] = (
+                None if reference else _expand_variable_references(entry.get("value", ""), environment, is_complete)
+            )
+    return {name: variable for name, variable in environment.items() if variable}
 
 
-def read_renderer_variables(workload: Workload) -> dict[str, Variable]:
+def read_renderer_variables(workload: Workload) -> dict[str, ContainerVariable]:
     """Return the variables of the init containers that render the configuration. They override the service's own."""
     containers = workload.templates.renderers.values()
-    return {name: value for container in containers for name, value in environment_of(workload, container).items()}
+    return {
+        name: value
+        for container in containers
+        for name, value in read_container_environment(workload, container).items()
+    }
 
 
-def words_of(container: Object, values: Iterable[str]) -> str:
-    """Where Java's options may stand. A start script may take them from the ``values`` of any variable."""
+def join_command_and_variables(container: ApiObject, values: Iterable[str]) -> str:
+    """Return a container's command, arguments and variable ``values`` as one text, to search for Java options.
+
+    A start script may take those from any variable.
+    """
     return " ".join([*container.get("command", []), *container.get("args", []), *values])
 
 
-def _expanded(value: str, earlier: Mapping[str, Variable | None], is_whole: bool) -> Variable | None:
-    """As the kubelet reads it: ``$$`` is ``$``, ``$(NAME)`` an ``earlier`` variable, and any other name stays.
+def _expand_variable_references(
+    value: str, earlier: Mapping[str, ContainerVariable | None], is_complete: bool
+) -> ContainerVariable | None:
+    """Expand the references in a variable's ``value`` as the kubelet does; None if one is to an unknown value.
 
-    None if that takes a variable which is not known. Unless those are all (``is_whole``), any name may be one.
+    ``$$`` is ``$``, ``$(NAME)`` is an ``earlier`` variable, and any other name stays. Unless ``earlier`` has all
+    variables (``is_complete``), any name may be an unknown one.
     """
     parts = []
-    for part in _PARTS.finditer(value):
+    for part in _EXPANSION_TOKEN_PATTERN.finditer(value):
         text, name = part[0], part["name"]
-        if name is not None and (name in earlier or not is_whole or _OF_A_SERVICE.search(name)):
+        if name is not None and (name in earlier or not is_complete or _SERVICE_VARIABLE_PATTERN.search(name)):
             parts.append(earlier.get(name))
         else:
-            parts.append(Variable("$" if text == "$$" else text, is_secret=False))
-    known = [one for one in parts if one]
-    whole = Variable("".join(one.value for one in known), any(one.is_secret for one in known))
-    return whole if len(known) == len(parts) else None
+            parts.append(ContainerVariable("$" if text == "$$" else text, is_secret=False))
+    known = [piece for piece in parts if piece]
+    expanded = ContainerVariable("".join(piece.value for piece in known), any(piece.is_secret for piece in known))
+    return expanded if len(known) == len(parts) else None
 
 
-def _source(entry: Object, ending: str) -> str:
-    kinds = (kind for kind in ("configMap", "secret") if kind + ending in entry)
-    return next((f"{kind.lower()}/{entry[kind + ending]['name']}" for kind in kinds), "")
+def _get_referenced_object_name(entry: ApiObject, suffix: str) -> str:
+    kinds = (kind for kind in ("configMap", "secret") if kind + suffix in entry)
+    return next((f"{kind.lower()}/{entry[kind + suffix]['name']}" for kind in kinds), "")
 
 
-def _variables(workload: Workload, source: str) -> dict[str, Variable]:
+def _read_object_as_variables(workload: Workload, source: str) -> dict[str, ContainerVariable]:
     if source and source not in workload.objects:
         workload.objects[source] = {}
         with contextlib.suppress(Refusal):
             workload.objects.update(workload.kubectl.get([source]))
-    read = workload.objects.get(source, {})
-    keys = [Key(source, key) for key in read.get("data", {})]
-    return {key.key: Variable((key.content(read) or b"").decode(errors="replace"), key.is_secret) for key in keys}
+    manifest = workload.objects.get(source, {})
+    keys = [MountedKey(source, key) for key in manifest.get("data", {})]
+    return {
+        key.key: ContainerVariable((key.get_content(manifest) or b"").decode(errors="replace"), key.is_secret)
+        for key in keys
+    }

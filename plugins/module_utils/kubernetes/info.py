@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The facts of a workload, as node_info has those of a host. Nothing here writes."""
+"""Gathers the facts of a workload in the form that node_info returns for a host. Nothing here writes."""
 
 from __future__ import annotations
 
@@ -15,27 +15,35 @@ from collections.abc import Sequence
 from typing import cast
 
 from ..findings import NOTE, Finding
-from ..look import File, FileInPod, FormerFiles, Marker, NodeInfo, ProcessInfo, TemplateInfo
 from ..node.files.disk import sha256
 from ..node.files.switching import SWITCHED
-from ..node.processes.java import options_in
+from ..node.processes.java import parse_override_options
 from ..refusal import Refusal
-from .cause import cause_of
-from .environment import environment_of, read_renderer_variables, words_of
-from .mounts import Key
-from .notes import Notes, known_fields, name_notes
-from .objections import survey
-from .pods import seconds_of
-from .replaced_file import describe_replacement
-from .sharing import count_ready_beside
-from .switching import last_switch
-from .waits import seconds_before_stop, seconds_to_start
+from ..snapshot import (
+    ConfigFileInfo,
+    HoldMarker,
+    InitTemplateInfo,
+    NodeInfo,
+    PodRenderedConfig,
+    PreMigrationFiles,
+    ProcessInfo,
+)
+from .environment import join_command_and_variables, read_container_environment, read_renderer_variables
+from .failure_cause import diagnose_failure
+from .mounts import MountedKey
+from .pods import parse_api_time
+from .replaced_file import inspect_overwritten_config
+from .saved_state import SavedState, get_known_fields, get_state_secret_name
+from .sharing import count_ready_sharing_pods
+from .stop_checks import check_stoppable
+from .switching import get_last_switch_kind
+from .timeouts import estimate_prestop_seconds, get_start_timeout
 from .workload import Workload
 
-_PROXIES = ("istio-proxy", "linkerd-proxy", "consul-dataplane", "envoy-sidecar", "kuma-sidecar")
-_OF_A_SIBLING = ("path", "runtime_path", "container", "templates", "paused", "stop_timeout")
-"""The settings in which workloads with one file may differ, and by which the call for one reads and stops the other."""
-_NO_PROBE = Finding(
+_MESH_SIDECAR_NAMES = ("istio-proxy", "linkerd-proxy", "consul-dataplane", "envoy-sidecar", "kuma-sidecar")
+_PER_SIBLING_SETTINGS = ("path", "runtime_path", "container", "templates", "paused", "stop_timeout")
+"""The settings in which workloads that share a file may differ. A call for one needs them to stop the others."""
+_NO_READINESS_PROBE_NOTE = Finding(
     "probe-blind",
     "The container has no readinessProbe, so it counts as serving as soon as it runs.",
     "Give it one: a slow start may be taken for a failed one.",
@@ -43,115 +51,124 @@ _NO_PROBE = Finding(
 )
 
 
-def look(workload: Workload) -> NodeInfo:
-    """The result of node_info, but for ``reach``. ``workload`` in it has what only a workload has."""
-    notes, settings, own = workload.notes, workload.settings, workload.own_files
-    hold, switch, live = notes.hold, notes.switch, workload.live_pods
-    cause = None if workload.serves or (hold and not live) else cause_of(workload)
-    objections, autoscalers, shared_with = survey(workload)
-    findings = [*objections, *([] if "readinessProbe" in workload.container else [_NO_PROBE])]
-    environment = {name: one.value for name, one in environment_of(workload).items()}
-    texts = b"".join(workload.text_of(one) for one in own)
-    variables = {**environment, **{name: one.value for name, one in read_renderer_variables(workload).items()}}
-    replaced = describe_replacement(workload)
-    template, in_pod = _read_rendered(workload, environment, replaced["earlier"] if replaced else ())
+def inspect_workload(workload: Workload) -> NodeInfo:
+    """Return a workload's facts as the result of node_info, without ``reach``, and with the extra key ``workload``."""
+    saved, settings, original = workload.saved, workload.settings, workload.original_hashes
+    hold, switch, live = saved.hold, saved.switch, workload.live_pods
+    cause = None if workload.is_fully_ready or (hold and not live) else diagnose_failure(workload)
+    refusals, autoscalers, shared_with = check_stoppable(workload)
+    findings = [*refusals, *([] if "readinessProbe" in workload.container else [_NO_READINESS_PROBE_NOTE])]
+    environment = {name: variable.value for name, variable in read_container_environment(workload).items()}
+    texts = b"".join(workload.get_file_by_hash(digest) for digest in original)
+    variables = {
+        **environment,
+        **{name: variable.value for name, variable in read_renderer_variables(workload).items()},
+    }
+    replaced = inspect_overwritten_config(workload)
+    template, in_pod = _read_rendered_config(workload, environment, replaced["earlier"] if replaced else ())
     return {
         "files": {
-            "install": _file(settings.path, workload.content(workload.install)),
-            "runtime": _file(str(settings.runtime_path), workload.text_of(own.runtime)) if own.runtime else None,
+            "install": _build_file_info(settings.path, workload.get_content(workload.install)),
+            "runtime": _build_file_info(str(settings.runtime_path), workload.get_file_by_hash(original.runtime))
+            if original.runtime
+            else None,
         },
-        "same_file": _which_file(workload, workload.install),
-        "same_runtime_file": workload.runtime and _which_file(workload, workload.runtime),
-        "kept_content_b64": _kept(workload, hold.sha256 if hold else None),
-        "embedded": _find_former(workload, shared_with),
+        "same_file": _build_file_id(workload, workload.install),
+        "same_runtime_file": workload.runtime and _build_file_id(workload, workload.runtime),
+        "kept_content_b64": _encode_saved_file(workload, hold.sha256 if hold else None),
+        "embedded": _find_saved_embedded_config(workload, shared_with),
         "in_pod": in_pod,
         "environment": {name: value for name, value in variables.items() if f"${{{name}".encode() in texts},
-        "hold": cast(Marker, known_fields(hold)) if hold else None,
+        "hold": cast(HoldMarker, get_known_fields(hold)) if hold else None,
         "hold_intact": bool(hold) and workload.is_hold_intact,
-        "hold_undone": bool(hold) and not workload.is_hold_intact and workload.has_known_file,
-        "seen_before": workload.was_seen,
+        "hold_undone": bool(hold) and not workload.is_hold_intact and workload.can_overwrite_config,
+        "seen_before": workload.has_or_had_pods,
         "switched": {"how": switch.how, "run_id": switch.run_id, "sha256": switch.new.install} if switch else None,
-        "as_switched": last_switch(workload) == SWITCHED,
-        "epoch": notes.epoch,
-        "process": _process(workload),
+        "as_switched": get_last_switch_kind(workload) == SWITCHED,
+        "epoch": saved.epoch,
+        "process": _build_process_info(workload),
         "clock": time.time(),
-        "start_timeout": seconds_to_start(workload.spec, settings.start_timeout),
-        "restarts": max((pod.failures(workload.container["name"]) for pod in live), default=0),
-        "java_options": options_in(words_of(workload.container, environment.values())),
-        "objections": [finding.as_objection() for finding in findings],
+        "start_timeout": get_start_timeout(workload.pod_spec, settings.start_timeout),
+        "restarts": max((pod.count_failures(workload.container["name"]) for pod in live), default=0),
+        "java_options": parse_override_options(join_command_and_variables(workload.container, environment.values())),
+        "objections": [finding.as_objection_entry() for finding in findings],
         "start_command": shlex.join(
-            [*workload.kubectl.command, "scale", workload.name, f"--replicas={workload.replicas_to_serve}"]
+            [*workload.kubectl.command, "scale", workload.name, f"--replicas={workload.target_replicas}"]
         ),
-        "manager_state": workload.readiness,
+        "manager_state": workload.readiness_text,
         "why_not_startable": None,
-        "health": {"ok": workload.serves, "detail": workload.readiness},
+        "health": {"ok": workload.is_fully_ready, "detail": workload.readiness_text},
         "cause": cause and {"kind": cause.kind, "line": cause.line, "evidence": cause.evidence},
         "atlasdb_version": None,
         "missing_files": [],
         "unreadable_files": [],
         "workload": {
             "name": workload.name,
-            "uid": workload.found["metadata"]["uid"],
-            "replicas": workload.replicas_to_serve,
-            "addresses": [pod.addresses for pod in live if pod.addresses],
-            "proxies": sorted({one["name"] for pod in live for one in pod.containers}.intersection(_PROXIES)),
+            "uid": workload.manifest["metadata"]["uid"],
+            "replicas": workload.target_replicas,
+            "addresses": [pod.ip_addresses for pod in live if pod.ip_addresses],
+            "proxies": sorted(
+                {status["name"] for pod in live for status in pod.container_statuses}.intersection(_MESH_SIDECAR_NAMES)
+            ),
             "ready": len(workload.ready_pods),
-            "stop_seconds": seconds_before_stop(workload.spec),
-            "starts_in_turn": workload.starts_in_turn,
+            "stop_seconds": estimate_prestop_seconds(workload.pod_spec),
+            "starts_in_turn": workload.starts_pods_in_order,
             "can_surge": workload.can_surge,
             "autoscalers": autoscalers,
-            "rollout": workload.rollout,
+            "rollout": workload.ongoing_rollout,
             "ending": [pod.name for pod in live if pod.is_deleted],
-            "lost": sorted(name for uid, name in workload.unproved.items() if uid not in {pod.uid for pod in live}),
-            "is_secret": any(key.is_secret for key in workload.keys),
+            "lost": sorted(
+                name for uid, name in workload.pods_not_seen_to_end.items() if uid not in {pod.uid for pod in live}
+            ),
+            "is_secret": any(key.is_secret for key in workload.config_keys),
             "template": template,
             "replaced": replaced,
             "shared_with": list(shared_with),
-            "ready_beside": count_ready_beside(workload, shared_with),
-            "namespace_id": f"{settings.context}/{workload.found['metadata']['namespace']}",
+            "ready_beside": count_ready_sharing_pods(workload, shared_with),
+            "namespace_id": f"{settings.context}/{workload.manifest['metadata']['namespace']}",
             "settings": {
-                **{name: getattr(settings, name) for name in _OF_A_SIBLING},
+                **{name: getattr(settings, name) for name in _PER_SIBLING_SETTINGS},
                 "unit": workload.name,
-                "uid": workload.found["metadata"]["uid"],
+                "uid": workload.manifest["metadata"]["uid"],
             },
         },
     }
 
 
-def _file(path: str, content: bytes) -> File:
+def _build_file_info(path: str, content: bytes) -> ConfigFileInfo:
     return {
-        "path": path, "exists": True, "content_b64": _encode(content), "sha256": sha256(content),
+        "path": path, "exists": True, "content_b64": _encode_base64(content), "sha256": sha256(content),
         "is_symlink": False, "is_mount": False, "writable": {"ok": True, "detail": ""},
     }  # fmt: skip
 
 
-def _kept(workload: Workload, wanted: str | None) -> str | None:
-    return _encode(workload.text_of(wanted)) if wanted else None
+def _encode_saved_file(workload: Workload, digest: str | None) -> str | None:
+    return _encode_base64(workload.get_file_by_hash(digest)) if digest else None
 
 
-def _find_former(workload: Workload, shared_with: Sequence[str]) -> FormerFiles | None:
-    """Return the files from before the last switch to TimeLock. One that has joined since takes a sibling's."""
-    found = [workload.notes]
-    if shared_with and not (workload.notes.switch and workload.notes.switch.embedded):
+def _find_saved_embedded_config(workload: Workload, shared_with: Sequence[str]) -> PreMigrationFiles | None:
+    """Return the configuration from before the last switch to TimeLock. A workload added since takes a sibling's."""
+    states = [workload.saved]
+    if shared_with and not (workload.saved.switch and workload.saved.switch.embedded):
         with contextlib.suppress(Refusal):
-            secrets = workload.kubectl.get([name_notes(name) for name in shared_with])
-            others = [Notes.of(secret) for secret in secrets.values()]
-            found += [notes for notes in others if notes.switch and notes.switch.hold.key == str(workload.install)]
-    for notes in found:
-        if files := notes.switch and notes.switch.embedded:
-            runtime = _encode(notes.kept[files.runtime]) if files.runtime else None
-            return {"install_b64": _encode(notes.kept[files.install]), "runtime_b64": runtime}
+            secrets = workload.kubectl.get([get_state_secret_name(name) for name in shared_with])
+            others = [SavedState.from_secret(secret) for secret in secrets.values()]
+            states += [saved for saved in others if saved.switch and saved.switch.hold.key == str(workload.install)]
+    for saved in states:
+        if files := saved.switch and saved.switch.embedded:
+            runtime = _encode_base64(saved.kept[files.runtime]) if files.runtime else None
+            return {"install_b64": _encode_base64(saved.kept[files.install]), "runtime_b64": runtime}
     return None
 
 
-def _encode(content: bytes) -> str:
+def _encode_base64(content: bytes) -> str:
     return base64.b64encode(content).decode()
 
 
-def _read_rendered(
+def _read_rendered_config(
     workload: Workload, environment: dict[str, str], earlier: Sequence[str]
-) -> tuple[TemplateInfo | None, FileInPod | None]:
-    """Return what is known of a workload's template, and the files that a pod which serves has made of it.
+) -> tuple[InitTemplateInfo | None, PodRenderedConfig | None]:
+    """Return facts about the configuration's template, and the files rendered from it in a ready pod.
 
     ``earlier`` are the pods that began before the file of a run was replaced. That run has had the proof.
     """
@@ -159,11 +176,11 @@ def _read_rendered(
     if not renderers:
         return None, None
     paths = [posixpath.normpath(path) for path in (settings.path, settings.runtime_path) if path]
-    key, renderer = next((key, renderers[path]) for key, path in zip(workload.keys, paths) if path in renderers)
+    key, renderer = next((key, renderers[path]) for key, path in zip(workload.config_keys, paths) if path in renderers)
     pod = next((pod.name for pod in workload.ready_pods if pod.name not in earlier), None)
-    template: TemplateInfo = {"key": str(key), "container": renderer["name"], "pod": pod, "why_unread": None}
-    if pod is None or workload.notes.hold:
-        return {**template, "why_unread": None if workload.notes.epoch else "none serves."}, None
+    template: InitTemplateInfo = {"key": str(key), "container": renderer["name"], "pod": pod, "why_unread": None}
+    if pod is None or workload.saved.hold:
+        return {**template, "why_unread": None if workload.saved.epoch else "none serves."}, None
     try:
         install, *runtime = (workload.kubectl.read_file(pod, workload.container["name"], path) for path in paths)
     except Refusal as refusal:
@@ -172,23 +189,28 @@ def _read_rendered(
     return template, {"install": install, "runtime": next(iter(runtime), None), "environment": named}
 
 
-def _which_file(workload: Workload, key: Key) -> str:
+def _build_file_id(workload: Workload, key: MountedKey) -> str:
     return f"{workload.objects[key.source]['metadata']['uid']}:{key.key}"
 
 
-def _process(workload: Workload) -> ProcessInfo:
-    """Nothing tells which connections a pod has. The plan finds those to the store by the pod's address."""
-    live, switch = workload.live_pods, workload.notes.switch
-    starts = list(filter(None, (pod.started_at(workload.container["name"]) for pod in live)))
+def _build_process_info(workload: Workload) -> ProcessInfo:
+    """Return the workload's live pods in the form of a host's process facts.
+
+    Nothing shows which connections a pod has. The plan finds those to the store by the pod's address.
+    """
+    live, switch = workload.live_pods, workload.saved.switch
+    starts = list(filter(None, (pod.get_start_time(workload.container["name"]) for pod in live)))
     metadata = workload.objects[workload.install.source]["metadata"]
-    times = [metadata["creationTimestamp"], *(one.get("time") for one in metadata.get("managedFields", []))]
+    times = [metadata["creationTimestamp"], *(manager.get("time") for manager in metadata.get("managedFields", []))]
     # A run has seen the end of every pod from before its switch.
     is_switched = switch and switch.how == SWITCHED
     return {
         "running": bool(live),
         "pids": [{"pid": pod.name, "start": pod.uid} for pod in live],
         "started_at": max(starts, default=None),
-        "older_than_file": bool(starts) and not is_switched and min(starts) < max(map(seconds_of, filter(None, times))),
+        "older_than_file": bool(starts)
+        and not is_switched
+        and min(starts) < max(map(parse_api_time, filter(None, times))),
         "listening_anywhere": bool(workload.ready_pods),
         "sockets": [],
         "connected": [],

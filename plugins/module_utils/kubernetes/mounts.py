@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""From a path in a container to the key of a ConfigMap or a Secret that is mounted there."""
+"""Resolves a path in a container to the key of the ConfigMap or Secret that is mounted there."""
 
 from __future__ import annotations
 
@@ -12,13 +12,13 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from ..refusal import Refusal
-from .kubectl import Object
+from .kubectl import ApiObject
 
-_MOUNT_IT = "Mount the file from a ConfigMap or a Secret, and deploy that."
+_MOUNT_ADVICE = "Mount the file from a ConfigMap or a Secret, and deploy that."
 
 
-class Key(NamedTuple):
-    """A ``key`` of the ``source``, such as ``configmap/orders``."""
+class MountedKey(NamedTuple):
+    """One key of a ConfigMap or a Secret. ``source`` names that object, such as ``configmap/orders``."""
 
     source: str
     key: str
@@ -30,87 +30,101 @@ class Key(NamedTuple):
     def is_secret(self) -> bool:
         return self.source.startswith("secret/")
 
-    def content(self, source: Object) -> bytes | None:
-        field, is_encoded = self.find_field(source)
+    def get_content(self, source: ApiObject) -> bytes | None:
+        field, is_encoded = self.find_data_field(source)
         value = source.get(field, {}).get(self.key)
         return None if value is None else base64.b64decode(value) if is_encoded else value.encode()
 
-    def patch(self, source: Object, content: bytes) -> Object:
-        """What gives this key of ``source`` the ``content``, and leaves the others."""
-        field, is_encoded = self.find_field(source)
+    def build_patch(self, source: ApiObject, content: bytes) -> ApiObject:
+        """Return the patch that sets this key of ``source`` to ``content``, and leaves the other keys alone."""
+        field, is_encoded = self.find_data_field(source)
         return {field: {self.key: (base64.b64encode(content) if is_encoded else content).decode()}}
 
-    def find_field(self, source: Object) -> tuple[str, bool]:
+    def find_data_field(self, source: ApiObject) -> tuple[str, bool]:
         """Return the field of ``source`` that has this key, and whether its values are in base64."""
         return ("binaryData", True) if self.key in source.get("binaryData", {}) else ("data", self.is_secret)
 
 
-def container_with(spec: Object, path: str, named: str) -> Object:
-    """The container of the pod ``spec`` that is ``named``, or else the only one that has ``path`` from a volume."""
+def find_service_container(spec: ApiObject, path: str, named: str) -> ApiObject:
+    """Return the container of the pod ``spec`` that is ``named``, or else the only one that mounts ``path``."""
     containers = spec["containers"]
-    fitting = [one for one in containers if (one["name"] == named if named else mount_of(one, path))]
-    if len(fitting) == 1 or not (named or fitting):
-        return dict((fitting or containers)[0])
-    names = ", ".join(one["name"] for one in fitting or containers)
+    matches = [
+        container for container in containers if (container["name"] == named if named else find_mount(container, path))
+    ]
+    if len(matches) == 1 or not (named or matches):
+        return dict((matches or containers)[0])
+    names = ", ".join(container["name"] for container in matches or containers)
     found = f"There is no container {named}, only {names}." if named else f"The containers {names} all mount {path}."
     raise Refusal("probe-blind", found, "Name the one with the service in atlasdb_kubernetes_container.")
 
 
-def keys_at(spec: Object, container: Object, path: str) -> list[Key]:
-    """The keys that may be at ``path``. Of those that exist the last one counts. Raises Refusal."""
-    mount = mount_of(container, path)
+def find_keys_at_path(spec: ApiObject, container: ApiObject, path: str) -> list[MountedKey]:
+    """Return the ConfigMap and Secret keys that may be mounted at ``path``. Raises Refusal.
+
+    Of those that exist, the last one counts.
+    """
+    mount = find_mount(container, path)
     if mount is None:
         found = f"No volume of the container {container['name']} has {path}: the file is in the image, or nowhere."
-        raise Refusal("config-not-writable", found, f"If the path is wrong, correct it in the inventory. {_MOUNT_IT}")
-    volume = volume_of(spec, mount)
+        raise Refusal(
+            "config-not-writable", found, f"If the path is wrong, correct it in the inventory. {_MOUNT_ADVICE}"
+        )
+    volume = find_volume(spec, mount)
     if mount.get("subPathExpr") or not volume.keys() & {"configMap", "secret", "projected"}:
-        raise Refusal("config-not-writable", f"{path} {_origin(mount, volume)}.", _MOUNT_IT)
-    inside = path_in_volume(mount, path)
-    keys: list[Key] = []
-    for source, items in sources_of(volume):
+        raise Refusal("config-not-writable", f"{path} {_describe_unsupported_mount(mount, volume)}.", _MOUNT_ADVICE)
+    inside = get_path_in_volume(mount, path)
+    keys: list[MountedKey] = []
+    for source, items in list_volume_sources(volume):
         listed = [item["key"] for item in items if posixpath.normpath(item["path"]) == inside]
-        keys += [Key(source, key) for key in (listed if items else [inside])]
+        keys += [MountedKey(source, key) for key in (listed if items else [inside])]
     return keys
 
 
-def mounts(spec: Object, key: Key) -> bool:
-    """Whether a container of the pod ``spec`` has ``key`` as a file."""
+def mounts_key(spec: ApiObject, key: MountedKey) -> bool:
+    """Return whether a container of the pod ``spec`` mounts ``key`` as a file."""
     containers = [*spec.get("initContainers", []), *spec["containers"]]
     for volume in spec.get("volumes", []):
-        used = [one for each in containers for one in each.get("volumeMounts", []) if one["name"] == volume["name"]]
-        for source, items in sources_of(volume):
+        used = [
+            mount
+            for container in containers
+            for mount in container.get("volumeMounts", [])
+            if mount["name"] == volume["name"]
+        ]
+        for source, items in list_volume_sources(volume):
             paths = [item["path"] for item in items if item["key"] == key.key] if items else [key.key]
-            if source == key.source and any(is_within(path, one.get("subPath", "")) for path in paths for one in used):
+            if source == key.source and any(
+                is_within_folder(path, mount.get("subPath", "")) for path in paths for mount in used
+            ):
                 return True
     return False
 
 
-def is_within(path: str, folder: str) -> bool:
+def is_within_folder(path: str, folder: str) -> bool:
     return f"{posixpath.normpath(f'/./{path}')}/".startswith(f"{posixpath.normpath(f'/./{folder}').rstrip('/')}/")
 
 
-def mount_of(container: Object, path: str) -> Object | None:
-    above = [one for one in container.get("volumeMounts", []) if is_within(path, one["mountPath"])]
-    return max(above, key=lambda one: len(one["mountPath"].rstrip("/")), default=None)
+def find_mount(container: ApiObject, path: str) -> ApiObject | None:
+    above = [mount for mount in container.get("volumeMounts", []) if is_within_folder(path, mount["mountPath"])]
+    return max(above, key=lambda mount: len(mount["mountPath"].rstrip("/")), default=None)
 
 
-def volume_of(spec: Object, mount: Object) -> Object:
-    return next((one for one in spec.get("volumes", []) if one["name"] == mount["name"]), {})
+def find_volume(spec: ApiObject, mount: ApiObject) -> ApiObject:
+    return next((volume for volume in spec.get("volumes", []) if volume["name"] == mount["name"]), {})
 
 
-def path_in_volume(mount: Object, path: str) -> str:
+def get_path_in_volume(mount: ApiObject, path: str) -> str:
     return posixpath.normpath(posixpath.join(mount.get("subPath", ""), posixpath.relpath(path, mount["mountPath"])))
 
 
-def sources_of(volume: Object) -> Iterator[tuple[str, list[Object]]]:
-    """The ConfigMaps and Secrets of a volume, each with the keys that it lists. One that lists none gives all."""
+def list_volume_sources(volume: ApiObject) -> Iterator[tuple[str, list[ApiObject]]]:
+    """Yield the ConfigMaps and Secrets of a volume, each with the items that it lists. No items means all keys."""
     for part in volume["projected"].get("sources", []) if "projected" in volume else [volume]:
         for kind in ("configMap", "secret"):
             if source := part.get(kind):
                 yield f"{kind.lower()}/{source.get('secretName') or source['name']}", source.get("items", [])
 
 
-def _origin(mount: Object, volume: Object) -> str:
+def _describe_unsupported_mount(mount: ApiObject, volume: ApiObject) -> str:
     if mount.get("subPathExpr"):
         return "is mounted by subPathExpr, which may give each pod another file"
     kind = next((field for field in volume if field != "name"), "persistentVolumeClaim")

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Hold, stop, prove: a workload's pods end, and no other can start."""
+"""Takes a workload offline: keeps new pods from starting, ends the running ones, and proves both."""
 
 from __future__ import annotations
 
@@ -16,265 +16,285 @@ from ..node.files.epoch import Run
 from ..node.files.names import HOLD_FIRST_LINE, is_hold
 from ..proofs import TAKE_AGAIN
 from ..refusal import Refusal
-from .mounts import mounts
-from .notes import Hold
-from .pods import seconds_of
+from .mounts import mounts_key
+from .other_writers import describe_last_writer
+from .pods import parse_api_time
 from .revisions import find_ungated_replica_sets
-from .sharing import read_siblings, require_no_other_reader
-from .since_plan import refuse_replaced_pods, refuse_second_pod
-from .waits import seconds_to_end, seconds_to_start
+from .saved_state import Hold
+from .sharing import refresh_siblings, require_no_other_config_reader
+from .stale_plan import refuse_added_replicas, refuse_replaced_pods
+from .timeouts import get_start_timeout, get_stop_timeout
 from .workload import Workload
-from .writers import writer_of
 
-_LONGEST_WATCH = 6
-"""A hold that was undone is watched for as long as it had lasted, up to so many times the usual watch."""
+_MAX_WATCH_FACTOR = 6
+"""The longest watch on a hold, in usual watches. One that was undone is watched for as long as it had lasted."""
 _WATCH_POLL_SECONDS = 1.0
-_ROUNDS = 4
-"""A stop that is undone again and again ends after so many times the wait for one pod."""
-_PAUSE_IT = "Pause whatever writes under that name, for the time of the run."
-FENCE_IT = (
+_MAX_STOP_ROUNDS = 4
+"""How many stop timeouts may pass before a stop that is undone again and again is refused."""
+_PAUSE_ADVICE = "Pause whatever writes under that name, for the time of the run."
+LOST_POD_ADVICE = (
     "Bring its machine back, so that it can tell. Or put up a fence (atlasdb_kvs_new_login), which shuts the pod out of"
     " a migration. If you have seen that its processes are gone, say so in timelock_accept_unproven."
 )
 
 
-def hold(workload: Workload, run: Run, planned: Mapping[str, str], is_sibling: bool = False) -> None:
-    """Put the hold in the place of the configuration. ``planned`` has the pods that the plan has seen, by UID.
+def place_hold(workload: Workload, run: Run, planned: Mapping[str, str], is_sibling: bool = False) -> None:
+    """Replace the workload's configuration with the hold, a text with which no new pod can start.
 
-    A file that somebody else has put there since is left as it is: ``require_held`` refuses it. For a sibling all is
-    done but that write.
+    ``planned`` has the pods that the plan has seen, by UID. A file that somebody else has put there since is left as it
+    is: ``require_held`` refuses it. For a sibling all is done but that write.
     """
-    notes, progress = workload.notes, workload.stop
-    if notes.hold:
-        _notice_undoing(workload, notes.hold)
+    saved, progress = workload.saved, workload.stop_progress
+    if saved.hold:
+        _detect_undone_hold(workload, saved.hold)
     # A pod that has come and been deleted since the last reading takes no finalizer, and may leave unseen. If the hold
     # has lasted, it has read that.
-    has_lasted = progress.has_text or (notes.stopped and is_hold(workload.content(workload.install)))
+    has_lasted = progress.has_hold_text or (saved.stopped and is_hold(workload.get_content(workload.install)))
     seen = {pod.uid: pod.name for pod in workload.live_pods if not (has_lasted and pod.is_deleted)}
-    held = notes.hold or _new_hold(workload, run, planned)
-    vanished = {} if notes.hold else _vanished(workload, planned)
+    held = saved.hold or _build_hold_record(workload, run, planned)
+    vanished = {} if saved.hold else _find_vanished_pods(workload, planned)
     workload.add_finalizers()
     # A switch that was cut short is undone by this hold, and no longer ends it.
-    switch = notes.switch and replace(notes.switch, hold=replace(notes.switch.hold, since=""))
-    stopped = bool(notes.hold) and notes.stopped and workload.is_hold_intact
-    awaited = {**notes.awaited, **vanished, **seen}
-    workload.note(replace(notes, hold=held, switch=switch, awaited=awaited, stopped=stopped))
-    if workload.has_known_file and held.key == str(workload.install):
+    switch = saved.switch and replace(saved.switch, hold=replace(saved.switch.hold, since=""))
+    stopped = bool(saved.hold) and saved.stopped and workload.is_hold_intact
+    awaited = {**saved.awaited, **vanished, **seen}
+    workload.save_state(replace(saved, hold=held, switch=switch, awaited=awaited, stopped=stopped))
+    if workload.can_overwrite_config and held.key == str(workload.install):
         if not workload.is_on_timelock:
-            workload.forbid_surge()
-        if not is_hold(workload.content(workload.install)):
-            progress.expiring = None
+            workload.set_recreate_strategy()
+        if not is_hold(workload.get_content(workload.install)):
+            progress.uids_to_kill = None
         if not is_sibling:
-            _write_text(workload, run, held)
-            progress.has_text = True
-    if progress.to_watch:
-        progress.watched_until, progress.to_watch = time.monotonic() + progress.to_watch, 0.0
+            _write_hold_text(workload, run, held)
+            progress.has_hold_text = True
+    if progress.next_watch_seconds:
+        progress.watched_until, progress.next_watch_seconds = time.monotonic() + progress.next_watch_seconds, 0.0
 
 
-def _write_text(workload: Workload, run: Run, held: Hold) -> None:
-    """Write the hold's text, once each sibling has its pods and its original on record. One text serves them all."""
+def _write_hold_text(workload: Workload, run: Run, held: Hold) -> None:
+    """Write the hold's text, once each workload that shares the file has saved its pods and its original."""
     signature = f"run {json.dumps(run.run_id)}, epoch {run.epoch}\n".encode()
-    if workload.siblings and signature in workload.content(workload.install):
+    if workload.siblings and signature in workload.get_content(workload.install):
         return
-    for sibling in read_siblings(workload):
-        hold(sibling, run, {} if sibling.notes.has_switch_by(run) else sibling.planned, is_sibling=True)
-    workload.write(workload.install, _text(workload, run, held))
+    for sibling in refresh_siblings(workload):
+        place_hold(sibling, run, {} if sibling.saved.was_switched_by(run) else sibling.planned_pods, is_sibling=True)
+    workload.write_config_key(workload.install, _format_hold_text(workload, run, held))
 
 
-def _notice_undoing(workload: Workload, held: Hold) -> None:
-    """Who has taken away a part of the hold may do so again, so it is watched once more."""
-    progress, staged, key = workload.stop, workload.notes.staged, workload.install
-    if (progress.has_text or workload.notes.stopped) and not is_hold(workload.content(key)):
+def _detect_undone_hold(workload: Workload, held: Hold) -> None:
+    """Record and warn if somebody has removed the hold's text or gate, and watch anew, as it may happen again."""
+    progress, staged, key = workload.stop_progress, workload.saved.staged, workload.install
+    if (progress.has_hold_text or workload.saved.stopped) and not is_hold(workload.get_content(key)):
         # Who puts there the very file that the run is about to switch in does not work against it.
-        is_ahead = staged and staged.new.install == workload.files.install
-        undoing = None if is_ahead else f"{writer_of(workload.objects[key.source], key.key)} has overwritten {key}"
-    elif (progress.has_gate or workload.notes.stopped) and not workload.is_gated:
-        undoing = f"{writer_of(workload.found, 'template')} has taken the scheduling gate off {workload.name}"
+        is_ahead = staged and staged.new.install == workload.current_hashes.install
+        undoing = (
+            None if is_ahead else f"{describe_last_writer(workload.objects[key.source], key.key)} has overwritten {key}"
+        )
+    elif (progress.has_gate or workload.saved.stopped) and not workload.is_gated:
+        undoing = (
+            f"{describe_last_writer(workload.manifest, 'template')} has taken the scheduling gate off {workload.name}"
+        )
     else:
         return
-    progress.has_text, progress.has_gate = False, progress.has_gate and workload.is_gated
+    progress.has_hold_text, progress.has_gate = False, progress.has_gate and workload.is_gated
     if undoing:
         progress.undoings.append(undoing)
         workload.warnings.append(f"{undoing} while it was held.")
-        usual, lasted = workload.settings.watch_seconds, time.time() - seconds_of(held.since)
-        progress.to_watch = min(usual + lasted, usual * _LONGEST_WATCH)
+        usual, lasted = workload.settings.watch_seconds, time.time() - parse_api_time(held.since)
+        progress.next_watch_seconds = min(usual + lasted, usual * _MAX_WATCH_FACTOR)
 
 
-def _new_hold(workload: Workload, run: Run, planned: Mapping[str, str]) -> Hold:
-    staged, key = workload.notes.staged, workload.install
-    if is_hold(workload.content(key)):
-        found = f"{key} is a hold, and {workload.notes_name} does not have its original."
+def _build_hold_record(workload: Workload, run: Run, planned: Mapping[str, str]) -> Hold:
+    staged, key = workload.saved.staged, workload.install
+    if is_hold(workload.get_content(key)):
+        found = f"{key} is a hold, and {workload.state_secret} does not have its original."
         raise Refusal("hold-impossible", found, "Restore that Secret from a backup.")
-    if staged and staged.source != workload.files:
+    if staged and staged.source != workload.current_hashes:
         raise Refusal("config-changed", f"The configuration in {key.source} has changed since the new one was staged.")
-    refuse_second_pod(workload, planned)
-    if not _may_go_on(workload):
+    refuse_added_replicas(workload, planned)
+    if not _may_skip_end_proof(workload):
         refuse_replaced_pods(workload, planned)
-    if (vanished := _vanished(workload, planned)) and not _may_go_on(workload):
-        found = f"The API has lost {_names(vanished.values())} since the plan, and nobody has seen the end."
-        raise Refusal("proof-missing", found, FENCE_IT)
+    if (vanished := _find_vanished_pods(workload, planned)) and not _may_skip_end_proof(workload):
+        found = f"The API has lost {_join_names(vanished.values())} since the plan, and nobody has seen the end."
+        raise Refusal("proof-missing", found, LOST_POD_ADVICE)
     since = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
-    return Hold(since, run.epoch, str(key), workload.files.install, workload.replicas_before, workload.was_seen)
+    return Hold(
+        since,
+        run.epoch,
+        str(key),
+        workload.current_hashes.install,
+        workload.replicas_before_stop,
+        workload.has_or_had_pods,
+    )
 
 
-def _vanished(workload: Workload, planned: Mapping[str, str]) -> dict[str, str]:
-    there = {pod.uid for pod in workload.pods}
-    return {uid: name for uid, name in planned.items() if uid not in there}
+def _find_vanished_pods(workload: Workload, planned: Mapping[str, str]) -> dict[str, str]:
+    listed = {pod.uid for pod in workload.pods}
+    return {uid: name for uid, name in planned.items() if uid not in listed}
 
 
-def _text(workload: Workload, run: Run, held: Hold) -> bytes:
+def _format_hold_text(workload: Workload, run: Run, held: Hold) -> bytes:
     return f"""{HOLD_FIRST_LINE}
 # The service {json.dumps(run.service)} is being moved between its embedded timestamps and TimeLock. A pod that
 # started now could issue timestamps a second time, so {workload.name} must stay down.
 # held since: {held.since}
 # by: {json.dumps(run.operator)}, run {json.dumps(run.run_id)}, epoch {run.epoch}
 # To release it: the playbook atlasdb.timelock.resume finishes what was begun, and atlasdb.timelock.abort undoes it.
-atlasdb-timelock-held: {workload.notes_name}
+atlasdb-timelock-held: {workload.state_secret}
 """.encode()
 
 
-def stop(workload: Workload, run: Run, planned: Mapping[str, str], insists: bool = False) -> None:
-    """Hold the workload, watch the hold while the pods still serve, and then gate it and wait until they have ended.
+def stop_workload(workload: Workload, run: Run, planned: Mapping[str, str], insists: bool = False) -> None:
+    """Stop a workload's pods and keep new ones from starting, and wait until all have ended.
 
-    A hold that is undone is put in place again. Unless the run ``insists``, the second time is refused. The ends are on
-    record before the finalizers go. Raises Refusal ``proof-missing`` for a pod that is not seen to end.
+    The hold comes first, and is watched while the pods still serve. Then comes the gate. A hold that is undone is put
+    in place again. Unless the run ``insists``, the second time is refused. The ends are on record before the finalizers
+    go. Raises Refusal ``proof-missing`` for a pod that is not seen to end.
     """
-    progress = workload.stop
-    if progress.began is None:
-        if workload.ready_pods and not (insists or workload.notes.stopped):
-            _watch(workload, run, planned)
-        progress.began = time.monotonic()
-    patience = seconds_to_end(workload.spec, workload.settings.stop_timeout)
-    limit = progress.began + _ROUNDS * patience + _LONGEST_WATCH * workload.settings.watch_seconds
+    progress = workload.stop_progress
+    if progress.began_at is None:
+        if workload.ready_pods and not (insists or workload.saved.stopped):
+            _watch_hold(workload, run, planned)
+        progress.began_at = time.monotonic()
+    timeout = get_stop_timeout(workload.pod_spec, workload.settings.stop_timeout)
+    limit = progress.began_at + _MAX_STOP_ROUNDS * timeout + _MAX_WATCH_FACTOR * workload.settings.watch_seconds
     while True:
-        hold(workload, run, planned)
+        place_hold(workload, run, planned)
         is_lost = len(progress.undoings) > 1 and not insists
         is_watched = insists or workload.read_at >= progress.watched_until
-        # Pods that have begun to end are waited for in any case: none could be put back beside them.
-        if _end_pods(workload, run, patience) and (is_lost or (is_watched and not workload.is_stale)):
+        # Pods that have begun to end are waited for in any case: none could be restored beside them.
+        if _advance_pod_shutdown(workload, run, timeout) and (is_lost or (is_watched and not workload.is_stale)):
             break
         if time.monotonic() > limit:
-            again = progress.undoings[-1:] or [f"{writer_of(workload.found, 'replicas')} has scaled {workload.name} up"]
-            raise Refusal("hold-impossible", f"{again[0]} again and again.", _PAUSE_IT)
-        workload.read_later()
-    awaited = {**workload.unproved, **{pod.uid: pod.name for pod in workload.live_pods}}
-    workload.note(replace(workload.notes, awaited=awaited, given_up=sorted(awaited), stopped=workload.is_hold_intact))
-    require_ended(workload)
-    workload.let_pods_go()
+            again = progress.undoings[-1:] or [
+                f"{describe_last_writer(workload.manifest, 'replicas')} has scaled {workload.name} up"
+            ]
+            raise Refusal("hold-impossible", f"{again[0]} again and again.", _PAUSE_ADVICE)
+        workload.sleep_and_refresh()
+    awaited = {**workload.pods_not_seen_to_end, **{pod.uid: pod.name for pod in workload.live_pods}}
+    workload.save_state(
+        replace(workload.saved, awaited=awaited, given_up=sorted(awaited), stopped=workload.is_hold_intact)
+    )
+    require_pods_ended(workload)
+    workload.remove_finalizers_and_killed_pods()
     if not insists:
-        _refuse_a_second_undoing(workload)
+        _refuse_hold_undone_twice(workload)
 
 
-def _watch(workload: Workload, run: Run, planned: Mapping[str, str]) -> None:
-    """A pod that runs has read its file. So whoever answers the hold at once is found at no cost to the service."""
-    progress, held = workload.stop, workload.notes.hold
+def _watch_hold(workload: Workload, run: Run, planned: Mapping[str, str]) -> None:
+    """Place the hold, and watch for a while whether something overwrites it, before any pod is stopped.
+
+    A pod that runs has read its file. So whoever reacts to the hold at once is found at no cost to the service.
+    """
+    progress, held = workload.stop_progress, workload.saved.hold
     is_new = held is None or bool(workload.siblings and held.epoch == run.epoch and not workload.is_gated)
     if not progress.watched_until:
-        progress.to_watch = progress.to_watch or workload.settings.watch_seconds
+        progress.next_watch_seconds = progress.next_watch_seconds or workload.settings.watch_seconds
     while True:
-        hold(workload, run, planned)
-        if is_new and not workload.has_known_file:
-            workload.note(replace(workload.notes, hold=None, staged=None))
-            workload.forget_pods_in_sight()
+        place_hold(workload, run, planned)
+        if is_new and not workload.can_overwrite_config:
+            workload.save_state(replace(workload.saved, hold=None, staged=None))
+            workload.stop_awaiting_listed_pods()
             undoing = progress.undoings[-1:] or [f"Somebody has overwritten {workload.install}"]
-            raise Refusal("config-changed", f"{undoing[0]} with another configuration.", _PAUSE_IT)
-        _refuse_a_second_undoing(workload)
+            raise Refusal("config-changed", f"{undoing[0]} with another configuration.", _PAUSE_ADVICE)
+        _refuse_hold_undone_twice(workload)
         if workload.read_at >= progress.watched_until:
             return
         time.sleep(min(max(0.0, progress.watched_until - time.monotonic()), _WATCH_POLL_SECONDS))
-        workload.read()
+        workload.refresh()
 
 
-def _refuse_a_second_undoing(workload: Workload) -> None:
-    if len(workload.stop.undoings) > 1:
-        found = f"{workload.stop.undoings[-1]}. That has undone the hold twice, and would undo the new configuration."
+def _refuse_hold_undone_twice(workload: Workload) -> None:
+    if len(workload.stop_progress.undoings) > 1:
+        found = f"{workload.stop_progress.undoings[-1]}. That has undone the hold twice, and would undo the new configuration."
         paused = ", ".join(workload.settings.paused)
         check = f" See that what atlasdb_kubernetes_paused names is really paused: {paused}." if paused else ""
-        raise Refusal("hold-impossible", found, _PAUSE_IT + check)
+        raise Refusal("hold-impossible", found, _PAUSE_ADVICE + check)
 
 
-def _end_pods(workload: Workload, run: Run, patience: float) -> bool:
-    """Take the next step towards no pods. Return whether none is left that is worth waiting for."""
-    progress = workload.stop
-    if not (workload.is_gated or _has_lone_pod_ended(workload, patience)):
+def _advance_pod_shutdown(workload: Workload, run: Run, timeout: float) -> bool:
+    """Take the next step in ending the pods: gate, scale to 0, delete. Return whether the waiting is over."""
+    progress = workload.stop_progress
+    if not (workload.is_gated or _end_single_pod_first(workload, timeout)):
         return False
-    was_scaled = workload.scale(0, held_by=f"run {run.run_id}, epoch {run.epoch}")
+    was_scaled = workload.set_replicas_and_gate(0, held_by=f"run {run.run_id}, epoch {run.epoch}")
     if not progress.has_gate:
-        progress.has_gate, progress.deadline = True, time.monotonic() + patience
+        progress.has_gate, progress.deadline = True, time.monotonic() + timeout
     if was_scaled:
         return False
-    given_up = workload.notes.given_up if _may_go_on(workload) else ()
+    given_up = workload.saved.given_up if _may_skip_end_proof(workload) else ()
     is_down = all(pod.uid in given_up and pod.is_deleted for pod in workload.live_pods)
     # A StatefulSet would end one pod after the other, and none while another is not ready.
-    workload.delete(workload.live_pods)
-    return (workload.is_observed and is_down) or time.monotonic() > progress.deadline
+    workload.delete_pods(workload.live_pods)
+    return (workload.is_generation_observed and is_down) or time.monotonic() > progress.deadline
 
 
-def _has_lone_pod_ended(workload: Workload, patience: float) -> bool:
-    """A Deployment replaces a deleted pod at once if somebody puts template, replicas and file back while it ends.
+def _end_single_pod_first(workload: Workload, timeout: float) -> bool:
+    """End a Deployment's only embedded pod without deleting it. Return whether the stop may go on.
 
-    So a lone embedded pod ends before it is deleted. Its successor finds the hold, or else is alone.
+    A Deployment replaces a deleted pod at once if somebody puts template, replicas and file back while it ends. So that
+    pod ends before it is deleted. Its successor finds the hold, or else is alone.
     """
-    progress = workload.stop
-    if not workload.is_lone_deployment or workload.is_on_timelock:
+    progress = workload.stop_progress
+    if not workload.is_single_pod_deployment or workload.is_on_timelock:
         return True
-    if progress.expiring is None:
+    if progress.uids_to_kill is None:
         if workload.is_stale:
             return False
-        progress.expiring = {pod.uid for pod in workload.live_pods if pod.spec.get("nodeName")}
-        progress.deadline = time.monotonic() + patience
-    pods = [pod for pod in workload.live_pods if pod.uid in progress.expiring]
-    workload.expire([pod for pod in pods if not pod.is_deleted])
+        progress.uids_to_kill = {pod.uid for pod in workload.live_pods if pod.spec.get("nodeName")}
+        progress.deadline = time.monotonic() + timeout
+    pods = [pod for pod in workload.live_pods if pod.uid in progress.uids_to_kill]
+    workload.set_kill_deadline([pod for pod in pods if not pod.is_deleted])
     return not pods or time.monotonic() > progress.deadline
 
 
-def require_ended(workload: Workload) -> None:
-    waited = seconds_to_end(workload.spec, workload.settings.stop_timeout)
-    if not workload.is_observed or not all(pod.is_deleted for pod in workload.live_pods):
+def require_pods_ended(workload: Workload) -> None:
+    waited = get_stop_timeout(workload.pod_spec, workload.settings.stop_timeout)
+    if not workload.is_generation_observed or not all(pod.is_deleted for pod in workload.live_pods):
         found = f"The cluster has not acted on the stop of {workload.name} in {waited} s."
         raise Refusal("node-still-running", found, "See that kube-controller-manager runs.")
-    if workload.unproved and not _may_go_on(workload):
-        found = f"Nobody has seen the end of {_names(workload.unproved.values())}, which may still issue timestamps."
-        raise Refusal("proof-missing", found, f"{FENCE_IT} If it only ends slowly, raise atlasdb_stop_timeout.")
+    if workload.pods_not_seen_to_end and not _may_skip_end_proof(workload):
+        found = f"Nobody has seen the end of {_join_names(workload.pods_not_seen_to_end.values())}, which may still issue timestamps."
+        raise Refusal("proof-missing", found, f"{LOST_POD_ADVICE} If it only ends slowly, raise atlasdb_stop_timeout.")
 
 
-def require_gated(workload: Workload) -> None:
-    """Refuse if the cluster may still make a pod without the gate that the template has."""
+def require_replica_sets_gated(workload: Workload) -> None:
+    """Refuse if a ReplicaSet may still create a pod without the scheduling gate that the template has."""
     if ungated := find_ungated_replica_sets(workload):
-        found = f"{_names(ungated)} may make pods without the scheduling gate of {workload.name}."
+        found = f"{_join_names(ungated)} may make pods without the scheduling gate of {workload.name}."
         raise Refusal("hold-impossible", found, "Stop whatever pauses the Deployment or scales its ReplicaSets.")
 
 
-def _may_go_on(workload: Workload) -> bool:
+def _may_skip_end_proof(workload: Workload) -> bool:
     return workload.settings.fenced or bool(workload.settings.accept_unproven)
 
 
 def require_held(workload: Workload) -> Hold:
-    held = workload.notes.hold
+    held = workload.saved.hold
     if held is None:
         raise Refusal("proof-missing", f"{workload.name} is not held (kept from starting).", TAKE_AGAIN)
-    if held.key != str(workload.install) or not workload.has_known_file:
-        writer = writer_of(workload.objects[workload.install.source], workload.install.key)
+    if held.key != str(workload.install) or not workload.can_overwrite_config:
+        writer = describe_last_writer(workload.objects[workload.install.source], workload.install.key)
         found = f"{writer} has given {workload.name} another configuration while it was held, in {workload.install}."
         raise Refusal("hold-impossible", found, f"Pause whoever did that, and deploy {held.key} as it was before.")
     return held
 
 
-def prove(workload: Workload) -> list[dict[str, Any]]:
-    """The proofs that the workload is down and stays down. Raises Refusal."""
-    workload.read_back()
+def prove_offline(workload: Workload) -> list[dict[str, Any]]:
+    """Return the proofs that the workload's pods have ended and no new one can start. Raises Refusal."""
+    workload.refresh_if_stale()
     held = require_held(workload)
     if not workload.is_hold_intact:
-        _notice_undoing(workload, held)
-        undoing = workload.stop.undoings[-1:] or [f"The hold of {workload.name} is not in place"]
-        raise Refusal("hold-impossible", f"{undoing[0]}.", _PAUSE_IT)
-    require_ended(workload)
-    require_gated(workload)
-    require_no_other_reader(workload)
+        _detect_undone_hold(workload, held)
+        undoing = workload.stop_progress.undoings[-1:] or [f"The hold of {workload.name} is not in place"]
+        raise Refusal("hold-impossible", f"{undoing[0]}.", _PAUSE_ADVICE)
+    require_pods_ended(workload)
+    require_replica_sets_gated(workload)
+    require_no_other_config_reader(workload)
     ended = "the containers of every pod were seen to have ended" if held.seen else "no pod was seen"
-    if workload.unproved:
-        why = "the fence stands in for it" if workload.settings.fenced else "accepted unproven"
-        ended = f"the end of {_names(workload.unproved.values())} was NOT seen: {why}"
+    if workload.pods_not_seen_to_end:
+        reason = "the fence stands in for it" if workload.settings.fenced else "accepted unproven"
+        ended = f"the end of {_join_names(workload.pods_not_seen_to_end.values())} was NOT seen: {reason}"
     gated = f"{workload.install} is held since {held.since}, and new pods are gated"
     return [
         {"kind": "hold", "detail": gated, "is_perishable": True},
@@ -282,32 +302,40 @@ def prove(workload: Workload) -> list[dict[str, Any]]:
     ]
 
 
-def try_hold(workload: Workload, run: Run) -> None:
-    """Start one pod without the gate, see that it does not come up, and stop it. Only while the store is active."""
+def verify_hold_blocks_start(workload: Workload, run: Run) -> None:
+    """Test the hold: start one pod without the gate, see that it fails, and stop it. Only while the store is active."""
     require_held(workload)
-    seconds = seconds_to_start(workload.spec, workload.settings.start_timeout)
-    deadline, spec = time.monotonic() + seconds, workload.spec
+    seconds = get_start_timeout(workload.pod_spec, workload.settings.start_timeout)
+    deadline, spec = time.monotonic() + seconds, workload.pod_spec
     # An init container that fails for reasons of its own says nothing of the hold.
-    alone = {one["name"]: {"containers": [one], "volumes": spec["volumes"]} for one in spec.get("initContainers", [])}
-    readers = [workload.container["name"], *(name for name, one in alone.items() if mounts(one, workload.install))]
-    workload.note(replace(workload.notes, stopped=False))
-    workload.stop.has_text = True
-    workload.scale(1, held_by=None)
-    sign = f"its container has not ended in {seconds} s"
-    while sign and time.monotonic() < deadline and is_hold(workload.content(workload.install)):
-        workload.read_later()
+    init_specs = {
+        container["name"]: {"containers": [container], "volumes": spec["volumes"]}
+        for container in spec.get("initContainers", [])
+    }
+    readers = [
+        workload.container["name"],
+        *(name for name, pod_spec in init_specs.items() if mounts_key(pod_spec, workload.install)),
+    ]
+    workload.save_state(replace(workload.saved, stopped=False))
+    workload.stop_progress.has_hold_text = True
+    workload.set_replicas_and_gate(1, held_by=None)
+    symptom = f"its container has not ended in {seconds} s"
+    while symptom and time.monotonic() < deadline and is_hold(workload.get_content(workload.install)):
+        workload.sleep_and_refresh()
         if workload.ready_pods and "readinessProbe" in workload.container:
-            sign = "it is ready"
+            symptom = "it is ready"
             break
-        if any(pod.failures(name) for pod in workload.live_pods for name in readers):
-            sign = ""
-    stop(workload, run, {})
-    if sign and workload.stop.undoings:
-        raise Refusal("hold-impossible", f"{workload.stop.undoings[-1]} while the hold was tried.", _PAUSE_IT)
-    if sign:
-        found = f"A pod of {workload.name} was started while {workload.install} was held, and {sign}."
+        if any(pod.count_failures(name) for pod in workload.live_pods for name in readers):
+            symptom = ""
+    stop_workload(workload, run, {})
+    if symptom and workload.stop_progress.undoings:
+        raise Refusal(
+            "hold-impossible", f"{workload.stop_progress.undoings[-1]} while the hold was tried.", _PAUSE_ADVICE
+        )
+    if symptom:
+        found = f"A pod of {workload.name} was started while {workload.install} was held, and {symptom}."
         raise Refusal("hold-impossible", found, "Name the file that the service reads in atlasdb_config_path.")
 
 
-def _names(pods: Collection[str]) -> str:
+def _join_names(pods: Collection[str]) -> str:
     return ", ".join(sorted(pods))

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Start a workload again, see that it serves, and take away what the run has added."""
+"""Starts a stopped workload, waits until it is ready, and removes what the run has added to it."""
 
 from __future__ import annotations
 
@@ -10,129 +10,154 @@ import time
 from dataclasses import replace
 from typing import Any
 
-from ..node.failed_start.kinds import ADVICE
+from ..node.failed_start.kinds import ADVICE_BY_KIND
 from ..node.files.epoch import Run
 from ..node.files.switching import SWITCHED
 from ..refusal import FailedStart, Refusal
 from . import offline
-from .cause import cause_of
-from .kubectl import FIELD_MANAGER, name_of
+from .failure_cause import diagnose_failure
+from .kubectl import FIELD_MANAGER, get_kind_name
+from .other_writers import describe_last_writer
 from .pods import is_gated
-from .replaced_file import replace_pods_with_hold
-from .revisions import has_gate, read_revisions
-from .switching import last_switch
-from .waits import seconds_to_start
-from .workload import Stop, Workload
-from .writers import writer_of
+from .replaced_file import delete_pods_stuck_on_hold
+from .revisions import is_revision_gated, read_revisions
+from .switching import get_last_switch_kind
+from .timeouts import get_start_timeout
+from .workload import StopProgress, Workload
 
-_COMMON = 2
-"""What keeps so many pods from starting is no fault of one."""
-_SEE_LOG = "Fix what the pod's log and events say. If it only starts slowly, raise atlasdb_start_timeout."
+_CRASHING_PODS_TO_FAIL = 2
+"""How many crash-looping pods fail a start early: what keeps so many from starting is no fault of one."""
+_SEE_LOG_ADVICE = "Fix what the pod's log and events say. If it only starts slowly, raise atlasdb_start_timeout."
 
 
-def release(workload: Workload, at_least: int) -> bool:
-    """Lift the gate, and give the workload the replicas that it had. Return whether that was needed."""
-    switch = workload.notes.switch
+def ungate_and_scale_up(workload: Workload, at_least: int) -> bool:
+    """Remove the scheduling gate, and give the workload its former replicas. Return whether that was needed."""
+    switch = workload.saved.switch
     had = switch.replicas if switch and not (switch.served and workload.replicas) else workload.replicas
-    workload.let_pods_go()
-    return workload.scale(max(had, at_least), held_by=None)
+    workload.remove_finalizers_and_killed_pods()
+    return workload.set_replicas_and_gate(max(had, at_least), held_by=None)
 
 
-def await_service(workload: Workload, run: Run) -> dict[str, Any]:
-    """The proof that all replicas are ready. Raises Refusal ``node-unhealthy`` or ``config-rewritten``.
+def wait_until_ready(workload: Workload, run: Run) -> dict[str, Any]:
+    """Wait until all replicas are ready, and return the proof of that.
 
-    The time begins anew whenever the start has come further than before.
+    The timeout begins anew whenever the start has come further than before. Raises Refusal ``node-unhealthy`` or
+    ``config-rewritten``.
     """
-    patience = seconds_to_start(workload.spec, workload.settings.start_timeout)
-    given, replicas, furthest, since = workload.files.install, workload.replicas, 0, time.monotonic()
-    workload.read_back()
+    timeout = get_start_timeout(workload.pod_spec, workload.settings.start_timeout)
+    expected_hash, replicas, furthest, since = workload.current_hashes.install, workload.replicas, 0, time.monotonic()
+    workload.refresh_if_stale()
     while True:
-        if workload.notes.hold or workload.files.install != given:
-            raise _rewritten(workload, run)
-        if (progress := sum(pod.progress for pod in workload.live_pods)) > furthest:
+        if workload.saved.hold or workload.current_hashes.install != expected_hash:
+            raise _handle_rewritten_config(workload, run)
+        if (progress := sum(pod.start_progress for pod in workload.live_pods)) > furthest:
             furthest, since = progress, time.monotonic()
-        waited = (time.monotonic() - since) / max(patience, 1)
-        if workload.serves and workload.is_observed and not workload.skipped and (waited > 1 or not _rolls(workload)):
+        waited = (time.monotonic() - since) / max(timeout, 1)
+        if (
+            workload.is_fully_ready
+            and workload.is_generation_observed
+            and not workload.skipped_ordinals
+            and (waited > 1 or not _is_rolling_out(workload))
+        ):
             break
-        if waited <= 1 and replace_pods_with_hold(workload):
-            workload.read_later()
+        if waited <= 1 and delete_pods_stuck_on_hold(workload):
+            workload.sleep_and_refresh()
             continue
         failing = sum(pod.is_crash_looping(workload.container["name"]) for pod in workload.live_pods)
-        if waited > 1 or (not workload.ready_pods and failing >= min(_COMMON, replicas)):
-            make_pod(workload, replicas, 0)
-            cause = cause_of(workload)
+        if waited > 1 or (not workload.ready_pods and failing >= min(_CRASHING_PODS_TO_FAIL, replicas)):
+            skip_to_ordinal(workload, replicas, 0)
+            cause = diagnose_failure(workload)
             found = f"{cause.line}. {workload.name} does not serve after its start. {cause.evidence}"
-            raise FailedStart("node-unhealthy", found, ADVICE.get(cause.kind, _SEE_LOG), cause.kind, cause.line)
+            raise FailedStart(
+                "node-unhealthy", found, ADVICE_BY_KIND.get(cause.kind, _SEE_LOG_ADVICE), cause.kind, cause.line
+            )
         if workload.is_paused:
-            workload.scale(workload.replicas, held_by=None)
+            workload.set_replicas_and_gate(workload.replicas, held_by=None)
         # A StatefulSet waits for such a pod for ever.
-        workload.delete([pod for pod in workload.pods if is_gated(pod.spec)])
-        if workload.starts_in_turn and (workload.skipped or failing or waited > 1 / 2 or _may_await_quorum(workload)):
-            there = {pod.name.rpartition("-")[2] for pod in workload.pods}
-            missing = [place for place in range(replicas) if str(workload.first_ordinal + place) not in there]
-            make_pod(workload, replicas, max(missing, default=0))
-        workload.read_later()
+        workload.delete_pods([pod for pod in workload.pods if is_gated(pod.spec)])
+        if workload.starts_pods_in_order and (
+            workload.skipped_ordinals or failing or waited > 1 / 2 or _may_be_awaiting_quorum(workload)
+        ):
+            ordinals = {pod.name.rpartition("-")[2] for pod in workload.pods}
+            missing = [index for index in range(replicas) if str(workload.first_ordinal + index) not in ordinals]
+            skip_to_ordinal(workload, replicas, max(missing, default=0))
+        workload.sleep_and_refresh()
     return {
         "kind": "serving",
         "pids": [{"pid": pod.name, "start": pod.uid} for pod in workload.ready_pods],
-        "health": {"ok": True, "detail": workload.readiness} if "readinessProbe" in workload.container else None,
+        "health": {"ok": True, "detail": workload.readiness_text} if "readinessProbe" in workload.container else None,
     }
 
 
-def _rolls(workload: Workload) -> bool:
-    """Whether its pods are being replaced, as when something has answered the new file with a restart."""
-    return bool(workload.rollout) and workload.found["spec"].get("updateStrategy", {}).get("type") != "OnDelete"
+def _is_rolling_out(workload: Workload) -> bool:
+    """Return whether a rollout is replacing the pods, as when a tool reacts to the new file with a restart."""
+    return (
+        bool(workload.ongoing_rollout) and workload.manifest["spec"].get("updateStrategy", {}).get("type") != "OnDelete"
+    )
 
 
-def _may_await_quorum(workload: Workload) -> bool:
-    """Embedded pods elect a leader. One that runs alone may never become ready, and then no other would be made."""
-    waiting = [pod for pod in workload.live_pods if pod.started_at(workload.container["name"]) and not pod.is_ready]
-    return bool(waiting) and last_switch(workload) != SWITCHED
+def _may_be_awaiting_quorum(workload: Workload) -> bool:
+    """Return whether a pod with embedded timestamps runs but is not ready, perhaps for lack of a quorum.
 
-
-def make_pod(workload: Workload, replicas: int, place: int) -> None:
-    """Have a StatefulSet count from the pod at ``place``, so that it makes that one without waiting for those before.
-
-    It ends no pod below its count until all the others are ready. With 0 it counts as it did.
+    Embedded pods elect a leader. One that runs alone may never become ready, and then no other would be made.
     """
-    if place != workload.skipped:
-        workload.scale(replicas, held_by=None, skipped=place)
+    waiting = [pod for pod in workload.live_pods if pod.get_start_time(workload.container["name"]) and not pod.is_ready]
+    return bool(waiting) and get_last_switch_kind(workload) != SWITCHED
 
 
-def _rewritten(workload: Workload, run: Run) -> Refusal:
-    """Hold and stop the workload again, unless the run has only put its file back under pods that serve."""
-    writer = writer_of(workload.objects[workload.install.source], workload.install.key)
-    if not workload.notes.is_restoring:
-        workload.note(replace(workload.notes, staged=None))
-        workload.stop = Stop()
-        offline.stop(workload, run, {}, insists=True)
+def skip_to_ordinal(workload: Workload, replicas: int, index: int) -> None:
+    """Raise a StatefulSet's first ordinal by ``index``, so that it creates that pod without waiting for earlier ones.
+
+    It ends no pod below that ordinal until all the others are ready. With 0 it counts as it did.
+    """
+    if index != workload.skipped_ordinals:
+        workload.set_replicas_and_gate(replicas, held_by=None, skipped=index)
+
+
+def _handle_rewritten_config(workload: Workload, run: Run) -> Refusal:
+    """Stop the workload again, as its configuration was rewritten during its start, and return the refusal.
+
+    It is neither held nor stopped if the run has only written its file again under pods that serve.
+    """
+    writer = describe_last_writer(workload.objects[workload.install.source], workload.install.key)
+    if not workload.saved.is_repairing_drift:
+        workload.save_state(replace(workload.saved, staged=None))
+        workload.stop_progress = StopProgress()
+        offline.stop_workload(workload, run, {}, insists=True)
     found = f"{writer} has rewritten {workload.install} during the start of {workload.name}."
     return Refusal("config-rewritten", found, "Pause whatever deploys it.")
 
 
-def tidy(workload: Workload) -> None:
-    """``rollout undo`` must find no revision with the gate, and a deployment no other owner of the replicas."""
-    workload.let_pods_go()
-    _settle_strategy(workload)
-    notes, metadata = workload.notes, workload.found["metadata"]
-    if notes.switch and not notes.switch.served:
-        awaited = {} if workload.settings.accept_unproven else workload.unproved
-        notes = replace(notes, switch=replace(notes.switch, served=True), awaited=awaited)
-    workload.note(replace(notes, former={}))
-    if gated := [name_of(revision) for revision in read_revisions(workload) if has_gate(revision)]:
+def clean_up_after_start(workload: Workload) -> None:
+    """Remove the run's finalizers, gated revisions and field ownership from a started workload.
+
+    ``rollout undo`` must find no revision with the gate, and a deployment no other owner of the replicas.
+    """
+    workload.remove_finalizers_and_killed_pods()
+    _restore_strategy_if_safe(workload)
+    saved, metadata = workload.saved, workload.manifest["metadata"]
+    if saved.switch and not saved.switch.served:
+        awaited = {} if workload.settings.accept_unproven else workload.pods_not_seen_to_end
+        saved = replace(saved, switch=replace(saved.switch, served=True), awaited=awaited)
+    workload.save_state(replace(saved, former={}))
+    if gated := [get_kind_name(revision) for revision in read_revisions(workload) if is_revision_gated(revision)]:
         workload.kubectl.delete(gated)
     managers = metadata.get("managedFields", [])
-    if (others := [one for one in managers if one["manager"] != FIELD_MANAGER]) != managers:
-        workload.kubectl.patch(workload.found, {"metadata": {"managedFields": others or [{}]}})
+    if (others := [manager for manager in managers if manager["manager"] != FIELD_MANAGER]) != managers:
+        workload.kubectl.patch(workload.manifest, {"metadata": {"managedFields": others or [{}]}})
 
 
-def _settle_strategy(workload: Workload) -> None:
-    """On TimeLock a second pod does no harm. Else nobody can tell when the last answer to the run's writes has come."""
-    former = workload.notes.former.get("strategy")
+def _restore_strategy_if_safe(workload: Workload) -> None:
+    """Give a Deployment its original update strategy back if it is on TimeLock, or else warn that Recreate stays.
+
+    On TimeLock a second pod does no harm. Otherwise nobody can tell when the last reaction to the run's writes has
+    come.
+    """
+    former = workload.saved.former.get("strategy")
     if former is None or workload.can_surge:
         return
-    if last_switch(workload) == SWITCHED:
-        workload.change({"strategy": former})
+    if get_last_switch_kind(workload) == SWITCHED:
+        workload.patch_manifest({"strategy": former})
     else:
         workload.warnings.append(
             f"{workload.name} keeps the strategy Recreate, which the run has given it: with {former['type']} a rollout"

@@ -2,11 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What else mounts a workload's configuration: other workloads, Jobs and CronJobs, and pods of nobody.
+"""Finds what else mounts a workload's configuration: other workloads, Jobs, CronJobs and pods without an owner.
 
-Workloads of one service that have the same file are *siblings*. Each has its own gate, pods and notes, but a write to
-the file is a write for all. So the notes of every sibling are written before the file is: offline.hold and switching.py
-see to that, whichever of them a call is for.
+Workloads of one service that have the same file are *siblings*. Each has its own gate, pods and saved state, but a
+write to the file is a write for all. So the state of every sibling is saved before the file is written:
+offline.place_hold and switching.py see to that, whichever of them a call is for.
 """
 
 from __future__ import annotations
@@ -16,119 +16,135 @@ import fcntl
 import shlex
 from collections.abc import Callable, Iterator, Sequence
 
-from ..look import Sibling
 from ..refusal import Refusal
-from .kubectl import Object, name_of
+from ..snapshot import SiblingWorkload
+from .kubectl import ApiObject, get_kind_name
 from .pods import Pod
-from .workload import Settings, Workload
+from .workload import Workload, WorkloadSettings
 
-_WORKLOADS, _JOBS = ("Deployment", "StatefulSet"), ("Job", "CronJob")
-_SUSPEND = '--patch={"spec":{"suspend":true}}'
+_WORKLOAD_KINDS, _JOB_KINDS = ("Deployment", "StatefulSet"), ("Job", "CronJob")
+_SUSPEND_PATCH_OPTION = '--patch={"spec":{"suspend":true}}'
 
 
-def link_siblings(workload: Workload, others: Sequence[Sibling], make: Callable[[Settings], Workload]) -> None:
-    """Tell the ``workload`` of the ``others`` of its service that mount its file, as the plan has found them."""
+def link_siblings(
+    workload: Workload, others: Sequence[SiblingWorkload], make: Callable[[WorkloadSettings], Workload]
+) -> None:
+    """Link the ``workload`` with the ``others`` of its service that mount its file, as the plan has found them."""
     group = [workload]
     for other in others:
         if other["has_same_file"]:
             group.append(make(workload.settings._replace(**other["settings"])))
-            group[-1].planned = {process["start"]: str(process["pid"]) for process in other["pods"]}
+            group[-1].planned_pods = {process["start"]: str(process["pid"]) for process in other["pods"]}
     for member in group:
         member.siblings = [other for other in group if other is not member]
         member.other_nodes = [workload.name, *(other["settings"]["unit"] for other in others)]
 
 
-def read_siblings(workload: Workload) -> list[Workload]:
-    """Read the siblings anew, and return them. Raises Refusal ``plan-stale`` if one has another file now."""
+def refresh_siblings(workload: Workload) -> list[Workload]:
+    """Read and return the workloads that share this one's file. Raises Refusal ``plan-stale`` if one no longer does."""
     for sibling in workload.siblings:
-        sibling.read()
-        if sibling.keys != workload.keys:
+        sibling.refresh()
+        if sibling.config_keys != workload.config_keys:
             raise Refusal("plan-stale", f"{workload.name} and {sibling.name} no longer have the same configuration.")
     return workload.siblings
 
 
 @contextlib.contextmanager
-def take_turn(workload: Workload) -> Iterator[None]:
-    """Keep the calls of this run from switching the same file at once. The workload is read when its turn has come."""
+def lock_shared_config(workload: Workload) -> Iterator[None]:
+    """Hold a lock so that this run's calls do not switch a shared file at once, and read the workload under it."""
     if not (workload.siblings and workload.settings.lock_path):
         yield
         return
     with open(workload.settings.lock_path, "ab") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        workload.read()
+        workload.refresh()
         yield
 
 
-def find_sharing_workloads(workload: Workload, neighbours: Sequence[Object]) -> list[str]:
+def find_sharing_workloads(workload: Workload, neighbours: Sequence[ApiObject]) -> list[str]:
     """Return the other Deployments and StatefulSets that mount the configuration. Only the plan can judge them."""
     return sorted(
-        name_of(other)
+        get_kind_name(other)
         for other in neighbours
-        if other["kind"] in _WORKLOADS and name_of(other) != workload.name and _mounts_it(workload, other)
+        if other["kind"] in _WORKLOAD_KINDS
+        and get_kind_name(other) != workload.name
+        and _mounts_same_config(workload, other)
     )
 
 
-def refuse_other_readers(workload: Workload, neighbours: Sequence[Object]) -> Iterator[Refusal]:
-    """Yield a refusal for what else has the configuration and may run, and can be no node of the service."""
+def check_other_config_readers(workload: Workload, neighbours: Sequence[ApiObject]) -> Iterator[Refusal]:
+    """Yield refusals for active Jobs, DaemonSets and stray pods that mount the workload's configuration."""
     if jobs := _find_active_jobs(workload, neighbours):
         found = f"{workload.install.source} is also mounted by {', '.join(jobs)}, which may start a pod at any time."
-        yield Refusal("config-shared", found, _advise_suspension(workload, jobs))
-    sets = [name_of(other) for other in neighbours if other["kind"] == "DaemonSet" and _mounts_it(workload, other)]
-    pods = _find_pods(workload, but=[*find_sharing_workloads(workload, neighbours), *jobs])
-    if names := sorted([*sets, *(pod.name for pod in pods)]):
+        yield Refusal("config-shared", found, _format_suspend_advice(workload, jobs))
+    daemon_sets = [
+        get_kind_name(other)
+        for other in neighbours
+        if other["kind"] == "DaemonSet" and _mounts_same_config(workload, other)
+    ]
+    pods = _find_other_pods_with_config(workload, excluded=[*find_sharing_workloads(workload, neighbours), *jobs])
+    if names := sorted([*daemon_sets, *(pod.name for pod in pods)]):
         yield Refusal("config-shared", f"{workload.install.source} is also mounted by {', '.join(names)}.")
 
 
-def require_no_other_reader(workload: Workload) -> None:
-    """Refuse unless all else that has the configuration is suspended and has no pod, or has proofs of its own."""
-    if jobs := _find_active_jobs(workload, workload.kubectl.find("jobs.batch,cronjobs.batch")):
+def require_no_other_config_reader(workload: Workload) -> None:
+    """Refuse if an active Job, or a pod that belongs to no node of the service, mounts the configuration."""
+    if jobs := _find_active_jobs(workload, workload.kubectl.list_objects("jobs.batch,cronjobs.batch")):
         found = f"{', '.join(jobs)} has the configuration of {workload.name}, and is no longer suspended."
-        raise Refusal("hold-impossible", found, _advise_suspension(workload, jobs))
-    _refuse_pods(workload, _find_pods(workload, but=workload.other_nodes))
+        raise Refusal("hold-impossible", found, _format_suspend_advice(workload, jobs))
+    _refuse_foreign_pods(workload, _find_other_pods_with_config(workload, excluded=workload.other_nodes))
 
 
-def require_no_pod_of_job(workload: Workload) -> None:
+def require_no_job_pod(workload: Workload) -> None:
     """Refuse if a Job has started a pod with the configuration since the last proof. Nobody knows what it has read."""
-    _refuse_pods(workload, [pod for pod in _find_pods(workload, but=()) if _name_job(pod)])
+    _refuse_foreign_pods(
+        workload, [pod for pod in _find_other_pods_with_config(workload, excluded=()) if _get_owning_job(pod)]
+    )
 
 
-def count_ready_beside(workload: Workload, sharing: Sequence[str]) -> int:
-    """Return how many pods of the ``sharing`` workloads are ready."""
+def count_ready_sharing_pods(workload: Workload, sharing: Sequence[str]) -> int:
+    """Return how many ready pods the other workloads have that mount the same configuration."""
     return sum(pod.is_ready for pod in workload.other_pods if any(map(pod.belongs_to, sharing)))
 
 
-def _refuse_pods(workload: Workload, pods: Sequence[Pod]) -> None:
+def _refuse_foreign_pods(workload: Workload, pods: Sequence[Pod]) -> None:
     if names := ", ".join(sorted(pod.name for pod in pods)):
         found = f"Pods that are not those of {workload.name} have its configuration, and may run: {names}."
         raise Refusal("node-still-running", found, "Delete them, without --force, and wait until they are gone.")
 
 
-def _find_pods(workload: Workload, but: Sequence[str]) -> list[Pod]:
-    """Return the other pods that have the configuration and may run, ``but`` for those of these workloads and Jobs."""
-    pods = [pod for pod in workload.other_pods if pod.may_run and workload.shares_with(pod.spec)]
-    return [pod for pod in pods if _name_job(pod) not in but and not any(map(pod.belongs_to, but))]
+def _find_other_pods_with_config(workload: Workload, excluded: Sequence[str]) -> list[Pod]:
+    """Return the other pods that mount the configuration and may run, except those of the ``excluded`` owners."""
+    pods = [pod for pod in workload.other_pods if pod.may_run and workload.find_shared_key(pod.spec)]
+    return [pod for pod in pods if _get_owning_job(pod) not in excluded and not any(map(pod.belongs_to, excluded))]
 
 
-def _name_job(pod: Pod) -> str | None:
-    owners = pod.found["metadata"].get("ownerReferences", [])
+def _get_owning_job(pod: Pod) -> str | None:
+    owners = pod.manifest["metadata"].get("ownerReferences", [])
     return next((f"job/{owner['name']}" for owner in owners if owner["kind"] == "Job"), None)
 
 
-def _find_active_jobs(workload: Workload, objects: Sequence[Object]) -> list[str]:
-    """Return the Jobs and CronJobs that mount the configuration, and are neither suspended nor over."""
-    jobs = [job for job in objects if job["kind"] in _JOBS and not job["spec"].get("suspend") and not _is_over(job)]
-    return sorted(name_of(job) for job in jobs if _mounts_it(workload, job))
+def _find_active_jobs(workload: Workload, objects: Sequence[ApiObject]) -> list[str]:
+    """Return the Jobs and CronJobs that mount the configuration, and are neither suspended nor finished."""
+    jobs = [
+        job
+        for job in objects
+        if job["kind"] in _JOB_KINDS and not job["spec"].get("suspend") and not _is_job_finished(job)
+    ]
+    return sorted(get_kind_name(job) for job in jobs if _mounts_same_config(workload, job))
 
 
-def _is_over(job: Object) -> bool:
+def _is_job_finished(job: ApiObject) -> bool:
     conditions = job.get("status", {}).get("conditions", [])
-    return any(each["status"] == "True" and each["type"] in ("Complete", "Failed") for each in conditions)
+    return any(
+        condition["status"] == "True" and condition["type"] in ("Complete", "Failed") for condition in conditions
+    )
 
 
-def _mounts_it(workload: Workload, other: Object) -> bool:
-    return bool(workload.shares_with(other["spec"].get("jobTemplate", other)["spec"]["template"]["spec"]))
+def _mounts_same_config(workload: Workload, other: ApiObject) -> bool:
+    return bool(workload.find_shared_key(other["spec"].get("jobTemplate", other)["spec"]["template"]["spec"]))
 
 
-def _advise_suspension(workload: Workload, jobs: Sequence[str]) -> str:
-    command = shlex.join([*workload.kubectl.command, "patch", *jobs, _SUSPEND])
+def _format_suspend_advice(workload: Workload, jobs: Sequence[str]) -> str:
+    command = shlex.join([*workload.kubectl.command, "patch", *jobs, _SUSPEND_PATCH_OPTION])
     return f"Suspend that until the run is over, which ends the pods of a Job; or let a Job finish. Type: {command}"

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Stage a workload's new files, and replace its hold with them or with the kept ones.
+"""Stages a workload's new configuration, and ends its hold by writing either that or the saved original.
 
 Workloads with one file are switched together, by the call for whichever comes first: see sharing.py.
 """
@@ -17,179 +17,203 @@ from ..node.files.epoch import Run
 from ..node.files.switching import PUT_BACK, REVERSED, SWITCHED
 from ..refusal import Refusal
 from . import offline
-from .kubectl import Unsettled
-from .notes import Files, Hold, Staged, Switch
-from .replaced_file import find_replacement_time
-from .sharing import read_siblings, require_no_pod_of_job
+from .kubectl import RetryableRefusal
+from .replaced_file import find_overwrite_time
+from .saved_state import Files, Hold, Staged, Switch
+from .sharing import refresh_siblings, require_no_job_pod
 from .workload import Workload
 
 
-def stage(
+def stage_config(
     workload: Workload, install: bytes, runtime: bytes | None, source: Files, embedded: bool, from_timelock: bool
 ) -> None:
-    """Keep the new files in the notes. Without ``runtime`` that file stays. Raises Refusal ``config-changed``."""
-    own = workload.own_files
-    if own.install != source.install or (runtime is not None and own.runtime != source.runtime):
+    """Save the new configuration files in the workload's Secret, for a later switch.
+
+    Without ``runtime`` that file stays. Raises Refusal ``config-changed``.
+    """
+    original = workload.original_hashes
+    if original.install != source.install or (runtime is not None and original.runtime != source.runtime):
         raise Refusal("config-changed", f"The configuration of {workload.name} has changed since the run read it.")
-    staged = Staged(own, Files(sha256(install), sha256(runtime) if runtime else own.runtime), embedded, from_timelock)
-    if staged != workload.notes.staged:
-        _write_runtime(workload, own)
+    staged = Staged(
+        original, Files(sha256(install), sha256(runtime) if runtime else original.runtime), embedded, from_timelock
+    )
+    if staged != workload.saved.staged:
+        _write_runtime_config(workload, original)
         new = {sha256(content): content for content in (install, runtime) if content}
-        workload.note(replace(workload.notes, staged=staged, kept={**workload.notes.kept, **new}))
+        workload.save_state(replace(workload.saved, staged=staged, kept={**workload.saved.kept, **new}))
         workload.changed = True
 
 
-def switch_in(workload: Workload, run: Run, looked_at: Files | None) -> None:
-    """Put the staged files in place. ``looked_at`` are files that need no switch, whoever has put them there."""
-    if workload.notes.hold is None and looked_at:
-        _restore(workload, run, looked_at)
+def switch_to_staged_config(workload: Workload, run: Run, inspected: Files | None) -> None:
+    """Write the staged configuration files in the place of the hold.
+
+    Without a hold, ``inspected`` are the files that the run has read. They stay, whoever has put them there, unless
+    they are an embedded configuration that has come back and one for TimeLock is staged.
+    """
+    if workload.saved.hold is None and inspected:
+        _repair_drifted_config(workload, run, inspected)
         return
-    if workload.notes.hold is None and not workload.notes.staged and last_switch(workload) in (SWITCHED, REVERSED):
+    if (
+        workload.saved.hold is None
+        and not workload.saved.staged
+        and get_last_switch_kind(workload) in (SWITCHED, REVERSED)
+    ):
         return
-    group = _stop_again(workload, run)
-    staged = workload.notes.staged
-    if staged is None or staged.source != workload.own_files:
+    group = _stop_again_before_switch(workload, run)
+    staged = workload.saved.staged
+    if staged is None or staged.source != workload.original_hashes:
         found = f"No new configuration is staged for the files that {workload.name} has now."
         raise Refusal("config-changed", found, "Nothing is to be fixed: the next run stages it anew.")
-    earlier = workload.notes.switch
+    earlier = workload.saved.switch
     leaves_embedded = not (staged.embedded or staged.from_timelock)
     embedded = staged.source if leaves_embedded else earlier.embedded if earlier else None
-    _switch(group, run, REVERSED if staged.embedded else SWITCHED, staged.new, embedded)
+    _save_switch_and_write_files(group, run, REVERSED if staged.embedded else SWITCHED, staged.new, embedded)
 
 
-def _stop_again(workload: Workload, run: Run) -> list[Workload]:
-    """End whatever has started with the file since the last proof. Return the workload and its siblings, all held."""
+def _stop_again_before_switch(workload: Workload, run: Run) -> list[Workload]:
+    """Stop any pod that has started since the last proof. Return the workload and its siblings, all held."""
     group = [workload, *workload.siblings]
     for member in group:
         if member is not workload:
-            member.read()
+            member.refresh()
         offline.require_held(member)
-        offline.stop(member, run, {}, insists=True)
+        offline.stop_workload(member, run, {}, insists=True)
     if workload.siblings:
         # One may have lost its hold while another was stopped. The file is read first, and written only as it was read.
-        workload.read()
-        read_siblings(workload)
+        workload.refresh()
+        refresh_siblings(workload)
     for member in group:
         offline.require_held(member)
-        if workload.siblings and not (member.notes.stopped and member.is_hold_intact and not _has_new_pod(member)):
+        if workload.siblings and not (member.saved.stopped and member.is_hold_intact and not _has_new_pod(member)):
             found = f"The hold of {member.name} is undone again and again."
-            raise Unsettled("hold-impossible", found, "Pause whatever deploys it.")
-    require_no_pod_of_job(workload)
+            raise RetryableRefusal("hold-impossible", found, "Pause whatever deploys it.")
+    require_no_job_pod(workload)
     return group
 
 
 def _has_new_pod(workload: Workload) -> bool:
-    return any(pod.uid not in workload.notes.given_up for pod in workload.live_pods)
+    return any(pod.uid not in workload.saved.given_up for pod in workload.live_pods)
 
 
-def _restore(workload: Workload, run: Run, looked_at: Files) -> None:
-    """Put the staged files for TimeLock in the place of an embedded one that is back. Nothing is held or stopped.
+def _repair_drifted_config(workload: Workload, run: Run, inspected: Files) -> None:
+    """Write the staged TimeLock configuration over an embedded one that was deployed again, without a stop.
 
-    Any other files stay, and must be those that the run has ``looked_at``.
+    Nothing is held. Any other files stay, and must be those that the run has ``inspected``.
     """
-    staged, switch = workload.notes.staged, workload.notes.switch
-    if switch and switch.run_id == run.run_id and workload.notes.replaced_at and last_switch(workload):
-        workload.notes = workload.notes.without_hold()
+    staged, switch = workload.saved.staged, workload.saved.switch
+    if switch and switch.run_id == run.run_id and workload.saved.replaced_at and get_last_switch_kind(workload):
+        workload.saved = workload.saved.copy_without_hold()
         return
-    if looked_at != workload.files:
+    if inspected != workload.current_hashes:
         found = f"The configuration of {workload.name} is not what it was when this run looked at it."
         raise Refusal("config-changed", found)
-    if staged is None or staged.source != looked_at or staged.embedded or staged.from_timelock:
+    if staged is None or staged.source != inspected or staged.embedded or staged.from_timelock:
         return
-    for member in (workload, *read_siblings(workload)):
-        earlier, replaced_at = member.notes.switch, find_replacement_time(member)
+    for member in (workload, *refresh_siblings(workload)):
+        earlier, replaced_at = member.saved.switch, find_overwrite_time(member)
         if earlier is None or replaced_at is None:
             raise Refusal("plan-stale", f"{member.name} has changed since this run looked at its pods.")
         restored = Switch(
-            SWITCHED, run.run_id, earlier.hold, before=looked_at, new=staged.new, embedded=looked_at,
-            deployed=looked_at, replicas=member.replicas,
+            SWITCHED, run.run_id, earlier.hold, before=inspected, new=staged.new, embedded=inspected,
+            deployed=inspected, replicas=member.replicas,
         )  # fmt: skip
-        kept = {**workload.notes.kept, **member.notes.kept}
-        member.note(replace(member.notes, switch=restored, replaced_at=replaced_at, kept=kept))
-    _write_files(workload, staged.new)
+        kept = {**workload.saved.kept, **member.saved.kept}
+        member.save_state(replace(member.saved, switch=restored, replaced_at=replaced_at, kept=kept))
+    _write_config_files(workload, staged.new)
 
 
-def put_back(workload: Workload, run: Run, kept: bool) -> None:
-    """Give a held workload its files back. With ``kept``, these may be for TimeLock."""
-    notes = workload.notes
-    if notes.hold is None:
-        _require_unswitched(workload, kept)
-        workload.changed = workload.changed or notes.staged is not None
-        workload.note(replace(workload.notes, staged=None))
+def restore_config(workload: Workload, run: Run, allow_timelock: bool) -> None:
+    """Give a held workload its original configuration back. With ``allow_timelock``, that may be for TimeLock."""
+    saved = workload.saved
+    if saved.hold is None:
+        _require_not_switched(workload, allow_timelock)
+        workload.changed = workload.changed or saved.staged is not None
+        workload.save_state(replace(workload.saved, staged=None))
         return
-    group = [workload, *(sibling for sibling in read_siblings(workload) if sibling.notes.hold)]
+    group = [workload, *(sibling for sibling in refresh_siblings(workload) if sibling.saved.hold)]
     for sibling in workload.siblings:
         if sibling not in group:
-            _require_unswitched(sibling, kept)
+            _require_not_switched(sibling, allow_timelock)
     for member in group:
-        _allow_for_unproved_pods(member, kept)
-    _switch(group, run, PUT_BACK, workload.own_files, notes.switch.embedded if notes.switch else None)
+        _check_pods_not_seen_to_end(member, allow_timelock)
+    _save_switch_and_write_files(
+        group, run, PUT_BACK, workload.original_hashes, saved.switch.embedded if saved.switch else None
+    )
 
 
-def _require_unswitched(workload: Workload, kept: bool) -> None:
-    if last_switch(workload) in (SWITCHED, REVERSED if kept else SWITCHED) and (workload.is_gated or not kept):
+def _require_not_switched(workload: Workload, allow_timelock: bool) -> None:
+    if get_last_switch_kind(workload) in (SWITCHED, REVERSED if allow_timelock else SWITCHED) and (
+        workload.is_gated or not allow_timelock
+    ):
         found = f"{workload.install} is the new configuration, which a run has switched in."
         raise Refusal("config-mixed-active", found, "Leave that file, and start no pod by hand.")
 
 
-def _allow_for_unproved_pods(workload: Workload, kept: bool) -> None:
-    """Refuse if a pod that is not seen to have ended forbids a new one. Else forget those that a later stop finds."""
+def _check_pods_not_seen_to_end(workload: Workload, allow_timelock: bool) -> None:
+    """Refuse a restore if a single embedded pod may still run. Otherwise stop awaiting those that a later stop finds."""
     held = offline.require_held(workload)
     staying = {pod.uid for pod in workload.pods if not pod.is_deleted}
-    going = [name for uid, name in workload.unproved.items() if uid not in staying]
+    leaving = [name for uid, name in workload.pods_not_seen_to_end.items() if uid not in staying]
     # Several replicas elect a leader, and so do siblings. One more then does no harm.
-    if going and held.replicas == 1 and not (kept or workload.siblings or workload.settings.accept_unproven):
-        found = f"{', '.join(going)} is not seen to have ended, and a second pod would issue the same timestamps."
-        raise Refusal("node-still-running", found, offline.FENCE_IT)
-    workload.forget_pods_in_sight()
+    if (
+        leaving
+        and held.replicas == 1
+        and not (allow_timelock or workload.siblings or workload.settings.accept_unproven)
+    ):
+        found = f"{', '.join(leaving)} is not seen to have ended, and a second pod would issue the same timestamps."
+        raise Refusal("node-still-running", found, offline.LOST_POD_ADVICE)
+    workload.stop_awaiting_listed_pods()
 
 
 def prove_configured(workload: Workload) -> dict[str, Any]:
-    """The proof that the new file is in place, and that no pod runs. Raises Refusal."""
-    workload.read_back()
-    how = last_switch(workload)
+    """Return the proof that the new configuration is in place, and that no pod runs. Raises Refusal."""
+    workload.refresh_if_stale()
+    how = get_last_switch_kind(workload)
     if how not in (SWITCHED, REVERSED) or not workload.is_gated:
         found = f"{workload.name} does not have the file and the gate that the run has given it."
         raise Refusal("proof-missing", found, "Pause whatever deploys it.")
-    offline.require_ended(workload)
-    offline.require_gated(workload)
+    offline.require_pods_ended(workload)
+    offline.require_replica_sets_gated(workload)
     detail = f"{workload.install} is what a run has switched in, and new pods are gated"
-    return {"kind": "configured", "how": how, "seen_before": workload.was_seen, "detail": detail}
+    return {"kind": "configured", "how": how, "seen_before": workload.has_or_had_pods, "detail": detail}
 
 
-def last_switch(workload: Workload) -> str | None:
-    """How a run has given the workload the files that it has; None if no run has."""
-    switch = workload.notes.switch
-    return switch.how if switch and switch.is_in_place(workload.files) else None
+def get_last_switch_kind(workload: Workload) -> str | None:
+    """Return how a run put the current configuration in place: SWITCHED, REVERSED or PUT_BACK; None if no run did."""
+    switch = workload.saved.switch
+    return switch.how if switch and switch.is_in_place(workload.current_hashes) else None
 
 
-def _switch(group: list[Workload], run: Run, how: str, new: Files, embedded: Files | None) -> None:
-    """The notes come first, and the install configuration last: that one write ends the hold of the whole ``group``."""
+def _save_switch_and_write_files(group: list[Workload], run: Run, how: str, new: Files, embedded: Files | None) -> None:
+    """Record the switch in the saved state of each workload of the ``group``, and then write the new files.
+
+    The install configuration comes last: that one write ends the hold of the whole group.
+    """
     first = group[0]
     for member in group:
-        member.notes = replace(member.notes, kept={**first.notes.kept, **member.notes.kept}, staged=first.notes.staged)
-        _note_switch(member, run, how, offline.require_held(member), new, embedded)
-    _write_files(first, new)
+        member.saved = replace(member.saved, kept={**first.saved.kept, **member.saved.kept}, staged=first.saved.staged)
+        _save_switch_record(member, run, how, offline.require_held(member), new, embedded)
+    _write_config_files(first, new)
 
 
-def _note_switch(workload: Workload, run: Run, how: str, held: Hold, new: Files, embedded: Files | None) -> None:
-    earlier, before = workload.notes.switch, workload.own_files
+def _save_switch_record(workload: Workload, run: Run, how: str, held: Hold, new: Files, embedded: Files | None) -> None:
+    earlier, before = workload.saved.switch, workload.original_hashes
     # Nobody has taken a change into the chart that has not served, or that this very run has made.
-    is_untold = earlier and (earlier.run_id == run.run_id or not earlier.served)
-    deployed = earlier.deployed if earlier and is_untold else before
-    replicas = held.replicas if how == PUT_BACK else workload.replicas_to_serve
+    is_not_in_chart = earlier and (earlier.run_id == run.run_id or not earlier.served)
+    deployed = earlier.deployed if earlier and is_not_in_chart else before
+    replicas = held.replicas if how == PUT_BACK else workload.target_replicas
     if how == REVERSED or (how == PUT_BACK and not workload.is_on_timelock):
-        workload.forbid_surge()
+        workload.set_recreate_strategy()
     switch = Switch(how, run.run_id, held, before, new, embedded, deployed, replicas)
-    workload.note(replace(workload.notes, switch=switch, replaced_at=0.0))
+    workload.save_state(replace(workload.saved, switch=switch, replaced_at=0.0))
 
 
-def _write_files(workload: Workload, new: Files) -> None:
-    _write_runtime(workload, new)
-    workload.write(workload.install, workload.text_of(new.install))
-    workload.notes = workload.notes.without_hold()
+def _write_config_files(workload: Workload, new: Files) -> None:
+    _write_runtime_config(workload, new)
+    workload.write_config_key(workload.install, workload.get_file_by_hash(new.install))
+    workload.saved = workload.saved.copy_without_hold()
 
 
-def _write_runtime(workload: Workload, files: Files) -> None:
+def _write_runtime_config(workload: Workload, files: Files) -> None:
     if workload.runtime and files.runtime:
-        workload.write(workload.runtime, workload.text_of(files.runtime))
+        workload.write_config_key(workload.runtime, workload.get_file_by_hash(files.runtime))

@@ -2,9 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A Deployment or a StatefulSet with its configuration, pods and notes: as it was last read, and the writes to it.
+"""Reads and changes a Deployment or a StatefulSet, with its configuration, pods and saved state.
 
-Each write is made only if its object is still as it was read. The notes are read after the objects, and a run that
+Each write is made only if its object is still as it was read. The saved state is read after the objects, and a run that
 holds the workload changes both. So a run that has lost its lock either sees that, or its write fails.
 """
 
@@ -21,22 +21,24 @@ from ..node.files.disk import sha256
 from ..node.files.epoch import Run, is_new_run
 from ..node.files.names import is_hold
 from ..refusal import Refusal
-from .kubectl import Kubectl, Object, Runner
-from .mounts import Key, container_with, mounts
-from .notes import Files, Hold, Notes, name_notes
-from .pods import EXPIRED_SECONDS, HELD, Pod, is_gated
-from .templates import Templates
-from .writers import writer_of
+from .kubectl import ApiObject, CommandRunner, Kubectl
+from .mounts import MountedKey, find_service_container, mounts_key
+from .other_writers import describe_last_writer
+from .pods import GATE_AND_FINALIZER, KILL_DEADLINE_SECONDS, Pod, is_gated
+from .saved_state import Files, Hold, SavedState, get_state_secret_name
+from .templates import ConfigTemplateFinder
 
-HELD_BY = "atlasdb.timelock/held-by"
-_UNIT = re.compile(r"(deployment|statefulset)/[a-z0-9][a-z0-9.-]*")
-_CORRECT_IT = "Correct atlasdb_service_unit, atlasdb_kubernetes_namespace or atlasdb_kubernetes_context."
-_LET_THEM_GO = "Deploy it again. If it is gone for good, see docs/kubernetes.md for how its pods lose their finalizers."
-_FIRST_POLL_SECONDS, _LAST_POLL_SECONDS, _POLL_SHARE = 0.2, 2.0, 0.05
+HELD_BY_ANNOTATION = "atlasdb.timelock/held-by"
+_WORKLOAD_NAME_PATTERN = re.compile(r"(deployment|statefulset)/[a-z0-9][a-z0-9.-]*")
+_WRONG_NAME_ADVICE = "Correct atlasdb_service_unit, atlasdb_kubernetes_namespace or atlasdb_kubernetes_context."
+_REDEPLOY_ADVICE = (
+    "Deploy it again. If it is gone for good, see docs/kubernetes.md for how its pods lose their finalizers."
+)
+_MIN_POLL_SECONDS, _MAX_POLL_SECONDS, _POLL_BACKOFF_RATIO = 0.2, 2.0, 0.05
 
 
-class Settings(NamedTuple):
-    """What the inventory and the run say of a workload."""
+class WorkloadSettings(NamedTuple):
+    """The options for one workload, from the inventory and from the run."""
 
     service: str
     unit: str
@@ -50,238 +52,251 @@ class Settings(NamedTuple):
     container: str
     templates: Mapping[str, str]
     lock_path: str
-    """A file of this run, by which the calls for workloads with the same configuration take turns."""
+    """The lock file that serializes this run's calls for workloads with the same configuration."""
     paused: Sequence[str]
     has_checker: bool
     fenced: bool
-    """Whether the run shuts the old login out before it reads the bound."""
+    """Whether the run locks the old database login out before it reads the timestamp bound."""
     accept_unproven: str
     reports: str
     """The folder of the run's report."""
     host: str
-    """Its name in the inventory."""
+    """The workload's host name in the inventory."""
     uid: str
-    """That of the workload which the run has planned; empty until it has read one."""
+    """The UID of the workload that the run has planned for; empty until the run has read one."""
 
 
 @dataclass
-class Stop:
-    """How far a call has come with its stop. It outlasts the attempts of that call. Times are monotonic."""
+class StopProgress:
+    """The progress of a workload's stop, kept across the retries of one call. Times are monotonic."""
 
-    has_text: bool = False
+    has_hold_text: bool = False
     has_gate: bool = False
-    """Which parts of the hold were put in place, so that their absence is somebody else's doing."""
+    """Whether this call has put each part of the hold in place, so that its absence is somebody else's doing."""
     undoings: list[str] = field(default_factory=list)
     """A sentence for each time that somebody has undone the hold."""
-    to_watch: float = 0.0
+    next_watch_seconds: float = 0.0
     watched_until: float = 0.0
-    """A watch begins when the hold is written, and ends with a reading that begins after its time."""
-    began: float | None = None
-    """When the watch was over, and the run began to end pods."""
+    """When the watch on the hold is over. It begins with the hold's write, and ends with the next read after this."""
+    began_at: float | None = None
+    """When the run began to end pods, after it had watched the hold; None until then."""
     deadline: float = 0.0
-    expiring: set[str] | None = None
+    uids_to_kill: set[str] | None = None
     """The UIDs of the pods that must end before any is deleted."""
 
 
-class Deleted(Refusal):
-    """The workload is not there."""
+class WorkloadNotFound(Refusal):
+    """The refusal for a Deployment or StatefulSet that does not exist in the cluster."""
 
 
 class Workload:
-    """``read`` comes first. With a ``run``, it refuses once another run has taken over."""
+    """A Deployment or StatefulSet as it was last read, with the methods that change it.
 
-    found: Object
-    container: Object
-    install: Key
-    runtime: Key | None
-    notes: Notes
+    Call ``refresh`` first. With a ``run``, that refuses once another run has taken over.
+    """
 
-    def __init__(self, settings: Settings, run: Run | None, check_mode: bool, runner: Runner) -> None:
+    manifest: ApiObject
+    container: ApiObject
+    install: MountedKey
+    runtime: MountedKey | None
+    saved: SavedState
+
+    def __init__(self, settings: WorkloadSettings, run: Run | None, check_mode: bool, runner: CommandRunner) -> None:
         self.settings, self.name = settings, settings.unit.lower()
-        if not _UNIT.fullmatch(self.name):
+        if not _WORKLOAD_NAME_PATTERN.fullmatch(self.name):
             found = f"atlasdb_service_unit is {settings.unit}, and neither deployment/NAME nor statefulset/NAME."
             do = "Correct it. A Job or a CronJob needs no host in the inventory: it moves along while it is suspended."
             raise Refusal("workload-unsupported", found, do)
         self.kubectl = Kubectl(settings.context, settings.namespace, check_mode, runner)
-        self.notes_name = name_notes(self.name)
-        self.templates = Templates(settings.templates, self.kubectl)
+        self.state_secret = get_state_secret_name(self.name)
+        self.templates = ConfigTemplateFinder(settings.templates, self.kubectl)
         self.siblings: list[Workload] = []
         self.other_nodes: Sequence[str] = ()
-        self.planned: Mapping[str, str] = {}
-        """See sharing.py: the workloads with the same file, all nodes that mount it, and a sibling's planned pods."""
-        self.began = self.read_at = time.monotonic()
+        self.planned_pods: Mapping[str, str] = {}
+        """The workloads with the same file, all nodes that mount it, and a sibling's planned pods. See sharing.py."""
+        self.began_at = self.read_at = time.monotonic()
         self.changed = False
-        self.objects: dict[str, Object] = {}
+        self.objects: dict[str, ApiObject] = {}
         self.pods: list[Pod] = []
         self.other_pods: list[Pod] = []
-        self.ended: set[str] = set()
+        self.ended_uids: set[str] = set()
         """The UIDs of the pods that were seen to have ended."""
-        self.stop = Stop()
+        self.stop_progress = StopProgress()
         self.warnings: list[str] = []
         self.served_for = 0.0
-        """The seconds between readings that both showed a ready pod."""
+        """The total seconds between consecutive reads that both showed a ready pod."""
         self.is_stale = False
-        """Whether it or its configuration was written since the last reading. Nothing is proved then."""
+        """Whether the workload or its configuration was written since the last read. Nothing is proved then."""
         self._run = run
         self._sources: list[str] = []
 
-    def read(self) -> None:
+    def refresh(self) -> None:
+        """Read the workload, its configuration, its saved state and its pods from the cluster."""
         served_at = self.read_at if self.ready_pods else None
         self.read_at, self.is_stale = time.monotonic(), False
-        self._read_objects()
-        notes = Notes.of(self.objects.get(self.notes_name))
-        # The write of the new file ends the hold. Until the notes say so too, an old file that comes back is held.
-        is_over = notes.switch and notes.switch.hold == notes.hold and notes.switch.is_in_place(self.files)
-        self.notes = notes.without_hold() if is_over else notes
+        self._read_manifest_and_config()
+        saved = SavedState.from_secret(self.objects.get(self.state_secret))
+        # The write of the new file ends the hold. Until that is saved too, an old file that comes back is held.
+        is_over = saved.switch and saved.switch.hold == saved.hold and saved.switch.is_in_place(self.current_hashes)
+        self.saved = saved.copy_without_hold() if is_over else saved
         if self._run:
-            is_new_run(notes.epoch, self._run, self.name)
+            is_new_run(saved.epoch, self._run, self.name)
         self._read_pods()
         self.served_for += self.read_at - served_at if served_at is not None and self.ready_pods else 0.0
 
-    def read_back(self) -> None:
-        """Read it again if it was written since. The answer to a write does not show what has followed."""
+    def refresh_if_stale(self) -> None:
+        """Read the workload again if it was written since. A write's response does not show what has followed."""
         if self.is_stale:
-            self.read()
+            self.refresh()
 
     def _read_pods(self) -> None:
-        pods = [Pod(one) for one in self.kubectl.find("pods", "--show-managed-fields")]
+        pods = [Pod(manifest) for manifest in self.kubectl.list_objects("pods", "--show-managed-fields")]
         self.pods = [pod for pod in pods if pod.belongs_to(self.name)]
         self.other_pods = [pod for pod in pods if not pod.belongs_to(self.name)]
-        self.ended |= {pod.uid for pod in pods if not pod.may_run and (pod.is_deleted or not is_gated(pod.spec))}
+        self.ended_uids |= {pod.uid for pod in pods if not pod.may_run and (pod.is_deleted or not is_gated(pod.spec))}
 
-    def read_later(self) -> None:
-        """Each call of kubectl has a cost, so the pause grows with the time waited so far."""
-        time.sleep(min(max((time.monotonic() - self.began) * _POLL_SHARE, _FIRST_POLL_SECONDS), _LAST_POLL_SECONDS))
-        self.read()
+    def sleep_and_refresh(self) -> None:
+        """Sleep, then read the workload again. The pause grows with the time waited, as kubectl calls are costly."""
+        time.sleep(
+            min(max((time.monotonic() - self.began_at) * _POLL_BACKOFF_RATIO, _MIN_POLL_SECONDS), _MAX_POLL_SECONDS)
+        )
+        self.refresh()
 
-    def _read_objects(self) -> None:
-        self.objects = self.kubectl.get([self.name, *self._sources, self.notes_name])
+    def _read_manifest_and_config(self) -> None:
+        self.objects = self.kubectl.get([self.name, *self._sources, self.state_secret])
         if self.name not in self.objects:
-            raise self._deleted()
-        self.found = self.objects[self.name]
-        if self.settings.uid not in ("", uid := self.found["metadata"]["uid"]):
+            raise self._build_not_found_refusal()
+        self.manifest = self.objects[self.name]
+        if self.settings.uid not in ("", uid := self.manifest["metadata"]["uid"]):
             found = f"{self.name} is not the one that this run has planned: its UID is {uid}, not {self.settings.uid}."
             raise Refusal("plan-stale", found, "Find out who has replaced it. A new run takes it as it is then.")
         paths = [posixpath.normpath(path) for path in (self.settings.path, self.settings.runtime_path) if path]
-        self.container = container_with(self.spec, paths[0], self.settings.container)
-        possible = {path: self.templates.find_keys(self.spec, self.container, path) for path in paths}
+        self.container = find_service_container(self.pod_spec, paths[0], self.settings.container)
+        possible = {path: self.templates.find_source_keys(self.pod_spec, self.container, path) for path in paths}
         sources = sorted({key.source for keys in possible.values() for key in keys})
         if sources != self._sources:
             self._sources = sources
-            return self._read_objects()
-        self.install, *others = (self._existing(path, keys) for path, keys in possible.items())
+            return self._read_manifest_and_config()
+        self.install, *others = (self._select_existing_key(path, keys) for path, keys in possible.items())
         self.runtime = others[0] if others else None
         return None
 
-    def _deleted(self) -> Deleted:
-        self.notes = Notes.of(self.objects.get(self.notes_name))
+    def _build_not_found_refusal(self) -> WorkloadNotFound:
+        self.saved = SavedState.from_secret(self.objects.get(self.state_secret))
         self._read_pods()
         where = f"the namespace {self.settings.namespace}" if self.settings.namespace else "kubectl's namespace"
         found = f"There is no {self.name} in {where}."
         if kept := ", ".join(pod.name for pod in self.pods if pod.has_finalizer):
-            return Deleted("probe-blind", f"{found} The finalizer of a run still keeps {kept}.", _LET_THEM_GO)
-        return Deleted("probe-blind", found, _CORRECT_IT)
+            return WorkloadNotFound(
+                "probe-blind", f"{found} The finalizer of a run still keeps {kept}.", _REDEPLOY_ADVICE
+            )
+        return WorkloadNotFound("probe-blind", found, _WRONG_NAME_ADVICE)
 
-    def _existing(self, path: str, keys: Sequence[Key]) -> Key:
+    def _select_existing_key(self, path: str, keys: Sequence[MountedKey]) -> MountedKey:
         for key in reversed(keys):
-            if key.content(self.objects.get(key.source, {})) is not None:
+            if key.get_content(self.objects.get(key.source, {})) is not None:
                 return key
         found = f"{self.name} has no file {path}: there is no {' and no '.join(map(str, keys)) or 'such item'}."
         raise Refusal("config-missing", found, "Correct atlasdb_config_path or atlasdb_runtime_config_path.")
 
     @property
-    def spec(self) -> Object:
-        """That of the pod template."""
-        return dict(self.found["spec"]["template"]["spec"])
+    def pod_spec(self) -> ApiObject:
+        """The ``spec`` of the workload's pod template."""
+        return dict(self.manifest["spec"]["template"]["spec"])
 
     @property
     def replicas(self) -> int:
-        """With those that a run has taken out of the count for a moment."""
-        return int(self.found["spec"]["replicas"]) + self.skipped
+        """The desired number of replicas, including those that a run skips for a moment by raising the first ordinal."""
+        return int(self.manifest["spec"]["replicas"]) + self.skipped_ordinals
 
     @property
     def first_ordinal(self) -> int:
-        """The number of a StatefulSet's first pod."""
-        return _start_of(self.notes.former.get("ordinals", self.found["spec"].get("ordinals")))
+        """The ordinal of a StatefulSet's first pod, as it was before a run raised it."""
+        return _get_start_ordinal(self.saved.former.get("ordinals", self.manifest["spec"].get("ordinals")))
 
     @property
-    def skipped(self) -> int:
-        """How many of its first pods a StatefulSet was told to pass over, so that it makes a later one."""
-        return _start_of(self.found["spec"].get("ordinals")) - self.first_ordinal
+    def skipped_ordinals(self) -> int:
+        """How many of its first pods a StatefulSet was told to skip, so that it creates a later one."""
+        return _get_start_ordinal(self.manifest["spec"].get("ordinals")) - self.first_ordinal
 
     @property
-    def starts_in_turn(self) -> bool:
-        """Whether a pod is made only when the one before it is ready."""
-        return self.found["spec"].get("podManagementPolicy") == "OrderedReady" and self.replicas_to_serve > 1
+    def starts_pods_in_order(self) -> bool:
+        """Whether the workload has several pods, each created only when the one before it is ready."""
+        return self.manifest["spec"].get("podManagementPolicy") == "OrderedReady" and self.target_replicas > 1
 
     @property
-    def is_lone_deployment(self) -> bool:
-        """Whether it has one pod, which elects no leader with others, and whose successor need not wait for its end."""
-        return self.found["kind"] == "Deployment" and self.replicas_to_serve == 1
+    def is_single_pod_deployment(self) -> bool:
+        """Whether the workload is a Deployment with one replica.
+
+        Its pod elects no leader with others, and its successor need not wait for its end.
+        """
+        return self.manifest["kind"] == "Deployment" and self.target_replicas == 1
 
     @property
     def is_on_timelock(self) -> bool:
-        """Whether the files that the run is about to replace are for TimeLock."""
-        return bool(self.notes.staged and self.notes.staged.from_timelock)
+        """Whether the configuration that the run is about to replace uses TimeLock."""
+        return bool(self.saved.staged and self.saved.staged.from_timelock)
 
     @property
     def can_surge(self) -> bool:
-        """Whether a rollout starts a second pod beside its only one. That is so with ``maxSurge: 0`` too."""
-        return self.is_lone_deployment and self.found["spec"].get("strategy", {}).get("type") != "Recreate"
+        """Whether a rollout would start a second pod beside the only one. That is so with ``maxSurge: 0`` too."""
+        return self.is_single_pod_deployment and self.manifest["spec"].get("strategy", {}).get("type") != "Recreate"
 
     @property
     def is_paused(self) -> bool:
-        """Whether its controller only scales the ReplicaSets that there are, and makes none for a new template."""
-        return bool(self.found["spec"].get("paused"))
+        """Whether the Deployment is paused: it scales its existing ReplicaSets, and makes none for a new template."""
+        return bool(self.manifest["spec"].get("paused"))
 
     @property
-    def rollout(self) -> str | None:
-        """What shows that a rollout is under way. One that is paused is not."""
+    def ongoing_rollout(self) -> str | None:
+        """A description of the rollout that is under way; None if there is none, or it is paused."""
         if self.is_paused:
             return None
-        if not self.is_observed:
+        if not self.is_generation_observed:
             return "its controller has not seen its last change"
-        updated, there = (self.found["status"].get(count, 0) for count in ("updatedReplicas", "replicas"))
-        return f"{updated} of its {there} pods have its latest template" if updated < there else None
+        updated, total = (self.manifest["status"].get(count, 0) for count in ("updatedReplicas", "replicas"))
+        return f"{updated} of its {total} pods have its latest template" if updated < total else None
 
     @property
-    def replicas_before(self) -> int:
-        """The replicas that it has, or had before a run stopped it."""
-        return self._stopped_by.replicas if self._stopped_by else self.replicas
+    def replicas_before_stop(self) -> int:
+        """The number of replicas that the workload has, or had before a run stopped it."""
+        return self._hold_in_effect.replicas if self._hold_in_effect else self.replicas
 
     @property
-    def replicas_to_serve(self) -> int:
-        """One that somebody has scaled to 0 gets what a run gave it last."""
-        return self.replicas_before or (self.notes.switch.replicas if self.notes.switch else 0) or 1
+    def target_replicas(self) -> int:
+        """The number of replicas to start the workload with. If somebody scaled it to 0: a run's last number, or 1."""
+        return self.replicas_before_stop or (self.saved.switch.replicas if self.saved.switch else 0) or 1
 
     @property
-    def was_seen(self) -> bool:
-        """Whether it has pods, or had some when a run stopped it. Nobody has seen the end of any other.
+    def has_or_had_pods(self) -> bool:
+        """Whether the workload has live pods, or had some when a run stopped it. Only then can an end be seen.
 
         That stop counts until the workload has served again: the cluster may make no pod for its start.
         """
-        switch = self.notes.switch
-        stop = self._stopped_by or (switch.hold if switch and not switch.served else None)
+        switch = self.saved.switch
+        stop = self._hold_in_effect or (switch.hold if switch and not switch.served else None)
         return bool(self.live_pods or (stop and stop.seen))
 
     @property
-    def _stopped_by(self) -> Hold | None:
-        """The gate outlasts the hold, until the start."""
-        return self.notes.hold or (self.notes.switch.hold if self.notes.switch and self.is_gated else None)
+    def _hold_in_effect(self) -> Hold | None:
+        """The hold that keeps the workload down: the current one, or the last one while its gate is still there."""
+        return self.saved.hold or (self.saved.switch.hold if self.saved.switch and self.is_gated else None)
 
     @property
     def is_gated(self) -> bool:
-        return is_gated(self.spec)
+        return is_gated(self.pod_spec)
 
     @property
     def is_hold_intact(self) -> bool:
-        """Whether the key has the hold's text, and the template the gate."""
-        return self.is_gated and is_hold(self.content(self.install))
+        """Whether the hold is complete: its text is in the configuration, and the pod template has the gate."""
+        return self.is_gated and is_hold(self.get_content(self.install))
 
     @property
-    def is_observed(self) -> bool:
-        """Whether its controller has acted on its last change."""
-        return bool(self.found.get("status", {}).get("observedGeneration", 0) >= self.found["metadata"]["generation"])
+    def is_generation_observed(self) -> bool:
+        """Whether the workload's controller has acted on the last change to the workload."""
+        return bool(
+            self.manifest.get("status", {}).get("observedGeneration", 0) >= self.manifest["metadata"]["generation"]
+        )
 
     @property
     def live_pods(self) -> list[Pod]:
@@ -292,141 +307,174 @@ class Workload:
         return [pod for pod in self.live_pods if pod.is_ready]
 
     @property
-    def unproved(self) -> dict[str, str]:
-        """The awaited pods that are still not seen to have ended."""
-        return {uid: name for uid, name in self.notes.awaited.items() if uid not in self.ended}
+    def pods_not_seen_to_end(self) -> dict[str, str]:
+        """The names, by UID, of the pods whose end a stop awaits and has not yet seen."""
+        return {uid: name for uid, name in self.saved.awaited.items() if uid not in self.ended_uids}
 
     @property
-    def readiness(self) -> str:
+    def readiness_text(self) -> str:
         return f"{self.name} has {len(self.ready_pods)} of {self.replicas} replicas ready"
 
     @property
-    def serves(self) -> bool:
+    def is_fully_ready(self) -> bool:
         return 0 < self.replicas <= len(self.ready_pods)
 
     @property
-    def keys(self) -> list[Key]:
+    def config_keys(self) -> list[MountedKey]:
         return [self.install, *([self.runtime] if self.runtime else [])]
 
-    def shares_with(self, spec: Object) -> Key | None:
-        """The part of the configuration that a pod with this ``spec`` has too."""
-        return next((key for key in self.keys if mounts(spec, key)), None)
+    def find_shared_key(self, spec: ApiObject) -> MountedKey | None:
+        """Return a key of the workload's configuration that a pod with this ``spec`` mounts too, or None."""
+        return next((key for key in self.config_keys if mounts_key(spec, key)), None)
 
-    def content(self, key: Key) -> bytes:
-        return key.content(self.objects[key.source]) or b""
-
-    @property
-    def files(self) -> Files:
-        """What is in the keys now."""
-        return Files(sha256(self.content(self.install)), self.runtime and sha256(self.content(self.runtime)))
+    def get_content(self, key: MountedKey) -> bytes:
+        return key.get_content(self.objects[key.source]) or b""
 
     @property
-    def own_files(self) -> Files:
-        """The files from before the hold, or from before a switch that was cut short."""
-        hold, staged, now = self.notes.hold, self.notes.staged, self.files
+    def current_hashes(self) -> Files:
+        """The SHA-256 hashes of the install and runtime configuration that the cluster has now."""
+        return Files(sha256(self.get_content(self.install)), self.runtime and sha256(self.get_content(self.runtime)))
+
+    @property
+    def original_hashes(self) -> Files:
+        """The hashes of the configuration files from before the hold, or before an interrupted switch."""
+        hold, staged, now = self.saved.hold, self.saved.staged, self.current_hashes
         is_switched = hold and staged and now.runtime == staged.new.runtime
         runtime = staged.source.runtime if staged and is_switched else now.runtime
         return Files(hold.sha256 if hold else now.install, runtime)
 
     @property
-    def has_known_file(self) -> bool:
-        """Whether nothing is lost if the install configuration is overwritten."""
-        return is_hold(self.content(self.install)) or self.files.install in self.notes.needed()
+    def can_overwrite_config(self) -> bool:
+        """Whether the install configuration is the hold's text or has a saved copy, so overwriting it loses nothing."""
+        return (
+            is_hold(self.get_content(self.install))
+            or self.current_hashes.install in self.saved.list_referenced_hashes()
+        )
 
-    def text_of(self, wanted: str) -> bytes:
-        """The kept or current file with this SHA-256."""
-        return {**{sha256(self.content(key)): self.content(key) for key in self.keys}, **self.notes.kept}[wanted]
+    def get_file_by_hash(self, digest: str) -> bytes:
+        """Return the content of the saved or current configuration file with this SHA-256."""
+        return {
+            **{sha256(self.get_content(key)): self.get_content(key) for key in self.config_keys},
+            **self.saved.kept,
+        }[digest]
 
-    def note(self, notes: Notes) -> None:
-        """Write the notes, and keep the files that they name. The Secret has no owner, so nothing collects it."""
-        notes = replace(notes, kept={one: notes.kept.get(one) or self.text_of(one) for one in notes.needed()})
-        secret = self.objects.get(self.notes_name)
-        data = notes.data(secret["data"] if secret else {})
+    def save_state(self, saved: SavedState) -> None:
+        """Write the state and the files that it names to the workload's Secret, which has no owner to collect it."""
+        saved = replace(
+            saved,
+            kept={
+                digest: saved.kept.get(digest) or self.get_file_by_hash(digest)
+                for digest in saved.list_referenced_hashes()
+            },
+        )
+        secret = self.objects.get(self.state_secret)
+        data = saved.encode_secret_data(secret["data"] if secret else {})
         if secret is None:
-            metadata = {"name": self.notes_name.partition("/")[2]}
+            metadata = {"name": self.state_secret.partition("/")[2]}
             secret = self.kubectl.create({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "data": data})
         elif secret["data"] != data:
             secret = self.kubectl.patch(secret, {"data": {**dict.fromkeys(secret["data"]), **data}})
-        self.objects[self.notes_name], self.notes = secret, notes
+        self.objects[self.state_secret], self.saved = secret, saved
 
-    def write(self, key: Key, content: bytes) -> None:
-        if self.content(key) != content:
+    def write_config_key(self, key: MountedKey, content: bytes) -> None:
+        if self.get_content(key) != content:
             source = self.objects[key.source]
-            self.objects[key.source] = self.kubectl.patch(source, key.patch(source, content))
+            self.objects[key.source] = self.kubectl.patch(source, key.build_patch(source, content))
             self.changed = self.is_stale = True
 
-    def change(self, spec: Object, **metadata: Any) -> None:
-        """Patch the workload itself."""
-        self.found = self.kubectl.patch(self.found, {"metadata": metadata, "spec": spec})
+    def patch_manifest(self, spec: ApiObject, **metadata: Any) -> None:
+        """Patch the ``spec`` and the metadata of the Deployment or StatefulSet."""
+        self.manifest = self.kubectl.patch(self.manifest, {"metadata": metadata, "spec": spec})
         self.changed = self.is_stale = True
 
-    def keep(self, name: str) -> None:
-        """Note what this field of its ``spec`` is, before a run changes it."""
-        if name not in self.notes.former:
-            self.note(replace(self.notes, former={**self.notes.former, name: self.found["spec"].get(name)}))
+    def save_spec_field(self, name: str) -> None:
+        """Save the original value of a field of the workload's ``spec``, before a run changes it."""
+        if name not in self.saved.former:
+            self.save_state(replace(self.saved, former={**self.saved.former, name: self.manifest["spec"].get(name)}))
 
-    def forbid_surge(self) -> None:
-        """From now on a rollout ends the only pod first, whoever sets it off."""
+    def set_recreate_strategy(self) -> None:
+        """Give a Deployment of one pod the strategy Recreate, so that any rollout ends that pod first."""
         if self.can_surge:
-            self.keep("strategy")
-            self.change({"strategy": {"type": "Recreate", "rollingUpdate": None}})
+            self.save_spec_field("strategy")
+            self.patch_manifest({"strategy": {"type": "Recreate", "rollingUpdate": None}})
 
-    def scale(self, replicas: int, held_by: str | None, skipped: int = 0) -> bool:
-        """Set replicas, gate and annotation in one write. Return whether that was needed.
+    def set_replicas_and_gate(self, replicas: int, held_by: str | None, skipped: int = 0) -> bool:
+        """Set the replicas, the scheduling gate and the annotation in one write. Return whether that was needed.
 
-        The annotation is there only with the gate, since a Deployment copies it to its current ReplicaSet for good.
-        A paused Deployment is resumed, since its pods would neither get the gate nor lose it.
+        The annotation is there only with the gate, since a Deployment copies it to its current ReplicaSet for good. A
+        paused Deployment is resumed, since its pods would neither get the gate nor lose it.
         """
         gated = held_by is not None
-        now = self.replicas, self.is_gated, self.found["metadata"].get("annotations", {}).get(HELD_BY), self.skipped
-        must_resume = self.is_paused and (gated or self.is_gated or not self.serves)
+        now = (
+            self.replicas,
+            self.is_gated,
+            self.manifest["metadata"].get("annotations", {}).get(HELD_BY_ANNOTATION),
+            self.skipped_ordinals,
+        )
+        must_resume = self.is_paused and (gated or self.is_gated or not self.is_fully_ready)
         if now == (replicas, gated, held_by, skipped) and not must_resume:
             return False
-        gate = {"name": HELD, **({} if gated else {"$patch": "delete"})}
-        spec: Object = {"template": {"spec": {"schedulingGates": [gate]}}} if gated != self.is_gated else {}
-        if skipped != self.skipped:
-            self.keep("ordinals")
-            spec["ordinals"] = {"start": self.first_ordinal + skipped} if skipped else self.notes.former["ordinals"]
+        gate = {"name": GATE_AND_FINALIZER, **({} if gated else {"$patch": "delete"})}
+        spec: ApiObject = {"template": {"spec": {"schedulingGates": [gate]}}} if gated != self.is_gated else {}
+        if skipped != self.skipped_ordinals:
+            self.save_spec_field("ordinals")
+            spec["ordinals"] = {"start": self.first_ordinal + skipped} if skipped else self.saved.former["ordinals"]
         if must_resume:
             spec["paused"] = None
-            self.warnings.append(f"{writer_of(self.found, 'paused')} has paused {self.name}. The run resumes it.")
-        self.change({**spec, "replicas": replicas - skipped}, annotations={HELD_BY: held_by})
+            self.warnings.append(
+                f"{describe_last_writer(self.manifest, 'paused')} has paused {self.name}. The run resumes it."
+            )
+        self.patch_manifest({**spec, "replicas": replicas - skipped}, annotations={HELD_BY_ANNOTATION: held_by})
         return True
 
     def add_finalizers(self) -> None:
-        """No pod that is being deleted takes one."""
-        bare = [pod for pod in self.live_pods if not (pod.has_finalizer or pod.is_deleted)]
-        self._patch_pods(bare, {"metadata": {"finalizers": [HELD]}})
-        for pod in bare:
-            pod.found["metadata"].setdefault("finalizers", []).append(HELD)
+        """Add the run's finalizer to each live pod, except those being deleted, which accept none."""
+        pods = [pod for pod in self.live_pods if not (pod.has_finalizer or pod.is_deleted)]
+        self._patch_pods(pods, {"metadata": {"finalizers": [GATE_AND_FINALIZER]}})
+        for pod in pods:
+            pod.manifest["metadata"].setdefault("finalizers", []).append(GATE_AND_FINALIZER)
 
-    def expire(self, pods: Sequence[Pod]) -> None:
-        """Have their kubelet end them. Unlike a deleted pod, such a one counts as a replica until it has ended."""
-        going_on = [pod for pod in pods if not pod.is_expired]
-        self._patch_pods(going_on, {"spec": {"activeDeadlineSeconds": EXPIRED_SECONDS}})
+    def set_kill_deadline(self, pods: Sequence[Pod]) -> None:
+        """Have the kubelets end the ``pods`` by setting ``activeDeadlineSeconds``, without deleting them.
 
-    def let_pods_go(self) -> None:
-        """Remove the finalizers, and the pods that have ended by ``expire``, which nothing else would collect."""
+        Unlike a deleted pod, such a pod counts as a replica until it has ended.
+        """
+        pending = [pod for pod in pods if not pod.has_kill_deadline]
+        self._patch_pods(pending, {"spec": {"activeDeadlineSeconds": KILL_DEADLINE_SECONDS}})
+
+    def remove_finalizers_and_killed_pods(self) -> None:
+        """Remove the run's finalizers, and delete the pods that a kill deadline has ended: nothing else collects them."""
         kept = [pod for pod in self.pods if pod.has_finalizer]
-        self._patch_pods(kept, {"metadata": {"$deleteFromPrimitiveList/finalizers": [HELD]}})
-        if names := [pod.name for pod in self.pods if pod.is_expired and not (pod.may_run or pod.is_deleted)]:
+        self._patch_pods(kept, {"metadata": {"$deleteFromPrimitiveList/finalizers": [GATE_AND_FINALIZER]}})
+        if names := [pod.name for pod in self.pods if pod.has_kill_deadline and not (pod.may_run or pod.is_deleted)]:
             self.kubectl.delete(names)
 
-    def forget_pods_in_sight(self) -> None:
-        """A pod that stays in the API until its kubelet has ended it is found by the next stop anyway."""
-        shown = {pod.uid for pod in self.pods if not pod.is_deleted_by_force}
-        self.note(replace(self.notes, awaited={uid: name for uid, name in self.unproved.items() if uid not in shown}))
+    def stop_awaiting_listed_pods(self) -> None:
+        """Drop from the saved list of awaited pods those that have ended, and those that the API still lists.
 
-    def _patch_pods(self, pods: Sequence[Pod], patch: Object) -> None:
+        A pod that stays in the API until its kubelet has ended it is found by the next stop anyway. One that was
+        deleted by force does not stay, and is still awaited.
+        """
+        listed = {pod.uid for pod in self.pods if not pod.is_deleted_by_force}
+        self.save_state(
+            replace(
+                self.saved, awaited={uid: name for uid, name in self.pods_not_seen_to_end.items() if uid not in listed}
+            )
+        )
+
+    def _patch_pods(self, pods: Sequence[Pod], patch: ApiObject) -> None:
         if pods:
-            self.kubectl.patch_each([pod.name for pod in pods], patch)
+            self.kubectl.patch_objects([pod.name for pod in pods], patch)
 
-    def delete(self, pods: Sequence[Pod]) -> None:
-        """Until its controller has seen the last change, it would replace them by their like."""
-        if self.is_observed and (names := [pod.name for pod in pods if not pod.is_deleted]):
+    def delete_pods(self, pods: Sequence[Pod]) -> None:
+        """Delete the ``pods``, but only once the workload's controller has seen the last change.
+
+        Until then, it would replace them with pods of the old template.
+        """
+        if self.is_generation_observed and (names := [pod.name for pod in pods if not pod.is_deleted]):
             self.kubectl.delete(names)
             self.changed = True
 
 
-def _start_of(ordinals: Object | None) -> int:
+def _get_start_ordinal(ordinals: ApiObject | None) -> int:
     return int((ordinals or {}).get("start", 0))

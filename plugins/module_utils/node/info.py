@@ -16,21 +16,31 @@ import stat
 import time
 
 from ..findings import NOTE, FindingData
-from ..look import File, FormerFiles, HealthAnswer, Marker, NodeInfo, Reach, Sight, Switched, Writable
 from ..refusal import Refusal
+from ..snapshot import (
+    ConfigFileInfo,
+    FileWritability,
+    HealthCheckResult,
+    HoldMarker,
+    LastConfigSwitch,
+    NodeInfo,
+    PreMigrationFiles,
+    ProcessSnapshot,
+    TimelockReachability,
+)
 from . import offline, staging
 from .commands.launch import predict_stop
-from .failed_start.kinds import ENDED, NOT_SERVING, Reason, classify_health
-from .failed_start.restarts import restarts_of
+from .failed_start.kinds import NOT_SERVING, PROCESS_EXITED, FailureCause, classify_health_failure
+from .failed_start.restarts import estimate_restarts
 from .files import disk, hold, plain_file, switching
-from .files.config_in_use import named_instead
+from .files.config_in_use import find_path_mismatches
 from .files.epoch import read_epoch
-from .files.jars_and_stores import jars_and_stores
+from .files.jars_and_stores import inspect_jars_and_stores
 from .files.names import Beside
-from .moved_link import moved_link
+from .moved_link import check_moved_link
 from .node import Node
-from .processes.java import java_options, routing_options
-from .processes.port_holders import describe_holders
+from .processes.java import list_override_options, list_routing_options
+from .processes.port_holders import describe_port_holders
 from .processes.probe import Look
 from .service import Service
 
@@ -84,44 +94,46 @@ def look(
         "start_timeout": node.service.start_timeout,
         "coming": seen.state.coming,
         "clock": time.time(),
-        "java_options": java_options(node.processes, seen.pids),
-        "named_instead": named_instead(node.processes, seen.pids, [beside.path for beside in node.files]),
+        "java_options": list_override_options(node.processes, seen.pids),
+        "named_instead": find_path_mismatches(node.processes, seen.pids, [beside.path for beside in node.files]),
         "objections": node.probe.objections(seen) + _of_moved_link(node, seen),
         "start_command": _how_to_start(node),
         "manager_state": seen.state.words,
         **predict_stop(node, seen),
         "health": health,
         **_course(node, seen, process, health, log_path, bool(not marker or seen.running or holders)),
-        **jars_and_stores(node, seen, folders, required_files),
+        **inspect_jars_and_stores(node, seen, folders, required_files),
         "reach": _reach(node, seen, marker or record, timelock) if timelock else None,
         "python": platform.python_version(),
     }
 
 
 def _course(
-    node: Node, seen: Look, process: Sight, health: HealthAnswer | None, log_path: str, is_told: bool
+    node: Node, seen: Look, process: ProcessSnapshot, health: HealthCheckResult | None, log_path: str, is_told: bool
 ) -> NodeInfo:
     """``cause``, why the node does not serve, if it ``is_told``; how its last process ``ended``; and its restarts."""
     closed = sorted(set(node.service.ports) - set(process["listening_own"]))
     kind, what = NOT_SERVING, ""
     if not seen.running:
-        kind, what = ENDED, f"it has no process: {seen.state.words}"
+        kind, what = PROCESS_EXITED, f"it has no process: {seen.state.words}"
     elif closed:
         what = f"it does not listen on port {', '.join(map(str, closed))}"
     elif health is not None and not health["ok"]:
-        kind, what = classify_health(health)
-    restarts, began = restarts_of(node, seen, log_path)
+        kind, what = classify_health_failure(health)
+    restarts, began = estimate_restarts(node, seen, log_path)
     course: NodeInfo = {"restarts": restarts, "restarted_at": began if restarts else None}
     if not (what and is_told):
         return {**course, "cause": None, "ended": seen.state.ended.words if seen.state.ended else None}
-    from .failed_start.cause import Cause  # A node compiles what it imports at each call, and most nodes serve.
+    from .failed_start.cause import (
+        StartDiagnoser,  # A node compiles what it imports at each call, and most nodes serve.
+    )
 
-    cause = Cause(node, log_path)
-    cause.see(seen)
+    cause = StartDiagnoser(node, log_path)
+    cause.observe_processes(seen)
     # Where the manager restarts it, an earlier process has logged why.
-    told = cause.tell(seen, began=0.0 if seen.state.restarts else began or 0.0)
-    taken = describe_holders(node.probe.port_holders(seen))
-    kind, line = told.name_cause(Reason(kind, what), taken)
+    told = cause.diagnose(seen, began=0.0 if seen.state.restarts else began or 0.0)
+    taken = describe_port_holders(node.probe.port_holders(seen))
+    kind, line = told.choose_cause(FailureCause(kind, what), taken)
     what = f"{what}, and {taken}" if taken else what
     evidence = f"{node.service.name} does not serve: {what}. {told.evidence}"
     return {**course, "cause": {"kind": kind, "line": line, "evidence": evidence}, "ended": told.ended or None}
@@ -129,8 +141,8 @@ def _course(
 
 def _of_moved_link(node: Node, seen: Look) -> list[FindingData]:
     """It is not grave: the operator may go on with the new release, and once that runs the old hold does not matter."""
-    moved = None if seen.running else moved_link(node, None)
-    return [moved.copy_with(kind=NOTE).as_objection()] if moved else []
+    moved = None if seen.running else check_moved_link(node, None)
+    return [moved.copy_with(kind=NOTE).as_objection_entry()] if moved else []
 
 
 def _how_to_start(node: Node) -> str:
@@ -140,14 +152,18 @@ def _how_to_start(node: Node) -> str:
     return "run atlasdb_start_command" if node.service.start_command else shlex.join(node.manager.start)
 
 
-def _reach(node: Node, seen: Look, marker: Marker | Switched | None, timelock: dict) -> Reach:
+def _reach(
+    node: Node, seen: Look, marker: HoldMarker | LastConfigSwitch | None, timelock: dict
+) -> TimelockReachability:
     # A node compiles what it imports at each call, and the last reading and the status do not try TimeLock.
-    from .commands.as_service import Place
-    from .tls.reach import reach
+    from .commands.as_service import ExecutionContext
+    from .tls.reach import check_timelock_access
 
     settings = json.loads(timelock["ssl_json"])
-    found = reach(Place.of(node, seen, marker), timelock["servers"], settings, timelock["connect"])
-    return {**found, "detours": routing_options(node.processes, seen.pids)}
+    found = check_timelock_access(
+        ExecutionContext.from_probe(node, seen, marker), timelock["servers"], settings, timelock["connect"]
+    )
+    return {**found, "detours": list_routing_options(node.processes, seen.pids)}
 
 
 def _require_commands(service: Service) -> None:
@@ -168,14 +184,14 @@ def _require_commands(service: Service) -> None:
             raise Refusal("probe-blind", f"{name} cannot be run on this node.", do)
 
 
-def _holds(node: Node, marker: Marker, seen: Look) -> bool:
+def _holds(node: Node, marker: HoldMarker, seen: Look) -> bool:
     """Whether the hold is intact, or was interrupted before it was in place and the original service still runs."""
     if hold.is_intact(node.install, marker):
         return True
     return hold.is_original(node.install, marker) and bool(node.probe.of_before(seen.processes, marker["seen"]))
 
 
-def _embedded(node: Node) -> FormerFiles | None:
+def _embedded(node: Node) -> PreMigrationFiles | None:
     """The kept files from before the node's last switch to TimeLock; None if there was no such switch."""
     record = switching.read_record(node.install)
     if not record or not record.get("embedded"):
@@ -198,9 +214,9 @@ def _which_file(node: Node, beside: Beside) -> str | None:
     return f"{node.processes.boot_id()}:{status.st_dev}:{status.st_ino}"
 
 
-def _file(beside: Beside) -> File:
+def _file(beside: Beside) -> ConfigFileInfo:
     path = beside.path
-    found: File = {
+    found: ConfigFileInfo = {
         "path": path, "exists": False, "error": None, "content_b64": None, "sha256": None, "mode": None, "uid": None,
         "gid": None, "is_symlink": os.path.islink(path), "is_mount": plain_file.is_mount(path),
         "writable": {"ok": False, "detail": ""},
@@ -215,7 +231,7 @@ def _file(beside: Beside) -> File:
     if content is None or status is None:
         return {**found, "error": f"{path} does not exist."}
     why_not = plain_file.why_not_writable(path)
-    writable = Writable(ok=False, detail=why_not.found, do=why_not.do or "") if why_not else None
+    writable = FileWritability(ok=False, detail=why_not.found, do=why_not.do or "") if why_not else None
     return {
         **found,
         "exists": True,

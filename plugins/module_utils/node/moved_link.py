@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A deployment may move a link such as ``current`` to another release while a run works on the node.
+"""Detects that a deployment has moved a link such as ``current`` to another release while a run works on the node.
 
 The hold and the staged files lie beside the configuration, so they stay behind in the release before.
 """
@@ -20,18 +20,21 @@ from .files.names import Beside
 from .node import Node
 
 
-def moved_link(node: Node, run_id: str | None, is_staged_enough: bool = False) -> Refusal | None:
-    """The refusal for a link on the way to the configuration that has moved since the node was held.
+def check_moved_link(node: Node, run_id: str | None, is_staged_enough: bool = False) -> Refusal | None:
+    """Return a refusal if a symbolic link in the configuration's path was repointed since the node was held.
 
     Only the hold of the run ``run_id`` counts, or that of any run with None. A file that is only staged counts too if
     that ``is_staged_enough``.
     """
     if os.path.lexists(node.install.marker) or os.path.lexists(node.install.staged):
         return None
-    for link, release, left in _other_releases(node.install):
+    for link, release, old_files in _list_other_releases(node.install):
         with contextlib.suppress(OSError, Refusal):  # nothing of a run is there
-            is_held = os.path.exists(left.marker) or not is_staged_enough
-            noted_at, epoch = os.stat(left.marker if is_held else left.staged).st_mtime, read_epoch(left) or {}
+            is_held = os.path.exists(old_files.marker) or not is_staged_enough
+            noted_at, epoch = (
+                os.stat(old_files.marker if is_held else old_files.staged).st_mtime,
+                read_epoch(old_files) or {},
+            )
             is_ours = epoch.get("service") == node.service.name and run_id in (None, epoch.get("run_id"))
             if is_ours and os.lstat(link).st_ctime >= noted_at:
                 found = (
@@ -42,8 +45,8 @@ def moved_link(node: Node, run_id: str | None, is_staged_enough: bool = False) -
     return None
 
 
-def _other_releases(install: Beside) -> Iterator[tuple[str, str, Beside]]:
-    """Each link above the configuration, with each folder beside its target and the configuration's place there."""
+def _list_other_releases(install: Beside) -> Iterator[tuple[str, str, Beside]]:
+    """Yield each link in the configuration's path, with each sibling of its target and the configuration's path there."""
     names = install.folder.split("/")
     for link in filter(os.path.islink, ("/".join(names[:end]) for end in range(len(names), 1, -1))):
         target, below = os.path.realpath(link), os.path.relpath(install.path, link)

@@ -10,8 +10,8 @@ import contextlib
 import os
 from dataclasses import dataclass
 
-from ..look import Sight
 from ..refusal import Refusal
+from ..snapshot import ProcessSnapshot
 from .files import disk
 from .files.names import Beside
 from .managers.by_name import Manager, manager_of
@@ -34,7 +34,7 @@ class Node:
     manager: Manager
     processes: Processes
     probe: Probe
-    before: Sight
+    before: ProcessSnapshot
 
     @property
     def files(self) -> list[Beside]:
@@ -66,7 +66,7 @@ class Node:
         )
 
 
-def _seen_before(install: Beside) -> Sight:
+def _seen_before(install: Beside) -> ProcessSnapshot:
     for path in (install.marker, install.switched):
         with contextlib.suppress(Refusal):  # who needs the file says what is wrong with it
             if (found := disk.read_json(path, ())) is not None:

@@ -13,15 +13,15 @@ import time
 from collections.abc import Collection, Iterable
 
 from ..addresses import Endpoints
-from ..look import AtlasdbVersion, Marker, Pid, Sight, Switched
 from ..refusal import Refusal
+from ..snapshot import AtlasdbVersion, HoldMarker, LastConfigSwitch, ProcessOrPod, ProcessSnapshot
 from . import staging
-from .commands import kept_environment, launch
+from .commands import launch, saved_environment
 from .commands.command import Command
 from .files import hold, switching
 from .files.epoch import Run
 from .node import Node
-from .processes.port_holders import describe_holders
+from .processes.port_holders import describe_port_holders
 from .processes.probe import Look
 from .processes.procfs import Process
 
@@ -64,7 +64,7 @@ class Restarts:
         return Refusal("node-still-running", f"{self.found} Its manager says: {look.state.words}.", PAUSE_IT)
 
 
-def would_change(node: Node, stop: bool, planned: list[Pid]) -> bool:
+def would_change(node: Node, stop: bool, planned: list[ProcessOrPod]) -> bool:
     """Whether ``go_offline`` would hold or stop anything. Raises the same early refusals, and writes nothing."""
     marker = hold.read_marker(node.install)
     _require_staged_fits(node, marker)
@@ -74,7 +74,7 @@ def would_change(node: Node, stop: bool, planned: list[Pid]) -> bool:
 
 
 def go_offline(
-    node: Node, run: Run, progress: dict, stop: bool, planned: list[Pid], version: AtlasdbVersion | None,
+    node: Node, run: Run, progress: dict, stop: bool, planned: list[ProcessOrPod], version: AtlasdbVersion | None,
     restarts: Restarts | None = None,
 ) -> None:  # fmt: skip
     """Hold the node if it is not held, and with ``stop`` stop its service if it runs and wait until it is gone.
@@ -90,7 +90,7 @@ def go_offline(
         kept = kept_sight(node, look)
         seen = kept["seen"] if kept else node.probe.describe(look, planned)
         was_running = kept["was_running"] if kept else look.running
-        kept_environment.keep(node, look)
+        saved_environment.save_environment(node, look)
         seen = {**seen, "atlasdb_version": version} if version else seen
         hold.take(node.install, run, seen, was_running)
         progress["changed"] = True
@@ -103,7 +103,7 @@ def go_offline(
         stop_service(node, seen, planned, restarts)
 
 
-def _look_before(node: Node, marker: Marker | None, planned: list[Pid]) -> Look:
+def _look_before(node: Node, marker: HoldMarker | None, planned: list[ProcessOrPod]) -> Look:
     """A look at the service. Raises Refusal if a hold and a stop would not do what they are for."""
     look = node.probe.look(marker["seen"] if marker else None)
     doubt = node.probe.doubt(look, planned)
@@ -112,7 +112,7 @@ def _look_before(node: Node, marker: Marker | None, planned: list[Pid]) -> Look:
     return look
 
 
-def kept_sight(node: Node, look: Look) -> Switched | None:
+def kept_sight(node: Node, look: Look) -> LastConfigSwitch | None:
     """The record whose ``seen`` and ``was_running`` stand for a node that is down with the file that a run gave it.
 
     None for any other node: it is described as it is now.
@@ -128,13 +128,13 @@ def recall(node: Node, progress: dict) -> None:
         progress.update(held=True, seen=marker["seen"])
 
 
-def _require_staged_fits(node: Node, marker: Marker | None) -> None:
+def _require_staged_fits(node: Node, marker: HoldMarker | None) -> None:
     staging.require_source_unchanged(node.install, marker)
     if node.runtime is not None:
         staging.require_source_unchanged(node.runtime, None)
 
 
-def _take_again(node: Node, marker: Marker, look: Look, progress: dict) -> None:
+def _take_again(node: Node, marker: HoldMarker, look: Look, progress: dict) -> None:
     record = switching.read_record(node.install)
     switched = switching.is_done(node.install, record, (switching.SWITCHED, switching.REVERSED), marker)
     if hold.retake(node.install, marker, record["sha256"] if switched else None):
@@ -146,7 +146,9 @@ def _take_again(node: Node, marker: Marker, look: Look, progress: dict) -> None:
         progress["noticed"].append(f"Process {_list(late)} had been started although the node was held.")
 
 
-def stop_service(node: Node, seen: Sight, planned: list[Pid] | None = None, restarts: Restarts | None = None) -> None:
+def stop_service(
+    node: Node, seen: ProcessSnapshot, planned: list[ProcessOrPod] | None = None, restarts: Restarts | None = None
+) -> None:
     """Stop the service through its manager.
 
     A stop script believes its pid file, so it is not run if that names another process. The service's proved processes
@@ -185,10 +187,12 @@ def stop_service(node: Node, seen: Sight, planned: list[Pid] | None = None, rest
     raise still_running(node, look, seen, f" The stop command{said}.{unproved}", restarts, do)
 
 
-def _ask_to_stop(node: Node, seen: Sight, deadline: float) -> Command:
+def _ask_to_stop(node: Node, seen: ProcessSnapshot, deadline: float) -> Command:
     """Begin the stop command. An engine takes no note of a stop between two restarts, so that is asked again."""
     while True:
-        command = Command(node.manager.stop, node.manager.folder, True, launch.launch_for_stop(node, seen.get("user")))
+        command = Command(
+            node.manager.stop, node.manager.folder, True, launch.build_stop_options(node, seen.get("user"))
+        )
         outcome = command.poll(deadline - time.monotonic()) if node.manager.restarts_while_held else None
         if outcome is None or outcome.status is None or time.monotonic() > deadline:
             return command
@@ -197,7 +201,7 @@ def _ask_to_stop(node: Node, seen: Sight, deadline: float) -> Command:
         time.sleep(_LAST_POLL_SECONDS)
 
 
-def end_restarts(node: Node, seen: Sight, restarts: Restarts) -> None:
+def end_restarts(node: Node, seen: ProcessSnapshot, restarts: Restarts) -> None:
     """Stop a held service that its manager starts over and over, as after a reboot.
 
     It may never be seen gone, or come up by itself with the next file while its socket stays down.
@@ -208,7 +212,7 @@ def end_restarts(node: Node, seen: Sight, restarts: Restarts) -> None:
             stop_service(node, seen, None, restarts)
 
 
-def _is_gone(node: Node, seen: Sight, command: Command, deadline: float, restarts: Restarts) -> bool:
+def _is_gone(node: Node, seen: ProcessSnapshot, command: Command, deadline: float, restarts: Restarts) -> bool:
     """Whether the stop command ends and the service is gone in time. Raises Refusal if it is restarted without end."""
     pause = _FIRST_POLL_SECONDS
     while time.monotonic() < deadline:
@@ -241,7 +245,7 @@ def _end_restarted(look: Look, restarts: Restarts) -> None:
         raise restarts.refusal(look)
 
 
-def _send(node: Node, seen: Sight, planned: list[Pid] | None, number: signal.Signals) -> None:
+def _send(node: Node, seen: ProcessSnapshot, planned: list[ProcessOrPod] | None, number: signal.Signals) -> None:
     """Send the signal to each live process that is proved to be the service's own."""
     _signal(node, node.probe.proved(node.probe.look(seen), planned), number)
 
@@ -253,7 +257,9 @@ def _signal(node: Node, processes: Iterable[Process], number: signal.Signals) ->
                 os.kill(process.pid, number)
 
 
-def still_running(node: Node, look: Look, seen: Sight, more: str, restarts: Restarts, do: str | None) -> Refusal:
+def still_running(
+    node: Node, look: Look, seen: ProcessSnapshot, more: str, restarts: Restarts, do: str | None
+) -> Refusal:
     """The refusal for a held node that has a process. ``do`` is the advice for one that is only slow to end."""
     if node.probe.is_restarted(look, seen):
         restarts.pids += [pid for pid in [look.main or look.pids[0]] if pid not in restarts.pids]
@@ -268,7 +274,7 @@ def _still_running(node: Node, look: Look, more: str, do: str | None = None) -> 
     return Refusal("node-still-running", f"{who} alive; its manager says: {look.state.words}.{more}", do)
 
 
-def require_held(node: Node, marker: Marker | None) -> Marker:
+def require_held(node: Node, marker: HoldMarker | None) -> HoldMarker:
     """As ``hold.require_intact``, and says so if the node runs again with its old file."""
     if marker is not None and hold.is_original(node.install, marker):
         look = node.probe.look(marker["seen"])
@@ -302,7 +308,7 @@ def prove(node: Node, store: Endpoints | None, restarts: Restarts | None = None)
     deadline = time.monotonic() + _PORT_SECONDS
     while in_doubt := sorted(set(look.listening) - set(node.probe.lost_ports(look))):
         if time.monotonic() > deadline:
-            who = describe_holders(node.probe.port_holders(look))
+            who = describe_port_holders(node.probe.port_holders(look))
             raise Refusal("port-still-open", f"Something listens on port {_list(in_doubt)}{who and ': '}{who}.")
         time.sleep(_LAST_POLL_SECONDS)
         look = node.probe.look(seen)
@@ -319,7 +325,7 @@ def prove(node: Node, store: Endpoints | None, restarts: Restarts | None = None)
     ]
 
 
-def _prove_unconnected(node: Node, store: Endpoints, seen: Sight) -> dict:
+def _prove_unconnected(node: Node, store: Endpoints, seen: ProcessSnapshot) -> dict:
     deadline = time.monotonic() + _PORT_SECONDS
     left = node.probe.connected(store)
     while left:

@@ -10,22 +10,22 @@ import time
 from functools import partial
 from typing import NamedTuple
 
-from ..look import Hashes, HealthAnswer, Marker, Rewritten, Sight, Switched
 from ..refusal import FailedStart, Refusal
+from ..snapshot import ConfigHashes, HealthCheckResult, HoldMarker, LastConfigSwitch, ProcessSnapshot, RewrittenFile
 from . import offline, staging
 from .commands import launch, logind
-from .commands.as_service import resolve_for
+from .commands.as_service import resolve_as_service
 from .commands.command import Command, Outcome
 from .failed_start import kinds
-from .failed_start.cause import Cause
+from .failed_start.cause import StartDiagnoser
 from .files import disk, hold, switching
 from .files.epoch import Run
 from .files.lock import is_wanted
 from .files.names import is_hold
-from .files.rewriting import SAME, UNDONE, Watch
+from .files.rewriting import SAME, UNDONE, RewriteDetector
 from .node import Node
 from .offline import Restarts
-from .processes.port_holders import describe_holders
+from .processes.port_holders import describe_port_holders
 from .processes.probe import Look
 from .processes.procfs import Process, descendants
 
@@ -74,7 +74,7 @@ def require_handover(handover: dict, run: Run) -> None:
 
 
 def switch_in(
-    node: Node, run: Run, effects: bool, looked_at: Hashes | None = None, restarts: Restarts | None = None
+    node: Node, run: Run, effects: bool, looked_at: ConfigHashes | None = None, restarts: Restarts | None = None
 ) -> bool:
     """Put the staged files in place, and return whether that was needed.
 
@@ -131,7 +131,7 @@ def put_back(node: Node, run: Run, effects: bool, kept: bool = False, restarts: 
     return True
 
 
-def _require_hold_or_original(node: Node, marker: Marker) -> None:
+def _require_hold_or_original(node: Node, marker: HoldMarker) -> None:
     if not (hold.is_intact(node.install, marker) or hold.is_original(node.install, marker)):
         found = f"{node.install.path} has been rewritten while the node was held."
         raise Refusal("hold-impossible", found, hold.GIVE_BACK)
@@ -150,7 +150,7 @@ def prove_configured(node: Node, restarts: Restarts | None = None) -> dict:
     return {"kind": "configured", "how": record["how"], "seen_before": record["was_running"], "detail": detail}
 
 
-def _require_as_looked_at(node: Node, looked_at: Hashes) -> None:
+def _require_as_looked_at(node: Node, looked_at: ConfigHashes) -> None:
     """Raise Refusal config-changed unless the files are the ones that were found to be for TimeLock."""
     for beside, sha256 in ((node.install, looked_at["install"]), (node.runtime, looked_at["runtime"])):
         current = disk.read(beside.path) if beside is not None else None
@@ -159,7 +159,7 @@ def _require_as_looked_at(node: Node, looked_at: Hashes) -> None:
             raise Refusal("config-changed", f"{path} is not what it was when this run looked at it.", _WHO_CHANGED_IT)
 
 
-def _another_is_staged(node: Node, record: Switched) -> bool:
+def _another_is_staged(node: Node, record: LastConfigSwitch) -> bool:
     about = staging.read_about(node.install)
     return about is not None and about["sha256"] != record["sha256"]
 
@@ -172,7 +172,7 @@ def _patience(node: Node) -> float:
     return min(_END_SHARE * node.service.stop_timeout, _END_SECONDS)
 
 
-def _await_end(node: Node, marker: Marker, effects: bool, restarts: Restarts) -> bool:
+def _await_end(node: Node, marker: HoldMarker, effects: bool, restarts: Restarts) -> bool:
     """Wait until the processes that the service has now are gone, and return whether there was a wait.
 
     Those that were started since the stop are ended. Their successors are not waited for, since there may always be
@@ -226,14 +226,14 @@ class Starting:
     ):  # fmt: skip
         self._epoch = epoch
         self._health = partial(node.probe.health, was_accepted=was_healthy)
-        self.rewritten: list[Rewritten] = []
+        self.rewritten: list[RewrittenFile] = []
         self.started = False
         self._restarts = restarts or Restarts(node)
         self._mains: set[int] = set()
         self._while_held = switching.while_held(node)
         self._node = node
-        self._cause = Cause(node, log_path)
-        self._watch = Watch(node)
+        self._cause = StartDiagnoser(node, log_path)
+        self._watch = RewriteDetector(node)
         self._endpoints = endpoints
         self._since = switching.since(node)
         seen = (hold.read_marker(node.install) or switching.read_record(node.install) or {}).get("seen") or {}
@@ -259,7 +259,7 @@ class Starting:
                 " configuration.",
                 "It may use the old one: stop it by hand, and see that it is gone.",
             )
-        self._cause.leave_out(look)
+        self._cause.ignore_previous_exit(look)
         return not look.running
 
     def _older(self, look: Look) -> list[Process]:
@@ -280,7 +280,7 @@ class Starting:
 
     def mark_logs(self) -> None:
         """Let the cause of a failure be only what is logged from now on, also for later looks at the node."""
-        self._cause.logs.mark()
+        self._cause.logs.mark_current_end()
         switching.note(self._node.install, {"log_marks": self._cause.logs.marks})
 
     def start(self, as_login: bool = False) -> Command:
@@ -288,7 +288,9 @@ class Starting:
         manager = self._node.manager
         self.started = True
         manager.before_start()
-        return Command(manager.start, manager.folder, False, launch.launch_for_start(self._node, self._user, as_login))
+        return Command(
+            manager.start, manager.folder, False, launch.build_start_options(self._node, self._user, as_login)
+        )
 
     def await_service(self, command: Command | None) -> tuple[dict, float]:
         """Wait until the service serves. Return the proof, and the time.monotonic from before the look behind it.
@@ -305,7 +307,7 @@ class Starting:
         while True:
             looked_at = time.monotonic()
             look = self._node.probe.look(self._seen)
-            self._cause.see(look)
+            self._cause.observe_processes(look)
             self._mains |= {look.main} if look.main else set()
             has_strays = self._end_strays(look)
             owes_start = owes_start or has_strays
@@ -319,7 +321,7 @@ class Starting:
                 given_up, owes_start = True, False  # its manager would try until the timeout
             if command and outcome and not look.running and (given_up or outcome.status != 0):
                 printed = None if outcome.status is None else command.printed()
-                if launch.wants_root(self._node, command.launch, printed):
+                if launch.start_needs_root(self._node, command.launch, printed):
                     return self.await_service(self.start(as_login=True))
             is_idle = given_up and looked_at < deadline and not look.running and (command is None or outcome)
             if owes_start and is_idle and not self._undone():
@@ -344,13 +346,13 @@ class Starting:
                 if not answer["ok"]:
                     _pause(began)
 
-    def _prove(self, look: Look, answer: HealthAnswer | None) -> tuple[dict, _Missing | None]:
+    def _prove(self, look: Look, answer: HealthCheckResult | None) -> tuple[dict, _Missing | None]:
         seen = self._node.probe.sight(look)
         listening = seen["listening_own"]
         proof = {"kind": "serving", "since_ticks": self._since, "pids": seen["pids"], "listening": listening}
         if not look.running:
             do = _CHECK_COMMAND if self._node.service.manager == "command" else _SEE_LOG
-            return proof, _Missing("it has no process", do, kind=kinds.ENDED)
+            return proof, _Missing("it has no process", do, kind=kinds.PROCESS_EXITED)
         if self._end_strays(look):
             return proof, _Missing("something has started it while it was held", offline.PAUSE_IT)
         if self._older(look):
@@ -365,9 +367,9 @@ class Starting:
             return proof, _Missing(f"it does not listen on port {', '.join(map(str, closed))}", _MAY_BE_SLOW, kind=kind)
         proof["health"] = answer
         if answer is not None and not answer["ok"]:
-            return proof, _Missing(answer["detail"], _MAY_BE_SLOW, kind=kinds.classify_health(answer).kind)
+            return proof, _Missing(answer["detail"], _MAY_BE_SLOW, kind=kinds.classify_health_failure(answer).kind)
         if self._endpoints:
-            addresses = resolve_for(self._node, look, self._endpoints)
+            addresses = resolve_as_service(self._node, look, self._endpoints)
             proof["timelock"] = sorted({socket["remote"] for socket in seen["sockets"]} & addresses)
             if not proof["timelock"]:
                 what = f"it holds no connection to any of {', '.join(self._endpoints)}"
@@ -379,11 +381,11 @@ class Starting:
         """Remember a service that was down at its hold, and so has not been seen before."""
         record = switching.in_place(self._node.install)
         if record and not record["was_running"]:
-            seen: Sight = {**(record.get("seen") or {}), **self._node.probe.describe(look)}
+            seen: ProcessSnapshot = {**(record.get("seen") or {}), **self._node.probe.describe(look)}
             switching.note(self._node.install, {"seen": seen, "was_running": True})
 
     def _undone(self) -> bool:
-        self.rewritten = self._watch.rewritten()
+        self.rewritten = self._watch.find_rewritten_files()
         return any(one["how"] == UNDONE for one in self.rewritten)
 
     def _conclude(self, command: Command | None, missing: _Missing | None, look: Look, outcome: Outcome | None) -> None:
@@ -392,7 +394,7 @@ class Starting:
         if command:
             # A command that hangs without a service would keep the node's lock, and might start the service later.
             (command.leave if look.running else command.kill)()
-            self._watch.note(self.rewritten)
+            self._watch.record_rewrites(self.rewritten)
             if not self._outlive_login(command.launch, look) and missing is None:
                 do = "Let Ansible become root, or run on the node: loginctl enable-linger, with the login's name."
                 missing = _Missing("it ends when Ansible logs out, by logind", do)
@@ -400,16 +402,16 @@ class Starting:
             return
         name = self._node.service.name
         ended = f" The start command: {outcome or 'it has not ended'}." if command else ""
-        told = self._cause.tell(look, command.printed() if command else "", outcome.status if outcome else None)
+        told = self._cause.diagnose(look, command.printed() if command else "", outcome.status if outcome else None)
         said = f"Its manager says: {look.state.words}.{ended} {told.evidence}"
         paths = " and ".join(one["path"] for one in self.rewritten if one["how"] != SAME)
         if missing is None or undone:
             found = f"The start of {name} has rewritten {paths}, and undone what this run had put there."
             raise Refusal("config-rewritten", f"{found} {self._take_down()}" + (f" {said}" if missing else ""))
-        taken = describe_holders(self._node.probe.port_holders(look))
-        kind, line = told.name_cause(kinds.Reason(missing.kind, missing.what), taken)
+        taken = describe_port_holders(self._node.probe.port_holders(look))
+        kind, line = told.choose_cause(kinds.FailureCause(missing.kind, missing.what), taken)
         if outcome is not None and outcome.status in (None, 126, 127) and not look.running and not taken:
-            kind, line = kinds.START_COMMAND, line if told.reason else f"the start command {outcome}"
+            kind, line = kinds.START_COMMAND_UNRUNNABLE, line if told.reason else f"the start command {outcome}"
         lacks = "" if line.startswith(missing.what) else f": {missing.what}"
         found, do = f"{line}. {name} does not serve after its start{lacks}.", missing.do
         found += f" Its last process {told.ended}." if told.ended and told.ended not in line else ""
@@ -417,14 +419,14 @@ class Starting:
             found += f" Something restarts it: {len(replaced)} of its processes have ended."
             do = f"{_SEE_LOG} {offline.PAUSE_IT}"
         rewritten = f" The start has rewritten {paths}." if paths else ""
-        raise FailedStart(missing.code, f"{found}{rewritten} {said}", kinds.ADVICE.get(kind, do), kind, line)
+        raise FailedStart(missing.code, f"{found}{rewritten} {said}", kinds.ADVICE_BY_KIND.get(kind, do), kind, line)
 
-    def _outlive_login(self, how: launch.Launch, look: Look) -> bool:
+    def _outlive_login(self, how: launch.LaunchOptions, look: Look) -> bool:
         """Take the service out of any session that it is still in, and return whether it outlives that."""
         if not how.scope:
             return True
-        logind.leave_login(how.scope, list(filter(logind.is_in_login, look.pids)))
-        return not any(map(logind.ends_at_logout, look.state.main))
+        logind.move_to_new_scope(how.scope, list(filter(logind.is_in_login_session, look.pids)))
+        return not any(map(logind.is_killed_at_logout, look.state.main))
 
     def other_user(self, proof: dict) -> str | None:
         """A warning if the service, of which this is the ``proof``, runs as another user than it did."""
@@ -432,10 +434,8 @@ class Starting:
         now = sorted({user["uid"] for user in users if user})
         if not self._user or not now or self._user["uid"] in now:
             return None
-        was, name = logind.user_name(self._user["uid"]), self._node.service.name
-        return (
-            f"{name} ran as {was}, and runs as {logind.user_name(now[0])} now. Have its start command choose the user."
-        )
+        was, name = logind.get_user_name(self._user["uid"]), self._node.service.name
+        return f"{name} ran as {was}, and runs as {logind.get_user_name(now[0])} now. Have its start command choose the user."
 
     def _take_down(self) -> str:
         """Stop a service that may take its timestamps from the wrong place, and say how that went."""
@@ -445,7 +445,7 @@ class Starting:
             offline.stop_service(self._node, seen, None, restarts)
         except Refusal as refusal:
             return f"Stop it now: it may issue timestamps that were issued before. {refusal.found}"
-        self._watch.restore()
+        self._watch.restore_files()
         if restarts.pids:
             return f"{restarts.found} Pause that now: it may issue timestamps that were issued before."
         return "The service is stopped, and has this run's file again."

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from ..look import Marker, Staged
 from ..refusal import Refusal
+from ..snapshot import HoldMarker, StagedFileInfo
 from .files import disk
 from .files.epoch import Run
 from .files.names import Beside
@@ -27,7 +27,7 @@ class Source:
     ownership: disk.Ownership
 
 
-def source_of(beside: Beside, marker: Marker | None) -> Source:
+def source_of(beside: Beside, marker: HoldMarker | None) -> Source:
     """The source that a staged file must be made from now. Pass ``marker`` only for the held file."""
     if marker is not None:
         return Source(marker["sha256"], disk.Ownership(marker["mode"], marker["uid"], marker["gid"]))
@@ -43,7 +43,7 @@ def source_of(beside: Beside, marker: Marker | None) -> Source:
     return Source(disk.sha256(current), disk.Ownership.of(beside.path))
 
 
-def read_about(beside: Beside) -> Staged | None:
+def read_about(beside: Beside) -> StagedFileInfo | None:
     """The note of the staged file; None if nothing is staged."""
     return disk.read_json(beside.staged_about, _KEYS)
 
@@ -53,11 +53,11 @@ def plan(
     run: Run,
     content: bytes,
     expected_source: str,
-    marker: Marker | None,
+    marker: HoldMarker | None,
     with_runtime: str | None,
     embedded: bool = False,
     from_timelock: bool = False,
-) -> Staged:
+) -> StagedFileInfo:
     """The note that staging would write.
 
     ``with_runtime``: the hash of the matching runtime file, or None. ``embedded``: the new file is for embedded
@@ -66,7 +66,7 @@ def plan(
     A file that was switched in already keeps its note, which records what to put back. Raises Refusal config-changed if
     the source is not ``expected_source``.
     """
-    about: Staged = {"with_runtime": with_runtime, "embedded": embedded, "from_timelock": from_timelock}
+    about: StagedFileInfo = {"with_runtime": with_runtime, "embedded": embedded, "from_timelock": from_timelock}
     source = source_of(beside, marker)
     sha256 = disk.sha256(content)
     before = read_about(beside)
@@ -85,11 +85,11 @@ def plan(
     }  # fmt: skip
 
 
-def is_staged(beside: Beside, about: Staged, content: bytes) -> bool:
+def is_staged(beside: Beside, about: StagedFileInfo, content: bytes) -> bool:
     return read_about(beside) == about and disk.read(beside.staged) == content
 
 
-def stage(beside: Beside, about: Staged, content: bytes) -> None:
+def stage(beside: Beside, about: StagedFileInfo, content: bytes) -> None:
     """Lay the new file beside the old one. A file without its note counts as nothing staged.
 
     The files of the outage get the old one's owner. That is tried now, on an empty one.
@@ -107,7 +107,7 @@ def unstage(beside: Beside) -> bool:
     return disk.discard(beside.staged) or about
 
 
-def require_source_unchanged(beside: Beside, marker: Marker | None) -> None:
+def require_source_unchanged(beside: Beside, marker: HoldMarker | None) -> None:
     """Raise Refusal config-changed if a file is staged and its source has changed since."""
     about = read_about(beside)
     if about is None:
@@ -121,7 +121,7 @@ def require_source_unchanged(beside: Beside, marker: Marker | None) -> None:
         )
 
 
-def require_staged(beside: Beside) -> Staged:
+def require_staged(beside: Beside) -> StagedFileInfo:
     """The note of the staged file. Raises Refusal config-changed if nothing is staged, or the file is damaged."""
     about = read_about(beside)
     if about is None:

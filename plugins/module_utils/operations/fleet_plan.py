@@ -18,39 +18,39 @@ from ..addresses import split
 from ..arguments import KVS, LOGIN, TIMELOCK
 from ..findings import CLUSTER_ROUTE
 from ..planning import internal_errors
+from ..planning.action_plan import MIGRATE, NEW_SERVER_LIST, RENAME, ROLL_BACK, ROLLING, WHOLE
 from ..planning.checks.fence import old_login
-from ..planning.checks.timelock_checks import own_namespaces
-from ..planning.course import MIGRATE, NEW_LIST, RENAME, REVERSE, ROLLING, WHOLE
+from ..planning.checks.timelock_checks import find_owned_namespaces
 from ..planning.fleet import Settings, choice_of, plan_fleet
 from ..planning.nodes import Node
 from ..planning.punches import read_punches
+from ..planning.resume_abort import ABORT, RESUME
 from ..planning.service_plan import ServicePlan
-from ..planning.sessions.route import Asked, follow_nodes_to_store
-from ..planning.sessions.spare_poolers import Fleet, SparePoolers
-from ..planning.store_look import FenceLook, StoreLook
-from ..planning.ways_out import ABORT, RESUME
+from ..planning.sessions.route import RouteQuery, trace_route_to_store
+from ..planning.sessions.spare_poolers import FleetPoolerContext, SparePoolerScanner
+from ..planning.store_snapshot import FenceSnapshot, StoreSnapshot
 from ..proofs import boot_id
 from ..refusal import Refusal
-from ..route import INTO_KUBERNETES, Viewpoint, current_route, looking_from
+from ..route import VIA_KUBERNETES_VARIABLE, DnsViewpoint, get_current_route, resolve_names_from
 from ..run.holder import holder_gone, holder_lives, is_young, refuse_suspended
 from ..run.operation import Caller, Result, operation
-from ..stores.clients.pgbouncer import read_console
+from ..stores.clients.pgbouncer import read_pgbouncer_connections
 from ..stores.clients.sessions import STORE, sessions_of
 from ..stores.interface import STORE_AWAY, Store
 from ..stores.opening import open_store, trust_in
-from ..timelock.cluster import clocks_ahead, open_timelock, probe_cluster
-from ..timelock.exchange import require_requests
+from ..timelock.cluster import create_timelock_client, get_clock_offsets, inspect_cluster
+from ..timelock.exchange import require_requests_library
 from .kvs_sessions_info import HOST_LOOKS, IGNORE_SESSIONS, KNOWN_CLIENTS
-from .shortfalls import discount_own_timestamps, record_shortfalls
+from .lagging_namespaces import discount_plan_timestamps, record_lagging_namespaces
 from .timestamp_info import describe_store
 
 _AGAINST = ("fence-unsupported", "fence-denied")
 _UNREACHED = (STORE_AWAY, "timelock-unreachable")
 
 
-def fence_look(store: Store, kvs: dict, old: str | None, new: dict | None) -> FenceLook:
+def fence_look(store: Store, kvs: dict, old: str | None, new: dict | None) -> FenceSnapshot:
     """What a fence would meet. Writes nothing; raises Refusal as ``store`` does."""
-    look: FenceLook = {
+    look: FenceSnapshot = {
         "new": new["username"] if new else None, "old": old, "state": None, "untried": None, "trial": None,
     }  # fmt: skip
     try:
@@ -106,7 +106,7 @@ ARGUMENT_SPEC = {
     "server_version": {"type": "str"},
     "repair": {"type": "bool", "default": False},
     "fresh_timestamps": {"type": "bool", "default": False},
-    "direction": {"type": "str", "choices": [MIGRATE, REVERSE, RENAME, NEW_LIST], "default": MIGRATE},
+    "direction": {"type": "str", "choices": [MIGRATE, ROLL_BACK, RENAME, NEW_SERVER_LIST], "default": MIGRATE},
     "rename_to": {"type": "str"},
     "rehearsal": {"type": "str", "choices": [WHOLE, ROLLING]},
     "highest_issued": {"type": "str"},
@@ -122,19 +122,19 @@ ARGUMENT_SPEC = {
 def fleet_plan(caller: Caller, **params: Any) -> Result:
     """The plan of all services at once; see the module's RETURN. Creates nothing, and writes only shortfalls."""
     # Not one of TimeLock's refusals: a TimeLock that nobody could ask must not pass for a lost one.
-    require_requests()
+    require_requests_library()
     named = params["stores"]
     timelock = _look_at_timelock(params)
-    fleet = Fleet([Node.of(node) for node in params["nodes"]], params["host_looks"], params["kept"])
+    fleet = FleetPoolerContext([Node.of(node) for node in params["nodes"]], params["host_looks"], params["kept"])
     with ThreadPoolExecutor(STORES_AT_ONCE) as pool:
         views = pool.map(lambda store: _await_store(store, params, timelock["ahead"], fleet), named)
         stores = {store["service"]: view for store, view in zip(named, views)}
     fresh = {}
     if (params["fresh_timestamps"] or _is_lost(params)) and not caller.check_mode:
         try_records = partial(_try_records, params)
-        params["nodes"], stores = internal_errors.set_aside_failing(params["nodes"], stores, try_records)
+        params["nodes"], stores = internal_errors.isolate_failing_services(params["nodes"], stores, try_records)
         fresh = _fresh_timestamps(params, stores, _listed(params, timelock))
-        timelock["fresh"] = discount_own_timestamps(fresh, stores)
+        timelock["fresh"] = discount_plan_timestamps(fresh, stores)
     settings: Settings = {
         "playing": params["playing"],
         "servers": params["servers"],
@@ -156,14 +156,14 @@ def fleet_plan(caller: Caller, **params: Any) -> Result:
         "choices": params["choices"],
         "own_run": params["own_run"],
         "is_automatic": params["automatic"],
-        "resolve": lru_cache(maxsize=None)(current_route().addresses_of),
+        "resolve": lru_cache(maxsize=None)(get_current_route().resolve_host),
     }
     shared = any(view.get("view", {}).get("kind", STORE) != STORE for view in stores.values())
     nodes = _located(params["nodes"]) if shared else params["nodes"]
     plan = plan_fleet(nodes, stores, timelock, settings)
     for store in named if fresh else ():
-        planned = ServicePlan.of(plan["services"].get(store["service"]))
-        record_shortfalls(store["kvs"], planned, fresh, timelock["fresh"])
+        planned = ServicePlan.from_result(plan["services"].get(store["service"]))
+        record_lagging_namespaces(store["kvs"], planned, fresh, timelock["fresh"])
     return {"changed": False, "boot_id": boot_id(), **plan}
 
 
@@ -171,12 +171,12 @@ def _located(nodes: list) -> list:
     """``nodes``, with the inventory's ``addresses`` added for each node that has no observed connection."""
     unseen = [node for node in nodes if not Node.of(node).process.sockets]
     with ThreadPoolExecutor(NAMES_AT_ONCE) as pool:
-        addresses = pool.map(current_route().addresses_of, [node["host"] for node in unseen])
+        addresses = pool.map(get_current_route().resolve_host, [node["host"] for node in unseen])
         found = dict(zip((node["name"] for node in unseen), addresses))
     return [{**node, "addresses": found.get(node["name"], [])} for node in nodes]
 
 
-def _await_store(named: dict, params: dict, ahead: dict, fleet: Fleet) -> StoreLook:
+def _await_store(named: dict, params: dict, ahead: dict, fleet: FleetPoolerContext) -> StoreSnapshot:
     """The look at a store, which is repeated for ``store_timeout`` seconds while the store is away."""
     plays = any(node["service"] == named["service"] and node["name"] in params["playing"] for node in params["nodes"])
     deadline = time.monotonic() + (params["store_timeout"] if plays else 0)
@@ -187,46 +187,52 @@ def _await_store(named: dict, params: dict, ahead: dict, fleet: Fleet) -> StoreL
         time.sleep(1)
 
 
-def _look_at_store(named: dict, params: dict, ahead: dict, fleet: Fleet) -> StoreLook:
+def _look_at_store(named: dict, params: dict, ahead: dict, fleet: FleetPoolerContext) -> StoreSnapshot:
     """Everything that can be read from the store of one service."""
     kvs, new = named["kvs"], named["new_login"]
-    view: StoreLook = {"trust": trust_in(kvs), "known_clients": named["known_clients"]}
+    view: StoreSnapshot = {"trust": trust_in(kvs), "known_clients": named["known_clients"]}
     members = [node for node in params["nodes"] if node["service"] == named["service"]]
     try:
-        with looking_from(viewpoint_of(members)), closing(open_store(kvs)) as store:
+        with resolve_names_from(viewpoint_of(members)), closing(open_store(kvs)) as store:
             nodes = [Node.of(node) for node in members]
             # Nobody sees the connections of a pod, so its configuration says which port it uses.
             used = {kvs["thrift_port"] for node in nodes if node.workload and kvs.get("thrift_port")}
             of_ports = store.other_ports(used | {split(end)[1] for node in nodes for end in node.process.connected})
-            view.update(cast(StoreLook, sessions_of(store, named["ignore_sessions"], params["host_looks"])))
-            view.update(cast(StoreLook, describe_store(store)))
-            view["replication"] += [finding.as_replication() for finding in of_ports + store.hindrances()]
+            view.update(cast(StoreSnapshot, sessions_of(store, named["ignore_sessions"], params["host_looks"])))
+            view.update(cast(StoreSnapshot, describe_store(store)))
+            view["replication"] += [finding.as_replication_entry() for finding in of_ports + store.hindrances()]
             view["punches"] = read_punches(store, nodes, params["history_hours"], ahead)
             view["elsewhere"] = store.records_elsewhere([node.name for node in nodes])
             if new or (view["record"] or {}).get("fence"):
                 view["fence"] = fence_look(store, kvs, old_login(nodes, view["record"] or {}), new)
-            local = [node["name"] for node in params["nodes"] if node.get("is_local") and current_route().is_straight]
+            local = [
+                node["name"]
+                for node in params["nodes"]
+                if node.get("is_local") and get_current_route().keeps_source_port
+            ]
             choice = choice_of(named["service"], params)
-            asked = Asked(choice.procedure, choice.highest_issued is not None, kvs, local, read_console)
-            view.update(follow_nodes_to_store(view, nodes, params["host_looks"], asked))
-            view.update(SparePoolers(named["service"], view, nodes, fleet, asked).seen(named["poolers"]))
+            asked = RouteQuery(
+                choice.procedure, choice.highest_issued is not None, kvs, local, read_pgbouncer_connections
+            )
+            view.update(trace_route_to_store(view, nodes, params["host_looks"], asked))
+            view.update(SparePoolerScanner(named["service"], view, nodes, fleet, asked).scan(named["poolers"]))
     except Refusal as refusal:
         view["refusal"] = _with_way_into_cluster(refusal, members)
     except Exception as error:
-        return {"refusal": internal_errors.refuse_for_error(named["service"], error)}
+        return {"refusal": internal_errors.refuse_for_exception(named["service"], error)}
     return view
 
 
-def viewpoint_of(nodes: Sequence[Mapping]) -> Viewpoint | None:
+def viewpoint_of(nodes: Sequence[Mapping]) -> DnsViewpoint | None:
     """That of the first workload among ``nodes``."""
-    return next((Viewpoint(*node["viewpoint"]) for node in nodes if node.get("viewpoint")), None)
+    return next((DnsViewpoint(*node["viewpoint"]) for node in nodes if node.get("viewpoint")), None)
 
 
 def _with_way_into_cluster(refusal: Refusal, nodes: Sequence[Mapping]) -> Refusal:
     """What pods reach and the controller does not may be in their cluster, unless the route has found it there."""
     if refusal.code not in _UNREACHED or not viewpoint_of(nodes) or refusal.concerns == CLUSTER_ROUTE:
         return refusal
-    do = f"If it runs in the cluster, where only pods reach it, add its namespace to {INTO_KUBERNETES}."
+    do = f"If it runs in the cluster, where only pods reach it, add its namespace to {VIA_KUBERNETES_VARIABLE}."
     return Refusal(refusal.code, refusal.found, f"{refusal.do} {do}")
 
 
@@ -234,9 +240,9 @@ def _look_at_timelock(params: dict) -> dict:
     """TimeLock's namespaces and ``silent`` servers, or why it cannot be used. ``fresh`` is still empty."""
     nothing: dict = {"refusals": [], "namespaces": [], "fresh": {}, "ahead": {}}
     try:
-        seen = probe_cluster(open_timelock(params))
+        seen = inspect_cluster(create_timelock_client(params))
         silent = {node["url"]: node["error"] for node in seen["nodes"] if not node["reachable"]}
-        return {**nothing, "namespaces": seen["namespaces"], "silent": silent, "ahead": clocks_ahead(seen)}
+        return {**nothing, "namespaces": seen["namespaces"], "silent": silent, "ahead": get_clock_offsets(seen)}
     except Refusal as refusal:
         return {**nothing, "refusals": [_with_way_into_cluster(refusal, params["nodes"])]}
 
@@ -254,15 +260,15 @@ def _listed(params: dict, timelock: dict) -> list:
     if not _is_lost(params) or not timelock["refusals"] or timelock["refusals"][0].code == "timelock-unreachable":
         return timelock["namespaces"]
     try:
-        return open_timelock(params).namespaces()
+        return create_timelock_client(params).namespaces()
     except Refusal:
         return []
 
 
 def _try_records(params: dict, nodes: list, stores: dict) -> None:
     """Read from the services' facts all that taking fresh timestamps needs, without taking one."""
-    own_namespaces(nodes, stores, params["servers"], params["take_over"], holder_gone)
-    discount_own_timestamps({}, stores)
+    find_owned_namespaces(nodes, stores, params["servers"], params["take_over"], holder_gone)
+    discount_plan_timestamps({}, stores)
 
 
 def _fresh_timestamps(params: dict, stores: dict, listed: list) -> dict:
@@ -270,12 +276,12 @@ def _fresh_timestamps(params: dict, stores: dict, listed: list) -> dict:
 
     Only existing namespaces are queried, since TimeLock would create any other.
     """
-    own = own_namespaces(params["nodes"], stores, params["servers"], params["take_over"], holder_gone)
+    own = find_owned_namespaces(params["nodes"], stores, params["servers"], params["take_over"], holder_gone)
     wanted = [name for name in own if name in listed]
 
     def take(name: str):
         try:
-            timelock = open_timelock(params)
+            timelock = create_timelock_client(params)
             timelock.ping(name)
             return timelock.fresh_timestamp(name)
         except Refusal as refusal:

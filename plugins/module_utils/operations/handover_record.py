@@ -17,7 +17,7 @@ from ..run.operation import Caller, Result, operation
 from ..stores.interface import Store
 from ..stores.lock import Claim, describe, must_take, noted, released_by, require_guard, taken
 from ..stores.opening import open_store
-from ..stores.record import Document, Holder, Record, Sides
+from ..stores.record import HandoverRecord, NodeTimestampSources, RecordDocument, RunLockHolder
 
 ARGUMENT_SPEC = {
     "kvs": KVS,
@@ -46,13 +46,13 @@ def handover_record(
     state: str,
     run_id: str,
     epoch: int | None = None,
-    holder: Holder | None = None,
+    holder: RunLockHolder | None = None,
     take_over: str | None = None,
     obeyed_epoch: int = 0,
     planned_epoch: int | None = None,
-    sides: Sides | None = None,
-    planned_sides: Sides | None = None,
-    changes: Document | None = None,
+    sides: NodeTimestampSources | None = None,
+    planned_sides: NodeTimestampSources | None = None,
+    changes: RecordDocument | None = None,
     kvs_identity: Identity | None = None,
 ) -> Result:
     """Bring the record into ``state``; see the module's RETURN.
@@ -81,13 +81,13 @@ def handover_record(
         return _result(before, noted(before, guard, changes, release))
 
 
-def _free(store: Store, before: Record | None, dead: str, check_mode: bool) -> dict:
+def _free(store: Store, before: HandoverRecord | None, dead: str, check_mode: bool) -> dict:
     """Release the lock of the run ``dead`` in that run's own epoch.
 
     A new epoch could hide that the record is older than what the nodes have obeyed.
     """
     if before is None or not before.holder:
-        nothing = before or Record(0, None, {})
+        nothing = before or HandoverRecord(0, None, {})
         return {**_result(nothing, nothing), "msg": "No run holds the lock."}
     holder, who = before.holder, describe(before.holder)
     if holder.get("run_id") != dead:
@@ -99,7 +99,7 @@ def _free(store: Store, before: Record | None, dead: str, check_mode: bool) -> d
         do = "Wait for that run to end. If it hangs, end its processes first."
         raise Refusal("operator-locked", f"The lock is held by {who}, and that run is still alive.", do)
     guard = Guard(dead, before.epoch)
-    changes: Document = {"freed": released_by(guard)}
+    changes: RecordDocument = {"freed": released_by(guard)}
     after = noted(before, guard, changes, True)
     if not check_mode:
         store.note(guard, changes, True)
@@ -114,7 +114,7 @@ def _free(store: Store, before: Record | None, dead: str, check_mode: bool) -> d
     return {**_result(before, after), "msg": said}
 
 
-def _result(before: Record | None, after: Record) -> dict:
+def _result(before: HandoverRecord | None, after: HandoverRecord) -> dict:
     return {
         "changed": after != before,
         "epoch": after.epoch,

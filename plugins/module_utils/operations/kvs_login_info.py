@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Has a node try the new login of a fence, by the route that its own configuration names."""
+"""Tests from a node whether the new database login of a fence works, with the node's own connection settings."""
 
 from __future__ import annotations
 
@@ -10,47 +10,52 @@ from collections.abc import Callable, Mapping
 
 from ..addresses import split
 from ..client_config.reading import TIMELOCK
-from ..look import Ends, LoginTried, NodeLook, ServiceRoute
 from ..run.operation import Result
+from ..snapshot import LoginTestResult, NodeSnapshot, ServiceRoute, SocketEndpoints
 
 
-def try_login_on_node(
-    facts: NodeLook, login: Mapping[str, str] | None, on_node: Callable[[Result], Result]
-) -> LoginTried | None:
-    """What kvs_login_info says, which ``on_node`` runs; None unless the node is to get ``login`` on PostgreSQL.
+def check_login_from_node(
+    facts: NodeSnapshot, login: Mapping[str, str] | None, on_node: Callable[[Result], Result]
+) -> LoginTestResult | None:
+    """Test the new PostgreSQL ``login`` from a node, and return the result; None if the node is not to get it.
 
-    ``facts`` is the result of client_config_info so far.
+    ``on_node`` runs kvs_login_info there. ``facts`` is the result of client_config_info so far.
     """
     config = facts["config"] or {}
     route = config.get("way")
     if not login or not route or config["shared"]["mode"] == TIMELOCK:
         return None
     if facts["probe"].get("workload"):
-        return _untried("nothing is run in a pod")
-    servers = _servers(route, facts["probe"]["process"]["sockets"])
+        return _build_untested_result("nothing is run in a pod")
+    servers = _list_database_servers(route, facts["probe"]["process"]["sockets"])
     if route["shows_certificate"]:
-        return _untried("the service shows a client certificate")
+        return _build_untested_result("the service shows a client certificate")
     if not servers or not route["sslmode"]:
-        return _untried("only the service itself can resolve its connection's settings")
+        return _build_untested_result("only the service itself can resolve its connection's settings")
     database = route["database"] or (facts["kvs"] or {})["database"]
     process, tls = facts["probe"]["process"], {"sslmode": route["sslmode"], "ca_path": route["ca_path"]}
     result = on_node({"servers": servers, "database": database, "pid": process.get("main"), **login, **tls})
     if "sessions" not in result:
-        return _untried(str(result.get("msg") or "no reason given").rstrip("."))
+        return _build_untested_result(str(result.get("msg") or "no reason given").rstrip("."))
     # A container may have an address of its own, which the server's rules know instead of the host's.
-    apart = process["sockets"] and not any(split(end)[1] in route["ports"] for end in process["connected"])
-    unclear = [one for one in result["denied"] if apart and "pg_hba.conf" in one]
-    denied = [one for one in result["denied"] if one not in unclear]
+    has_own_network = process["sockets"] and not any(split(end)[1] in route["ports"] for end in process["connected"])
+    unclear = [denial for denial in result["denied"] if has_own_network and "pg_hba.conf" in denial]
+    denied = [denial for denial in result["denied"] if denial not in unclear]
     return {"sessions": result["sessions"], "denied": denied, "untried": result["untried"] + unclear}
 
 
-def _servers(route: ServiceRoute, sockets: list[Ends]) -> list[str]:
-    """The servers of the configuration. Where a placeholder hides a host, the node's connections show it."""
-    found = []
+def _list_database_servers(route: ServiceRoute, sockets: list[SocketEndpoints]) -> list[str]:
+    """Return the host and port of each database server in the node's configuration.
+
+    Where a placeholder hides a host, the node's open connections show it.
+    """
+    servers = []
     for host, port in zip(route["hosts"], route["ports"]):
-        found += [f"[{host}]:{port}"] if host else [one["remote"] for one in sockets if split(one["remote"])[1] == port]
-    return list(dict.fromkeys(found))
+        servers += (
+            [f"[{host}]:{port}"] if host else [ends["remote"] for ends in sockets if split(ends["remote"])[1] == port]
+        )
+    return list(dict.fromkeys(servers))
 
 
-def _untried(why: str) -> LoginTried:
-    return {"sessions": [], "denied": [], "untried": [why]}
+def _build_untested_result(reason: str) -> LoginTestResult:
+    return {"sessions": [], "denied": [], "untried": [reason]}

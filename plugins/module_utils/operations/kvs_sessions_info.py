@@ -13,13 +13,13 @@ from functools import partial
 
 from ..addresses import AddressSet
 from ..arguments import KVS
-from ..client_config.service_route import DRIVERS_NAME
+from ..client_config.service_route import DEFAULT_APPLICATION_NAME
 from ..proofs import SERVICE_KIND, stamp_now
 from ..refusal import Refusal
 from ..run.operation import Caller, Result, operation
-from ..stores.clients.messages import AWAIT_THE_LOCK, advice, describe_lock_holders
-from ..stores.clients.pgbouncer import read_console
-from ..stores.clients.poolers import HostProbe
+from ..stores.clients.messages import TABLE_LOCK_ADVICE, build_session_advice, describe_lock_holders
+from ..stores.clients.pgbouncer import read_pgbouncer_connections
+from ..stores.clients.poolers import HostSocketSnapshot
 from ..stores.clients.sessions import NODES, View, listed, sessions_of, strangers, with_spare_lists
 from ..stores.opening import open_store
 from ..stores.session_names import SessionName, describe_sessions
@@ -56,7 +56,7 @@ def kvs_sessions_info(
     *,
     kvs: Result,
     ignore_sessions: Sequence[SessionName] = (),
-    host_looks: Sequence[HostProbe] = (),
+    host_looks: Sequence[HostSocketSnapshot] = (),
     known_clients: Sequence[str] = (),
     wait: float = 0.0,
     seen_before: bool = False,
@@ -81,7 +81,7 @@ def kvs_sessions_info(
             taken = stamp_now()
             identity = store.identity()
             seen = sessions_of(store, ignore_sessions, host_looks, pooler)
-            read = partial(read_console, kvs, database=identity.get("database"))
+            read = partial(read_pgbouncer_connections, kvs, database=identity.get("database"))
             if pooler.get("consoles"):
                 seen.update(listed([read(one) for one in pooler["consoles"]], seen))
             seen = with_spare_lists(seen, read)
@@ -96,9 +96,9 @@ def kvs_sessions_info(
     if refuse:
         if locks:
             raise Refusal(
-                "kvs-lock-held", f"The timestamp table is locked by {describe_lock_holders(locks)}.", AWAIT_THE_LOCK
+                "kvs-lock-held", f"The timestamp table is locked by {describe_lock_holders(locks)}.", TABLE_LOCK_ADVICE
             )
-        do = advice(sessions, _names(kvs, planned), ignore_sessions) if "server" in seen else None
+        do = build_session_advice(sessions, _names(kvs, planned), ignore_sessions) if "server" in seen else None
         require_nobody(sessions, view["unseen"] if earlier is None else [], accept_unproven, do)
     complete = earlier is None and view["kind"] != NODES and not view["unseen"]
     stamps = [taken, *(look["taken"] for look in host_looks if look["host"] in view["hosts"])]
@@ -137,7 +137,7 @@ def _which(session: dict) -> list:
 
 def _names(kvs: Result, planned: Result) -> list:
     """The names of the nodes' own sessions: by the plan, or else as most services have them."""
-    usual = {"user": kvs["service_user"] or kvs["user"], "application": DRIVERS_NAME}
+    usual = {"user": kvs["service_user"] or kvs["user"], "application": DEFAULT_APPLICATION_NAME}
     return planned.get("names") or [usual]
 
 

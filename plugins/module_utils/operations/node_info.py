@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The module node_info: a probe of a node, which changes nothing."""
+"""The module node_info, which reads a node's configuration, process and health, and changes nothing."""
 
 from __future__ import annotations
 
@@ -33,6 +33,7 @@ ARGUMENT_SPEC = {
 
 
 def node_info(module: AnsibleModule, result: dict[str, Any]) -> None:
+    """Inspect the node's configuration files, process and health, and write the findings into ``result``."""
     parameters = module.params
     node = Node.from_parameters(parameters)
     files = parameters["library_paths"], parameters["required_files"]

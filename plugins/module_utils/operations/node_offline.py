@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The module node_offline: a node is held, stopped, and proved to be gone."""
+"""The module node_offline, which holds a node against restarts, stops it, and proves that it has exited."""
 
 from __future__ import annotations
 
@@ -12,13 +12,13 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ..addresses import Endpoints
-from ..look import Pid
 from ..node.files.epoch import MIGRATE, REHEARSE, RENAME, REPAIR, REVERSE, SERVER_LIST, obey, require_current
 from ..node.files.lock import WARNINGS
 from ..node.module_base import Operation, effect_arguments, locked, run_of
-from ..node.moved_link import moved_link
+from ..node.moved_link import check_moved_link
 from ..node.node import Node
 from ..node.offline import PAUSE_IT, Restarts, go_offline, prove, recall, would_change
+from ..snapshot import ProcessOrPod
 
 ARGUMENT_SPEC = {
     **effect_arguments(),
@@ -37,6 +37,10 @@ ARGUMENT_SPEC = {
 
 
 def node_offline(module: AnsibleModule, result: dict[str, Any]) -> None:
+    """Hold the node against restarts, stop it, and write the proofs that it has exited into ``result``.
+
+    The option ``state`` can ask for less: only the hold, only the proofs, or a test that the hold blocks a start.
+    """
     began = time.monotonic()
     parameters = module.params
     store = None
@@ -48,8 +52,8 @@ def node_offline(module: AnsibleModule, result: dict[str, Any]) -> None:
     result["noticed"] = []
     node, run, state = Node.from_parameters(parameters), run_of(parameters), parameters["state"]
     stop = state == "offline"
-    planned = [Pid(pid=one.get("pid"), start=one.get("start")) for one in parameters["planned"]]
-    if moved := moved_link(node, run.run_id, is_staged_enough=True):
+    planned = [ProcessOrPod(pid=process.get("pid"), start=process.get("start")) for process in parameters["planned"]]
+    if moved := check_moved_link(node, run.run_id, is_staged_enough=True):
         raise moved
     if module.check_mode:
         require_current(node.install, run)
@@ -57,7 +61,7 @@ def node_offline(module: AnsibleModule, result: dict[str, Any]) -> None:
         return
     if state == "tried":
         # A stop would compile all that starts a node. And in the background the module's code is deleted already.
-        from ..node.hold_trial import try_hold
+        from ..node.hold_check import verify_hold_blocks_start
     with locked(node.install, module, result) as is_done:
         obey(node.install, run, holds=state in ("offline", "held"))
         restarts = Restarts(node)
@@ -67,7 +71,7 @@ def node_offline(module: AnsibleModule, result: dict[str, Any]) -> None:
             go_offline(node, run, result, stop, planned, parameters["atlasdb_version"], restarts)
         if state == "tried" and not is_done:
             result["changed"] = True
-            try_hold(node)
+            verify_hold_blocks_start(node)
         if state == "held":
             return
         elapsed = time.monotonic() - began

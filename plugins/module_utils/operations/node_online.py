@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The module node_online: a held node gets its next configuration, or its old one, and serves."""
+"""The module node_online, which gives a held node its new or its old configuration, and starts it."""
 
 from __future__ import annotations
 
@@ -11,13 +11,13 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..node.commands import kept_environment
+from ..node.commands import saved_environment
 from ..node.files import hold
 from ..node.files.epoch import Run, obey, require_current
 from ..node.files.lock import WARNINGS
-from ..node.files.rewriting import SETTINGS
+from ..node.files.rewriting import REWRITE_ADJECTIVES
 from ..node.module_base import Operation, effect_arguments, locked, run_of
-from ..node.moved_link import moved_link
+from ..node.moved_link import check_moved_link
 from ..node.node import Node
 from ..node.offline import PAUSE_IT, Restarts
 from ..node.online import Starting, prove_configured, put_back, require_handover, switch_in, wants_start
@@ -40,49 +40,58 @@ ARGUMENT_SPEC = {
 
 
 def node_online(module: AnsibleModule, result: dict[str, Any]) -> None:
+    """Give the held node its new or its old configuration, start it if asked, and wait until it serves."""
     began = time.monotonic()
     parameters = module.params
     node, run = Node.from_parameters(parameters), run_of(parameters)
     if parameters["state"] == "timelock":
         require_handover(parameters["handover"], run)
-    if moved := moved_link(node, run.run_id):
+    if moved := check_moved_link(node, run.run_id):
         raise moved
     restarts = Restarts(node)
     if module.check_mode:
         require_current(node.install, run)
-        result["switched"] = result["changed"] = _change(node, run, parameters, restarts, effects=False)
+        result["switched"] = result["changed"] = _switch_or_restore_config(
+            node, run, parameters, restarts, effects=False
+        )
         result["started"] = parameters["start"] and result["switched"]
         return
     with locked(node.install, module, result):
         obey(node.install, run)
         try:
-            result["switched"] = result["changed"] = _change(node, run, parameters, restarts, effects=True)
+            result["switched"] = result["changed"] = _switch_or_restore_config(
+                node, run, parameters, restarts, effects=True
+            )
         except Refusal:
             marker = hold.read_marker(node.install)
             result["held"] = marker is not None and hold.is_intact(node.install, marker)
             raise
         result.update({"started": False, "proof": None, "proofs": [], WARNINGS: []})
         if parameters["start"] and wants_start(node, parameters["state"]):
-            _start(node, parameters, began, result, restarts)
-            kept_environment.take_off_disk(node)
+            _start_and_await_service(node, parameters, began, result, restarts)
+            saved_environment.move_to_tmpfs(node)
         elif parameters["state"] == "timelock":
             result["elapsed_at_proof"] = time.monotonic() - began
             result["proofs"] = [prove_configured(node, restarts)]
         elif not wants_start(node, parameters["state"]):
-            kept_environment.take_off_disk(node)
+            saved_environment.move_to_tmpfs(node)
         if restarts.pids:
             result["changed"] = True
             ended = "That has ended, since it began while the node was held."
             result[WARNINGS].append(f"{restarts.found} {ended} {PAUSE_IT}")
 
 
-def _change(node: Node, run: Run, parameters: dict[str, Any], restarts: Restarts, effects: bool) -> bool:
+def _switch_or_restore_config(
+    node: Node, run: Run, parameters: dict[str, Any], restarts: Restarts, effects: bool
+) -> bool:
     if parameters["state"] == "timelock":
         return switch_in(node, run, effects, parameters["looked_at"], restarts)
     return put_back(node, run, effects, parameters["state"] == "kept", restarts)
 
 
-def _start(node: Node, parameters: dict[str, Any], began: float, result: dict[str, Any], restarts: Restarts) -> None:
+def _start_and_await_service(
+    node: Node, parameters: dict[str, Any], began: float, result: dict[str, Any], restarts: Restarts
+) -> None:
     endpoints = parameters["timelock_endpoints"] if parameters["state"] == "timelock" else []
     log_path = parameters["log_path"] or ""
     starting = Starting(node, endpoints, log_path, restarts, parameters["epoch"], parameters["was_healthy"])
@@ -96,8 +105,8 @@ def _start(node: Node, parameters: dict[str, Any], began: float, result: dict[st
         result["rewritten"] = starting.rewritten
     if warning := starting.started and starting.other_user(result["proof"]):
         result[WARNINGS].append(warning)
-    for one in starting.rewritten:
-        rewritten = f"has rewritten {one['path']}, with {SETTINGS[one['how']]} settings"
+    for file in starting.rewritten:
+        rewritten = f"has rewritten {file['path']}, with {REWRITE_ADJECTIVES[file['how']]} settings"
         result[WARNINGS].append(f"The start of {node.service.name} {rewritten}.")
     result["elapsed_at_proof"] = moment - began
     result["proofs"] = [result["proof"]]

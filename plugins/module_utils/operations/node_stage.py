@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The module node_stage: a node's next configuration, written beside the one in use."""
+"""The module node_stage, which writes a node's next configuration file beside the one in use."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from ..node.files import disk, hold
 from ..node.files.epoch import Run, obey, require_current
 from ..node.module_base import Operation, effect_arguments, locked, run_of
 from ..node.node import Node
-from ..node.validation import NewFiles, validate
+from ..node.validation import NewConfigFiles, validate_new_config
 
 ARGUMENT_SPEC = {
     **effect_arguments(),
@@ -32,6 +32,7 @@ ARGUMENT_SPEC = {
 
 
 def node_stage(module: AnsibleModule, result: dict[str, Any]) -> None:
+    """Write the node's next configuration files beside those in use, without activating them."""
     parameters = module.params
     try:
         content = base64.b64decode(parameters["content_b64"], validate=True)
@@ -44,36 +45,38 @@ def node_stage(module: AnsibleModule, result: dict[str, Any]) -> None:
         module.fail_json(msg="runtime_content_b64 needs runtime_path, which must differ from path.")
     if module.check_mode:
         require_current(node.install, run)
-        _stage(module, node, run, NewFiles(content, runtime_content), result)
+        _stage_config_files(module, node, run, NewConfigFiles(content, runtime_content), result)
         return
     with locked(node.install, module, result):
         obey(node.install, run)
-        _stage(module, node, run, NewFiles(content, runtime_content), result)
+        _stage_config_files(module, node, run, NewConfigFiles(content, runtime_content), result)
 
 
-def _stage(module: AnsibleModule, node: Node, run: Run, new: NewFiles, result: dict[str, Any]) -> None:
+def _stage_config_files(
+    module: AnsibleModule, node: Node, run: Run, new: NewConfigFiles, result: dict[str, Any]
+) -> None:
     parameters, effects, (content, runtime_content) = module.params, not module.check_mode, new
     marker = hold.read_marker(node.install)
-    belongs = None if runtime_content is None else disk.sha256(runtime_content)
-    which = (parameters["embedded"], parameters["from_timelock"])
-    about = staging.plan(node.install, run, content, parameters["source_sha256"], marker, belongs, *which)
-    todo = [(node.install, about, content)]
+    runtime_sha256 = None if runtime_content is None else disk.sha256(runtime_content)
+    flags = (parameters["embedded"], parameters["from_timelock"])
+    metadata = staging.plan(node.install, run, content, parameters["source_sha256"], marker, runtime_sha256, *flags)
+    todo = [(node.install, metadata, content)]
     if runtime_content is not None and node.runtime is not None:
         expected = parameters["runtime_source_sha256"]
-        runtime_about = staging.plan(node.runtime, run, runtime_content, expected, None, None, *which)
-        todo.insert(0, (node.runtime, runtime_about, runtime_content))
+        runtime_metadata = staging.plan(node.runtime, run, runtime_content, expected, None, None, *flags)
+        todo.insert(0, (node.runtime, runtime_metadata, runtime_content))
     if effects and parameters["validate"]:
-        validate(node, marker, parameters["validate"], new)
-    for beside, note, data in todo:
-        if not staging.is_staged(beside, note, data):
+        validate_new_config(node, marker, parameters["validate"], new)
+    for file, file_metadata, data in todo:
+        if not staging.is_staged(file, file_metadata, data):
             if effects:
-                staging.stage(beside, note, data)
+                staging.stage(file, file_metadata, data)
             result["changed"] = True
     if not node.manager.has_barrier(node.install.marker):
         if effects:
             node.manager.install_barrier(node.install.marker)
         result["changed"] = True
-    result["staged"] = about
+    result["staged"] = metadata
 
 
 OPERATION = Operation(ARGUMENT_SPEC, node_stage, required_together=[("runtime_content_b64", "runtime_source_sha256")])

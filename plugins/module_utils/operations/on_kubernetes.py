@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The work of the four node modules for a workload of Kubernetes. It is done on the controller."""
+"""Does the work of node_info, node_stage, node_offline and node_online for a Kubernetes workload, on the controller."""
 
 from __future__ import annotations
 
@@ -18,16 +18,16 @@ from typing import Any
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
 from ..kubernetes import offline, online, switching
-from ..kubernetes.chart_patch import patch_of
+from ..kubernetes.chart_patch import build_chart_patch
 from ..kubernetes.dry_run.admission import check_admission
-from ..kubernetes.dry_run.recording import Change
-from ..kubernetes.info import look
-from ..kubernetes.kubectl import Runner, Unsettled, WouldChange
-from ..kubernetes.notes import Files
-from ..kubernetes.replaced_file import replace_later_pods
-from ..kubernetes.sharing import link_siblings, read_siblings, take_turn
-from ..kubernetes.trial.reach import reach
-from ..kubernetes.workload import Deleted, Settings, Workload
+from ..kubernetes.dry_run.recording import DryRunChange
+from ..kubernetes.info import inspect_workload
+from ..kubernetes.kubectl import CheckModeWrite, CommandRunner, RetryableRefusal
+from ..kubernetes.replaced_file import delete_pods_with_wrong_config
+from ..kubernetes.saved_state import Files
+from ..kubernetes.sharing import link_siblings, lock_shared_config, refresh_siblings
+from ..kubernetes.preflight.reach import check_timelock_reach
+from ..kubernetes.workload import Workload, WorkloadNotFound, WorkloadSettings
 from ..node.files.epoch import Run
 from ..node.files.switching import PUT_BACK
 from ..node.module_base import run_of
@@ -36,37 +36,39 @@ from ..refusal import Refusal
 from ..run.journal import patch_file
 from ..run.operation import Result
 
-_TEXT, _SWITCH = {"type": "str", "default": ""}, {"type": "bool", "default": False}
-_SERVICE = {
-    "unit": _TEXT, "context": _TEXT, "namespace": _TEXT, "container": _TEXT, "accept_unproven": _TEXT,
-    "host": _TEXT, "uid": _TEXT, "has_checker": _SWITCH, "fenced": _SWITCH, "may_try": _SWITCH,
+_STR_OPTION, _BOOL_OPTION = {"type": "str", "default": ""}, {"type": "bool", "default": False}
+_SERVICE_ARGUMENT_SPEC = {
+    "unit": _STR_OPTION, "context": _STR_OPTION, "namespace": _STR_OPTION, "container": _STR_OPTION, "accept_unproven": _STR_OPTION,
+    "host": _STR_OPTION, "uid": _STR_OPTION, "has_checker": _BOOL_OPTION, "fenced": _BOOL_OPTION, "may_try": _BOOL_OPTION,
     "stop_timeout": {"type": "int", "default": 120},
     "start_timeout": {"type": "int", "default": 300},
     "watch_seconds": {"type": "int", "default": 5},
     "paused": {"type": "list", "elements": "str", "default": []},
     "templates": {"type": "dict", "default": {}},
     "siblings": {"type": "list", "elements": "dict", "default": []},
-    "lock_path": _TEXT,
+    "lock_path": _STR_OPTION,
     "reports": {"type": "path", "default": ""},
 }  # fmt: skip
-"""What counts for a workload of the option ``service``."""
+"""The argument spec of those keys of the option ``service`` that apply to a workload."""
 RELEASE_PODS = "release_pods"
 DRY_RUN = "dry_run"
-_ONLY_FOR_WORKLOADS = {RELEASE_PODS: {}, DRY_RUN: {"change": {"type": "dict", "required": True}}}
-"""The calls that no host has, with their options besides those of node_info. ``change`` has the fields of Change."""
-_ATTEMPTS = 30
-_AWAY_SECONDS = 2.0
+_WORKLOAD_ONLY_CALLS = {RELEASE_PODS: {}, DRY_RUN: {"change": {"type": "dict", "required": True}}}
+"""The calls that only workloads have, with their options besides node_info's. ``change`` is a DryRunChange."""
+_MAX_CONFLICT_RETRIES = 30
+_UNAVAILABLE_RETRY_SECONDS = 2.0
 
-Parameters = Mapping[str, Any]
+ModuleParameters = Mapping[str, Any]
 
 
-def on_kubernetes(module: str, arguments: Parameters, check_mode: bool, runner: Runner) -> Result:
-    """The result of the node's ``module``. ``runner`` runs kubectl."""
-    service = {key: value for key, value in arguments["service"].items() if key in _SERVICE and value is not None}
+def run_module_on_workload(module: str, arguments: ModuleParameters, check_mode: bool, runner: CommandRunner) -> Result:
+    """Do the work of a node ``module`` on a Kubernetes workload, and return its result. ``runner`` runs kubectl."""
+    service = {
+        key: value for key, value in arguments["service"].items() if key in _SERVICE_ARGUMENT_SPEC and value is not None
+    }
     options = {
-        **import_module(f"{__package__}.{'node_info' if module in _ONLY_FOR_WORKLOADS else module}").ARGUMENT_SPEC,
-        **_ONLY_FOR_WORKLOADS.get(module, {}),
-        "service": {"type": "dict", "options": _SERVICE},
+        **import_module(f"{__package__}.{'node_info' if module in _WORKLOAD_ONLY_CALLS else module}").ARGUMENT_SPEC,
+        **_WORKLOAD_ONLY_CALLS.get(module, {}),
+        "service": {"type": "dict", "options": _SERVICE_ARGUMENT_SPEC},
     }
     validated = ArgumentSpecValidator(options).validate({**arguments, "service": service})
     if validated.error_messages:
@@ -75,159 +77,182 @@ def on_kubernetes(module: str, arguments: Parameters, check_mode: bool, runner: 
     if not parameters.get("wait", True):  # The call that waits follows, and does it all.
         return {**result, "under_way": True}
     try:
-        _work(module, parameters, check_mode, runner, result)
-    except WouldChange:
+        _dispatch_module(module, parameters, check_mode, runner, result)
+    except CheckModeWrite:
         result["changed"] = True
     except Refusal as refusal:
-        return {**refusal.result(), **result, **({"fate_unknown": True} if isinstance(refusal, Unsettled) else {})}
+        return {
+            **refusal.result(),
+            **result,
+            **({"fate_unknown": True} if isinstance(refusal, RetryableRefusal) else {}),
+        }
     return result
 
 
-def _work(module: str, parameters: Parameters, check_mode: bool, runner: Runner, result: Result) -> None:
+def _dispatch_module(
+    module: str, parameters: ModuleParameters, check_mode: bool, runner: CommandRunner, result: Result
+) -> None:
     paths = {key: parameters[key] for key in ("path", "runtime_path")}
     may_try = parameters["service"].pop("may_try") and not check_mode
     siblings = parameters["service"].pop("siblings")
-    settings = Settings(service=parameters["service_name"], **paths, **parameters["service"])
-    run = run_of(dict(parameters)) if module in _EFFECTS else None
+    settings = WorkloadSettings(service=parameters["service_name"], **paths, **parameters["service"])
+    run = run_of(dict(parameters)) if module in _CHANGING_OPERATIONS else None
     workload = Workload(settings, run, check_mode, runner)
     if run:
         # Only a stop asks what has become of the pods that the plan has seen.
-        others: list[Any] = siblings if module == "node_offline" else [{**one, "pods": []} for one in siblings]
-        link_siblings(workload, others, lambda its: Workload(its, run, check_mode, runner))
+        others: list[Any] = siblings if module == "node_offline" else [{**sibling, "pods": []} for sibling in siblings]
+        link_siblings(workload, others, lambda sibling_settings: Workload(sibling_settings, run, check_mode, runner))
 
-    def attempt() -> None:
+    def run_attempt() -> None:
         if module == RELEASE_PODS:
-            _release_pods(workload)
+            _release_pods_of_deleted_workload(workload)
             return
-        workload.read()
+        workload.refresh()
         if module == DRY_RUN:
-            result["objections"] = check_admission(workload, Change(**parameters["change"]))
+            result["objections"] = check_admission(workload, DryRunChange(**parameters["change"]))
             return
         if run is None:
             question = parameters["timelock"]
-            result.update(look(workload), reach=question and reach(workload, question, may_try))
+            result.update(
+                inspect_workload(workload), reach=question and check_timelock_reach(workload, question, may_try)
+            )
             return
         if not check_mode:
-            workload.note(replace(workload.notes, epoch=run.noted()))
-        _EFFECTS[module](workload, run, parameters, result)
+            workload.save_state(replace(workload.saved, epoch=run.noted()))
+        _CHANGING_OPERATIONS[module](workload, run, parameters, result)
 
     try:
-        _until_settled(attempt, workload, parameters.get("lock_timeout", 0))
+        _retry_on_conflict_or_outage(run_attempt, workload, parameters.get("lock_timeout", 0))
     finally:
-        result.update(changed=workload.changed, elapsed_at_proof=workload.read_at - workload.began)
+        result.update(changed=workload.changed, elapsed_at_proof=workload.read_at - workload.began_at)
         if workload.warnings:
             result["warnings"] = list(dict.fromkeys(workload.warnings))
         if module in ("node_offline", "node_online"):
             result["served_for"] = round(workload.served_for, 3)
 
 
-def _until_settled(attempt: Callable[[], None], workload: Workload, patience: float) -> None:
-    """Each attempt reads first, so it may be repeated. A cluster that is away is waited for ``patience`` seconds."""
+def _retry_on_conflict_or_outage(attempt: Callable[[], None], workload: Workload, timeout: float) -> None:
+    """Call ``attempt``, and repeat it after write conflicts, and for ``timeout`` seconds if the API is unavailable.
+
+    Each attempt reads first, so it may be repeated.
+    """
     conflicts = 0
     while True:
         try:
             return attempt()
-        except Unsettled as refusal:
-            is_away = refusal.code == "node-unreachable"
-            conflicts += not is_away
-            patience -= time.monotonic() - workload.read_at + _AWAY_SECONDS if is_away else 0
-            if conflicts > _ATTEMPTS or patience < 0:
+        except RetryableRefusal as refusal:
+            is_unavailable = refusal.code == "node-unreachable"
+            conflicts += not is_unavailable
+            timeout -= time.monotonic() - workload.read_at + _UNAVAILABLE_RETRY_SECONDS if is_unavailable else 0
+            if conflicts > _MAX_CONFLICT_RETRIES or timeout < 0:
                 raise
-            time.sleep(_AWAY_SECONDS if is_away else 0)
+            time.sleep(_UNAVAILABLE_RETRY_SECONDS if is_unavailable else 0)
 
 
-def _release_pods(workload: Workload) -> None:
-    """If the workload was deleted, no later run would remove the finalizers. A pod that is lost stays on record."""
+def _release_pods_of_deleted_workload(workload: Workload) -> None:
+    """Remove the run's finalizers from the pods of a workload that has been deleted.
+
+    No later run would remove them. A pod that is lost stays on record.
+    """
     try:
-        workload.read()
-    except Deleted:
+        workload.refresh()
+    except WorkloadNotFound:
         if any(pod.has_finalizer for pod in workload.pods):
-            if workload.notes.awaited:
-                workload.forget_pods_in_sight()
-            workload.let_pods_go()
+            if workload.saved.awaited:
+                workload.stop_awaiting_listed_pods()
+            workload.remove_finalizers_and_killed_pods()
             workload.changed = True
 
 
-def _stage(workload: Workload, _run: Run, parameters: Parameters, _result: Result) -> None:
+def _run_node_stage(workload: Workload, _run: Run, parameters: ModuleParameters, _result: Result) -> None:
     runtime = parameters["runtime_content_b64"]
-    switching.stage(
+    switching.stage_config(
         workload, base64.b64decode(parameters["content_b64"]), runtime and base64.b64decode(runtime),
         Files(parameters["source_sha256"], parameters["runtime_source_sha256"]), parameters["embedded"],
         parameters["from_timelock"],
     )  # fmt: skip
 
 
-def _offline(workload: Workload, run: Run, parameters: Parameters, result: Result) -> None:
-    state, planned = parameters["state"], {one["start"]: one["pid"] for one in parameters["planned"]}
-    if workload.notes.has_switch_by(run):
+def _run_node_offline(workload: Workload, run: Run, parameters: ModuleParameters, result: Result) -> None:
+    state, planned = parameters["state"], {process["start"]: process["pid"] for process in parameters["planned"]}
+    if workload.saved.was_switched_by(run):
         planned = {}  # this run has stopped them before, and has noted each whose end it did not see
     if state == "held":
-        offline.hold(workload, run, planned)
+        offline.place_hold(workload, run, planned)
         return
     if state == "offline":
         try:
-            offline.stop(workload, run, planned)
+            offline.stop_workload(workload, run, planned)
         finally:
-            result["still_serves"] = workload.stop.began is None and bool(workload.ready_pods)
+            result["still_serves"] = workload.stop_progress.began_at is None and bool(workload.ready_pods)
     elif state == "tried":
-        offline.try_hold(workload, run)
-    proofs = offline.prove(workload)
+        offline.verify_hold_blocks_start(workload, run)
+    proofs = offline.prove_offline(workload)
     if parameters["kvs_ports"]:
-        detail = proofs[-1]["detail"] if workload.unproved else "a pod that has ended has no connection"
+        detail = proofs[-1]["detail"] if workload.pods_not_seen_to_end else "a pod that has ended has no connection"
         proofs.append({"kind": "kvs_sockets", "seen_before": proofs[-1]["seen_before"], "detail": detail})
     result.update(proofs=proofs, held=True, seen={"pids": parameters["planned"]})
 
 
-def _online(workload: Workload, run: Run, parameters: Parameters, result: Result) -> None:
-    forward, was_held = parameters["state"] == "timelock", workload.notes.hold is not None
-    with take_turn(workload):
+def _run_node_online(workload: Workload, run: Run, parameters: ModuleParameters, result: Result) -> None:
+    forward, was_held = parameters["state"] == "timelock", workload.saved.hold is not None
+    with lock_shared_config(workload):
         if forward:
             require_handover(parameters["handover"], run)
-            switching.switch_in(workload, run, parameters["looked_at"] and Files(**parameters["looked_at"]))
+            switching.switch_to_staged_config(
+                workload, run, parameters["looked_at"] and Files(**parameters["looked_at"])
+            )
         else:
-            switching.put_back(workload, run, parameters["state"] == "kept")
+            switching.restore_config(workload, run, parameters["state"] == "kept")
     result.update(proof=None, proofs=[], started=result.get("started", False))
-    was_held = was_held or bool(workload.siblings and workload.notes.has_switch_by(run))
+    was_held = was_held or bool(workload.siblings and workload.saved.was_switched_by(run))
     result["switched"] = result.get("switched") or was_held
     if forward and not parameters["start"]:
         result["proofs"] = [switching.prove_configured(workload)]
-    elif parameters["start"] and (forward or switching.last_switch(workload) == PUT_BACK):
+    elif parameters["start"] and (forward or switching.get_last_switch_kind(workload) == PUT_BACK):
         result["started"] |= _start_pods(workload, at_least=int(forward))
-        _await_service(workload, run, result)
+        _wait_until_ready_and_clean_up(workload, run, result)
     else:
-        workload.let_pods_go()
+        workload.remove_finalizers_and_killed_pods()
 
 
 def _start_pods(workload: Workload, at_least: int) -> bool:
     """Start the workload with its siblings, whose pods it may need for a quorum. Return whether that was needed."""
-    if workload.notes.is_restoring:
-        replace_later_pods(workload)
-    is_started = online.release(workload, at_least)
-    for sibling in read_siblings(workload):
-        if sibling.is_gated and not sibling.notes.hold and switching.last_switch(sibling):
-            online.release(sibling, at_least)
-    return is_started or bool(workload.siblings and workload.notes.switch and not workload.notes.switch.served)
+    if workload.saved.is_repairing_drift:
+        delete_pods_with_wrong_config(workload)
+    is_started = online.ungate_and_scale_up(workload, at_least)
+    for sibling in refresh_siblings(workload):
+        if sibling.is_gated and not sibling.saved.hold and switching.get_last_switch_kind(sibling):
+            online.ungate_and_scale_up(sibling, at_least)
+    return is_started or bool(workload.siblings and workload.saved.switch and not workload.saved.switch.served)
 
 
-def _await_service(workload: Workload, run: Run, result: Result) -> None:
+def _wait_until_ready_and_clean_up(workload: Workload, run: Run, result: Result) -> None:
     try:
-        proof = online.await_service(workload, run) if workload.replicas else None
+        proof = online.wait_until_ready(workload, run) if workload.replicas else None
     finally:
         result["serves_in_part"] = bool(workload.ready_pods)
     result.update(proof=proof, proofs=[proof] if proof else [])
-    online.tidy(workload)
-    _leave_patch(workload, run)
+    online.clean_up_after_start(workload)
+    _write_chart_patch(workload, run)
 
 
-def _leave_patch(workload: Workload, run: Run) -> None:
-    """A folder that cannot be written fails no start: the plan has warned of it, and the report says so."""
+def _write_chart_patch(workload: Workload, run: Run) -> None:
+    """Write the run's change of the configuration as a patch file beside the report.
+
+    A folder that cannot be written fails no start: the plan has warned of it, and the report says so.
+    """
     if workload.settings.reports:
         path = Path(patch_file(workload.settings.reports, run.run_id, workload.settings.host))
         with contextlib.suppress(OSError):
             path.unlink(missing_ok=True)
-            if text := patch_of(workload):
+            if text := build_chart_patch(workload):
                 path.touch(0o600)
                 path.write_bytes(text.encode())
 
 
-_EFFECTS = {"node_stage": _stage, "node_offline": _offline, "node_online": _online}
+_CHANGING_OPERATIONS = {
+    "node_stage": _run_node_stage,
+    "node_offline": _run_node_offline,
+    "node_online": _run_node_online,
+}

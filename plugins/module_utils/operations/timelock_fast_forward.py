@@ -10,13 +10,19 @@ from typing import Any
 from ..arguments import TIMELOCK
 from ..bound import parse_number
 from ..run.operation import Caller, Result, operation
-from ..timelock.cluster import PROVED_FOR, bring_above, open_timelock, proof_of, proved_for
+from ..timelock.cluster import (
+    PROOF_SCOPE_OPTIONS,
+    build_timelock_proof,
+    create_timelock_client,
+    fast_forward_above,
+    read_proof_scope,
+)
 
 ARGUMENT_SPEC = {
     **TIMELOCK,
     "namespace": {"type": "str", "required": True},
     "timestamp": {"type": "str", "required": True},
-    **PROVED_FOR,
+    **PROOF_SCOPE_OPTIONS,
 }
 
 
@@ -30,14 +36,14 @@ def timelock_fast_forward(
 ) -> Result:
     """Fast-forward the namespace where it is not above the timestamp already; see the module's RETURN.
 
-    ``options`` are those of TIMELOCK and PROVED_FOR.
-    Raises Refusal as ``bring_above`` does, and ValueError for a timestamp that is not spelt in decimal digits, or if
+    ``options`` are those of TIMELOCK and PROOF_SCOPE_OPTIONS.
+    Raises Refusal as ``fast_forward_above`` does, and ValueError for a timestamp that is not spelt in decimal digits, or if
     only some of the proof's arguments are given.
     """
     number = parse_number(timestamp, "timestamp")
-    given = proved_for(options)
-    timelock = open_timelock(options)
-    found = bring_above(timelock, namespace, number, caller.check_mode)
+    given = read_proof_scope(options)
+    timelock = create_timelock_client(options)
+    found = fast_forward_above(timelock, namespace, number, caller.check_mode)
     taken = found.pop("taken")
-    proof = proof_of(timelock, namespace, given, found["fresh_timestamp"], taken)
+    proof = build_timelock_proof(timelock, namespace, given, found["fresh_timestamp"], taken)
     return {**found, "timelock_proof": proof}

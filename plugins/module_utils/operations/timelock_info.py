@@ -11,14 +11,14 @@ from ..arguments import TIMELOCK
 from ..proofs import stamp_now
 from ..run.operation import Caller, Result, operation
 from ..timelock.cluster import (
-    PROVED_FOR,
-    await_moved,
-    open_timelock,
-    probe_cluster,
-    proof_of,
-    proved_for,
-    require_idle,
-    wait_until_idle,
+    PROOF_SCOPE_OPTIONS,
+    build_timelock_proof,
+    create_timelock_client,
+    inspect_cluster,
+    read_proof_scope,
+    require_namespace_idle,
+    wait_for_namespace_use,
+    wait_out_idle_period,
 )
 from ..timelock.namespace import require_namespace
 
@@ -30,7 +30,7 @@ ARGUMENT_SPEC = {
     "quiet_seconds": {"type": "float", "default": 15.0},
     "moved_since": {"type": "dict"},
     "moved_seconds": {"type": "float", "default": 15.0},
-    **PROVED_FOR,
+    **PROOF_SCOPE_OPTIONS,
 }
 
 
@@ -48,7 +48,7 @@ def timelock_info(
 ) -> Result:
     """The cluster's state, and the next timestamp of a namespace if requested; see the module's RETURN.
 
-    ``options`` are those of TIMELOCK and PROVED_FOR.
+    ``options`` are those of TIMELOCK and PROOF_SCOPE_OPTIONS.
     Raises Refusal as ``look`` does, and ``timelock-not-quiet``. Raises ValueError for ``fresh_timestamp`` without a
     namespace, for ``quiet_since`` or ``moved_since`` without ``fresh_timestamp``, for both of them together, and if
     only some of the proof's arguments are given.
@@ -62,18 +62,20 @@ def timelock_info(
         raise ValueError(f"{since[0]} needs fresh_timestamp.")
     if len(since) > 1:
         raise ValueError("A namespace is to be quiet or to move, not both.")
-    given, fresh = proved_for(options), fresh_timestamp and not caller.check_mode
+    given, fresh = read_proof_scope(options), fresh_timestamp and not caller.check_mode
     earlier = quiet_since if fresh else None
     if earlier:
-        wait_until_idle(earlier, quiet_seconds)
+        wait_out_idle_period(earlier, quiet_seconds)
     # TimeLock's timeout starts here, after the wait.
-    timelock, taken = open_timelock(options), stamp_now()
+    timelock, taken = create_timelock_client(options), stamp_now()
     if fresh and moved_since:
-        found = await_moved(lambda: probe_cluster(open_timelock(options), namespace), moved_since, moved_seconds)
+        found = wait_for_namespace_use(
+            lambda: inspect_cluster(create_timelock_client(options), namespace), moved_since, moved_seconds
+        )
     else:
-        found = {**probe_cluster(timelock, namespace if fresh else None), "moved": None}
+        found = {**inspect_cluster(timelock, namespace if fresh else None), "moved": None}
     if earlier:
-        require_idle(earlier, found)
-    proof = proof_of(timelock, namespace, given, found["fresh_timestamp"], taken)
+        require_namespace_idle(earlier, found)
+    proof = build_timelock_proof(timelock, namespace, given, found["fresh_timestamp"], taken)
     quiet_from = earlier["quiet_from"] if earlier else stamp_now()
     return {"changed": False, **found, "quiet_from": quiet_from, "timelock_proof": proof}

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Take, look at and give back the lock of a TimeLock cluster's servers."""
+"""Takes, checks or releases the lock that reserves a TimeLock cluster's servers for one run."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from typing import Any
 
 from ..run.operation import Caller, Result, operation
 from ..server import lock
-from ..stores.record import Holder
+from ..stores.record import RunLockHolder
 
 ARGUMENT_SPEC = {
     "root": {"type": "path", "required": True},
@@ -24,19 +24,22 @@ ARGUMENT_SPEC = {
 
 @operation(ARGUMENT_SPEC)
 def timelock_server_lock(caller: Caller, **params: Any) -> Result:
-    """Bring the lock into ``state``; see the module. Raises OperatorLocked, and Refusal as ``server.lock`` does."""
+    """Take, check or release a run's lock on a TimeLock server, as ``state`` asks; see the module.
+
+    Raises OperatorLocked, and Refusal as ``server.lock`` does.
+    """
     try:
-        return {"changed": _changed(params, caller.check_mode)}
+        return {"changed": _apply_lock_state(params, caller.check_mode)}
     except OSError as error:
         raise ValueError(str(error)) from error
 
 
-def _changed(params: Result, check_mode: bool) -> bool:
+def _apply_lock_state(params: Result, check_mode: bool) -> bool:
     root, run_id = params["root"], params["run_id"]
     if params["state"] == "held":
-        lock.require(root, run_id)
+        lock.require_lock(root, run_id)
         return False
     if params["state"] == "released":
-        return lock.release(root, run_id, check_mode)
-    holder: Holder = params["holder"] or {}
-    return lock.take(root, {**holder, "run_id": run_id}, params["take_over"], params["planned_epoch"], check_mode)
+        return lock.release_lock(root, run_id, check_mode)
+    holder: RunLockHolder = params["holder"] or {}
+    return lock.take_lock(root, {**holder, "run_id": run_id}, params["take_over"], params["planned_epoch"], check_mode)

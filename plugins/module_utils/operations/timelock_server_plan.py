@@ -10,10 +10,10 @@ from typing import Any
 
 from ..run.holder import holder_gone, refuse_suspended
 from ..run.operation import Caller, Result, operation
-from ..server.lock import WHAT
+from ..server.lock import LOCK_SUBJECT
 from ..server.plan import plan
 from ..stores.lock import OperatorLocked, describe
-from ..timelock.exchange import require_requests
+from ..timelock.exchange import require_requests_library
 
 ARGUMENT_SPEC = {
     "nodes": {"type": "list", "elements": "dict", "required": True},
@@ -46,12 +46,12 @@ ARGUMENT_SPEC = {
 @operation(ARGUMENT_SPEC)
 def timelock_server_plan(caller: Caller, **params: Any) -> Result:
     """The plan for all servers at once; see the module's RETURN. Raises Refusal if a check fails."""
-    require_requests()  # The servers are first asked after one of them was changed.
+    require_requests_library()  # The servers are first asked after one of them was changed.
     for node in params["nodes"]:
         # The lock is checked first: a cluster's state is no mistake while another run works on it.
         holder = (node.get("lock") or {}).get("holder")
         if holder and holder["run_id"] != params["take_over"] and not holder_gone(holder):
-            found = f"{WHAT} is held by {describe(holder)}."
+            found = f"{LOCK_SUBJECT} is held by {describe(holder)}."
             raise refuse_suspended(holder, found) or OperatorLocked(found, holder)
     package = {"distribution": params["distribution"], "checksum": params["checksum"]}
     installation = {"folders": params["folders"], "names": params["names"]}

@@ -104,7 +104,7 @@ def describe_store(store: Store) -> dict:
         "identity": store.identity(),
         "missing_rights": store.missing_rights(),
         "record_at_risk": risk and risk.as_advice(),
-        "replication": [finding.as_replication() for finding in store.replication()],
+        "replication": [finding.as_replication_entry() for finding in store.replication()],
         "filled": store.filled_table() if state.bound is None and state.backup is None else None,
-        "record": record and record.flat(),
+        "record": record and record.flatten(),
     }

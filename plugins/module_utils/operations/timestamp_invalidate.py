@@ -13,7 +13,7 @@ from ..arguments import KVS, PROOFS
 from ..bound import ACTIVE, INVALIDATED, StoreState, parse_number
 from ..identity import later_identity
 from ..planning.checks.numbers import witness_above
-from ..planning.on_record import OnRecord
+from ..planning.service_record import ServiceRecord
 from ..refusal import Refusal
 from ..run.operation import Caller, Result, operation
 from ..stores.bound_changes import (
@@ -105,4 +105,8 @@ def _given_out(store: Store, declared: str | None, proof: Result | None, expecte
             raise Refusal("timelock-behind", found)
         return fresh
     record = store.record()
-    return int(proof["fresh_timestamp"]) if proof and record and OnRecord(record.flat()).client_may_migrate else None
+    return (
+        int(proof["fresh_timestamp"])
+        if proof and record and ServiceRecord(record.flatten()).client_may_self_migrate
+        else None
+    )

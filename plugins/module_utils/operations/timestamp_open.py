@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Open a closed store for the client that is about to migrate it."""
+"""Lets an AtlasDB client migrate a store by itself again, after a rollback has closed the store against that."""
 
 from __future__ import annotations
 
@@ -31,7 +31,10 @@ def timestamp_open(
     accept_unproven: str | None = None,
     max_proof_age: float = 300.0,
 ) -> Result:
-    """Open the store, with the proofs and refusals of an invalidation. An invalidated store stays as it is."""
+    """Remove the guard that keeps an AtlasDB client from migrating the store by itself.
+
+    It has the proofs and refusals of an invalidation. An invalidated store stays as it is.
+    """
     expected = parse_number(expected_bound, "expected_bound")
     proofs = Proofs(nodes, offline_proofs, timelock_proof, accept_unproven, max_proof_age)
     with closing(open_store(kvs)) as store:

@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Try what a run will change in a key-value service, while its nodes still serve. Only a step calls this."""
+"""Tests, while the nodes still serve, whether the database accepts the changes that a run will make.
+
+Only a step calls this.
+"""
 
 from __future__ import annotations
 
@@ -15,20 +18,20 @@ from ..run.operation import Caller, Result, operation
 from ..stores.interface import INVALIDATE, LET_IN, OPEN, RESTORE, SHUT_OUT, Trial, Untried
 from ..stores.opening import open_store
 
-_PURPOSES = {
+_CHANGE_DESCRIPTIONS = {
     SHUT_OUT: "shut out the old login",
     INVALIDATE: "invalidate the bound",
     RESTORE: "roll back, not even after a failed start",
     LET_IN: "let the old login in again",
     OPEN: "open the store to the client's own migration",
 }
-_CHANGES = {"type": "list", "elements": "str", "choices": list(_PURPOSES), "required": True}
+_CHANGE_LIST_OPTION = {"type": "list", "elements": "str", "choices": list(_CHANGE_DESCRIPTIONS), "required": True}
 
 ARGUMENT_SPEC = {
     "kvs": KVS,
     "service": {"type": "str", "required": True},
-    "changes": _CHANGES,
-    "needed": _CHANGES,
+    "changes": _CHANGE_LIST_OPTION,
+    "needed": _CHANGE_LIST_OPTION,
     "bound": {"type": "int", "required": True},
     "login": {"type": "str"},
 }
@@ -45,15 +48,17 @@ def timestamp_trial(
     bound: int,
     login: str | None = None,
 ) -> Result:
-    """Try those ``changes`` that are not made yet; ``bound`` and ``login`` are as in a Trial. Changes nothing.
+    """Test whether the database would accept those ``changes`` that are not made yet, without changing anything.
+
+    ``bound`` and ``login`` are the values with which they are tested.
 
     Raises the store's Refusal of a change that is ``needed``. That of another one is among the result's ``cautions``.
     """
     try:
         with closing(open_store(kvs)) as store:
-            open_changes = _not_made(changes, store.read(), login)
-            tries = open_changes and not caller.check_mode
-            obstacle = store.try_changes(Trial(open_changes, min(bound, LARGEST_BOUND), login)) if tries else None
+            pending = _select_pending_changes(changes, store.read(), login)
+            should_test = pending and not caller.check_mode
+            obstacle = store.try_changes(Trial(pending, min(bound, LARGEST_BOUND), login)) if should_test else None
     except Untried as untried:
         caution = f"{service}: not checked: whether the store takes the run's statements. {untried.found}"
         return {"changed": False, "cautions": [caution]}
@@ -61,12 +66,12 @@ def timestamp_trial(
         return {"changed": False, "cautions": []}
     if obstacle.change in needed:
         raise obstacle.refusal
-    caution = f"{service}: no run could {_PURPOSES[obstacle.change]}. {obstacle.refusal.found}"
+    caution = f"{service}: no run could {_CHANGE_DESCRIPTIONS[obstacle.change]}. {obstacle.refusal.found}"
     return {"changed": False, "cautions": [caution]}
 
 
-def _not_made(changes: Sequence[str], state: StoreState, login: str | None) -> tuple[str, ...]:
-    """Those of the ``changes`` that can follow one another from the ``state``."""
+def _select_pending_changes(changes: Sequence[str], state: StoreState, login: str | None) -> tuple[str, ...]:
+    """Return those ``changes`` that can still be made, one after another, from the store's current ``state``."""
     possible = {SHUT_OUT, LET_IN} if login else set()
     if state.guarded:
         possible |= {OPEN}

@@ -12,28 +12,33 @@ from typing import Any, TypedDict
 from ..identity import bound_of
 from ..printable import printable
 from ..refusal import Refusal
-from ..stores.record import Holder
+from ..stores.record import RunLockHolder
 from . import internal_errors
+from .action_plan import LEFT_ALONE, MIGRATE, NOTHING, REFUSED, RENAME, RUN_ACTIONS
 from .checks import fence, inventory, kept_plan, task_files
 from .checks.dependents import dependents, depends, unseen, words
-from .checks.shared_files import shared_file_facts
-from .confirmation import with_confirmed
-from .course import LEFT_ALONE, MIGRATE, MOVES, NOTHING, REFUSED, RENAME
-from .facts import Request, Service, Timelock
-from .next_command import next_command
+from .checks.shared_files import find_shared_runtime_files
+from .confirmation import apply_confirmed_down
+from .facts import OperatorRequest, ServiceFacts, TimelockSnapshot
+from .next_command import choose_next_command
 from .nodes import FleetNode, Node, config_of
-from .on_record import OnRecord
 from .outputs.status import no_command, status_of, trouble
-from .outputs.table import diff_lines, rehearsal_lines, table
-from .plan_file import KeptPlan, kept_service
+from .outputs.table import format_diff_lines, format_plan_table, format_rehearsal_lines
+from .plan_file import SavedPlan, get_saved_service_plan
 from .procedures.rename import wrong_request
 from .procedures.rollback import without_timelock
+from .resume_abort import Choice, choose, note_on_choice
 from .service import plan_service
 from .service_plan import FleetPlan, ServicePlan
-from .sessions.pods import with_sockets
-from .sessions.visibility import clients_of, note_overlooked_clients, other_clients, unidentified_clients
-from .store_look import Stores
-from .ways_out import Choice, choose, note_on_choice
+from .service_record import ServiceRecord
+from .sessions.pods import attach_pod_sockets
+from .sessions.visibility import (
+    collect_store_clients,
+    find_possible_aliases,
+    find_services_sharing_store,
+    note_unverified_services,
+)
+from .store_snapshot import StoreSnapshots
 
 
 class Settings(TypedDict, total=False):
@@ -43,7 +48,7 @@ class Settings(TypedDict, total=False):
     servers: list[str]
     server_version: str | None
     known_clients: list[str]
-    kept: KeptPlan | None
+    kept: SavedPlan | None
     skip_refused: bool
     take_over: str | None
     direction: str
@@ -57,30 +62,30 @@ class Settings(TypedDict, total=False):
     """The run whose last reading this is."""
     way_out: str | None
     choices: dict[str, Any]
-    holder_gone: Callable[[Holder], bool]
-    holder_lives: Callable[[Holder], bool]
-    is_young: Callable[[Holder], bool]
-    refuse_suspended: Callable[[Holder, str], Refusal | None]
+    holder_gone: Callable[[RunLockHolder], bool]
+    holder_lives: Callable[[RunLockHolder], bool]
+    is_young: Callable[[RunLockHolder], bool]
+    refuse_suspended: Callable[[RunLockHolder, str], Refusal | None]
     resolve: Callable[[str], list[str]]
 
 
-def plan_fleet(nodes: list[FleetNode], stores: Stores, timelock: dict, settings: Settings) -> FleetPlan:
+def plan_fleet(nodes: list[FleetNode], stores: StoreSnapshots, timelock: dict, settings: Settings) -> FleetPlan:
     """What would be done with every service that is in the play.
 
     ``nodes`` are in the order of their group. ``timelock`` has the fields of a Timelock. With a ``way_out`` each
     service is planned for what ``choices`` has for it, as in ``choice_of``. A service whose planning fails is refused.
     """
 
-    def plan(nodes: list[FleetNode], stores: Stores) -> FleetPlan:
+    def plan(nodes: list[FleetNode], stores: StoreSnapshots) -> FleetPlan:
         return _plan_services(nodes, stores, timelock, settings)
 
     try:
         return plan(nodes, stores)
     except Exception:  # It comes from what compares the services, or lists them.
-        return plan(*internal_errors.set_aside_failing(nodes, stores, plan))
+        return plan(*internal_errors.isolate_failing_services(nodes, stores, plan))
 
 
-def _plan_services(nodes: list[FleetNode], stores: Stores, timelock: dict, settings: Settings) -> FleetPlan:
+def _plan_services(nodes: list[FleetNode], stores: StoreSnapshots, timelock: dict, settings: Settings) -> FleetPlan:
     services = inventory.services_of(nodes)
     way_out, kept = settings.get("way_out"), settings["kept"]
     # A way out takes only the other services' addresses from a plan file, which was made before the unfinished run.
@@ -100,7 +105,7 @@ def _plan_services(nodes: list[FleetNode], stores: Stores, timelock: dict, setti
     procedures = {choice.procedure for choice in choices.values()}
     disputed = {procedure: inventory.disputed_nodes(nodes, stores, procedure) for procedure in procedures}
     read = {
-        name: tuple(with_sockets(Node.of(node), stores.get(name) or {}) for node in members)
+        name: tuple(attach_pod_sockets(Node.of(node), stores.get(name) or {}) for node in members)
         for name, members in services.items()
     }
     between = (
@@ -109,13 +114,13 @@ def _plan_services(nodes: list[FleetNode], stores: Stores, timelock: dict, setti
         inventory.shared_bounds(identified),
         fence.shared(read, stores),
     )
-    clients = clients_of(read, stores, kept)
-    shared = shared_file_facts(services)
+    clients = collect_store_clients(read, stores, kept)
+    shared = find_shared_runtime_files(services)
 
     def plan_one(name: str) -> ServicePlan:
         members, store, choice = services[name], stores.get(name) or {}, choices[name]
         if "refusal" in store and store["refusal"].code == internal_errors.INTERNAL_ERROR:
-            return internal_errors.plan_refusal(members, store["refusal"])
+            return internal_errors.build_refused_plan(members, store["refusal"])
         found = [refusals[name] for refusals in (disputed[choice.procedure], *between) if name in refusals]
         found += depending[choice.procedure.starts_embedded and not choice.puts_back].get(name, [])
         found += inventory.disagreeing_variables(members)
@@ -125,31 +130,37 @@ def _plan_services(nodes: list[FleetNode], stores: Stores, timelock: dict, setti
         found += without
         request = _request(members[0], settings, choice, reasons, {
             "limit": _limit(members, binding),
-            "task_file_options": task_files.options_for_files(members, OnRecord(store.get("record") or {})),
+            "task_file_options": task_files.format_task_file_options(members, ServiceRecord(store.get("record") or {})),
             "hosts": {member["name"]: member["host"] for member in members},
             "known_clients": tuple(settings["known_clients"] + store.get("known_clients", [])),
-            "other_clients": other_clients(clients, name),
-            "unidentified": tuple(unidentified_clients(clients, name)),
+            "other_clients": find_services_sharing_store(clients, name),
+            "unidentified": tuple(find_possible_aliases(clients, name)),
             "namespaces": {other: own[0] for other, own in identified.items() if other != name},
         })  # fmt: skip
-        said = Timelock(tuple(astray), tuple(timelock["namespaces"]), {}) if astray else Timelock.of(timelock)
-        service = _with_confirmation(Service(name, read[name], store, said, request), members, settings)
-        taking_part = [member for member in members if member["name"] in service.names]
+        said = (
+            TimelockSnapshot(tuple(astray), tuple(timelock["namespaces"]), {})
+            if astray
+            else TimelockSnapshot.from_facts(timelock)
+        )
+        service = _with_confirmation(ServiceFacts(name, read[name], store, said, request), members, settings)
+        taking_part = [member for member in members if member["name"] in service.node_names]
         split = inventory.split_services({name: taking_part}, settings["playing"]).values()
         service = without_timelock(service) if settings.get("is_automatic") else service
         plan = plan_service(service, [*split, *found])._replace(**shared[name])
-        plan = plan._replace(next=next_command(service, plan, found)._asdict())
+        plan = plan._replace(next=choose_next_command(service, plan, found)._asdict())
         plan = _as_way_out(service, plan, settings) if way_out else plan
-        plan = plan._replace(task_files=task_files.given_files(members), task_file_options=request.task_file_options)
-        plan = task_files.check_nothing_is_lacking(plan, members, is_way_out=bool(way_out))
+        plan = plan._replace(
+            task_files=task_files.collect_task_files(members), task_file_options=request.task_file_options
+        )
+        plan = task_files.check_no_task_file_missing(plan, members, is_resume_or_abort=bool(way_out))
         plan = plan if binding is None else kept_plan.hold_to(binding, name, plan)
         if plan.todo == MIGRATE:
             left_out = [other for other in services if other not in playing]
             notes = (
                 unseen(left_out, plan.version),
-                note_overlooked_clients(plan.view, unidentified_clients(clients, name)),
+                note_unverified_services(plan.view, find_possible_aliases(clients, name)),
             )
-            plan = plan.with_notes([*plan.noted, *filter(None, notes)])
+            plan = plan.copy_with_notes([*plan.notes_as_findings, *filter(None, notes)])
         # The status is made of this plan later, where an error would cost all services theirs.
         trouble(plan, status_of(plan), no_command)
         return plan
@@ -159,7 +170,7 @@ def _plan_services(nodes: list[FleetNode], stores: Stores, timelock: dict, setti
         try:
             plan = plan_one(name)
         except Exception as error:
-            plan = internal_errors.plan_refusal(services[name], internal_errors.refuse_for_error(name, error))
+            plan = internal_errors.build_refused_plan(services[name], internal_errors.refuse_for_exception(name, error))
         plans[name] = plan._replace(addresses=clients[name]["addresses"] if name in clients else [], number=len(plans))
     reasons = [refusal.result()["msg"] for refusal in fleet]
     reasons += [printable(f"{name}: {refusal['msg']}") for name, plan in plans.items() for refusal in plan.refusals]
@@ -167,7 +178,7 @@ def _plan_services(nodes: list[FleetNode], stores: Stores, timelock: dict, setti
     # If every service is refused, none is skipped and the whole plan is refused.
     left_out = refused if settings["skip_refused"] and len(refused) < len(plans) else []
     # A way out keeps no service down because of another one. The verdict fails those that are refused.
-    goes_on = way_out and any(plan.todo in MOVES for plan in plans.values())
+    goes_on = way_out and any(plan.todo in RUN_ACTIONS for plan in plans.values())
     return {
         "services": {name: plan.result() for name, plan in plans.items()},
         "servers": settings["servers"],
@@ -175,21 +186,25 @@ def _plan_services(nodes: list[FleetNode], stores: Stores, timelock: dict, setti
         "refusals": [refusal.result() for refusal in fleet],
         "refused": bool(fleet) or (len(refused) > len(left_out) and not goes_on),
         "left_out": left_out,
-        "table": [printable(line) for line in (*table(plans, is_way_out=bool(way_out)), *words(edges))],
-        "rehearsal_lines": [printable(line) for line in rehearsal_lines(plans)],
-        "diff_lines": diff_lines(plans),
+        "table": [
+            printable(line) for line in (*format_plan_table(plans, is_resume_or_abort=bool(way_out)), *words(edges))
+        ],
+        "rehearsal_lines": [printable(line) for line in format_rehearsal_lines(plans)],
+        "diff_lines": format_diff_lines(plans),
         "depends": edges,
         "clients": clients,
     }
 
 
-def _with_confirmation(service: Service, members: list[FleetNode], settings: Settings) -> Service:
+def _with_confirmation(service: ServiceFacts, members: list[FleetNode], settings: Settings) -> ServiceFacts:
     """Return the ``service`` with timelock_confirmed_down, which ends for a node once this run may have started it."""
     named = {name for member in members for name in member.get("confirmed_down", ())}
     if settings.get("is_automatic") or settings.get("own_run"):
-        named = named.union(service.noted_sides.get("confirmed_down", ())) - set(settings["playing"])
-    left_out = ServicePlan.of(kept_service(settings["kept"], service.name)).confirmed_down if named else ()
-    return with_confirmed(service, named, left_out)
+        named = named.union(service.trusted_sources_entry.get("confirmed_down", ())) - set(settings["playing"])
+    left_out = (
+        ServicePlan.from_result(get_saved_service_plan(settings["kept"], service.name)).confirmed_down if named else ()
+    )
+    return apply_confirmed_down(service, named, left_out)
 
 
 def choice_of(name: str, settings: Settings) -> Choice:
@@ -200,39 +215,41 @@ def choice_of(name: str, settings: Settings) -> Choice:
     return Choice(**{option: settings.get(option) for option in options})
 
 
-def _as_way_out(service: Service, plan: ServicePlan, settings: Settings) -> ServicePlan:
+def _as_way_out(service: ServiceFacts, plan: ServicePlan, settings: Settings) -> ServicePlan:
     """The ``plan`` with its ``choice``, which every reading makes anew.
 
     So a way out never begins with a service that another run has finished since the nodes were looked at.
     """
     way_out, choice = settings["way_out"], choose(settings["way_out"], service, settings["highest_issued"])
     plan = plan._replace(choice=choice and choice._asdict())
-    is_at_rest = service.store_state and not (service.run_is_at_it or status_of(plan)["alarming"])
-    if choice is None and (service.record.unfinished or not is_at_rest):
+    is_at_rest = service.store_state and not (service.is_locked_by_live_run or status_of(plan)["alarming"])
+    if choice is None and (service.record.has_unfinished_run or not is_at_rest):
         found = f"The store of {service.name} was invalidated, which its unfinished run was not to do."
         overtaken = Refusal("plan-stale", found, "Find who has done that, and whether a node was started since.")
         refusals = plan.refusals or plan.drifted or [overtaken.result()]
-        return plan.refused_for(refusals)
+        return plan.copy_as_refused(refusals)
     if choice is None and service.request.starts_only and plan.todo == NOTHING:
         return plan  # The nodes have come up meanwhile.
     if choice is None:
         notes = note_on_choice(way_out, service, None)
-        return plan._replace(todo=LEFT_ALONE, refusals=[], nodes_to_stop=[], diffs={}).with_notes(notes)
+        return plan._replace(todo=LEFT_ALONE, refusals=[], nodes_to_stop=[], diffs={}).copy_with_notes(notes)
     if plan.choice != settings["choices"].get(service.name):
         stale = Refusal("plan-stale", f"{service.name} has changed while it was read.", "See that no run works on it.")
-        return plan.refused_for([stale.result()])
-    return plan.with_notes([*note_on_choice(way_out, service, choice), *plan.noted])
+        return plan.copy_as_refused([stale.result()])
+    return plan.copy_with_notes([*note_on_choice(way_out, service, choice), *plan.notes_as_findings])
 
 
-def _limit(members: list[FleetNode], kept: KeptPlan | None) -> str:
+def _limit(members: list[FleetNode], kept: SavedPlan | None) -> str:
     """The service's group, if that has just its nodes. Only the fleet's plan has looked, which is ``kept`` later."""
-    known = members[0].get("group") or ServicePlan.of(kept_service(kept, members[0]["service"])).limit
+    known = (
+        members[0].get("group") or ServicePlan.from_result(get_saved_service_plan(kept, members[0]["service"])).limit
+    )
     return known or ",".join(node["name"] for node in members)
 
 
-def _request(node: FleetNode, settings: Settings, choice: Choice, reasons: dict, others: dict) -> Request:
+def _request(node: FleetNode, settings: Settings, choice: Choice, reasons: dict, others: dict) -> OperatorRequest:
     """The request for the service of ``node``. ``others`` has the facts about the other services."""
-    return Request(
+    return OperatorRequest(
         **choice._asdict(),
         servers=tuple(settings["servers"]),
         is_new=node["is_new"] and choice.procedure.starts_embedded,
@@ -255,7 +272,7 @@ def _plays(members: list[FleetNode], settings: Settings) -> bool:
     return any(node["name"] in settings["playing"] for node in members)
 
 
-def _identified(services: dict, stores: Stores) -> dict:
+def _identified(services: dict, stores: StoreSnapshots) -> dict:
     """For each service its namespace and what identifies its bound, None where unknown."""
     found = {}
     for name, members in services.items():

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a reading has found of each node, and the words for it."""
+"""The observed state of each node of a service, such as serving or down, and its description for people."""
 
 from __future__ import annotations
 
@@ -14,58 +14,58 @@ from .nodes import HELD, TIMELOCK, Node
 from .service_plan import ServicePlan
 
 SERVING, NOT_SERVING, DOWN, UNKNOWN = "serving", "not serving", "down", "unknown"
-IN_PART = "serving in part"
+PARTLY_SERVING = "serving in part"
 """The state of a workload of which some pods serve, and others do not."""
 
-CLOCK_SECONDS = 1.0
-"""The age of a process is not known more exactly."""
+PROCESS_AGE_TOLERANCE_SECONDS = 1.0
+"""The uncertainty, in seconds, with which the age of a process is known."""
 
 
 class NodeState(NamedTuple):
-    """A node as it was read. ``state`` is SERVING, IN_PART, NOT_SERVING (it runs), DOWN or UNKNOWN."""
+    """A node's observed state. ``state`` is SERVING, PARTLY_SERVING, NOT_SERVING (it runs), DOWN or UNKNOWN."""
 
     state: str = UNKNOWN
     held: bool = False
     hold_undone: bool = False
     """Whether somebody has rewritten the file of a node that a run had held."""
     on_timelock: bool = False
-    """Whether its own file is for TimeLock, and its process has read that file."""
+    """Whether the node's own file is for TimeLock, and its process has read that file."""
     up_for: float | None = None
     read_at: float | None = None
-    """When it was read, by the controller's clock."""
+    """When the node was read, by the controller's clock."""
     cause: str | None = None
-    """Why it does not serve, in a line from its log or its manager."""
+    """Why the node does not serve, in a line from its log or its service manager."""
     evidence: str | None = None
     start_timeout: float | None = None
     restarts: int = 0
-    """How often something has restarted it by itself."""
+    """How often something has restarted the node automatically."""
     restarted_ago: float | None = None
-    """The seconds since the last of these. Under a wrapper, ``up_for`` is the wrapper's age."""
+    """The seconds since the last automatic restart. Under a wrapper, ``up_for`` is the wrapper's age."""
     coming: bool = False
-    """Whether its manager is about to start it by itself."""
+    """Whether the node's service manager is about to start it automatically."""
     suspended: bool = False
     answers: bool = False
-    """Whether its health URL answers, with whatever status."""
+    """Whether the node's health URL answers, with whatever status."""
     health_timeout: float | None = None
-    """For how many seconds its health URL was waited for, if no answer came in that time."""
+    """For how many seconds the node's health URL was waited for, if no answer came in that time."""
     pods: Sequence[int] | None = None
     """How many pods of a workload serve, and how many it should have."""
 
     @classmethod
-    def of(cls, node: Node) -> NodeState:
+    def from_node(cls, node: Node) -> NodeState:
         if not node.process.seen or node.serves_unseen:
             return cls()
         # The configuration of a node whose disk is full or read-only is not read, and its hold is seen all the same.
-        marked = node.mode == HELD if node.config else bool(node.hold)
-        intact = bool(node.probe.get("hold_intact"))
+        has_hold = node.mode == HELD if node.config else bool(node.hold)
+        is_hold_intact = bool(node.probe.get("hold_intact"))
         cause = node.probe.get("cause")
         ready, restarted_at = node.workload.get("ready"), node.probe.get("restarted_at")
-        unwell = IN_PART if ready else NOT_SERVING
+        unhealthy_state = PARTLY_SERVING if ready else NOT_SERVING
         return cls(
-            state=DOWN if not node.running else unwell if node.is_down else SERVING,
-            held=marked and intact,
-            hold_undone=marked and not intact,
-            on_timelock=node.own_mode == TIMELOCK and (marked or not node.process.older_than_file),
+            state=DOWN if not node.running else unhealthy_state if node.is_down else SERVING,
+            held=has_hold and is_hold_intact,
+            hold_undone=has_hold and not is_hold_intact,
+            on_timelock=node.own_mode == TIMELOCK and (has_hold or not node.process.older_than_file),
             up_for=node.up_for,
             read_at=taken["wall"] if (taken := node.facts.get("taken")) else None,
             cause=cause["line"] if cause else None,
@@ -81,18 +81,18 @@ class NodeState(NamedTuple):
         )
 
     @property
-    def age(self) -> float | None:
-        """The seconds since its last start, whoever has started it."""
+    def seconds_since_start(self) -> float | None:
+        """The seconds since the node's last start, whoever has started it."""
         return self.up_for if self.restarted_ago is None else self.restarted_ago
 
     @property
     def serves(self) -> bool:
-        """Whether it serves at all: a workload does so with one pod."""
-        return self.state in (SERVING, IN_PART)
+        """Whether the node serves at all. A workload does so if at least one of its pods does."""
+        return self.state in (SERVING, PARTLY_SERVING)
 
     @property
     def description(self) -> str:
-        """The state in words that need no manual."""
+        """The node's state as a plain phrase for the operator, such as "running, but not serving"."""
         if self.state == UNKNOWN:
             return "could not be read"
         if self.hold_undone:
@@ -100,34 +100,43 @@ class NodeState(NamedTuple):
         if self.held:
             return "down, and kept from starting" if self.state == DOWN else "running, and kept from starting again"
         if self.serves:
-            pods = " with {} of {} pods".format(*self.pods) if self.pods and self.state == IN_PART else ""
+            pods = " with {} of {} pods".format(*self.pods) if self.pods and self.state == PARTLY_SERVING else ""
             return f"serving on TimeLock{pods}" if self.on_timelock else f"serving{pods}"
         return DOWN if self.state == DOWN else "running, but not serving"
 
-    def has_restarted(self, seconds: float) -> bool:
-        """Whether its process is younger than the ``seconds`` for which it should have served."""
-        return self.up_for is not None and self.up_for < seconds - CLOCK_SECONDS
+    def has_restarted_within(self, seconds: float) -> bool:
+        """Return whether the node's process began within the last ``seconds``, during which it should have served."""
+        return self.up_for is not None and self.up_for < seconds - PROCESS_AGE_TOLERANCE_SECONDS
 
 
-def states_of(plan: ServicePlan) -> dict[str, NodeState]:
-    """The nodes of a service's ``plan``. One from the journal of an earlier release says nothing of them."""
+def get_node_states(plan: ServicePlan) -> dict[str, NodeState]:
+    """Return the state of each node in a service's ``plan``, by name.
+
+    A plan from the journal of an earlier release has none, so all are UNKNOWN.
+    """
     return {node: NodeState(**plan.node_states.get(node, {})) for node in plan.nodes}
 
 
-def describe_nodes(states: Mapping[str, NodeState], instead: Mapping[str, str] | None = None) -> str:
-    """The nodes, grouped by their state or by the words to say ``instead``: ``orders-1: down; orders-2: serving``."""
-    texts = {**{node: one.description for node, one in states.items()}, **(instead or {})}
+def describe_nodes(states: Mapping[str, NodeState], overrides: Mapping[str, str] | None = None) -> str:
+    """Return one line that groups the nodes by their state, such as ``orders-1: down; orders-2: serving``.
+
+    ``overrides`` has texts, by node, to print instead of the state.
+    """
+    texts = {**{node: state.description for node, state in states.items()}, **(overrides or {})}
     return "; ".join(f"{nodes}: {text}" for text, nodes in group_by_text(texts))
 
 
-def availability(states: Mapping[str, NodeState]) -> str | None:
-    """Whether the service is "up", "down", or up in part; None if no node that serves was read, and one may."""
-    found = [one.state for one in states.values()]
-    if not any(one.serves for one in states.values()):
+def describe_availability(states: Mapping[str, NodeState]) -> str | None:
+    """Return "up", "down", or a text such as "up on 2 of 3 nodes", from the ``states`` of a service's nodes.
+
+    Returns None if no node is seen to serve, and one that was not read may.
+    """
+    found = [node.state for node in states.values()]
+    if not any(node.serves for node in states.values()):
         return None if UNKNOWN in found else DOWN
     if set(found) == {SERVING}:
         return "up"
-    serving, wanted = map(sum, zip(*(one.pods or (one.serves, 1) for one in states.values())))
-    if all(one.pods for one in states.values()):
+    serving, wanted = map(sum, zip(*(node.pods or (node.serves, 1) for node in states.values())))
+    if all(node.pods for node in states.values()):
         return f"up, and serves with {serving} of {wanted} pods"
     return f"up on {serving} of {wanted} nodes"

@@ -11,9 +11,18 @@ from dataclasses import dataclass
 from typing import Any, NamedTuple, TypedDict
 
 from ..findings import NAMED_NODE, Finding
-from ..look import Change, Config, Ends, Marker, NodeInfo, NodeLook, Switched, WorkloadInfo
 from ..node.files import switching
 from ..refusal import Refusal
+from ..snapshot import (
+    HoldMarker,
+    LastConfigSwitch,
+    NodeConfigSummary,
+    NodeInfo,
+    NodeSnapshot,
+    PlannedConfigChange,
+    SocketEndpoints,
+    WorkloadInfo,
+)
 
 EMBEDDED_MODES = ("embedded", "leader")
 TIMELOCK = "timelock"
@@ -29,7 +38,7 @@ class FleetNode(TypedDict, total=False):
 
     name: str
     service: str
-    look: NodeLook | None
+    look: NodeSnapshot | None
 
     # Where it is, and what a run uses to hold and stop it. No two nodes may share one of these.
     host: str
@@ -59,7 +68,7 @@ class FleetNode(TypedDict, total=False):
     set_by_playbook: list[str]
     """Those options that have their value from a playbook, which a printed command does not run."""
 
-    # See named_nodes in plugin_utils/inventory/service_names.py.
+    # See add_service_assignments in plugin_utils/inventory/service_names.py.
     named: dict[str, str]
     in_group_of: list[str]
     hides_group: bool
@@ -78,7 +87,7 @@ class Process(NamedTuple):
     listening_anywhere: bool = False
     listening: Sequence[int] = ()
     listening_own: Sequence[int] = ()
-    sockets: Sequence[Ends] = ()
+    sockets: Sequence[SocketEndpoints] = ()
     connected: Sequence[str] = ()
     connected_others: Sequence[str] = ()
     suspended: Sequence[int] = ()
@@ -98,7 +107,7 @@ class Node:
     """
 
     name: str
-    facts: NodeLook
+    facts: NodeSnapshot
     process: Process
     addresses: tuple[str, ...] = ()
 
@@ -109,7 +118,7 @@ class Node:
         return cls(node["name"], facts, process, tuple(node.get("addresses") or ()))
 
     @property
-    def config(self) -> Config:
+    def config(self) -> NodeConfigSummary:
         """Its configuration, empty where none was read."""
         return self.facts.get("config") or {}
 
@@ -121,12 +130,12 @@ class Node:
     @property
     def problems(self) -> list[Finding]:
         """What keeps it from being moved."""
-        return [Finding.of(data) for data in self.facts.get("problems") or []]
+        return [Finding.from_data(data) for data in self.facts.get("problems") or []]
 
     @property
     def objections(self) -> list[Finding]:
         """What speaks against stopping and starting it."""
-        return [Finding.of(data) for data in self.probe.get("objections", [])]
+        return [Finding.from_data(data) for data in self.probe.get("objections", [])]
 
     @property
     def workload(self) -> WorkloadInfo:
@@ -252,12 +261,12 @@ class Node:
         return not self.config or self.runs_on_timelock or (self.own_mode == TIMELOCK and self.serves_unseen)
 
     @property
-    def anew(self) -> Change:
+    def anew(self) -> PlannedConfigChange:
         """What it would get now, if a run has given it its file for TimeLock; else empty."""
         return self.facts.get("anew") or {}
 
     @property
-    def hold(self) -> Marker:
+    def hold(self) -> HoldMarker:
         """The marker of its hold; empty if it is not held."""
         return self.probe.get("hold") or {}
 
@@ -267,7 +276,7 @@ class Node:
         return (self.probe.get("epoch") or {}).get("epoch", 0)
 
     @property
-    def switched(self) -> Switched:
+    def switched(self) -> LastConfigSwitch:
         """The last change that a run made to the node's file; empty if there was none."""
         return self.probe.get("switched") or {}
 
@@ -291,6 +300,6 @@ class Node:
         return Refusal(finding.code, f"{self.name}: {finding.found}", finding.do, NAMED_NODE)
 
 
-def config_of(node: FleetNode) -> Config:
+def config_of(node: FleetNode) -> NodeConfigSummary:
     """The configuration of a ``node``, empty where none was read."""
     return (node["look"] or {}).get("config") or {}

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Translates the sentences that releases 0.1.0 to 0.5.0 have stored without a kind.
+"""Classifies the notes and outcomes that releases 0.1.0 to 0.5.0 have stored as plain sentences, without a kind.
 
 The texts here are what those releases wrote. They stay as they are, however today's messages are worded.
 """
@@ -10,25 +10,28 @@ The texts here are what those releases wrote. They stay as they are, however tod
 from __future__ import annotations
 
 from ..findings import ACCEPTED, NODE_REACH, NOTE, STORE_USE, UNCHECKED, Finding
-from .course import WAS_LEFT_HELD, WAS_PUT_BACK
+from .action_plan import WAS_LEFT_HELD, WAS_RESTORED
 
-_NOTES = (
+_OLD_NOTE_PREFIXES = (
     ("accepted unproven", ACCEPTED, ""),
     ("not checked: on ", UNCHECKED, NODE_REACH),
     ("not checked: whether the running service writes to this very store", UNCHECKED, STORE_USE),
     ("not checked: ", UNCHECKED, ""),
 )
-"""How a note begins, its kind, and what it concerns. The first line that fits counts."""
+"""The prefixes of old releases' notes, each with the note's kind and what it concerns. The first match counts."""
 
 
 def classify_old_outcome(text: str) -> str:
-    """Return the kind of the sentence with which a failed run has written its ``outcome`` into the record."""
-    return WAS_PUT_BACK if text.startswith("put back") else WAS_LEFT_HELD
+    """Return WAS_RESTORED or WAS_LEFT_HELD for the ``outcome`` text that an old release's failed run has recorded."""
+    return WAS_RESTORED if text.startswith("put back") else WAS_LEFT_HELD
 
 
 def classify_old_note(text: str) -> Finding:
-    """Return a note of a plan in a journal or a report, as far as a report needs its kind."""
-    for beginning, kind, concerns in _NOTES:
-        if text.startswith(beginning):
+    """Return a Finding for a plan's note that an old release has stored as text, with the kind that the text implies.
+
+    The note is from a journal or a report. Only the kinds that a report needs are told apart.
+    """
+    for prefix, kind, concerns in _OLD_NOTE_PREFIXES:
+        if text.startswith(prefix):
             return Finding("", text, kind=kind, concerns=concerns)
     return Finding("", text, kind=NOTE, concerns=NODE_REACH if " may not get timestamps: " in text else "")

@@ -13,22 +13,22 @@ from .. import sizes
 from ..refusal import Refusal
 from .service_plan import PlanResult
 
-KeptPlan = Mapping[str, Any]
-"""A run's first plan, or the document in a plan's file. A hand may have put anything into that."""
+SavedPlan = Mapping[str, Any]
+"""A run's first plan, or the document in a plan file, which somebody may have edited to hold anything."""
 
 
-def require_readable(path: str) -> None:
+def require_readable_plan_file(path: str) -> None:
     """Raise Refusal ``plan-stale`` unless ``path`` is a file that can be read, and no larger than a plan may be."""
     try:
-        sizes.opened(path, sizes.PLAN).close()
+        sizes.open_regular_file(path, sizes.PLAN_LIMIT).close()
     except OSError as error:
-        do = "Correct timelock_plan_file."
-        do += " If it is a plan, make smaller ones with --limit." if isinstance(error, sizes.TooLarge) else ""
-        raise Refusal("plan-stale", f"The file {path} cannot be read: {error.strerror}.", do) from None
+        advice = "Correct timelock_plan_file."
+        advice += " If it is a plan, make smaller ones with --limit." if isinstance(error, sizes.FileTooLarge) else ""
+        raise Refusal("plan-stale", f"The file {path} cannot be read: {error.strerror}.", advice) from None
 
 
-def parse_plan(text: str, name: str) -> KeptPlan:
-    """The plan in the ``text`` of the file ``name``. Raises Refusal ``plan-stale``."""
+def parse_plan(text: str, name: str) -> SavedPlan:
+    """Parse the JSON ``text`` of the plan file ``name``. Raises Refusal ``plan-stale`` if it holds no plan."""
     try:
         plan = json.loads(text.lstrip("\ufeff"))
     except (ValueError, RecursionError) as error:
@@ -38,8 +38,8 @@ def parse_plan(text: str, name: str) -> KeptPlan:
     return plan
 
 
-def kept_service(kept: KeptPlan | None, name: str) -> PlanResult:
-    """What the ``kept`` plan has of the service ``name``; empty if nothing."""
-    services = (kept or {}).get("services")
-    found = services.get(name) if isinstance(services, dict) else None
-    return found if isinstance(found, dict) else {}
+def get_saved_service_plan(saved: SavedPlan | None, name: str) -> PlanResult:
+    """Return the part of a ``saved`` plan that is for the service ``name``; empty if there is none."""
+    services = (saved or {}).get("services")
+    service_plan = services.get(name) if isinstance(services, dict) else None
+    return service_plan if isinstance(service_plan, dict) else {}

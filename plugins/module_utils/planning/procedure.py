@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""One record for each procedure: where it starts and ends, how it is undone, and what it is called.
+"""Defines each procedure, such as migration or rollback: where it starts and ends, what undoes it, and its names.
 
-Code asks a record for the property that it depends on. The checks of a procedure are in planning/procedures/, and its
-steps in its task file.
+Code asks a Procedure for the property that it depends on. The checks of a procedure are in planning/procedures/, and
+its steps in its task file.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from enum import Enum, auto
 
-from . import course
+from . import action_plan
 
 
 class TimestampSource(Enum):
@@ -27,34 +27,34 @@ class TimestampSource(Enum):
 
 @dataclass(frozen=True)
 class Procedure:
-    """Something that a run does with a service."""
+    """The definition of one procedure that a run can perform on a service, such as a migration or a rollback."""
 
     name: str
-    """Its name in the roles, and in a plan's ``todo``."""
+    """The procedure's name in the roles, and in a plan's ``todo``."""
     direction: str
-    """Its name in the record and in a request. A variant has that of the procedure whose checks it takes."""
+    """The procedure's name in the record and in a request. A variant has that of the one whose checks it takes."""
     playbook: str
     task_file: str
-    """The file of the role timelock that lists its steps, without .yml."""
+    """The file of the role timelock that lists the procedure's steps, without .yml."""
 
     starts_on: TimestampSource | None
     ends_on: TimestampSource | None
-    """Both are None for a procedure that takes a service nowhere by itself."""
+    """The timestamp sources before and after. Both are None if the procedure moves a service nowhere by itself."""
 
     outcome: str
-    """The verdict on a service for which it has succeeded."""
+    """The verdict on a service for which the procedure has succeeded."""
     check_mode_outcome: str
     participle: str
     """The word that completes "The service is not ..."."""
     partial_result: str | None = None
-    """What has been achieved if only some nodes serve where it ends."""
+    """The sentence on what has been achieved if only some nodes serve on the procedure's target."""
 
     undone_by: Procedure | None = None
-    """What undoes it after its point of no return. Before that point, RESTORATION undoes every procedure."""
+    """The procedure that undoes this one after its point of no return. Before that point, RESTORATION does."""
 
     @property
     def starts_embedded(self) -> bool:
-        """Whether the nodes use the store's bound until it stops them."""
+        """Whether the procedure begins with nodes that use embedded timestamps, from the store's bound."""
         return self.starts_on is TimestampSource.EMBEDDED
 
     @property
@@ -77,33 +77,36 @@ class Procedure:
 
     @property
     def keeps_namespace(self) -> bool:
-        """Whether all nodes keep their counter on TimeLock. Such a run is never on record as unfinished."""
+        """Whether the service stays on the same TimeLock namespace. Such a run is never on record as unfinished."""
         return self.starts_on is self.ends_on is TimestampSource.NAMESPACE
 
     @property
     def reactivates_bound(self) -> bool:
-        """Whether it makes the store's invalidated bound live again."""
+        """Whether the procedure makes the store's invalidated timestamp bound live again, as a rollback does."""
         return self.leaves_namespace and self.ends_embedded
 
     @property
     def changes_bound(self) -> bool:
-        """Whether it invalidates or reactivates the store's bound, or rehearses that."""
+        """Whether the procedure invalidates or reactivates the store's timestamp bound, or rehearses that."""
         return self.starts_embedded or self.ends_embedded
 
     @property
     def may_fence(self) -> bool:
-        """Whether it shuts out the old login if the inventory names a new one. Only embedded nodes have the old one."""
+        """Whether the procedure locks out the service's old database login, if the inventory names a new one.
+
+        Only embedded nodes have the old login.
+        """
         return self.starts_embedded
 
 
 ROLLBACK = Procedure(
-    name=course.REVERSE,
-    direction=course.REVERSE,
+    name=action_plan.ROLL_BACK,
+    direction=action_plan.ROLL_BACK,
     playbook="reverse.yml",
     task_file="reverse",
     starts_on=TimestampSource.NAMESPACE,
     ends_on=TimestampSource.EMBEDDED,
-    outcome=course.REVERSED,
+    outcome=action_plan.ROLLED_BACK,
     check_mode_outcome="would go back",
     participle="rolled back",
     partial_result="Its store is rolled back",
@@ -112,13 +115,13 @@ AUTOMATIC_ROLLBACK = replace(ROLLBACK, name="turn back", task_file="rollback/aut
 """The rollback that a migration takes by itself, if its first node does not come to serve."""
 
 MIGRATION = Procedure(
-    name=course.MIGRATE,
-    direction=course.MIGRATE,
+    name=action_plan.MIGRATE,
+    direction=action_plan.MIGRATE,
     playbook="migrate.yml",
     task_file="migrate",
     starts_on=TimestampSource.EMBEDDED,
     ends_on=TimestampSource.NAMESPACE,
-    outcome=course.MIGRATED,
+    outcome=action_plan.MIGRATED,
     check_mode_outcome="would migrate",
     participle="migrated",
     partial_result="Its store is migrated",
@@ -127,39 +130,39 @@ MIGRATION = Procedure(
 CLIENT_MIGRATION = replace(MIGRATION, name="automated", task_file="automated")
 """The migration in which the first client to start invalidates the store."""
 REPAIR = replace(MIGRATION, playbook="repair.yml")
-"""The rest of a migration that somebody has begun by hand."""
+"""The procedure that finishes a migration which somebody has begun by hand."""
 
 REHEARSAL = Procedure(
-    name=course.REHEARSE,
-    direction=course.MIGRATE,
+    name=action_plan.REHEARSE,
+    direction=action_plan.MIGRATE,
     playbook="rehearse.yml",
     task_file="rehearse",
     starts_on=TimestampSource.EMBEDDED,
     ends_on=TimestampSource.EMBEDDED,
-    outcome=course.REHEARSED,
+    outcome=action_plan.REHEARSED,
     check_mode_outcome="would be rehearsed",
     participle="rehearsed",
 )
-ROLLING_REHEARSAL = replace(REHEARSAL, name=course.ROLLING, task_file="rolling")
+ROLLING_REHEARSAL = replace(REHEARSAL, name=action_plan.ROLLING, task_file="rolling")
 
 RENAME_BACK = Procedure(
     name="rename back",
-    direction=course.RENAME,
+    direction=action_plan.RENAME,
     playbook="rename_namespace.yml",
     task_file="rollback/rename_back",
     starts_on=TimestampSource.NAMESPACE,
     ends_on=TimestampSource.NEW_NAMESPACE,
-    outcome=course.RENAMED,
+    outcome=action_plan.RENAMED,
     check_mode_outcome="would be renamed",
     participle="renamed",
     partial_result="Its namespace is renamed",
 )
 """The rename to the old namespace that a rename takes by itself, if its first node does not come to serve."""
-NAMESPACE_RENAME = replace(RENAME_BACK, name=course.RENAME, task_file="rename", undone_by=RENAME_BACK)
+NAMESPACE_RENAME = replace(RENAME_BACK, name=action_plan.RENAME, task_file="rename", undone_by=RENAME_BACK)
 
 SERVER_LIST_CHANGE = Procedure(
-    name=course.NEW_LIST,
-    direction=course.NEW_LIST,
+    name=action_plan.NEW_SERVER_LIST,
+    direction=action_plan.NEW_SERVER_LIST,
     playbook="server_list.yml",
     task_file="new_list",
     starts_on=TimestampSource.NAMESPACE,
@@ -170,7 +173,7 @@ SERVER_LIST_CHANGE = Procedure(
 )
 NODE_START = replace(
     SERVER_LIST_CHANGE,
-    name=course.START,
+    name=action_plan.START,
     outcome="started",
     check_mode_outcome="would be started",
     participle="started",
@@ -179,22 +182,25 @@ NODE_START = replace(
 """The start of a migrated service's nodes that are down."""
 
 RESTORATION = Procedure(
-    name=course.GO_BACK,
+    name=action_plan.RESTORE_NODES,
     direction="",
     playbook="abort.yml",
     task_file="abort",
     starts_on=None,
     ends_on=None,
-    outcome=course.WAS_PUT_BACK,
+    outcome=action_plan.WAS_RESTORED,
     check_mode_outcome="would be put back",
     participle="put back",
 )
-"""Starts the held nodes as they were. Its request has the direction of the unfinished run that it undoes."""
+"""The procedure that undoes an unfinished run by starting the held nodes as they were.
+
+Its request has the direction of the run that it undoes.
+"""
 
 NO_PROCEDURE = replace(
     MIGRATION, name="", direction="", starts_on=None, ends_on=None, partial_result=None, undone_by=None
 )
-"""Stands in for a service that a plan does not move. Messages speak of that as of a migration."""
+"""The placeholder procedure of a service that a plan does not move. Messages speak of it as of a migration."""
 
 PROCEDURES = (
     MIGRATION, CLIENT_MIGRATION, ROLLBACK, AUTOMATIC_ROLLBACK, NAMESPACE_RENAME, RENAME_BACK, SERVER_LIST_CHANGE,
@@ -202,15 +208,15 @@ PROCEDURES = (
 )  # fmt: skip
 """The procedures that have a task file of their own."""
 
-_BY_NAME = {procedure.name: procedure for procedure in (*PROCEDURES, NODE_START)}
+_PROCEDURES_BY_NAME = {procedure.name: procedure for procedure in (*PROCEDURES, NODE_START)}
 
-OUTCOMES = frozenset(procedure.outcome for procedure in _BY_NAME.values())
-CHECK_MODE_OUTCOMES = frozenset(procedure.check_mode_outcome for procedure in _BY_NAME.values())
+OUTCOMES = frozenset(procedure.outcome for procedure in _PROCEDURES_BY_NAME.values())
+CHECK_MODE_OUTCOMES = frozenset(procedure.check_mode_outcome for procedure in _PROCEDURES_BY_NAME.values())
 
 
 def get_procedure(name: str | None) -> Procedure:
     """Return the procedure with this ``name``, which may be a direction or a plan's ``todo``; else NO_PROCEDURE."""
-    return _BY_NAME.get(name or "", NO_PROCEDURE)
+    return _PROCEDURES_BY_NAME.get(name or "", NO_PROCEDURE)
 
 
 def select_procedure(direction: str, rehearsal: str | bool | None = None, repair: bool = False) -> Procedure:

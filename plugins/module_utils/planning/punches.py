@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Reads what a service's clients have written down by wall clock, by each clock that may have dated it."""
+"""Reads AtlasDB's punches (timestamps recorded with their wall-clock time), by each clock that may have dated them."""
 
 from __future__ import annotations
 
@@ -12,55 +12,78 @@ from itertools import islice
 
 from ..refusal import Refusal
 from ..stores.interface import Store
-from ..stores.punch import Punch as StoredPunch
+from ..stores.punch import PunchEntry as StoredPunch
 from .nodes import Node
-from .store_look import Punch, Punches
+from .store_snapshot import PunchData, PunchHistory
 
-_MINUTE, _HOUR, _DAY = 60_000, 3_600_000, 86_400_000
-_AGO = (0, 15 * _MINUTE, _HOUR, 4 * _HOUR, _DAY, 3 * _DAY, 7 * _DAY, 14 * _DAY, 30 * _DAY, 90 * _DAY, 365 * _DAY)
-_MOST_STEPS = 1000
+_MINUTE_MS, _HOUR_MS, _DAY_MS = 60_000, 3_600_000, 86_400_000
+_SAMPLE_AGES_MS = (
+    0, 15 * _MINUTE_MS, _HOUR_MS, 4 * _HOUR_MS, _DAY_MS, 3 * _DAY_MS, 7 * _DAY_MS, 14 * _DAY_MS, 30 * _DAY_MS,
+    90 * _DAY_MS, 365 * _DAY_MS,
+)  # fmt: skip
+_MAX_SAMPLES = 1000
 
 
-def read_punches(store: Store, nodes: Iterable[Node], hours: int, ahead: Mapping[str, int] | None = None) -> Punches:
-    """The punches in ``store`` up to now; see checks.wall_clock_checks. Writes nothing.
+def read_punches(
+    store: Store, nodes: Iterable[Node], hours: int, ahead: Mapping[str, int] | None = None
+) -> PunchHistory:
+    """Read a sample of the punches (timestamps with their wall-clock time) in ``store``, up to now.
+
+    Writes nothing. See checks.wall_clock_checks.
 
     ``ahead`` has the seconds by which the clock of each TimeLock server is ahead of this machine's. A few times in the
     last year are sampled, and the last ``hours`` once a minute, in at most a thousand steps.
     """
     now, nodes = int(time.time() * 1000), list(nodes)
-    of_nodes = {node.name: int(node.probe["clock"] * 1000) for node in nodes if node.running and "clock" in node.probe}
-    of_servers = {url: now + seconds * 1000 for url, seconds in (ahead or {}).items()}
-    used = set(of_servers.values()) if any(node.runs_on_timelock for node in nodes) else set()
-    clocks = _distinct([now, *used, *of_nodes.values()])
-    step = max(_MINUTE, hours * _HOUR * len(clocks) // _MOST_STEPS)
-    period = [clock - ago for clock in clocks for ago in (range(0, hours * _HOUR + 1, step) if hours else _AGO)]
-    before = [now - ago for ago in _AGO if hours and ago > hours * _HOUR]
-    probe: Punches = {"now": now, "hours": hours, "nodes": {}, "punches": [], "servers": of_servers, "unread": None}
+    node_clocks = {
+        node.name: int(node.probe["clock"] * 1000) for node in nodes if node.running and "clock" in node.probe
+    }
+    server_clocks = {url: now + seconds * 1000 for url, seconds in (ahead or {}).items()}
+    used_clocks = set(server_clocks.values()) if any(node.runs_on_timelock for node in nodes) else set()
+    clocks = _merge_close_clocks([now, *used_clocks, *node_clocks.values()])
+    step = max(_MINUTE_MS, hours * _HOUR_MS * len(clocks) // _MAX_SAMPLES)
+    period = [
+        clock - ago for clock in clocks for ago in (range(0, hours * _HOUR_MS + 1, step) if hours else _SAMPLE_AGES_MS)
+    ]
+    before = [now - ago for ago in _SAMPLE_AGES_MS if hours and ago > hours * _HOUR_MS]
+    history: PunchHistory = {
+        "now": now,
+        "hours": hours,
+        "nodes": {},
+        "punches": [],
+        "servers": server_clocks,
+        "unread": None,
+    }
     try:
-        found = iter(store.punches([*of_nodes.values(), *period, *before]))
+        found = iter(store.punches([*node_clocks.values(), *period, *before]))
         # These are read last, so that none of the others was written later.
-        latest = [row for clock in _distinct(used) for row in store.punch_rows(clock + _MINUTE)]
-        probe["bound_written"] = store.bound_written()
+        latest = [row for clock in _merge_close_clocks(used_clocks) for row in store.punch_rows(clock + _MINUTE_MS)]
+        history["bound_written"] = store.bound_written()
     except Refusal as refusal:
-        return {**probe, "unread": refusal.found}
-    probe["nodes"] = {name: _told(punch) if punch else None for name, punch in zip(of_nodes, found)}
-    probe["punches"], probe["before"] = _in_order(islice(found, len(period))), _in_order(found)
-    return {**probe, "of_servers": [_told(row) for row in latest]}
+        return {**history, "unread": refusal.found}
+    history["nodes"] = {
+        name: _convert_punch_to_dict(punch) if punch else None for name, punch in zip(node_clocks, found)
+    }
+    history["punches"], history["before"] = (
+        _sort_unique_punches(islice(found, len(period))),
+        _sort_unique_punches(found),
+    )
+    return {**history, "of_servers": [_convert_punch_to_dict(row) for row in latest]}
 
 
-def _told(punch: StoredPunch) -> Punch:
+def _convert_punch_to_dict(punch: StoredPunch) -> PunchData:
     return {"at": punch.at, "timestamp": punch.timestamp}
 
 
-def _in_order(punches: Iterable[StoredPunch | None]) -> list[Punch]:
-    seen = {punch.at: _told(punch) for punch in punches if punch}
+def _sort_unique_punches(punches: Iterable[StoredPunch | None]) -> list[PunchData]:
+    seen = {punch.at: _convert_punch_to_dict(punch) for punch in punches if punch}
     return [seen[at] for at in sorted(seen)]
 
 
-def _distinct(clocks: Iterable[int]) -> list[int]:
-    """Of clocks that are within a minute of each other, the latest stands for all."""
+def _merge_close_clocks(clocks: Iterable[int]) -> list[int]:
+    """Return the clock readings, latest first, without those that are within a minute of a later one that is kept."""
     kept: list[int] = []
     for clock in sorted(clocks, reverse=True):
-        if not kept or kept[-1] - clock > _MINUTE:
+        if not kept or kept[-1] - clock > _MINUTE_MS:
             kept.append(clock)
     return kept

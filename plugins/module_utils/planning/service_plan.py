@@ -2,10 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The plan of one service, and that of the fleet around it. Neither holds a secret.
+"""Defines the plan of one service and the plan of the whole fleet. Neither holds a secret.
 
 Ansible and the journal carry a service's plan as a dictionary: ``ServicePlan.result`` makes that, and
-``ServicePlan.of`` reads it. A field's sentence begins with the release that brought it.
+``ServicePlan.from_result`` reads it. A field's sentence begins with the release that brought it.
 """
 
 from __future__ import annotations
@@ -14,112 +14,112 @@ from typing import Any, Literal, Mapping, NamedTuple, Sequence, TypedDict, Union
 
 from ..findings import Finding, FindingData
 from ..identity import Identity
-from ..look import Sibling
-from ..run.journal_line import Witness
+from ..run.journal_line import CorroboratingTimestamp
+from ..snapshot import SiblingWorkload
 from ..stores.clients.sessions import View
-from ..stores.record import Fence, FlatRecord, Rehearsed, TaskFiles
-from ..stores.session_names import LockHolder, Session
-from .course import REFUSED
+from ..stores.record import FenceLogins, FlatRecord, RehearsalTimings, TaskFiles
+from ..stores.session_names import StoreSession, TableLockHolder
+from .action_plan import REFUSED
 from .old_texts import classify_old_note
-from .on_record import OnRecord
 from .procedure import Procedure, get_procedure
+from .service_record import ServiceRecord
 from .service_state import (
-    Arrival,
-    Handover,
+    HandoverEvidence,
     ServiceState,
-    classify_arrival,
-    classify_at_rest,
-    classify_handover,
-    classify_unfinished,
+    TimelockArrival,
+    classify_handover_evidence,
+    classify_timelock_arrival,
+    classify_with_unfinished_run,
+    classify_without_unfinished_run,
 )
 
-NOTHING: Any = {}
+EMPTY_DICT: Any = {}
 """The default of a field that is a dictionary."""
 
 PlanResult = Mapping[str, object]
 """A ServicePlan as a dictionary."""
 
 
-class Seen(TypedDict):
-    """Whether the probe of the ``process`` sees a node now, and whether the store's list of ``sessions`` does."""
+class NodeVisibility(TypedDict):
+    """Which probes currently see a node: the ``process`` probe, and the store's list of database ``sessions``."""
 
     process: bool
     sessions: bool
 
 
-InTheWay = Mapping[Literal["sessions", "locks"], Sequence[Union[Session, LockHolder]]]
-"""The sessions of others at PostgreSQL, and those that have locks on the timestamp table."""
+BlockingSessions = Mapping[Literal["sessions", "locks"], Sequence[Union[StoreSession, TableLockHolder]]]
+"""The PostgreSQL sessions that block a run: those of other clients, and those with locks on the timestamp table."""
 
 
 class ServicePlan(NamedTuple):
     """What was read of one service, and what a run would do with it."""
 
     service: str = ""
-    """0.1.0: Its name in the inventory."""
+    """0.1.0: The service's name in the inventory."""
     number: int = 0
-    """0.1.0: Its place among the services of the plan, from 0."""
+    """0.1.0: The service's position among the services of the plan, from 0."""
     namespace: str | None = None
-    """0.1.0: Its namespace; for a rename, the new one."""
+    """0.1.0: The service's namespace; for a rename, the new one."""
     version: str | None = None
-    """0.1.0: The version of its AtlasDB client; None if no configuration was read."""
+    """0.1.0: The version of the service's AtlasDB client; None if no configuration was read."""
     limit: str = ""
-    """0.5.0: The pattern for --limit that selects its nodes."""
+    """0.5.0: The pattern for --limit that selects the service's nodes."""
     refusals: Sequence[FindingData] = ()
-    """0.1.0: Why no run may work on it."""
+    """0.1.0: The reasons why no run may work on the service."""
     drifted: Sequence[FindingData] = ()
-    """0.1.0: What is wrong with it, although it refuses no run."""
+    """0.1.0: The problems of the service that refuse no run."""
     notes: Sequence[str] = ()
-    """0.1.0: What the plan has found and accepted."""
+    """0.1.0: The texts of the findings that the plan has accepted."""
     note_kinds: Sequence[FindingData] = ()
-    """0.6.0: The ``kind`` of each of those, and what it ``concerns``."""
+    """0.6.0: The ``kind`` of each of the ``notes``, and what it ``concerns``."""
 
     # The nodes, as they were read.
     nodes: Sequence[str] = ()
-    """0.1.0: Their names, in the group's order."""
+    """0.1.0: The names of the nodes, in the group's order."""
     coordinator: str = ""
-    """0.1.0: The first of them, which acts for the service."""
-    modes: Mapping[str, str | None] = NOTHING
-    """0.1.0: Where each takes its timestamps from, by its current file; None if that was not read."""
+    """0.1.0: The first node, which acts for the service."""
+    modes: Mapping[str, str | None] = EMPTY_DICT
+    """0.1.0: Where each node takes its timestamps from, by its current file; None if that was not read."""
     embedded: Sequence[str] | None = None
-    """0.1.0: Those whose own file is for embedded timestamps."""
+    """0.1.0: The nodes whose own file is for embedded timestamps."""
     renamed: Sequence[str] = ()
-    """0.1.0: Those that already have the new namespace of an unfinished rename."""
-    up: Mapping[str, bool | None] = NOTHING
-    """0.1.0: Whether each runs and is healthy; None if nobody could look."""
-    digests: Mapping[str, str | None] = NOTHING
-    """0.1.0: The digest of each one's configuration files."""
+    """0.1.0: The nodes that already have the new namespace of an unfinished rename."""
+    up: Mapping[str, bool | None] = EMPTY_DICT
+    """0.1.0: Whether each node runs and is healthy; None if it could not be inspected."""
+    digests: Mapping[str, str | None] = EMPTY_DICT
+    """0.1.0: The digest of each node's configuration files."""
     addresses: Sequence[str] = ()
-    """0.1.0: Their addresses, if the store may be shared with other services."""
-    held_since: Mapping[str, str] = NOTHING
-    """0.2.0: When each one was held that is held and down."""
+    """0.1.0: The nodes' addresses, if the store may be shared with other services."""
+    held_since: Mapping[str, str] = EMPTY_DICT
+    """0.2.0: When the hold was placed on each node that is held and down."""
     down: bool = False
-    """0.3.0: Whether all were looked at, and none serves."""
-    start_commands: Mapping[str, str | None] = NOTHING
-    """0.3.0: The command that starts each one by hand."""
-    used_servers: Mapping[str, Sequence[str]] = NOTHING
-    """0.3.0: The servers of TimeLock in the file of each one that has some."""
+    """0.3.0: Whether all nodes were inspected, and none serves."""
+    start_commands: Mapping[str, str | None] = EMPTY_DICT
+    """0.3.0: The command that starts each node by hand."""
+    used_servers: Mapping[str, Sequence[str]] = EMPTY_DICT
+    """0.3.0: The servers of TimeLock in the file of each node that has some."""
     has_served: bool = True
-    """0.3.0: Whether one is known to have served on TimeLock since the bound was last used."""
-    node_states: Mapping[str, Mapping[str, Any]] = NOTHING
-    """0.4.0: The fields of each one's node_state.NodeState."""
+    """0.3.0: Whether a node is known to have served on TimeLock since the bound was last used."""
+    node_states: Mapping[str, Mapping[str, Any]] = EMPTY_DICT
+    """0.4.0: The fields of each node's node_state.NodeState."""
     shares_with: Sequence[str] = ()
-    """0.4.0: The services that have another block in one of their runtime files."""
-    own_digests: Mapping[str, str | None] = NOTHING
-    """0.4.0: As ``digests``, but without those blocks and a template's comments."""
+    """0.4.0: The services that have another block in a runtime file of these nodes."""
+    own_digests: Mapping[str, str | None] = EMPTY_DICT
+    """0.4.0: As ``digests``, but without other services' blocks and a template's comments."""
     from_template: bool = False
-    """0.4.0: Whether each one's new file comes from a template."""
-    sides: Mapping[str, str] = NOTHING
-    """0.5.0: Where each may take timestamps: see sides.py."""
+    """0.4.0: Whether each node's new file comes from a template."""
+    sides: Mapping[str, str] = EMPTY_DICT
+    """0.5.0: The timestamp source that each node may be using: see timestamp_sources.py."""
     accounted_for: Sequence[str] = ()
-    """0.5.0: Those that need no new proof, since they are held and gone on record, or can only live at the goal."""
+    """0.5.0: The nodes that need no new proof: they are recorded as held and stopped, or can only use the target."""
     absent: Sequence[str] = ()
-    """0.5.0: Those that cannot be reached or written to, and that an unfinished run goes on without."""
+    """0.5.0: The nodes that cannot be reached or written to, and that an unfinished run goes on without."""
     unlisted: Sequence[str] = ()
-    """0.6.0: Further ones that may take timestamps: they are on record, and not in the inventory."""
+    """0.6.0: Further nodes that may take timestamps: they are on record, and not in the inventory."""
     confirmed_down: Sequence[str] = ()
-    """0.6.0: Those that the operator has confirmed to be down. One that was not read is not among ``nodes``."""
+    """0.6.0: The nodes that the operator has confirmed to be down. One that was not read is not among ``nodes``."""
     may_be_renamed: bool = False
-    """0.6.0: Whether any may have used the new namespace of an unfinished rename."""
+    """0.6.0: Whether any node may have used the new namespace of an unfinished rename."""
 
     # The store, its record and its clients.
     store: str | None = None
@@ -127,12 +127,12 @@ class ServicePlan(NamedTuple):
     bound: int | None = None
     """0.1.0: The live bound."""
     backup: int | None = None
-    """0.1.0: The bound that was kept when it was invalidated."""
+    """0.1.0: The copy of the bound that was saved when the bound was invalidated."""
     live: bool = False
     """0.1.0: Whether embedded nodes can use the bound."""
-    identity: Identity = NOTHING
+    identity: Identity = EMPTY_DICT
     """0.1.0: What tells this store from every other."""
-    corroboration: Sequence[Witness] = ()
+    corroboration: Sequence[CorroboratingTimestamp] = ()
     """0.1.0: The other timestamps in the store."""
     trust: str | None = None
     """0.1.0: How the store's certificate is verified; None if no configuration says where the store is."""
@@ -141,10 +141,10 @@ class ServicePlan(NamedTuple):
     resuming: bool = False
     """0.1.0: Whether an unfinished run is on record."""
     own_begun: bool = False
-    """0.1.0: Whether that run has started a node that may invalidate the store itself at any time."""
-    view: View = NOTHING
+    """0.1.0: Whether the unfinished run has started a node that may invalidate the store itself at any time."""
+    view: View = EMPTY_DICT
     """0.1.0: How the sessions at the store are observed."""
-    proofs: Mapping[str, Seen] = NOTHING
+    proofs: Mapping[str, NodeVisibility] = EMPTY_DICT
     """0.1.0: Which probes see each node now."""
     sessions_seen: Sequence[str] = ()
     """0.1.0: The nodes that have a session at the store, or had one before a run stopped them."""
@@ -152,9 +152,9 @@ class ServicePlan(NamedTuple):
     """0.1.0: The addresses of clients that are known or accepted not to be the service's."""
     use_unseen: str | None = None
     """0.2.0: Why the plan could not confirm that the running service writes to this store."""
-    in_the_way: InTheWay = NOTHING
-    """0.3.0: What must go before the nodes are stopped."""
-    rehearsed: Rehearsed | None = None
+    in_the_way: BlockingSessions = EMPTY_DICT
+    """0.3.0: The database sessions and locks that must end before the nodes are stopped."""
+    rehearsed: RehearsalTimings | None = None
     """0.3.0: The last rehearsal on record."""
     rollback_needs: Sequence[str] = ()
     """0.4.0: What an administrator must do so that the store's replication bears a rollback."""
@@ -175,29 +175,29 @@ class ServicePlan(NamedTuple):
 
     # What a run would do.
     todo: str = ""
-    """0.1.0: A procedure, or why there is none."""
+    """0.1.0: The procedure that the run would perform, or why there is none."""
     migration: str = ""
     """0.1.0: Who invalidates the store: "manual" is a run, and "automated" the client."""
     nodes_to_stop: Sequence[str] = ()
     """0.1.0: The nodes that the run holds and stops."""
     in_place: Sequence[str] = ()
     """0.6.0: The workloads that get their file for TimeLock back without a stop."""
-    siblings: Mapping[str, list[Sibling]] = NOTHING
-    """0.6.0: For each workload, the others of the service that mount its file."""
-    diffs: Mapping[str, str] = NOTHING
+    siblings: Mapping[str, list[SiblingWorkload]] = EMPTY_DICT
+    """0.6.0: For each workload, the service's other workloads that mount its file."""
+    diffs: Mapping[str, str] = EMPTY_DICT
     """0.1.0: The change to the files of each node that gets new ones."""
-    fence: Fence | None = None
+    fence: FenceLogins | None = None
     """0.1.0: The fence that the run puts up, or else the one on record."""
     repair: str | None = None
     """0.1.0: What a migration by hand still needs: see checks/manual_migration.py."""
     repairing: str | None = None
-    """0.1.0: The same, if the run is asked to repair."""
+    """0.1.0: The same as ``repair``, if the run is asked to repair."""
     renamed_from: str | None = None
     """0.1.0: The namespace that a rename leaves."""
     highest_issued: str | None = None
     """0.1.0: The number that stands for the highest timestamp of a lost TimeLock."""
     highest_proved: bool = False
-    """0.1.0: Whether that number is proved, since no node was ever on TimeLock."""
+    """0.1.0: Whether ``highest_issued`` is proved, since no node was ever on TimeLock."""
     start_first: Sequence[str] = ()
     """0.2.0: The nodes that start together before one must serve. Only the result for a rollback has this key."""
     turns: Sequence[Sequence[str]] = ()
@@ -208,96 +208,114 @@ class ServicePlan(NamedTuple):
     """0.3.0: The kind of the rehearsal, if the run is one."""
     renames_back: bool | None = None
     """0.4.0: Whether the rename undoes an unfinished one. Only the result for a rename has this key."""
-    next: Mapping[str, Any] = NOTHING
-    """0.4.0: The fields of next_command.Next."""
+    next: Mapping[str, Any] = EMPTY_DICT
+    """0.4.0: The fields of next_command.NextCommandAdvice."""
     choice: Mapping[str, Any] | None = None
-    """0.5.0: The fields of ways_out.Choice, if resume.yml or abort.yml has something to do."""
-    nodes_left_out: Mapping[str, dict[str, Any]] = NOTHING
+    """0.5.0: The fields of resume_abort.Choice, if resume.yml or abort.yml has something to do."""
+    nodes_left_out: Mapping[str, dict[str, Any]] = EMPTY_DICT
     """0.5.0: The nodes that the run will not start, each with the reason as the result of a failed task."""
     only_back: bool = False
-    """0.5.0: Whether one of those cannot be proved gone, so that the run can only put the others back."""
+    """0.5.0: Whether a node that is left out cannot be proved stopped, so that the run can only restore the others."""
     is_open: bool = False
-    """0.5.0: Whether the unfinished run has taken all proofs that let nodes start at its goal, and they still hold."""
+    """0.5.0: Whether the unfinished run has taken all proofs that let nodes start on its target, and they still hold.
+    """
     opened_side: str | None = None
-    """0.6.0: The side for which the unfinished run has taken those proofs."""
+    """0.6.0: The timestamp source for which the unfinished run has taken all proofs that let nodes start."""
     turns_around: bool = False
-    """0.6.0: Whether the run gives up a rollback or a rename back that waits for an absent node."""
-    task_files: TaskFiles = NOTHING
+    """0.6.0: Whether the run abandons a rollback or a rename back that waits for an absent node."""
+    task_files: TaskFiles = EMPTY_DICT
     """0.6.0: The hooks and the clean-up that the run has."""
     task_file_options: str = ""
-    """0.6.0: The -e with which a printed command has those, and the ones of the unfinished run."""
+    """0.6.0: The -e options that give a printed command the ``task_files``, and those of the unfinished run."""
     quorum: int = 1
     """0.5.0: How many nodes it takes for the run to go on."""
 
     @classmethod
-    def of(cls, plan: Mapping[str, Any] | None) -> ServicePlan:
-        """Keys are missing if a service has failed before it was planned again, or if an earlier release planned it."""
-        return cls(**{key: value for key, value in (plan or {}).items() if key in _FIELDS and value is not None})
+    def from_result(cls, plan: Mapping[str, Any] | None) -> ServicePlan:
+        """Build a service's plan from its dictionary, with defaults for keys that are missing or null.
+
+        Keys are missing if a service has failed before it was planned again, or if an earlier release planned it.
+        """
+        return cls(
+            **{key: value for key, value in (plan or {}).items() if key in _SERVICE_PLAN_FIELDS and value is not None}
+        )
 
     def result(self) -> PlanResult:
-        """The plan as fleet_plan returns it, with null for what was not read."""
+        """Return the plan as the dictionary that fleet_plan returns, with null for what was not read."""
         unread = {"identity": self.identity or None, "view": self.view or None}
         unset = {"start_first": not self.start_first, "renames_back": self.renames_back is None}
         return {key: value for key, value in {**self._asdict(), **unread}.items() if not unset.get(key)}
 
-    def refused_for(self, refusals: Sequence[FindingData]) -> ServicePlan:
-        """The plan with these ``refusals`` in place of its own."""
+    def copy_as_refused(self, refusals: Sequence[FindingData]) -> ServicePlan:
+        """Return a copy of the plan that is marked as refused, with these ``refusals`` in place of its own."""
         return self._replace(todo=REFUSED, refusals=refusals, diffs={})
 
-    def with_notes(self, notes: Sequence[Finding]) -> ServicePlan:
-        """Return the plan with these ``notes`` in place of its own."""
-        kinds: list[FindingData] = [{"kind": one.kind.value, "concerns": one.concerns} for one in notes]
-        return self._replace(notes=[one.found for one in notes], note_kinds=kinds)
+    def copy_with_notes(self, notes: Sequence[Finding]) -> ServicePlan:
+        """Return a copy of the plan with these ``notes`` in place of its own."""
+        kinds: list[FindingData] = [{"kind": finding.kind.value, "concerns": finding.concerns} for finding in notes]
+        return self._replace(notes=[finding.found for finding in notes], note_kinds=kinds)
 
     @property
-    def noted(self) -> list[Finding]:
-        """Its notes, with their kinds."""
+    def notes_as_findings(self) -> list[Finding]:
+        """The plan's notes as Finding objects, each with its kind."""
         if not self.note_kinds:
             return [classify_old_note(text) for text in self.notes]
-        return [Finding.of({**data, "found": text}) for text, data in zip(self.notes, self.note_kinds)]
+        return [Finding.from_data({**data, "found": text}) for text, data in zip(self.notes, self.note_kinds)]
 
     @property
     def procedure(self) -> Procedure:
-        """The procedure that its ``todo`` names."""
+        """The procedure that the plan would perform, which its ``todo`` names."""
         return get_procedure(self.todo)
 
     @property
     def state(self) -> ServiceState:
-        """The state in which the service was read."""
+        """The service's migration state at the time when the plan was made."""
         if self.resuming:
-            return classify_unfinished(OnRecord(self.record or {}).procedure, self.store, self.handover)
-        return classify_at_rest(self.store, self.arrival, self.repair, self.modes.values(), self.embedded or ())
+            return classify_with_unfinished_run(
+                ServiceRecord(self.record or {}).procedure, self.store, self.handover_evidence
+            )
+        return classify_without_unfinished_run(
+            self.store, self.timelock_arrival, self.repair, self.modes.values(), self.embedded or ()
+        )
 
     @property
-    def handover(self) -> Handover:
-        """What the record proved of the store's invalidation."""
-        return classify_handover(self.store, self.backup, self.bound, OnRecord(self.record or {}))
+    def handover_evidence(self) -> HandoverEvidence:
+        """How far the record proved that a migration had finished since the store's bound was invalidated."""
+        return classify_handover_evidence(self.store, self.backup, self.bound, ServiceRecord(self.record or {}))
 
     @property
-    def arrival(self) -> Arrival:
-        """How far the service had arrived on TimeLock. Only ``migrated`` tells of one that has begun there."""
+    def timelock_arrival(self) -> TimelockArrival:
+        """How completely the service was on TimeLock when the plan was made.
+
+        Only ``migrated`` shows that of a service which has begun there.
+        """
         if self.migrated:
-            return Arrival.COMPLETE
-        return classify_arrival(self.handover, self.resuming, self.modes.values(), self.embedded or ())
+            return TimelockArrival.COMPLETE
+        return classify_timelock_arrival(
+            self.handover_evidence, self.resuming, self.modes.values(), self.embedded or ()
+        )
 
     @property
-    def findings(self) -> list[FindingData]:
-        """The refusals, and what is wrong with the service although it refuses no run."""
+    def refusals_and_drift(self) -> list[FindingData]:
+        """The plan's refusals, followed by the problems of the service that refuse no run."""
         return [*self.refusals, *self.drifted]
 
 
-_FIELDS = frozenset(ServicePlan._fields)
+_SERVICE_PLAN_FIELDS = frozenset(ServicePlan._fields)
 
 
-class Dependence(TypedDict):
-    """A ``dependent`` service takes timestamps from a ``server``, which is of the service ``provider``, if of any."""
+class TimestampDependency(TypedDict):
+    """A ``dependent`` service that takes its timestamps from another service's ``server``.
+
+    ``provider`` is the service to which that server belongs, if any is known.
+    """
 
     dependent: str
     server: str
     provider: str | None
 
 
-class StoreClient(TypedDict):
+class StoreClientAddresses(TypedDict):
     """The ``addresses`` of a service's nodes, those of its ``store`` if that was read, and its ``keyspace``."""
 
     addresses: list[str]
@@ -306,10 +324,10 @@ class StoreClient(TypedDict):
 
 
 class FleetPlan(TypedDict):
-    """What would be done with every service that is in the play."""
+    """The plan of the whole fleet: what a run would do with every service that is in the play."""
 
     services: dict[str, PlanResult]
-    """0.1.0: The plan of each, by name."""
+    """0.1.0: The plan of each service, by name."""
     servers: list[str]
     """0.1.0: The servers of TimeLock that the plan is for."""
     refusals: list[FindingData]
@@ -320,9 +338,9 @@ class FleetPlan(TypedDict):
     """0.1.0: Whether anything is refused, apart from the services that are left out."""
     left_out: list[str]
     """0.1.0: The services that are refused and skipped."""
-    depends: list[Dependence]
+    depends: list[TimestampDependency]
     """0.1.0: The services that take timestamps from another one."""
-    clients: dict[str, StoreClient]
+    clients: dict[str, StoreClientAddresses]
     """0.1.0: The services that may share their store with others."""
     table: list[str]
     """0.1.0: The plan as lines of text."""
@@ -332,8 +350,11 @@ class FleetPlan(TypedDict):
     """0.3.0: Whether and when each service that is to be migrated was rehearsed."""
 
 
-class Expected(TypedDict):
-    """The ``outage_seconds`` by service, the ``run_seconds`` from first step to last, and ``lines`` on the run."""
+class ExpectedDurations(TypedDict):
+    """A run's estimated durations: ``outage_seconds`` by service, ``run_seconds`` in all, and ``lines`` to print.
+
+    ``run_seconds`` counts from the first step to the last.
+    """
 
     outage_seconds: dict[str, float]
     run_seconds: float | None
@@ -345,10 +366,10 @@ class RunPlan(FleetPlan, total=False):
 
     run_id: str
     """0.1.0: The run's name."""
-    expected: Expected
-    """0.2.0: How long it will take."""
+    expected: ExpectedDurations
+    """0.2.0: How long the run will take."""
 
 
-def service_plans(services: Mapping[str, PlanResult]) -> dict[str, ServicePlan]:
-    """The ``services`` of a fleet's plan, by name."""
-    return {name: ServicePlan.of(plan) for name, plan in services.items()}
+def parse_service_plans(services: Mapping[str, PlanResult]) -> dict[str, ServicePlan]:
+    """Convert the ``services`` of a fleet's plan from dictionaries to ServicePlan objects, by name."""
+    return {name: ServicePlan.from_result(plan) for name, plan in services.items()}

@@ -4,8 +4,8 @@
 
 """The state of a service, computed from its record and from what was read of its store and its nodes.
 
-``Service`` has it for the planner, and ``ServicePlan`` for the status and the verdict. It is never stored, so the plan
-in an earlier release's journal has one too. docs/architecture.md shows what each command does in each state.
+``ServiceFacts`` has it for the planner, and ``ServicePlan`` for the status and the verdict. It is never stored, so the
+plan in an earlier release's journal has one too. docs/architecture.md shows what each command does in each state.
 """
 
 from __future__ import annotations
@@ -15,21 +15,21 @@ from enum import Enum, auto
 
 from ..bound import ACTIVE, INVALIDATED
 from .nodes import EMBEDDED_MODES, TIMELOCK
-from .on_record import OnRecord
 from .procedure import Procedure
+from .service_record import ServiceRecord
 
-MISPLACED = "bound-manual-backup"
-"""The code of a store whose backup stands where AtlasDB does not look."""
+MISPLACED_BACKUP_CODE = "bound-manual-backup"
+"""The refusal code of a store whose backup of the bound is in a column that AtlasDB does not read."""
 
-BACKUP = "backup"
+REPAIR_BACKUP = "backup"
 """The repair that brings the backup to where AtlasDB looks for it, and does the rest of the handover."""
 
-REST = "rest"
+REPAIR_HANDOVER = "rest"
 """The repair that does the rest of the handover: the store was invalidated, and no client brought to TimeLock."""
 
 
 class ServiceState(Enum):
-    """Where a service stands between its embedded timestamps and TimeLock."""
+    """The state of a service's migration between its embedded timestamps and TimeLock."""
 
     EMBEDDED = auto()
     """The store is active, and every node has its embedded file."""
@@ -59,12 +59,12 @@ class ServiceState(Enum):
 
     @property
     def is_leaving_namespace(self) -> bool:
-        """Whether a rollback or a rename is unfinished."""
+        """Whether a rollback or a namespace rename is unfinished."""
         return self in (ServiceState.ROLLING_BACK, ServiceState.RENAMING)
 
 
-class Arrival(Enum):
-    """How far a service has arrived on TimeLock, by its store and its nodes' files."""
+class TimelockArrival(Enum):
+    """How completely a service is on TimeLock, judging by its store and its nodes' configuration files."""
 
     NONE = auto()
     """The store is not invalidated, or a run is unfinished."""
@@ -77,17 +77,17 @@ class Arrival(Enum):
     COMPLETE = auto()
 
 
-class Handover(Enum):
-    """What the record proves of the store's invalidation."""
+class HandoverEvidence(Enum):
+    """How far a service's record proves that a migration has finished since the store's bound was invalidated."""
 
     NONE = auto()
     """The store is not invalidated."""
     UNPROVED = auto()
-    """No run has finished a migration from this bound, so a node may still have a block of the store."""
+    """No run has finished a migration from this bound, so a node may still have timestamps from the store."""
     WITHOUT_BOUND = auto()
     """A run has ended on TimeLock, and the store has no number to compare that with."""
     FINISHED = auto()
-    """A run has seen the end of every embedded node, and the store has given no block since."""
+    """A run has seen every embedded node stop, and the store has given out no block of timestamps since."""
 
 
 def is_above_bound(number: int | str, backup: int | None, bound: int | None) -> bool:
@@ -96,58 +96,66 @@ def is_above_bound(number: int | str, backup: int | None, bound: int | None) -> 
     return highest is not None and int(number) > int(highest)
 
 
-def classify_handover(store_state: str | None, backup: int | None, bound: int | None, record: OnRecord) -> Handover:
-    """Return what the ``record`` proves of the invalidation of a store with these numbers."""
+def classify_handover_evidence(
+    store_state: str | None, backup: int | None, bound: int | None, record: ServiceRecord
+) -> HandoverEvidence:
+    """Return how far the ``record`` proves that a migration has finished since the store's bound was invalidated."""
     if store_state != INVALIDATED:
-        return Handover.NONE
-    fresh = int(record.numbers.get("fresh", 0))
+        return HandoverEvidence.NONE
+    fresh = int(record.recorded_timestamps.get("fresh", 0))
     if is_above_bound(fresh, backup, bound):
-        return Handover.FINISHED
-    return Handover.WITHOUT_BOUND if fresh > int(backup or 0) else Handover.UNPROVED
+        return HandoverEvidence.FINISHED
+    return HandoverEvidence.WITHOUT_BOUND if fresh > int(backup or 0) else HandoverEvidence.UNPROVED
 
 
-def classify_arrival(
-    handover: Handover, is_unfinished: bool, modes: Collection[str | None], embedded: Collection[str]
-) -> Arrival:
-    """Return how far a service has arrived on TimeLock.
+def classify_timelock_arrival(
+    handover: HandoverEvidence, is_unfinished: bool, modes: Collection[str | None], embedded: Collection[str]
+) -> TimelockArrival:
+    """Return how completely a service is on TimeLock, judging by its store and its nodes' configuration files.
 
     ``modes`` has the mode of each node's current file, or None. ``embedded`` are the nodes whose own file is embedded.
     """
-    if handover is Handover.NONE or is_unfinished:
-        return Arrival.NONE
-    read = set(modes) - {None}
-    if read == {TIMELOCK}:
-        return Arrival.COMPLETE
+    if handover is HandoverEvidence.NONE or is_unfinished:
+        return TimelockArrival.NONE
+    known_modes = set(modes) - {None}
+    if known_modes == {TIMELOCK}:
+        return TimelockArrival.COMPLETE
     if embedded:
-        return Arrival.PARTIAL
-    return Arrival.HELD if read else Arrival.UNREAD
+        return TimelockArrival.PARTIAL
+    return TimelockArrival.HELD if known_modes else TimelockArrival.UNREAD
 
 
-def classify_unfinished(
-    procedure: Procedure, store_state: str | None = None, handover: Handover = Handover.NONE
+def classify_with_unfinished_run(
+    procedure: Procedure, store_state: str | None = None, handover: HandoverEvidence = HandoverEvidence.NONE
 ) -> ServiceState:
-    """Return the state of a service on which ``procedure`` has begun and not ended. A migration's store decides."""
+    """Return the state of a service on which ``procedure`` has begun and not ended.
+
+    For a migration, the state of the store decides.
+    """
     if procedure.leaves_namespace:
         return ServiceState.ROLLING_BACK if procedure.ends_embedded else ServiceState.RENAMING
     if store_state == ACTIVE:
         return ServiceState.MIGRATING
-    return ServiceState.JOINING if handover is Handover.FINISHED else ServiceState.HANDING_OVER
+    return ServiceState.JOINING if handover is HandoverEvidence.FINISHED else ServiceState.HANDING_OVER
 
 
-def classify_at_rest(
+def classify_without_unfinished_run(
     store_state: str | None,
-    arrival: Arrival,
+    arrival: TimelockArrival,
     repair: str | None,
     modes: Collection[str | None],
     embedded: Collection[str],
 ) -> ServiceState:
-    """Return the state of a service without an unfinished run. ``modes`` and ``embedded`` as in classify_arrival."""
+    """Return the migration state of a service that has no unfinished run.
+
+    ``modes`` and ``embedded`` are as in classify_timelock_arrival.
+    """
     if repair:
         return ServiceState.NEEDS_REPAIR
     if store_state == ACTIVE and set(modes) <= set(EMBEDDED_MODES):
         return ServiceState.EMBEDDED
     if store_state == ACTIVE and len(embedded) == len(modes):
         return ServiceState.LEFT_HELD
-    if arrival in (Arrival.COMPLETE, Arrival.HELD):
+    if arrival in (TimelockArrival.COMPLETE, TimelockArrival.HELD):
         return ServiceState.MIGRATED
-    return ServiceState.PARTLY_MIGRATED if arrival is Arrival.PARTIAL else ServiceState.UNCLEAR
+    return ServiceState.PARTLY_MIGRATED if arrival is TimelockArrival.PARTIAL else ServiceState.UNCLEAR

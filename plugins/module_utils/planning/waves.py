@@ -10,8 +10,8 @@ import os
 from collections.abc import Mapping, Sequence
 from typing import TypedDict
 
-from .course import MOVES
-from .service_plan import PlanResult, ServicePlan, service_plans
+from .action_plan import RUN_ACTIONS
+from .service_plan import PlanResult, ServicePlan, parse_service_plans
 
 NO_HOST = "all:!all"
 
@@ -47,7 +47,7 @@ def waves(
     Services that share a file are never in one wave.
     """
     sizes = sizes_of(per_wave)
-    moving = {name: plan for name, plan in service_plans(services).items() if plan.todo in MOVES}
+    moving = {name: plan for name, plan in parse_service_plans(services).items() if plan.todo in RUN_ACTIONS}
     at_once = min(side_by_side or processors(), forks or len(moving), len(moving))
     own = max((len(plan.nodes) for plan in moving.values()), default=1)
     if at_once > 1:

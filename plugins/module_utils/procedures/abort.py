@@ -2,45 +2,48 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The steps with which abort.yml restores a service. They decide as a run does whose stop has failed."""
+"""The steps with which abort.yml returns a service to its state before an unfinished run.
+
+They decide by the same rules as a run whose stop step has failed.
+"""
 
 from __future__ import annotations
 
 from dataclasses import replace
 
-from ..planning.course import WAS_PUT_BACK
+from ..planning.action_plan import WAS_RESTORED
 from ..refusal import Refusal
-from .checks.migration import proofs_of_nodes
-from .coordinator import Coordinator, release, update_record
+from .checks.migration import require_node_proofs
+from .coordinator import StepCaller, release_service_lock, update_record
 from .failure.decision import RESTORE
 from .failure.messages import describe_left
 from .failure.recover import decide
-from .results import Decision, Failure, Released
-from .standing import prove_gone, sides_to_record
+from .node_progress import build_sources_update, prove_nodes_stopped
+from .results import LockReleaseResult, RecoveryDecision, StepFailure
 from .step_input import StepInput
 
-_STOP = "quiet_stop"
+_STOP_STEP = "quiet_stop"
 
 
-def check_restorable(caller: Coordinator, inputs: StepInput) -> Decision:
-    """Require that the held nodes are gone, and that the service can be restored. Name the ``nodes`` to start."""
+def check_restorable(caller: StepCaller, inputs: StepInput) -> RecoveryDecision:
+    """Refuse unless the held nodes have stopped and the service can be restored; return the ``nodes`` to start."""
     context = inputs.context
-    with caller.as_part_of(_STOP):
-        prove_gone(inputs)
-    decision = decide(caller, replace(inputs, failure=Failure(step=_STOP)))
+    with caller.attribute_to_step(_STOP_STEP):
+        prove_nodes_stopped(inputs)
+    decision = decide(caller, replace(inputs, failure=StepFailure(step=_STOP_STEP)))
     if decision.way != RESTORE:
-        why = describe_left(decision.way, context.nodes, inputs.offline, []).words
-        raise Refusal("plan-stale", f"The service is not as it was planned: {why}.", "See what its status is now.")
+        reason = describe_left(decision.way, context.nodes, inputs.offline, []).words
+        raise Refusal("plan-stale", f"The service is not as it was planned: {reason}.", "See what its status is now.")
     if not context.procedure.keeps_namespace:
-        update_record(caller, context, sides_to_record(inputs, decision.nodes, context.origin))
+        update_record(caller, context, build_sources_update(inputs, decision.nodes, context.original_source))
     return decision
 
 
-def abort_report(caller: Coordinator, inputs: StepInput) -> Released:
-    """Require that every node is restored, then record that nothing is unfinished and release the lock."""
+def abort_report(caller: StepCaller, inputs: StepInput) -> LockReleaseResult:
+    """Finish an abort: require that every node is restored, record that nothing is unfinished, and unlock."""
     context = inputs.context
-    with caller.as_part_of("go_back"):
-        proofs_of_nodes(context.nodes, inputs.put_back)
+    with caller.attribute_to_step("go_back"):
+        require_node_proofs(context.nodes, inputs.put_back)
     if context.procedure.keeps_namespace:
-        return release(caller, context, {"new_list": None})
-    return release(caller, context, {"unfinished": False, "outcome": WAS_PUT_BACK})
+        return release_service_lock(caller, context, {"new_list": None})
+    return release_service_lock(caller, context, {"unfinished": False, "outcome": WAS_RESTORED})

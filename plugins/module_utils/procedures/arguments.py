@@ -2,30 +2,39 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The arguments of a service's steps, built from the results that earlier tasks have registered on its nodes."""
+"""Builds the input of a service's steps from the results that earlier Ansible tasks have registered on its nodes."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TypedDict, cast
 
-from ..look import NodeLook
+from ..planning.action_plan import MIGRATE, RESTORE_NODES, ROLLING
 from ..planning.checks.client_migration import AUTOMATED
-from ..planning.course import GO_BACK, MIGRATE, ROLLING
-from ..planning.node_state import NodeState, states_of
+from ..planning.node_state import NodeState, get_node_states
 from ..planning.nodes import HELD, Node
 from ..planning.procedure import get_procedure
 from ..planning.service_plan import PlanResult, ServicePlan
 from ..proofs import age
 from ..refusal import Refusal
 from ..run.operation import Result
-from ..stores.clients.poolers import GROUP as POOLERS, HostProbe
+from ..snapshot import NodeSnapshot
+from ..stores.clients.poolers import POOLER_GROUP as POOLERS, HostSocketSnapshot
 from ..stores.clients.sessions import HOSTS, STORE
-from .results import OF_NODES, RECORDS, VARIABLES, FirstStart, Intent, Lock, ReadBack, Variables
+from .results import (
+    NODE_RESULT_NAMES,
+    RESULT_CLASSES,
+    RESULT_VARIABLES,
+    FirstStartResult,
+    HostVariables,
+    LockResult,
+    PrepareResult,
+    ReadBackResult,
+)
 
 
-class Settings(TypedDict, total=False):
-    """The keys of the role's ``timelock_settings`` that are read here. All of them go into the ServiceContext."""
+class RoleSettings(TypedDict, total=False):
+    """The keys of the role variable ``timelock_settings`` that this file reads. All go into the ServiceContext."""
 
     service: str
     nodes: list[str]
@@ -39,16 +48,21 @@ class Settings(TypedDict, total=False):
     idle_seconds: float
 
 
-def gather_arguments(settings: Settings, nodes: Sequence[Variables], others: Iterable[Variables]) -> Result:
-    """Return the arguments of StepInput, as the role has registered them. ``others`` are the wave's other nodes."""
-    coordinator, context = nodes[0], known_so_far(settings, nodes)
-    plan = ServicePlan.of(context["plan"])
+def gather_step_arguments(
+    settings: RoleSettings, nodes: Sequence[HostVariables], others: Iterable[HostVariables]
+) -> Result:
+    """Return the arguments for a StepInput, collected from the variables registered on the service's ``nodes``.
+
+    ``others`` are the variables of the wave's other nodes.
+    """
+    coordinator, context = nodes[0], build_service_context(settings, nodes)
+    plan = ServicePlan.from_result(context["plan"])
     if plan.in_the_way.get("sessions"):
-        context["logins_in_wave"] = _logins_in(context["kvs"].get("database"), others)
-    results: Result = {name: coordinator.get(VARIABLES[name]) for name in RECORDS}
-    results.update(_gather_from_nodes(settings, nodes))
-    stops = _stops_by_node(settings, nodes, plan)
-    stops.update({node: _as_confirmed(stop) for node, stop in stops.items() if node in plan.confirmed_down})
+        context["logins_in_wave"] = _list_database_logins(context["kvs"].get("database"), others)
+    results: Result = {name: coordinator.get(RESULT_VARIABLES[name]) for name in RESULT_CLASSES}
+    results.update(_gather_node_results(settings, nodes))
+    stops = _collect_stop_results(settings, nodes, plan)
+    stops.update({node: _mark_proofs_confirmed(stop) for node, stop in stops.items() if node in plan.confirmed_down})
     results["offline"] = [stops.get(name, stop) for name, stop in zip(settings["nodes"], results["offline"])]
     # A rollback has answered the failure, which its first step still finds among the variables.
     if not coordinator.get("timelock_has_failed"):
@@ -56,105 +70,121 @@ def gather_arguments(settings: Settings, nodes: Sequence[Variables], others: Ite
     return {**results, "context": context}
 
 
-def _gather_from_nodes(settings: Settings, nodes: Sequence[Variables]) -> dict[str, list[Result]]:
-    """Return each result of the role atlasdb by its name, as a list in the order of the ``nodes``."""
-    results = {name: [node.get(VARIABLES[name], {}) for node in nodes] for name in OF_NODES}
+def _gather_node_results(settings: RoleSettings, nodes: Sequence[HostVariables]) -> dict[str, list[Result]]:
+    """Return the nodes' registered task results by result name, each as a list in the order of the ``nodes``."""
+    results = {name: [node.get(RESULT_VARIABLES[name], {}) for node in nodes] for name in NODE_RESULT_NAMES}
     # The first nodes skip the task that starts the others, and Ansible registers that in place of their start.
-    firsts = nodes[0].get("timelock_first_start", {}).get("starts", {})
-    results["online"] = [firsts.get(name, start) for name, start in zip(settings["nodes"], results["online"])]
-    results["probed"] = [_serving_state(probe, node) for probe, node in zip(results["probed"], nodes)]
+    first_starts = nodes[0].get("timelock_first_start", {}).get("starts", {})
+    results["online"] = [first_starts.get(name, start) for name, start in zip(settings["nodes"], results["online"])]
+    results["probed"] = [_summarize_node_probe(probe, node) for probe, node in zip(results["probed"], nodes)]
     return results
 
 
-def _stops_by_node(settings: Settings, nodes: Sequence[Variables], plan: ServicePlan) -> dict[str, Result]:
-    """Return the result of each node that has to stop: that of its stop, or of the hook that has failed before it."""
+def _collect_stop_results(
+    settings: RoleSettings, nodes: Sequence[HostVariables], plan: ServicePlan
+) -> dict[str, Result]:
+    """Return the stop result of each node that has to stop, or the failure of its before-stop hook."""
     by_name = dict(zip(settings["nodes"], nodes))
-    return {name: by_name[name].get("atlasdb_offline") or _failed_hook(by_name[name]) for name in plan.nodes_to_stop}
+    return {
+        name: by_name[name].get("atlasdb_offline") or _build_stop_hook_failure(by_name[name])
+        for name in plan.nodes_to_stop
+    }
 
 
-def _as_confirmed(stop: Result) -> Result:
-    """Return the result of a ``stop`` with proofs that count, although no probe has seen the node run."""
-    return {**stop, "proofs": [{**one, "seen_before": True} for one in stop["proofs"]]} if "proofs" in stop else stop
+def _mark_proofs_confirmed(stop: Result) -> Result:
+    """Return the ``stop`` result with its proofs marked as valid, although no probe has seen the node running."""
+    return (
+        {**stop, "proofs": [{**proof, "seen_before": True} for proof in stop["proofs"]]} if "proofs" in stop else stop
+    )
 
 
-def _logins_in(database: str | None, nodes: Iterable[Variables]) -> list[str | None]:
-    configs = (_look(node).get("config") or {} for node in nodes)
-    stores = ((one.get("login"), one["shared"]["kvs"] or {}) for one in configs if "shared" in one)
+def _list_database_logins(database: str | None, nodes: Iterable[HostVariables]) -> list[str | None]:
+    configs = (_get_node_snapshot(node).get("config") or {} for node in nodes)
+    stores = ((config.get("login"), config["shared"]["kvs"] or {}) for config in configs if "shared" in config)
     return [login for login, kvs in stores if database and kvs.get("database") == database]
 
 
-def _look(node: Variables) -> NodeLook:
-    look: NodeLook = node.get("atlasdb_look", {})
-    return look
+def _get_node_snapshot(node: HostVariables) -> NodeSnapshot:
+    snapshot: NodeSnapshot = node.get("atlasdb_look", {})
+    return snapshot
 
 
-def known_so_far(settings: Settings, nodes: Sequence[Variables]) -> Result:
-    """The service's ``settings``, and what its preparation has found out until now. Holds the store's password.
+def build_service_context(settings: RoleSettings, nodes: Sequence[HostVariables]) -> Result:
+    """Return a service's ``settings`` merged with its plan, its lock and what else the run has learned so far.
+
+    This is the filter known_so_far. The result holds the store's password.
 
     ``nodes`` are the variables of its nodes, the coordinator's first. A service may fail at any point, and is then
     restored with what is known by then.
     """
     coordinator = nodes[0]
-    planned, locked = _plan(settings, coordinator), coordinator.get("timelock_lock", {})
-    lock = Lock.of(locked)
-    plan = ServicePlan.of(planned)
-    probes = [_look(node) for node in nodes]
+    planned, locked = _get_service_plan(settings, coordinator), coordinator.get("timelock_lock", {})
+    lock = LockResult.from_registered(locked)
+    plan = ServicePlan.from_result(planned)
+    snapshots = [_get_node_snapshot(node) for node in nodes]
     context: Result = {
         **settings,
         "plan": planned,
         "namespace": plan.namespace,
         "left_namespace": plan.renamed_from or plan.namespace,
-        "fenced": _is_fenced(settings, plan),
-        "first_nodes": _first_nodes(settings, plan),
-        "has_stop_hook": any(facts.get("has_stop_hook") for facts in probes),
-        "kvs": next((facts["kvs"] for facts in probes if facts.get("kvs")), {}),
-        "obeyed_epoch": max((facts.get("probe", {}).get("epoch") or {}).get("epoch", 0) for facts in probes),
+        "fenced": _is_login_fenced(settings, plan),
+        "first_nodes": _choose_first_nodes(settings, plan),
+        "has_stop_hook": any(snapshot.get("has_stop_hook") for snapshot in snapshots),
+        "kvs": next((snapshot["kvs"] for snapshot in snapshots if snapshot.get("kvs")), {}),
+        "obeyed_epoch": max((snapshot.get("probe", {}).get("epoch") or {}).get("epoch", 0) for snapshot in snapshots),
         "epoch": lock.epoch,
-        "idle": _idle_period(coordinator),
+        "idle": _find_idle_period(coordinator),
     }
     if "epoch" in locked:
         operator = f"{lock.holder['user']}@{lock.holder['host']}"
         context["run"] = {"operator": operator, **{key: context[key] for key in ("run_id", "epoch", "playbook")}}
     staged = coordinator.get("timelock_all_staged", {})
     if "at" in staged and not staged.get("failed"):
-        seen = Intent.of(coordinator["timelock_intent"]).document.get("sessions_seen", [])
+        seen = PrepareResult.from_registered(coordinator["timelock_intent"]).document.get("sessions_seen", [])
         stops = [node.get("atlasdb_offline", {}) for node in nodes]
-        context.update(_session_rules(settings, plan, seen), down_since=staged["at"] + served_for(stops))
+        context.update(
+            _build_session_check_rules(settings, plan, seen),
+            down_since=staged["at"] + get_seconds_served_after_stop(stops),
+        )
     return context
 
 
-def _idle_period(coordinator: Variables) -> Result | None:
-    """Return the idle period that is under way. An automatic rollback goes on with that of the failed start."""
+def _find_idle_period(coordinator: HostVariables) -> Result | None:
+    """Return the namespace's current idle period from the coordinator's registered results, or None.
+
+    An automatic rollback continues the period of the failed start.
+    """
     if intent := coordinator.get("timelock_intent"):
-        return Intent.of(intent).idle
+        return PrepareResult.from_registered(intent).idle
     first_attempt = coordinator.get("timelock_first_attempt") or {}
     first_start, read_back = first_attempt.get("timelock_first_start"), first_attempt.get("timelock_read_back")
-    return FirstStart.of(first_start).idle or ReadBack.of(read_back).idle
+    return FirstStartResult.from_registered(first_start).idle or ReadBackResult.from_registered(read_back).idle
 
 
-def _is_fenced(settings: Settings, plan: ServicePlan) -> bool:
-    """Whether the old login is shut out by this run, or may have been by the one that it restores."""
-    if plan.todo == GO_BACK:
+def _is_login_fenced(settings: RoleSettings, plan: ServicePlan) -> bool:
+    """Return whether this run disables the old database login, or the run that it undoes may have disabled it."""
+    if plan.todo == RESTORE_NODES:
         procedure, rehearsal = get_procedure(settings["direction"]), (plan.record or {}).get("rehearsal")
     else:
         procedure, rehearsal = plan.procedure, plan.rehearsal
     return procedure.may_fence and rehearsal != ROLLING and bool(plan.fence)
 
 
-def served_for(stops: Sequence[Result]) -> float:
-    """For how many seconds after they were told to stop all nodes still served. Only a workload tells that."""
+def get_seconds_served_after_stop(stops: Sequence[Result]) -> float:
+    """Return for how many seconds all nodes kept serving after the stop request. Only workloads report this."""
     return min((stop.get("served_for") or 0.0 for stop in stops), default=0.0)
 
 
-def _plan(settings: Settings, coordinator: Variables) -> PlanResult:
+def _get_service_plan(settings: RoleSettings, coordinator: HostVariables) -> PlanResult:
     services: dict[str, PlanResult] = coordinator.get("timelock_now", {}).get("services", {})
     return services.get(settings["service"], {})
 
 
-def _first_nodes(settings: Settings, plan: ServicePlan) -> Sequence[str]:
-    """One node starts first, to try the new configuration. A client that migrates itself always starts alone.
+def _choose_first_nodes(settings: RoleSettings, plan: ServicePlan) -> Sequence[str]:
+    """Return the nodes that start before the others, to test the new configuration; usually only one.
 
-    All start together in a rollback, and where a node has served so before: one that fails keeps no other down.
+    A client that migrates itself always starts alone. All start together in a rollback, and where a node has served
+    with that configuration before: one that fails keeps no other down.
     """
     migrates_itself = settings.get("direction") == MIGRATE and settings.get("procedure") == AUTOMATED
     is_tried = plan.resuming and (plan.renamed if plan.procedure.enters_new_namespace else plan.has_served)
@@ -163,14 +193,17 @@ def _first_nodes(settings: Settings, plan: ServicePlan) -> Sequence[str]:
     return plan.start_first or settings["nodes"][:1]
 
 
-def _session_rules(settings: Settings, plan: ServicePlan, seen: Sequence[str]) -> Result:
-    """What a probe of the store's sessions can prove, and how long to wait. ``seen`` are the nodes it showed before."""
+def _build_session_check_rules(settings: RoleSettings, plan: ServicePlan, seen: Sequence[str]) -> Result:
+    """Return what a check of the database sessions can prove for this service, and how long to wait for it.
+
+    ``seen`` are the nodes whose sessions the store showed before the stop.
+    """
     # Nodes that an earlier run has started have sessions again, which stay.
     unread = [*plan.absent, *plan.unlisted]
     may_serve = [node for node in unread if plan.is_open and plan.sides.get(node) != HELD]
     if plan.todo == MIGRATE and not plan.live:
         # One that cannot be written to may have been read, and then counts as any other that serves on TimeLock.
-        states = states_of(plan)
+        states = get_node_states(plan)
         may_serve += [node for node in plan.absent if states[node].serves and states[node].on_timelock]
     all_are_down = len(plan.nodes_to_stop) + len(plan.absent) == len(plan.nodes) and not may_serve
     all_were_seen = set(plan.nodes_to_stop) <= set(seen)
@@ -187,66 +220,73 @@ def _session_rules(settings: Settings, plan: ServicePlan, seen: Sequence[str]) -
     }
 
 
-def node_results(settings: Settings, nodes: Sequence[Variables]) -> Result:
-    """Return the results of the ``nodes`` under the keys that the filter node_results has offered; see its RETURN."""
-    plan = ServicePlan.of(_plan(settings, nodes[0]))
-    of_all = _gather_from_nodes(settings, nodes)
-    of_all["stopped"], of_all["started"], of_all["sights"] = map(of_all.pop, ("offline", "online", "probed"))
+def build_node_results(settings: RoleSettings, nodes: Sequence[HostVariables]) -> Result:
+    """Return the nodes' registered task results in the format of the filter node_results; see its RETURN."""
+    plan = ServicePlan.from_result(_get_service_plan(settings, nodes[0]))
+    all_results = _gather_node_results(settings, nodes)
+    all_results["stopped"], all_results["started"], all_results["sights"] = map(
+        all_results.pop, ("offline", "online", "probed")
+    )
     positions = [settings["nodes"].index(name) for name in plan.nodes_to_stop]
-    stops = list(_stops_by_node(settings, nodes, plan).values())
-    starts, first = [node.get("atlasdb_online", {}) for node in nodes], len(_first_nodes(settings, plan))
+    stops = list(_collect_stop_results(settings, nodes, plan).values())
+    starts, first = [node.get("atlasdb_online", {}) for node in nodes], len(_choose_first_nodes(settings, plan))
     return {
-        **{key: [of_all[key][at] for at in positions] for key in ("staged", "configured", "put_back", "tried")},
+        **{
+            key: [all_results[key][position] for position in positions]
+            for key in ("staged", "configured", "put_back", "tried")
+        },
         "stopped": stops,
         "started_first": starts[:first],
         "started_later": starts[first:],
-        "all": of_all,
+        "all": all_results,
         "proof_age": max((age(proof["taken"]) for stop in stops for proof in stop.get("proofs", [])), default=0),
     }
 
 
-def _failed_hook(variables: Variables) -> Result:
-    """The result of a node that has not come to its stop, if its own tasks before the stop have failed."""
+def _build_stop_hook_failure(variables: HostVariables) -> Result:
+    """Return a ``hook-failed`` result if the node's atlasdb_before_stop_tasks have failed, or else an empty one."""
     failure = variables.get("timelock_failure")
     if not failure or failure["code"] != "unexpected":
         return {}
     return Refusal("hook-failed", f"atlasdb_before_stop_tasks failed: {failure['msg'].rstrip('.')}.").result()
 
 
-def _serving_state(probe: Result, variables: Variables) -> Result:
-    """Return whether a node ``serves`` by its last ``probe``, and its ``state``; or why that probe has failed."""
+def _summarize_node_probe(probe: Result, variables: HostVariables) -> Result:
+    """Return whether a node ``serves`` and its ``state``, from its last ``probe``; a failed probe is passed on."""
     if "process" not in probe:
         return dict(probe)
-    look = cast(NodeLook, {"probe": probe, "ports": variables["atlasdb_look"].get("ports")})
-    node = Node.of({"name": "", "look": look})
+    snapshot = cast(NodeSnapshot, {"probe": probe, "ports": variables["atlasdb_look"].get("ports")})
+    node = Node.of({"name": "", "look": snapshot})
     state = probe["health"]["detail"] if node.running and node.healthy is False else probe["manager_state"]
-    return {"serves": node.serves, "state": state, "node": NodeState.of(node)._asdict()}
+    return {"serves": node.serves, "state": state, "node": NodeState.from_node(node)._asdict()}
 
 
-def store_host_probes(
-    settings: Settings, nodes: Sequence[Variables], hostvars: Mapping[str, Variables]
-) -> list[HostProbe]:
-    """What the ``nodes`` of a service have last seen on the hosts of its store."""
+def collect_store_socket_snapshots(
+    settings: RoleSettings, nodes: Sequence[HostVariables], hostvars: Mapping[str, HostVariables]
+) -> list[HostSocketSnapshot]:
+    """Return the latest snapshots of the sockets on the database's hosts, from the results on the ``nodes``."""
     probes = [node.get("timelock_host_looks", {}) for node in nodes] if settings["view"]["kind"] == HOSTS else []
-    return host_looks(probes, hostvars)
+    return collect_socket_snapshots(probes, hostvars)
 
 
-def host_looks(results: Iterable[Result], hostvars: Mapping[str, Variables]) -> list[HostProbe]:
-    """The probes of hosts' sockets, from the registered results of tasks that loop over host names."""
+def collect_socket_snapshots(
+    results: Iterable[Result], hostvars: Mapping[str, HostVariables]
+) -> list[HostSocketSnapshot]:
+    """Return a snapshot of each host's sockets, from the registered results of tasks that loop over host names."""
     items = [item for result in results for item in result.get("results") or []]
-    return [_host_probe(item, hostvars[item["item"]]) for item in items]
+    return [_build_socket_snapshot(item, hostvars[item["item"]]) for item in items]
 
 
-def _host_probe(item: Result, variables: Variables) -> HostProbe:
+def _build_socket_snapshot(item: Result, variables: HostVariables) -> HostSocketSnapshot:
     host = item["item"]
-    wrong = item.get("failed") or item.get("unreachable") or item.get("skipped")
-    why = str(item.get("found") or item.get("msg") or "no reason given").rstrip(".") if wrong else None
-    seen: HostProbe = {"host": host, "address": variables.get("ansible_host", host), "failed": why}
-    if not wrong:
+    has_failed = item.get("failed") or item.get("unreachable") or item.get("skipped")
+    reason = str(item.get("found") or item.get("msg") or "no reason given").rstrip(".") if has_failed else None
+    snapshot: HostSocketSnapshot = {"host": host, "address": variables.get("ansible_host", host), "failed": reason}
+    if not has_failed:
         for key in ("sockets", "listening", "addresses", "taken"):
-            seen[key] = item[key]
+            snapshot[key] = item[key]
     if POOLERS in variables.get("group_names", []):
-        seen["pooler"], seen["servers"] = True, item.get("servers", [])
+        snapshot["pooler"], snapshot["servers"] = True, item.get("servers", [])
         if str(variables.get("ansible_connection")).rpartition(".")[2] == "local":
-            seen["is_local"] = True
-    return seen
+            snapshot["is_local"] = True
+    return snapshot

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The caller of a step's operations, and the calls that several steps share: prove, ask, and record."""
+"""The object through which a step calls operations, and the proofs, queries and record updates that steps share."""
 
 from __future__ import annotations
 
@@ -20,18 +20,19 @@ from ..operations.timestamp_info import timestamp_info
 from ..run.journal import EFFECTS
 from ..run.operation import Call, Caller, Result, went_wrong
 from ..stores.interface import STORE_AWAY
-from ..stores.record import Document
-from .results import Released, SomeResult, StepResult
-from .standing import prove_gone
+from ..stores.record import RecordDocument
+from .node_progress import prove_nodes_stopped
+from .results import LockReleaseResult, SomeResult, StepResult
 from .step_input import ServiceContext, StepInput
 
-_FIRST_PAUSE_SECONDS, _LAST_PAUSE_SECONDS = 0.5, 2.0
+_MIN_RETRY_SECONDS, _MAX_RETRY_SECONDS = 0.5, 2.0
 
 
-class Coordinator(Caller):
-    """Passes a step's calls on to the caller of its ``task``. Of those that change something, only its one ``effect``.
+class StepCaller(Caller):
+    """Runs a step's operations: it retries while the store is unavailable, and allows only one kind of change.
 
-    A store that is away is waited for, for ``store_timeout`` seconds in all. Its restart has cut off every client, so a
+    Calls are passed on to the caller of the ``task``. Of the modules that change something, only ``effect`` is allowed.
+    An unavailable store is waited for, for ``store_timeout`` seconds in all. Its restart has cut off every client, so a
     forgotten one then gets ``reconnect_seconds`` to show its session again.
     """
 
@@ -41,131 +42,155 @@ class Coordinator(Caller):
         self._effect = effect
         self.store_timeout = 0.0
         self.reconnect_seconds = 0.0
-        self.part_of: str | None = None
+        self.attributed_step: str | None = None
         self.changed = False
         self.diffs: list[Result] = []
-        self.so_far = StepResult()
+        self.result_so_far = StepResult()
 
     def perform(self, call: Call) -> Result:
         if call.module in EFFECTS and call.module != self._effect:
             raise ValueError(f"{call.module} is not the effect of this step")
-        came = self._retry_while_unavailable(call._replace(step=self.part_of))
-        if not went_wrong(came):
-            self.changed = self.changed or bool(came.get("changed"))
-            self.diffs += [came["diff"]] if came.get("diff") else []
-        return came
+        result = self._retry_while_unavailable(call._replace(step=self.attributed_step))
+        if not went_wrong(result):
+            self.changed = self.changed or bool(result.get("changed"))
+            self.diffs += [result["diff"]] if result.get("diff") else []
+        return result
 
     def _retry_while_unavailable(self, call: Call) -> Result:
-        """Each effect reads first and is conditional, so it may be repeated. A lost answer stays unknown till then."""
+        """Perform the ``call``, and repeat it with backoff while the store is unavailable, up to the timeout.
+
+        Each effect reads first and is conditional, so it may be repeated. The outcome of a call whose answer was lost
+        stays unknown until a repetition succeeds.
+        """
         lost: Result = {}
-        pause, was_away = _FIRST_PAUSE_SECONDS, False
+        pause, was_unavailable = _MIN_RETRY_SECONDS, False
         while True:
             began = time.monotonic()
-            came = self._once(call)
-            is_away = came.get("code") == STORE_AWAY
-            if was_away and not is_away:
+            result = self._perform_once(call)
+            is_unavailable = result.get("code") == STORE_AWAY
+            if was_unavailable and not is_unavailable:
                 time.sleep(self.reconnect_seconds)
                 if call.module == kvs_sessions_info.__name__:
-                    was_away = False
+                    was_unavailable = False
                     continue
-            if not is_away or self.store_timeout <= 0:
-                return {**came, **lost} if went_wrong(came) else came
-            was_away = True
-            lost = {"fate_unknown": True} if came.get("fate_unknown") else lost
+            if not is_unavailable or self.store_timeout <= 0:
+                return {**result, **lost} if went_wrong(result) else result
+            was_unavailable = True
+            lost = {"fate_unknown": True} if result.get("fate_unknown") else lost
             self.store_timeout -= time.monotonic() - began + pause
             time.sleep(pause)
-            pause = min(2 * pause, _LAST_PAUSE_SECONDS)
+            pause = min(2 * pause, _MAX_RETRY_SECONDS)
 
-    def _once(self, call: Call) -> Result:
-        """An exception, such as a driver's, fails the call without a code. Its outcome then counts as unknown."""
+    def _perform_once(self, call: Call) -> Result:
+        """Perform the ``call`` once, and turn any exception, such as a driver's, into a failed result.
+
+        That result has no code, so its outcome counts as unknown.
+        """
         try:
             return self._task.perform(call)
         except Exception as error:
             return {"failed": True, "msg": f"{call.module}: {error}", "exception": traceback.format_exc()}
 
-    def begin(self, result: SomeResult) -> SomeResult:
-        """The ``result`` that the step fills in. It is returned even after a failure, since it decides what follows."""
-        self.so_far = result
+    def track_result(self, result: SomeResult) -> SomeResult:
+        """Remember and return the ``result`` that the step fills in, so that it is reported even after a failure.
+
+        What it holds by then decides the recovery.
+        """
+        self.result_so_far = result
         return result
 
     @contextmanager
-    def as_part_of(self, step: str) -> Iterator[None]:
-        """What is done within belongs to the earlier ``step``. After a failure ``part_of`` still names that."""
-        self.part_of = step
+    def attribute_to_step(self, step: str) -> Iterator[None]:
+        """Attribute the calls and any failure inside the ``with`` block to the earlier ``step``.
+
+        After a failure ``attributed_step`` still names that step.
+        """
+        self.attributed_step = step
         yield
-        self.part_of = None
+        self.attributed_step = None
 
 
-def prove_offline(caller: Caller, inputs: StepInput) -> list[Result]:
-    """The proofs that every node is held and gone, and that nobody else has a session. Refuses without them."""
-    return prove_gone(inputs) + prove_alone(caller, inputs)
+def prove_service_offline(caller: Caller, inputs: StepInput) -> list[Result]:
+    """Return proofs that every node is held and stopped and no other client has a database session, or refuse."""
+    return prove_nodes_stopped(inputs) + prove_no_other_sessions(caller, inputs)
 
 
-def prove_alone(caller: Caller, inputs: StepInput) -> list[Result]:
-    """The proof, if available, that no other client has a session at the store. Refuses if one has."""
-    found = read_sessions(caller, inputs, refuse=inputs.context.outage.all_are_down)
-    if found["sessions"] and _may_be_on_old_namespace(caller, inputs.context):
-        found = read_sessions(caller, inputs, refuse=True)
-    return [found["proof"]] if found["proof"] else []
+def prove_no_other_sessions(caller: Caller, inputs: StepInput) -> list[Result]:
+    """Return the proof, if one is available, that no other client has a database session. Refuse if one has."""
+    result = read_store_sessions(caller, inputs, refuse=inputs.context.outage_context.all_are_down)
+    if result["sessions"] and _may_sessions_use_old_namespace(caller, inputs.context):
+        result = read_store_sessions(caller, inputs, refuse=True)
+    return [result["proof"]] if result["proof"] else []
 
 
-def read_sessions(caller: Caller, inputs: StepInput, refuse: bool) -> Result:
-    """Return the result of kvs_sessions_info, once the sessions of the stopped nodes have had time to end."""
+def read_store_sessions(caller: Caller, inputs: StepInput, refuse: bool) -> Result:
+    """Return the database's sessions from kvs_sessions_info, after those of stopped nodes have had time to end."""
     context = inputs.context
     return kvs_sessions_info(
         caller, kvs=context.kvs, ignore_sessions=context.ignore_sessions, host_looks=inputs.host_looks,
         known_clients=context.other_clients, wait=context.session_wait,
         seen_before=bool(context.prepared and context.prepared.all_were_seen), refuse=refuse,
-        accept_unproven=context.accept_unproven, view=context.plan.view or None, **lock_arguments(context),
+        accept_unproven=context.accept_unproven, view=context.plan.view or None, **get_lock_arguments(context),
     )  # fmt: skip
 
 
-def _may_be_on_old_namespace(caller: Caller, context: ServiceContext) -> bool:
-    """Return whether a rename has stopped every node that it reaches, and nobody is seen to use the new namespace.
+def _may_sessions_use_old_namespace(caller: Caller, context: ServiceContext) -> bool:
+    """Return whether, in a rename, the remaining database sessions may be of clients on the old namespace.
 
-    An absent node had leave to start there. Only the namespace's own movement shows that a session is not of the old
+    That is so if the rename has stopped every node that it reaches, and nobody is seen to use the new namespace.
+
+    An absent node was allowed to start there. Only the namespace's own advance shows that a session is not of the old
     one. Even an idle client takes a timestamp within timelock_idle_seconds.
     """
     plan = context.plan
     if not context.procedure.enters_new_namespace or len(plan.nodes_to_stop) + len(plan.absent) < len(plan.nodes):
         return False
-    before = ask_timelock(caller, context)
-    return not ask_timelock(caller, context, moved_since=before, moved_seconds=context.idle_seconds)["moved"]
+    before = query_timelock(caller, context)
+    return not query_timelock(caller, context, moved_since=before, moved_seconds=context.idle_seconds)["moved"]
 
 
-def ask_timelock(caller: Caller, context: ServiceContext, namespace: str | None = None, **more: Any) -> Result:
-    """The result of timelock_info, with a fresh timestamp of the service's ``namespace``."""
+def query_timelock(caller: Caller, context: ServiceContext, namespace: str | None = None, **options: Any) -> Result:
+    """Take a fresh timestamp from ``namespace``, by default the service's, and return timelock_info's result."""
     namespace = namespace or context.namespace
-    return timelock_info(caller, namespace=namespace, fresh_timestamp=True, **more, **context.timelock)
+    return timelock_info(caller, namespace=namespace, fresh_timestamp=True, **options, **context.timelock)
 
 
-def await_store(caller: Caller, context: ServiceContext, has_come: Callable[[Result], bool]) -> Result:
-    """Poll the store until ``has_come`` is true of it. Returns its state, even if the started client was too slow."""
+def poll_store_until(caller: Caller, context: ServiceContext, condition: Callable[[Result], bool]) -> Result:
+    """Poll the store for about 15 seconds until ``condition`` holds, and return its last state in either case."""
     for _second in range(15):
         store = timestamp_info(caller, kvs=context.kvs)
-        if has_come(store):
+        if condition(store):
             return store
         time.sleep(1)
     return timestamp_info(caller, kvs=context.kvs)
 
 
 def update_record(
-    caller: Caller, context: ServiceContext, changes: Document, state: str = "noted", **more: Any
+    caller: Caller, context: ServiceContext, changes: RecordDocument, state: str = "noted", **options: Any
 ) -> Result:
-    """Write ``changes`` into the service's record, and return it."""
-    return handover_record(caller, kvs=context.kvs, state=state, changes=changes, **lock_arguments(context), **more)
+    """Write ``changes`` into the service's handover record in its database, and return handover_record's result."""
+    return handover_record(
+        caller, kvs=context.kvs, state=state, changes=changes, **get_lock_arguments(context), **options
+    )
 
 
-def release(caller: Caller, context: ServiceContext, end: Document, kvs_identity: Identity | None = None) -> Released:
-    """Record how the run has ended, and release the lock. The store must be that of ``kvs_identity``, if given."""
-    return Released.of(update_record(caller, context, end, "released", kvs_identity=kvs_identity))
+def release_service_lock(
+    caller: Caller, context: ServiceContext, changes: RecordDocument, kvs_identity: Identity | None = None
+) -> LockReleaseResult:
+    """Write the run's outcome into the service's record, and release the service's lock.
+
+    The store must be that of ``kvs_identity``, if given.
+    """
+    return LockReleaseResult.from_registered(
+        update_record(caller, context, changes, "released", kvs_identity=kvs_identity)
+    )
 
 
-def lock_arguments(context: ServiceContext) -> dict[str, Any]:
-    """The arguments that attribute an effect or a proof to this run and its lock."""
+def get_lock_arguments(context: ServiceContext) -> dict[str, Any]:
+    """Return the service, run id and lock epoch, as the arguments that tie an operation to this run."""
     return {"service": context.service, "run_id": context.run_id, "epoch": context.epoch}
 
 
-def seconds_down(context: ServiceContext) -> float:
-    """Seconds since the files were staged, when the window began."""
-    return time.time() - context.outage.down_since
+def get_outage_seconds(context: ServiceContext) -> float:
+    """Return for how many seconds the service has been down, counted from when all new files were staged."""
+    return time.time() - context.outage_context.down_since

@@ -15,7 +15,7 @@ from ..timelock.servers import in_order
 from .checks import migration, rollback, start_proofs
 from .checks.start_proofs import Evidence
 from .failure import decision, messages
-from .results import Lock
+from .results import LockResult
 
 
 def _fresh(params: dict) -> int:
@@ -27,8 +27,8 @@ def _evidence(params: dict) -> Evidence:
 
 
 def _nodes(_plan: ServicePlan, params: dict) -> dict:
-    proofs = migration.proofs_of_nodes(params["nodes"], params["results"])
-    migration.require_moved(next(iter(params["nodes"]), ""), params["moved"], params["later"])
+    proofs = migration.require_node_proofs(params["nodes"], params["results"])
+    migration.require_namespace_used(next(iter(params["nodes"]), ""), params["moved"], params["later"])
     return {"proofs": proofs}
 
 
@@ -40,22 +40,22 @@ def _uses_bound(plan: ServicePlan, params: dict) -> dict:
 
 
 def _bound(plan: ServicePlan, params: dict) -> dict:
-    ts = migration.ts_of(plan, params["store"], _fresh(params) if params["fresh_timestamp"] else None)
+    ts = migration.verify_handover_bound(plan, params["store"], _fresh(params) if params["fresh_timestamp"] else None)
     return {"ts": str(ts), "ts_above": str(ts + 1)}
 
 
 def _migrated_itself(plan: ServicePlan, params: dict) -> dict:
-    handover = migration.prove_migrated_itself(plan, params["store"], params["expected"], _fresh(params))
+    handover = migration.prove_client_migrated(plan, params["store"], params["expected"], _fresh(params))
     if params["log"] is not None:
-        migration.require_logged(plan, params["log"], params["log_before"], int(handover["ts"]))
+        migration.require_migration_logged(plan, params["log"], params["log_before"], int(handover["ts"]))
     return {"handover": handover}
 
 
 def _way(plan: ServicePlan, params: dict) -> dict:
     store, expected, raised = (params[key] or {} for key in ("store", "expected", "raised"))
-    lock = Lock.of(params["lock"])
+    lock = LockResult.from_registered(params["lock"])
     latest = raised if raised.get("failed") else store
-    return {"way": decision.decide_by_store(plan, lock, latest, expected, params["starts"])}
+    return {"way": decision.choose_recovery_by_store(plan, lock, latest, expected, params["starts"])}
 
 
 def _left(_plan: ServicePlan, params: dict) -> dict:
@@ -65,8 +65,8 @@ def _left(_plan: ServicePlan, params: dict) -> dict:
 
 
 def _retreat(plan: ServicePlan, params: dict) -> dict:
-    lock, planned = Lock.of(params["lock"]), plan if params["plan"] else None
-    return {"way": decision.decide_by_step(planned, lock, params["step"], get_procedure(params["direction"]))}
+    lock, planned = LockResult.from_registered(params["lock"]), plan if params["plan"] else None
+    return {"way": decision.choose_recovery_by_step(planned, lock, params["step"], get_procedure(params["direction"]))}
 
 
 def _given_back(plan: ServicePlan, params: dict) -> dict:
@@ -77,16 +77,16 @@ def _given_back(plan: ServicePlan, params: dict) -> dict:
 
 
 _CHECKS = {
-    "planned": lambda plan, _params: migration.require_planned(plan),
-    "timelock_above": lambda plan, params: migration.require_timelock_above(plan, _fresh(params)),
+    "planned": lambda plan, _params: migration.require_plan_not_refused(plan),
+    "timelock_above": lambda plan, params: migration.require_timelock_above_issued(plan, _fresh(params)),
     "nodes": _nodes,
-    "in_time": lambda plan, params: migration.require_within_limit(plan, params["elapsed"], params["limit"]),
+    "in_time": lambda plan, params: migration.require_outage_within_limit(plan, params["elapsed"], params["limit"]),
     "bound": _bound,
-    "young": lambda _plan, params: {"young": migration.are_young(params["proofs"], params["max_proof_age"])},
+    "young": lambda _plan, params: {"young": migration.are_proofs_recent(params["proofs"], params["max_proof_age"])},
     "handed_over": lambda plan, params: {
         "handover": migration.prove_handover(plan, params["store"], params["expected"], _fresh(params))
     },
-    "may_migrate_itself": lambda plan, params: migration.prove_may_migrate_itself(
+    "may_migrate_itself": lambda plan, params: migration.prove_client_may_migrate(
         plan, _evidence(params), params["expected"]
     )._asdict(),
     "migrated_itself": _migrated_itself,
@@ -104,7 +104,7 @@ _CHECKS = {
         plan, _evidence(params), plan.nodes, _fresh(params), params["earlier"], params["later"]
     )._asdict(),
     "other_servers": lambda _plan, params: {"other_servers": in_order(params["used"]) != in_order(params["servers"])},
-    "one_cluster": lambda _plan, params: migration.require_one_cluster(
+    "one_cluster": lambda _plan, params: migration.require_same_cluster(
         params["nodes"][0], params["used"], params["later"]
     ),
 }
@@ -148,7 +148,7 @@ ARGUMENT_SPEC = {
 @operation(ARGUMENT_SPEC)
 def handover_check(caller: Caller, **params: Any) -> Result:
     """Run the checks in ``that`` in order; see the module's RETURN. Raises the first Refusal."""
-    plan = ServicePlan.of(params["plan"])
+    plan = ServicePlan.from_result(params["plan"])
     found = {"changed": False}
     for name in params["that"]:
         # The plan names its repair itself. The other checks are told of it by an option.

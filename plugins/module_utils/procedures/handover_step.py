@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The module handover_step: one task of a service's coordinator."""
+"""The module handover_step, which runs one named step of a procedure for a service."""
 
 from __future__ import annotations
 
@@ -12,12 +12,12 @@ import traceback
 from ..refusal import Refusal
 from ..run.operation import Caller, Failed, Result
 from ..stores.interface import STORE_AWAY
-from .coordinator import Coordinator
-from .results import OF_NODES, StepResult
+from .coordinator import StepCaller
+from .results import NODE_RESULT_NAMES, StepResult
 from .step_input import StepInput
-from .table import TASKS, Task
+from .table import TASKS, StepTask
 
-FORMER_STEPS = {
+STEP_ALIASES = {
     "put_back": "decide",
     "let_back": "allow_restore",
     "leave": "record_recovery",
@@ -25,49 +25,56 @@ FORMER_STEPS = {
     "go_back": "check_restorable",
     "back_report": "abort_report",
 }
-"""The choices of ``step`` that earlier releases have offered, each with its present name."""
+"""The values of the option ``step`` from earlier releases, each mapped to its present name."""
 
-_OPTIONS = {
+_OPTION_BY_INPUT = {
     **{name: name for name in ("turn", "host_looks", "staged", "configured", "tried", "put_back", "lock", "forwarded")},
     **{name: name for name in ("invalidated", "restored", "read_back", "serving", "failure", "let_in", "released")},
     "context": "known", "offline": "stopped", "online": "started", "probed": "sights", "idle": "quiet", "bound": "read",
     "raised": "read_back", "first_start": "serving", "decision": "chosen",
 }  # fmt: skip
-"""The options that releases have offered, by the input that each gives. A new result needs none."""
+"""For each field of StepInput, the module option that overrides it. A new result needs no option."""
 
 ARGUMENT_SPEC = {
-    **{option: {"type": "dict"} for option in _OPTIONS.values()},
-    **{_OPTIONS[name]: {"type": "list", "elements": "dict"} for name in (*OF_NODES, "host_looks") if name in _OPTIONS},
+    **{option: {"type": "dict"} for option in _OPTION_BY_INPUT.values()},
+    **{
+        _OPTION_BY_INPUT[name]: {"type": "list", "elements": "dict"}
+        for name in (*NODE_RESULT_NAMES, "host_looks")
+        if name in _OPTION_BY_INPUT
+    },
     "turn": {"type": "int"},
-    "step": {"type": "str", "required": True, "choices": [*TASKS, *FORMER_STEPS]},
+    "step": {"type": "str", "required": True, "choices": [*TASKS, *STEP_ALIASES]},
 }
 
 
-def find_task(step: str) -> Task:
-    """Return the task for a choice of the option ``step``."""
-    return TASKS[FORMER_STEPS.get(step, step)]
+def find_task(step: str) -> StepTask:
+    """Return the coordinator's task for a value of the option ``step``, which may be an old alias."""
+    return TASKS[STEP_ALIASES.get(step, step)]
 
 
 def handover_step(options: Result, task_caller: Caller, registered: Result | None = None) -> Result:
-    """Take the step that the ``options`` name, and return its result. They override what the role ``registered``."""
+    """Run the step that the ``options`` name, and return its result; an exception becomes a failed result.
+
+    The options override what the role has ``registered``.
+    """
     task = find_task(options["step"])
-    caller = Coordinator(task_caller, task.effect)
+    caller = StepCaller(task_caller, task.effect)
     steady_seconds = 0.0
     try:
-        overrides = {name: options[option] for name, option in _OPTIONS.items() if option in options}
-        inputs = StepInput.of({**(registered or {}), **overrides})
+        overrides = {name: options[option] for name, option in _OPTION_BY_INPUT.items() if option in options}
+        inputs = StepInput.from_arguments({**(registered or {}), **overrides})
         steady_seconds = inputs.context.steady_seconds
         # A step that has failed for want of the store has waited for it already.
         caller.store_timeout = 0.0 if inputs.failure.code == STORE_AWAY else inputs.context.store_timeout
         caller.reconnect_seconds = float(inputs.context.session_wait)
-        result = (task.take(caller, inputs) or StepResult()).as_dict()
+        result = (task.function(caller, inputs) or StepResult()).as_dict()
     except Exception as error:
-        result = {**caller.so_far.filled_in(), **_failure(options["step"], error)}
-    more = {key: value for key, value in (("step", caller.part_of), ("diff", caller.diffs)) if value}
-    return {**result, **more, "ended": time.time(), "steady_seconds": steady_seconds, "changed": caller.changed}
+        result = {**caller.result_so_far.get_non_default_fields(), **_build_failure_result(options["step"], error)}
+    extras = {key: value for key, value in (("step", caller.attributed_step), ("diff", caller.diffs)) if value}
+    return {**result, **extras, "ended": time.time(), "steady_seconds": steady_seconds, "changed": caller.changed}
 
 
-def _failure(step: str, error: Exception) -> Result:
+def _build_failure_result(step: str, error: Exception) -> Result:
     if isinstance(error, Failed):
         return error.result
     if isinstance(error, Refusal):

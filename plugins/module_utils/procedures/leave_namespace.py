@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""How a rollback and a rename leave a namespace. Unlike a bound it cannot be invalidated, so it must be idle."""
+"""Proves that a TimeLock namespace is idle, before a rollback or a rename moves the service off it.
+
+Unlike a store's bound, a namespace cannot be invalidated.
+"""
 
 from __future__ import annotations
 
@@ -11,103 +14,125 @@ from typing import Any
 from ..operations.timestamp_info import timestamp_info
 from ..planning.checks.numbers import highest_of_rename
 from ..run.operation import Result
-from ..timelock.cluster import clocks_ahead, is_idle
-from .checks.migration import are_young
-from .coordinator import Coordinator, ask_timelock, lock_arguments, prove_alone, update_record
-from .results import Idle
-from .standing import first_failure, leave_for_goal, prove_gone, sides_to_record, starts_at_goal
+from ..timelock.cluster import get_clock_offsets, is_namespace_idle
+from .checks.migration import are_proofs_recent
+from .coordinator import StepCaller, get_lock_arguments, prove_no_other_sessions, query_timelock, update_record
+from .node_progress import (
+    build_sources_update,
+    build_target_sources_update,
+    choose_nodes_to_start,
+    find_first_node_failure,
+    prove_nodes_stopped,
+)
+from .results import IdlePeriod
 from .step_input import ServiceContext, StepInput
 
 
-def quiet_stop(caller: Coordinator, inputs: StepInput) -> Idle:
-    """Prove that no client uses the store or takes timestamps from TimeLock once all nodes are gone.
+def quiet_stop(caller: StepCaller, inputs: StepInput) -> IdlePeriod:
+    """Prove that all nodes have stopped, and that no other client uses the store or takes TimeLock's timestamps.
 
-    The idle period ends here, so that an idle client too is found while the service can still be restored. A
-    step that is taken again goes on with the period.
+    The idle period ends here, so that an idle client too is found while the service can still be restored. A step that
+    is taken again goes on with the period.
     """
-    context, idle = inputs.context, caller.begin(Idle(nodes=inputs.idle.nodes))
-    gone = prove_gone(inputs)
+    context, idle = inputs.context, caller.track_result(IdlePeriod(nodes=inputs.idle.nodes))
+    stop_proofs = prove_nodes_stopped(inputs)
     began = inputs.idle if inputs.idle.succeeded else _begin_idle_period(caller, context)
-    idle.written, idle.proofs = began.written, gone + prove_alone(caller, inputs)
+    idle.written, idle.proofs = began.written, stop_proofs + prove_no_other_sessions(caller, inputs)
     # A busy client does not cost the whole period.
-    idle.left = ask_old_namespace(caller, context, quiet_since=began.left, quiet_seconds=0)
-    idle.nodes = _nodes_to_configure(inputs)
+    idle.left = query_old_namespace(caller, context, quiet_since=began.left, quiet_seconds=0)
+    idle.nodes = _choose_nodes_to_configure(inputs)
     # A rollback gives the nodes their files next. A rename does so after its read back.
-    changes = leave_for_goal(inputs) if context.procedure.reactivates_bound else sides_to_record(inputs)
+    changes = (
+        build_target_sources_update(inputs) if context.procedure.reactivates_bound else build_sources_update(inputs)
+    )
     update_record(caller, context, changes)
     idle.left = take_last_timestamp(caller, context, idle)
-    idle.young = are_young(idle.proofs, context.max_proof_age)
+    idle.young = are_proofs_recent(idle.proofs, context.max_proof_age)
     return idle
 
 
-def _nodes_to_configure(inputs: StepInput) -> list[str]:
-    """Refuses if nodes have failed and too few are left, while the service can still be restored."""
-    starts = starts_at_goal(inputs)
-    if not starts.now and (failure := first_failure(inputs, ())):
+def _choose_nodes_to_configure(inputs: StepInput) -> list[str]:
+    """Return the nodes that may get their new configuration now; refuse if failures have left too few.
+
+    At this point the service can still be restored.
+    """
+    starts = choose_nodes_to_start(inputs)
+    if not starts.now and (failure := find_first_node_failure(inputs, ())):
         raise failure
     return starts.now
 
 
-def _begin_idle_period(caller: Coordinator, context: ServiceContext) -> Idle:
-    """A period that is under way counts if it has watched all that must be watched now, with no node serving.
+def _begin_idle_period(caller: StepCaller, context: ServiceContext) -> IdlePeriod:
+    """Begin a period in which the old namespace must stay unused, or continue a valid one that is under way.
+
+    A period that is under way counts if it has watched all that must be watched now, with no node serving.
 
     A forgotten client may get work only once the others are down.
     """
-    answer = ask_old_namespace(caller, context)
-    period = idle_period(context, answer)
-    if set(context.plan.up.values()) <= {False} and (period.written or not context.outage.may_miss_clients):
+    answer = query_old_namespace(caller, context)
+    period = extend_idle_period(context, answer)
+    if set(context.plan.up.values()) <= {False} and (period.written or not context.outage_context.may_miss_clients):
         return period
-    written = read_store_to_watch(caller, context, answer) if context.outage.may_miss_clients else None
-    return Idle(left=answer, written=written)
+    written = read_store_and_writes(caller, context, answer) if context.outage_context.may_miss_clients else None
+    return IdlePeriod(left=answer, written=written)
 
 
-def idle_period(context: ServiceContext, answer: Result | None) -> Idle:
-    """The idle period up to TimeLock's ``answer``. It began at the run's earlier one, if nobody took a timestamp since.
+def extend_idle_period(context: ServiceContext, answer: Result | None) -> IdlePeriod:
+    """Extend the namespace's idle period up to TimeLock's ``answer``, or restart it if a client took a timestamp.
 
     So the period can pass during a start that fails.
     """
-    earlier = Idle.of(context.idle)
-    if answer and earlier.left and is_idle(earlier.left, answer):
-        return Idle(left={**answer, "quiet_from": earlier.left["quiet_from"]}, written=earlier.written)
-    return Idle(left=answer)
+    earlier = IdlePeriod.from_registered(context.idle)
+    if answer and earlier.left and is_namespace_idle(earlier.left, answer):
+        return IdlePeriod(left={**answer, "quiet_from": earlier.left["quiet_from"]}, written=earlier.written)
+    return IdlePeriod(left=answer)
 
 
-def read_store_to_watch(caller: Coordinator, context: ServiceContext, answer: Result | None) -> Result:
-    """The store, with what clients have written if it may not show them all. TimeLock's ``answer`` has its clocks."""
-    if not context.outage.may_miss_clients:
+def read_store_and_writes(caller: StepCaller, context: ServiceContext, answer: Result | None) -> Result:
+    """Read the store's state, and also the clients' latest writes if its sessions may not show every client.
+
+    TimeLock's ``answer`` has the offsets of its servers' clocks.
+    """
+    if not context.outage_context.may_miss_clients:
         return timestamp_info(caller, kvs=context.kvs)
-    ahead = list(clocks_ahead(answer).values()) if answer else []
+    ahead = list(get_clock_offsets(answer).values()) if answer else []
     return timestamp_info(caller, kvs=context.kvs, written=True, clocks_ahead=ahead)
 
 
-def idle_from_now(answer: Result, store: Result) -> Result:
-    """The idle period that begins before the first start, for a rollback after it."""
-    return Idle(left=answer, written=store if "written_lately" in store else None).as_dict()
+def build_new_idle_period(answer: Result, store: Result) -> Result:
+    """Return an idle period that begins now, before the first node starts, for a later rollback to continue."""
+    return IdlePeriod(left=answer, written=store if "written_lately" in store else None).as_dict()
 
 
-def ask_old_namespace(caller: Coordinator, context: ServiceContext, **more: Any) -> Result | None:
-    """The namespace that the service leaves, with a fresh timestamp; None where TimeLock is lost, and not asked."""
+def query_old_namespace(caller: StepCaller, context: ServiceContext, **options: Any) -> Result | None:
+    """Take a fresh timestamp from the namespace that the service leaves; return None if TimeLock is lost.
+
+    The result is that of timelock_info. A lost TimeLock is not asked.
+    """
     if context.plan.highest_issued is not None:
         return None
-    proved_for = {"kvs_identity": context.plan.identity, **lock_arguments(context)}
-    return ask_timelock(caller, context, context.left_namespace, **proved_for, **more)
+    proved_for = {"kvs_identity": context.plan.identity, **get_lock_arguments(context)}
+    return query_timelock(caller, context, context.left_namespace, **proved_for, **options)
 
 
-def take_last_timestamp(caller: Coordinator, context: ServiceContext, idle: Idle) -> Result | None:
-    """The old namespace's last timestamp, taken after the idle period. All that it issued before are lower."""
-    last = ask_old_namespace(caller, context, quiet_since=idle.left, quiet_seconds=context.outage.quiet_wait)
-    if last and context.outage.may_miss_clients:
+def take_last_timestamp(caller: StepCaller, context: ServiceContext, idle: IdlePeriod) -> Result | None:
+    """Wait out the idle period, then take a last timestamp from the old namespace, above all that it has issued."""
+    last = query_old_namespace(caller, context, quiet_since=idle.left, quiet_seconds=context.outage_context.quiet_wait)
+    if last and context.outage_context.may_miss_clients:
         timestamp_info(caller, kvs=context.kvs, written_before=idle.written)
     return last
 
 
-def highest_issued(context: ServiceContext, last: Result | None) -> int:
-    """The highest timestamp that TimeLock gave out: the ``last`` one, or else the number that its operator names."""
+def get_highest_issued(context: ServiceContext, last: Result | None) -> int:
+    """Return the highest timestamp that TimeLock issued: the ``last`` one, or the plan's if TimeLock is lost."""
     return last["fresh_timestamp"] if last else int(str(context.plan.highest_issued))
 
 
-def highest_of_namespaces(caller: Coordinator, context: ServiceContext, left: int) -> int:
-    """Return the timestamp of the namespace that is ``left``, or a higher one of the other that a rename has used."""
+def fetch_highest_across_namespaces(caller: StepCaller, context: ServiceContext, left: int) -> int:
+    """Return the higher of the old namespace's timestamp ``left`` and a fresh one of the new, if a rename used that.
+
+    A ``left`` that is not above the store's backup is returned as it is, since that namespace has lost its data.
+    """
     if not context.plan.may_be_renamed:
         return left
-    return highest_of_rename(left, ask_timelock(caller, context)["fresh_timestamp"], context.plan.backup)
+    return highest_of_rename(left, query_timelock(caller, context)["fresh_timestamp"], context.plan.backup)

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The step with which every procedure begins: take the lock, record the intent, and see the new files staged."""
+"""The first step of every procedure: take the lock, record the intent, and check that the new files are staged."""
 
 from __future__ import annotations
 
@@ -11,43 +11,53 @@ import time
 from ..operations.kvs_sessions_info import kvs_sessions_info
 from ..operations.timestamp_info import timestamp_info
 from ..operations.timestamp_trial import timestamp_trial
+from ..planning.action_plan import RESTORE_NODES
 from ..planning.checks.client_migration import AUTOMATED
-from ..planning.checks.second_service import SECOND_SERVICE
-from ..planning.course import GO_BACK
+from ..planning.checks.second_service import SECOND_SERVICE_CODE
 from ..planning.service_plan import ServicePlan
 from ..stores.clients.sessions import HOSTS
 from ..stores.interface import INVALIDATE, LET_IN, OPEN, RESTORE, SHUT_OUT
-from ..stores.record import Document
+from ..stores.record import RecordDocument
 from ..timelock.servers import in_order
-from .checks.migration import require_planned, require_timelock_above
+from .checks.migration import require_plan_not_refused, require_timelock_above_issued
 from .checks.rollback import require_same_procedure
-from .coordinator import Coordinator, ask_timelock, update_record
-from .leave_namespace import highest_of_namespaces, idle_period
-from .results import AllStaged, Intent, Lock
-from .rolling import prepare_list
-from .standing import leave_for_goal, proofs_of, sides_at_lock, sides_to_record, taking_part
-from .step_input import Part, ServiceContext, StepInput
+from .coordinator import StepCaller, query_timelock, update_record
+from .leave_namespace import extend_idle_period, fetch_highest_across_namespaces
+from .node_progress import (
+    build_planned_sources,
+    build_sources_update,
+    build_target_sources_update,
+    exclude_dropped_nodes,
+    require_task_proofs,
+)
+from .results import AllStagedResult, LockResult, PrepareResult
+from .rolling import prepare_server_list_change
+from .step_input import NodeAssignment, ServiceContext, StepInput
 
 
-def lock(caller: Coordinator, inputs: StepInput) -> Lock:
-    """Take the service's lock, unless the plan that was just made anew refuses anything."""
+def lock(caller: StepCaller, inputs: StepInput) -> LockResult:
+    """Take the service's lock in its database record, unless the service's fresh plan has a refusal."""
     context, record = inputs.context, inputs.plan.record or {}
-    require_planned(inputs.plan)
-    _require_others_gone(caller, context)
+    require_plan_not_refused(inputs.plan)
+    _require_no_blocking_sessions(caller, context)
     # A rolling restart on TimeLock needs no proof before it starts a node, even one that was held.
-    sides = leave_for_goal(inputs)["sides"] if context.procedure.keeps_namespace else sides_at_lock(inputs.plan)
+    sources = (
+        build_target_sources_update(inputs)["sides"]
+        if context.procedure.keeps_namespace
+        else build_planned_sources(inputs.plan)
+    )
     taken = update_record(
         caller, context, {}, "taken", take_over=context.take_over, obeyed_epoch=context.obeyed_epoch,
-        planned_epoch=record.get("epoch", 0), sides=sides, planned_sides=record.get("sides"),
+        planned_epoch=record.get("epoch", 0), sides=sources, planned_sides=record.get("sides"),
     )  # fmt: skip
-    return Lock.of(taken)
+    return LockResult.from_registered(taken)
 
 
-def _require_others_gone(caller: Coordinator, context: ServiceContext) -> None:
-    """Refuse while the nodes still serve, if sessions or locks of others that the plan has found do not go."""
+def _require_no_blocking_sessions(caller: StepCaller, context: ServiceContext) -> None:
+    """Refuse, before any node stops, if other clients' sessions or locks that the plan has found do not end."""
     in_the_way: dict[str, object] = {
-        what: [one for one in ones if one["user"] not in context.logins_in_wave]
-        for what, ones in context.plan.in_the_way.items()
+        kind: [session for session in sessions if session["user"] not in context.logins_in_wave]
+        for kind, sessions in context.plan.in_the_way.items()
     }
     if any(in_the_way.values()):
         kvs_sessions_info(
@@ -56,51 +66,62 @@ def _require_others_gone(caller: Coordinator, context: ServiceContext) -> None:
         )  # fmt: skip
 
 
-def prepare(caller: Coordinator, inputs: StepInput) -> Intent:
-    """Record the intent, try the store and TimeLock, and give the nodes their ``parts``."""
-    context, intent = inputs.context, caller.begin(Intent())
+def prepare(caller: StepCaller, inputs: StepInput) -> PrepareResult:
+    """Record the run's intent, run preflight checks on the store and TimeLock, and assign each node its ``parts``."""
+    context, intent = inputs.context, caller.track_result(PrepareResult())
     if not inputs.plan.turns_around:
         require_same_procedure(inputs.lock.document, context.direction)
-    if inputs.plan.todo == GO_BACK:
-        _prepare_to_go_back(caller, inputs, intent)
+    if inputs.plan.todo == RESTORE_NODES:
+        _prepare_abort(caller, inputs, intent)
     else:
-        (prepare_list if context.procedure.keeps_namespace else _prepare_outage)(caller, inputs, intent)
-    intent.parts = {node: _part_of(node, context)._asdict() for node in context.nodes}
+        (prepare_server_list_change if context.procedure.keeps_namespace else _prepare_outage)(caller, inputs, intent)
+    intent.parts = {node: _build_node_assignment(node, context)._asdict() for node in context.nodes}
     return intent
 
 
-def _prepare_to_go_back(caller: Coordinator, inputs: StepInput, intent: Intent) -> None:
-    """The intent on record stays that of the unfinished run. The namespace that a service is to stay on is checked."""
+def _prepare_abort(caller: StepCaller, inputs: StepInput, intent: PrepareResult) -> None:
+    """Mark the unfinished run as aborted in the record, and check the namespace that the service is to stay on.
+
+    The intent on record stays that of the unfinished run.
+    """
     context = inputs.context
-    changes: Document = {"aborted": True, **_bound_before(inputs.plan), **sides_to_record(inputs)}
-    changes.update(_fenced_service(context))
+    changes: RecordDocument = {
+        "aborted": True,
+        **_build_initial_bound_update(inputs.plan),
+        **build_sources_update(inputs),
+    }
+    changes.update(_build_fenced_service_update(context))
     intent.document = update_record(caller, context, {} if context.procedure.keeps_namespace else changes)["document"]
     if context.procedure.leaves_namespace:
-        require_timelock_above(inputs.plan, ask_timelock(caller, context, context.left_namespace)["fresh_timestamp"])
+        require_timelock_above_issued(
+            inputs.plan, query_timelock(caller, context, context.left_namespace)["fresh_timestamp"]
+        )
 
 
-def _prepare_outage(caller: Coordinator, inputs: StepInput, intent: Intent) -> None:
-    """TimeLock creates a namespace on the first request, so the record must show that a leftover one is this service's.
+def _prepare_outage(caller: StepCaller, inputs: StepInput, intent: PrepareResult) -> None:
+    """Record the intent of a run that stops the service, and run the preflight checks on the store and TimeLock.
+
+    TimeLock creates a namespace on the first request, so the record must show that a leftover one is this service's.
 
     A rehearsal asks TimeLock nothing, and so claims no namespace.
     """
     context, plan = inputs.context, inputs.plan
-    sides = sides_to_record(inputs, (node for turn in plan.turns for node in turn), context.origin)
-    intent.document = update_record(caller, context, {**_intent(context), **sides})["document"]
+    sources = build_sources_update(inputs, (node for turn in plan.turns for node in turn), context.original_source)
+    intent.document = update_record(caller, context, {**_build_intent_record(context), **sources})["document"]
     if context.procedure.changes_bound:
-        _try_the_store(caller, context)
+        _run_store_preflight(caller, context)
     if plan.rehearsal:
         return
     if plan.highest_issued is None:
-        answer = ask_timelock(caller, context, context.left_namespace)
-        require_timelock_above(plan, highest_of_namespaces(caller, context, answer["fresh_timestamp"]))
-        intent.idle = idle_period(context, answer).as_dict()
+        answer = query_timelock(caller, context, context.left_namespace)
+        require_timelock_above_issued(plan, fetch_highest_across_namespaces(caller, context, answer["fresh_timestamp"]))
+        intent.idle = extend_idle_period(context, answer).as_dict()
     if context.procedure.enters_new_namespace:
-        ask_timelock(caller, context)
+        query_timelock(caller, context)
 
 
-def _try_the_store(caller: Coordinator, context: ServiceContext) -> None:
-    """Refuse if the store rejects what the run cannot do without, and warn if it rejects what the run may need."""
+def _run_store_preflight(caller: StepCaller, context: ServiceContext) -> None:
+    """Test the run's database changes in advance: refuse if a required one is rejected, and warn of any other."""
     plan, kvs = context.plan, context.kvs
     rollback = [RESTORE, LET_IN, *([OPEN] if context.reverse_opens_store else [])]
     by_client = context.procedure.starts_embedded and plan.migration == AUTOMATED
@@ -124,10 +145,10 @@ def _try_the_store(caller: Coordinator, context: ServiceContext) -> None:
     )  # fmt: skip
 
 
-def _intent(context: ServiceContext) -> Document:
-    """What the record says of a run that has begun."""
+def _build_intent_record(context: ServiceContext) -> RecordDocument:
+    """Return the fields that mark a run as begun in the service's record, with what it intends to do."""
     plan = context.plan
-    claimed: Document = {"namespace": context.left_namespace, "servers": context.timelock["servers"]}
+    claimed: RecordDocument = {"namespace": context.left_namespace, "servers": context.timelock["servers"]}
     return {
         "unfinished": True,
         "aborted": False,
@@ -135,12 +156,12 @@ def _intent(context: ServiceContext) -> Document:
         "service": context.service,
         "nodes": plan.nodes,
         "identity": plan.identity,
-        **_bound_before(plan),
-        "sessions_seen": [*plan.sessions_seen, *_unlisted_with_sessions(plan)],
+        **_build_initial_bound_update(plan),
+        "sessions_seen": [*plan.sessions_seen, *_list_removed_nodes_with_sessions(plan)],
         "sessions_recalled": plan.sessions_recalled,
         "pooler": plan.view.get("pooler"),
         "fence": plan.fence,
-        **_fenced_service(context),
+        **_build_fenced_service_update(context),
         "own_migration": plan.own_begun,
         "task_files": plan.task_files,
         "repair": plan.repair,
@@ -150,57 +171,64 @@ def _intent(context: ServiceContext) -> Document:
         "renames_back": bool(plan.renames_back),
         "highest_issued": plan.highest_issued,
         "highest_proved": plan.highest_proved,
-        **(Document() if plan.rehearsal else claimed),
+        **(RecordDocument() if plan.rehearsal else claimed),
     }
 
 
-def _unlisted_with_sessions(plan: ServicePlan) -> list[str]:
+def _list_removed_nodes_with_sessions(plan: ServicePlan) -> list[str]:
     """Return the nodes on record that have left the inventory, and whose sessions an earlier run has seen."""
     seen = (plan.record or {}).get("sessions_seen", ())
     return [name for name in seen if name in plan.sides and name not in plan.nodes]
 
 
-def _fenced_service(context: ServiceContext) -> Document:
-    """Return the change of the record for a second timestamp service that the fence is to shut out, or has."""
+def _build_fenced_service_update(context: ServiceContext) -> RecordDocument:
+    """Return the record update that notes or clears a second timestamp service which the fence shuts out."""
     plan = context.plan
-    if found := next((one["found"] for one in plan.drifted if one["code"] == SECOND_SERVICE), None):
+    if found := next((finding["found"] for finding in plan.drifted if finding["code"] == SECOND_SERVICE_CODE), None):
         return {"fenced_service": found}
     # The plan lets the old login in again only if the operator says that this service has ended.
-    lets_in = context.procedure.reactivates_bound or (context.procedure.may_fence and plan.todo == GO_BACK)
+    lets_in = context.procedure.reactivates_bound or (context.procedure.may_fence and plan.todo == RESTORE_NODES)
     return {"fenced_service": None} if (plan.record or {}).get("fenced_service") and (lets_in or not plan.fence) else {}
 
 
-def _bound_before(plan: ServicePlan) -> Document:
+def _build_initial_bound_update(plan: ServicePlan) -> RecordDocument:
     return {"bound_before": None if plan.bound is None else str(plan.bound)}
 
 
-def _part_of(node: str, context: ServiceContext) -> Part:
+def _build_node_assignment(node: str, context: ServiceContext) -> NodeAssignment:
     plan = context.plan
-    goes_on = plan.todo != GO_BACK
-    return Part(
-        run=context.run, stops=node in plan.nodes_to_stop, stages=node in _nodes_to_stage(plan),
+    goes_on = plan.todo != RESTORE_NODES
+    return NodeAssignment(
+        run=context.run, stops=node in plan.nodes_to_stop, stages=node in _list_nodes_to_stage(plan),
         is_accounted_for=node in plan.accounted_for, anew=node in plan.corrected,
-        new_list=_gets_new_list(node, context), has_stop_hook=context.has_stop_hook, fenced=goes_on and context.fenced,
+        new_list=_needs_new_server_list(node, context), has_stop_hook=context.has_stop_hook,
+        fenced=goes_on and context.fenced,
         watches_store=goes_on and (context.fenced or context.view["kind"] == HOSTS),
         siblings=plan.siblings.get(node, []),
     )  # fmt: skip
 
 
-def _gets_new_list(node: str, context: ServiceContext) -> bool:
-    """Return whether the run brings a list, or is a migration that starts a node which was held with another one."""
+def _needs_new_server_list(node: str, context: ServiceContext) -> bool:
+    """Return whether the node's TimeLock configuration is to get the inventory's list of servers.
+
+    That is so if the run changes the list, or is a migration that starts a node which was held with another list.
+    """
     used = context.plan.used_servers.get(node)
     has_another = used is not None and in_order(list(used)) != in_order(context.timelock["servers"])
     is_taken_along = context.procedure.starts_embedded and node not in context.plan.corrected
     return context.procedure.keeps_namespace or (is_taken_along and has_another)
 
 
-def _nodes_to_stage(plan: ServicePlan) -> list[str]:
-    """Before any is restored, all nodes stage: each then obeys this run, and shows that it is as it was planned."""
-    nodes = plan.nodes if plan.todo == GO_BACK and plan.resuming else [*plan.nodes_to_stop, *plan.in_place]
+def _list_nodes_to_stage(plan: ServicePlan) -> list[str]:
+    """Return the nodes on which a new configuration file is staged.
+
+    Before any node is restored, all nodes stage: each then obeys this run, and shows that it is as it was planned.
+    """
+    nodes = plan.nodes if plan.todo == RESTORE_NODES and plan.resuming else [*plan.nodes_to_stop, *plan.in_place]
     return [node for node in nodes if node not in plan.nodes_left_out]
 
 
-def staged(caller: Coordinator, inputs: StepInput) -> AllStaged:
-    """Require that every node has its new file staged. The outage counts from this moment."""
-    proofs_of(inputs, taking_part(inputs, _nodes_to_stage(inputs.plan)), inputs.staged)
-    return AllStaged(at=time.time())
+def staged(caller: StepCaller, inputs: StepInput) -> AllStagedResult:
+    """Refuse unless every node has staged its new configuration file; return the time from which the outage counts."""
+    require_task_proofs(inputs, exclude_dropped_nodes(inputs, _list_nodes_to_stage(inputs.plan)), inputs.staged)
+    return AllStagedResult(at=time.time())

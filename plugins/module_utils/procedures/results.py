@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What each step returns, and the one name by which tasks register it and later steps read it.
+"""The result classes of the steps, and the variable name under which Ansible registers each result.
 
 The fields of a result are the keys of handover_step's RETURN, which explains them.
 """
@@ -14,17 +14,17 @@ from dataclasses import dataclass, field, fields
 from typing import Any, Mapping, TypeVar, get_type_hints
 
 from ..run.operation import Result
-from ..stores.record import Document, Holder
+from ..stores.record import RecordDocument, RunLockHolder
 
 SomeResult = TypeVar("SomeResult", bound="StepResult")
 
-Variables = Mapping[str, Any]
-"""The variables of a host, with what its tasks have registered."""
+HostVariables = Mapping[str, Any]
+"""The Ansible variables of one host, including the results that its tasks have registered."""
 
 
 @dataclass
 class StepResult:
-    """The result of a step. Between two tasks, Ansible carries it as a dictionary.
+    """The base class of the results of steps, which Ansible carries between tasks as dictionaries.
 
     ``succeeded`` and ``failed`` say how the task has ended. Both are false if it has not run.
     """
@@ -33,54 +33,60 @@ class StepResult:
     failed = False
 
     @classmethod
-    def of(cls: type[SomeResult], registered: Result | None) -> SomeResult:
-        """Return the result as far as the step has come. All fields have their defaults if it was not taken."""
-        registered, names = registered or {}, {one.name for one in fields(cls)}
+    def from_registered(cls: type[SomeResult], registered: Result | None) -> SomeResult:
+        """Build the result from a task's registered dictionary. All fields have their defaults if it has not run."""
+        registered, names = registered or {}, {spec.name for spec in fields(cls)}
         result = cls(**{key: value for key, value in registered.items() if key in names})
         result.failed = bool(registered.get("failed"))
         result.succeeded = bool(registered) and not (result.failed or registered.get("skipped"))
         return result
 
     def as_dict(self) -> Result:
-        """Return all fields, as the task registers them."""
-        return {one.name: getattr(self, one.name) for one in fields(type(self))}
+        """Return all fields as the dictionary that the Ansible task registers."""
+        return {spec.name: getattr(self, spec.name) for spec in fields(type(self))}
 
-    def filled_in(self) -> Result:
-        """Return the fields that a step has set before it failed."""
+    def get_non_default_fields(self) -> Result:
+        """Return the fields that differ from their defaults, which are those that a step set before it failed."""
         defaults = type(self)().as_dict()
         return {key: value for key, value in self.as_dict().items() if value != defaults[key]}
 
 
 @dataclass
-class Lock(StepResult):
+class LockResult(StepResult):
     epoch: int = 0
-    holder: Holder = field(default_factory=Holder)
-    document: Document = field(default_factory=Document)
+    holder: RunLockHolder = field(default_factory=RunLockHolder)
+    document: RecordDocument = field(default_factory=RecordDocument)
 
 
 @dataclass
-class Intent(StepResult):
-    document: Document = field(default_factory=Document)
+class PrepareResult(StepResult):
+    document: RecordDocument = field(default_factory=RecordDocument)
     parts: dict[str, Result] = field(default_factory=dict)
     idle: Result | None = None
 
 
 @dataclass
-class AllStaged(StepResult):
+class AllStagedResult(StepResult):
     at: float = 0.0
 
 
 @dataclass
 class NodeProofs(StepResult):
-    """That every node is gone, or serves. ``young``: whether the proofs will still count at the next effect."""
+    """A step's result with the proofs that every node has stopped, or that every node serves.
+
+    ``young`` is whether the proofs will still be valid at the next effect.
+    """
 
     proofs: list[Result] = field(default_factory=list)
     young: bool = True
 
 
 @dataclass
-class Bound(StepResult):
-    """TS: the store's bound after the stop, or in a rename the last timestamp of the namespace that is ``left``."""
+class HandoverBound(StepResult):
+    """The handover bound (TS), which no timestamp that was issued so far exceeds.
+
+    It is the store's bound after the stop, or in a rename the last timestamp of the namespace that is ``left``.
+    """
 
     ts: str = ""
     ts_above: str = ""
@@ -90,21 +96,21 @@ class Bound(StepResult):
 
 
 @dataclass
-class Forwarded(StepResult):
+class FastForwardResult(StepResult):
     fresh_timestamp: int | None = None
     timelock_proof: Result | None = None
     young: bool = True
 
 
 @dataclass
-class Invalidated(StepResult):
+class InvalidationResult(StepResult):
     proofs: list[Result] = field(default_factory=list)
     accepted_unproven: str | None = None
 
 
 @dataclass
-class ReadBack(StepResult):
-    """The store and TimeLock, as they were read last before the first ``nodes`` start."""
+class ReadBackResult(StepResult):
+    """The state of the store and of TimeLock, as last read before the first ``nodes`` start."""
 
     nodes: list[str] = field(default_factory=list)
     store: Result = field(default_factory=dict)
@@ -117,18 +123,22 @@ class ReadBack(StepResult):
 
 
 @dataclass
-class ReadBackWithHandover(ReadBack):
+class ReadBackWithHandover(ReadBackResult):
     handover: Result = field(default_factory=dict)
 
 
 @dataclass
-class ReadBackWithFirstHandover(ReadBack):
+class ClientMigrationReadBack(ReadBackResult):
     first_handover: Result = field(default_factory=dict)
 
 
 @dataclass
-class FirstStart(StepResult):
-    """The ``starts`` so far. If one serves, ``nodes`` are the others to start; if none does, ``next`` are tried."""
+class FirstStartResult(StepResult):
+    """The outcome of starting the first nodes with the new configuration, and which nodes to start next.
+
+    ``starts`` are the results so far. If one node serves, ``nodes`` are the others to start; if none does, ``next`` are
+    tried.
+    """
 
     starts: dict[str, Result] = field(default_factory=dict)
     nodes: list[str] = field(default_factory=list)
@@ -142,15 +152,16 @@ class FirstStart(StepResult):
 
 
 @dataclass
-class Released(StepResult):
+class LockReleaseResult(StepResult):
     epoch: int = 0
     ended: float = 0.0
 
 
 @dataclass
-class Idle(NodeProofs):
-    """That nobody uses the namespace that is ``left``, and that no client has ``written`` to the store.
+class IdlePeriod(NodeProofs):
+    """The evidence that nobody uses the TimeLock namespace that the service leaves, or writes to its store.
 
+    ``left`` is TimeLock's answer for that namespace, and ``written`` the store with its clients' latest writes.
     ``nodes`` may get their new file.
     """
 
@@ -158,22 +169,22 @@ class Idle(NodeProofs):
     left: Result | None = None
     written: Result | None = None
 
-    def proved(self) -> Idle:
-        """Return this result, provided that its step has succeeded."""
+    def require_proved(self) -> IdlePeriod:
+        """Return this result, or raise ValueError if the step that proves the namespace idle has not succeeded."""
         if not self.succeeded:
             raise ValueError("The namespace that the service leaves is not proved to be idle.")
         return self
 
 
 @dataclass
-class Restored(StepResult):
+class BoundReactivationResult(StepResult):
     bound: int | None = None
     configured: list[Result] = field(default_factory=list)
     accepted_unproven: str | None = None
 
 
 @dataclass
-class Raised(StepResult):
+class BoundRaiseResult(StepResult):
     nodes: list[str] = field(default_factory=list)
     bound: str = ""
     set_to: str = ""
@@ -184,18 +195,18 @@ class Raised(StepResult):
 
 
 @dataclass
-class Opened(StepResult):
+class StoreOpenResult(StepResult):
     accepted_unproven: str | None = None
 
 
 @dataclass
-class GrantedTurn(StepResult):
+class RestartTurnResult(StepResult):
     turn: int = 0
 
 
 @dataclass
-class Failure(StepResult):
-    """The step that has failed. ``fate_unknown``: whether its effect may still happen."""
+class StepFailure(StepResult):
+    """The name and refusal code of the step that has failed, and whether its change may still take effect."""
 
     step: str = ""
     code: str = ""
@@ -203,8 +214,11 @@ class Failure(StepResult):
 
 
 @dataclass
-class Decision(StepResult):
-    """``way`` is one of failure/decision.py. ``nodes`` are restored; with ``turns_back`` the run rolls back."""
+class RecoveryDecision(StepResult):
+    """The decision on how to recover a service after a failed step: restore it, roll it back, or leave it held.
+
+    ``way`` is a constant of failure/decision.py. ``nodes`` are restored; with ``turns_back`` the run rolls back.
+    """
 
     way: str = ""
     nodes: list[str] = field(default_factory=list)
@@ -213,8 +227,11 @@ class Decision(StepResult):
 
 
 @dataclass
-class Recovery(StepResult):
-    """How a failed service was left. Only the last reading says which nodes are ``serving``."""
+class RecoveryOutcome(StepResult):
+    """The state in which a failed service was left after the recovery, with the message for the operator.
+
+    Only the run's last reading says which nodes are ``serving``.
+    """
 
     way: str = ""
     as_it_was: bool = False
@@ -228,37 +245,43 @@ class Recovery(StepResult):
 
 @dataclass
 class CoordinatorResults:
-    """The results that the coordinator registers. ``register: timelock_bound`` is read as ``inputs.bound``."""
+    """The results of all steps, as registered on the service's coordinator node.
 
-    lock: Lock
-    intent: Intent
-    all_staged: AllStaged
+    ``register: timelock_bound`` is read as ``inputs.bound``.
+    """
+
+    lock: LockResult
+    intent: PrepareResult
+    all_staged: AllStagedResult
     gone: NodeProofs
-    bound: Bound
-    forwarded: Forwarded
-    invalidated: Invalidated
-    invalidated_instead: Invalidated
-    """By the run, in the place of a client that was to do it."""
-    read_back: ReadBack
-    first_start: FirstStart
+    bound: HandoverBound
+    forwarded: FastForwardResult
+    invalidated: InvalidationResult
+    invalidated_instead: InvalidationResult
+    """The invalidation that the run made on behalf of an AtlasDB client that was to make it."""
+    read_back: ReadBackResult
+    first_start: FirstStartResult
     client_migration: StepResult
-    """Of handover_check: that a client has migrated itself as the run would have."""
-    idle: Idle
-    restored: Restored
-    raised: Raised
+    """The result of handover_check's verification that an AtlasDB client has migrated itself correctly."""
+    idle: IdlePeriod
+    restored: BoundReactivationResult
+    raised: BoundRaiseResult
     serving: NodeProofs
-    opened: Opened
-    granted_turn: GrantedTurn
-    released: Released
-    failure: Failure
-    decision: Decision
+    opened: StoreOpenResult
+    granted_turn: RestartTurnResult
+    released: LockReleaseResult
+    failure: StepFailure
+    decision: RecoveryDecision
     let_in: StepResult
-    recovery: Recovery
+    recovery: RecoveryOutcome
 
 
 @dataclass
 class NodeResults:
-    """The results of all nodes, in their order. ``register: atlasdb_staged`` is read as ``inputs.staged``."""
+    """The results of the tasks that run on every node, each as a list in the order of the nodes.
+
+    ``register: atlasdb_staged`` is read as ``inputs.staged``.
+    """
 
     staged: Sequence[Result]
     offline: Sequence[Result]
@@ -269,15 +292,18 @@ class NodeResults:
     probed: Sequence[Result]
 
 
-RECORDS: dict[str, type[StepResult]] = get_type_hints(CoordinatorResults)
-"""The class of each result of the coordinator, by its name."""
+RESULT_CLASSES: dict[str, type[StepResult]] = get_type_hints(CoordinatorResults)
+"""The class of each step result that the coordinator registers, by the result's name."""
 
-OF_NODES = tuple(one.name for one in fields(NodeResults))
+NODE_RESULT_NAMES = tuple(spec.name for spec in fields(NodeResults))
 
-VARIABLES = {**{name: f"timelock_{name}" for name in RECORDS}, **{name: f"atlasdb_{name}" for name in OF_NODES}}
-"""The variable of every result, by its name. An automatic rollback begins with all of them empty."""
+RESULT_VARIABLES = {
+    **{name: f"timelock_{name}" for name in RESULT_CLASSES},
+    **{name: f"atlasdb_{name}" for name in NODE_RESULT_NAMES},
+}
+"""The Ansible variable in which each result is registered. An automatic rollback begins with all of them empty."""
 
 
-def registered_results(variables: Variables) -> dict[str, Result]:
-    """Return the results among a host's ``variables``, each under its variable."""
-    return {variable: variables[variable] for variable in VARIABLES.values() if variable in variables}
+def select_registered_results(variables: HostVariables) -> dict[str, Result]:
+    """Return those of a host's ``variables`` that hold the registered result of a step or of a node's task."""
+    return {variable: variables[variable] for variable in RESULT_VARIABLES.values() if variable in variables}

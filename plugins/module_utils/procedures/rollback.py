@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The steps of a rollback: from TimeLock to the embedded timestamps, with the counter."""
+"""The steps of a rollback from TimeLock to embedded timestamps, which continue above TimeLock's counter."""
 
 from __future__ import annotations
 
@@ -10,119 +10,145 @@ from ..operations.timestamp_info import timestamp_info
 from ..operations.timestamp_restore import timestamp_restore
 from ..proofs import require_offline
 from ..run.operation import Result
-from ..stores.record import Document, Numbers
+from ..stores.record import RecordDocument, RecordedTimestamps
 from .checks import rollback as checks
-from .checks.migration import are_young, proofs_of_nodes
-from .coordinator import Coordinator, await_store, release
-from .leave_namespace import ask_old_namespace, highest_issued, take_last_timestamp
-from .results import NodeProofs, Opened, Raised, Released, Restored
-from .standing import first_failure, outcomes, proofs_of, starts_at_goal, taking_part
+from .checks.migration import are_proofs_recent, require_node_proofs
+from .coordinator import StepCaller, poll_store_until, release_service_lock
+from .leave_namespace import get_highest_issued, query_old_namespace, take_last_timestamp
+from .node_progress import (
+    choose_nodes_to_start,
+    exclude_dropped_nodes,
+    fill_in_earlier_failures,
+    find_first_node_failure,
+    require_task_proofs,
+)
+from .results import BoundRaiseResult, BoundReactivationResult, LockReleaseResult, NodeProofs, StoreOpenResult
 from .step_input import StepInput
 
 
-def reverse_restore(caller: Coordinator, inputs: StepInput) -> Restored:
-    """Make the bound live above the last timestamp of TimeLock, once each node has its embedded file or stays held."""
+def reverse_restore(caller: StepCaller, inputs: StepInput) -> BoundReactivationResult:
+    """Reactivate the store's bound above TimeLock's last timestamp, as part of a rollback.
+
+    Each node must have its embedded configuration by then, or stay held.
+    """
     context, plan = inputs.context, inputs.plan
-    with caller.as_part_of("reverse_configure"):
-        configured = _prove_configured(caller, inputs)
-    last = take_last_timestamp(caller, context, inputs.idle.proved())
-    at_least = checks.reverse_to(plan, highest_issued(context, last), context.margin)
-    restored = caller.begin(Restored(configured=configured, bound=plan.bound))
+    with caller.attribute_to_step("reverse_configure"):
+        configured = _prove_embedded_config(caller, inputs)
+    last = take_last_timestamp(caller, context, inputs.idle.require_proved())
+    at_least = checks.reverse_to(plan, get_highest_issued(context, last), context.margin)
+    restored = caller.track_result(BoundReactivationResult(configured=configured, bound=plan.bound))
     if plan.live:
         timestamp_info(caller, kvs=context.kvs, await_standbys=True)
     else:
-        made = _restore(caller, inputs, configured, last, at_least, guarded=True)
-        restored.bound, restored.accepted_unproven = made["bound"], made["accepted_unproven"]
+        result = _reactivate_bound(caller, inputs, configured, last, at_least, guarded=True)
+        restored.bound, restored.accepted_unproven = result["bound"], result["accepted_unproven"]
     return restored
 
 
-def _prove_configured(caller: Coordinator, inputs: StepInput) -> list[Result]:
-    """The proofs of the nodes that have their embedded file. Any other must be proved gone, and may only get that."""
-    context, going = inputs.context, starts_at_goal(inputs).now
-    stopped = taking_part(inputs, inputs.plan.nodes_to_stop)
-    if not going and (failure := first_failure(inputs, inputs.configured)):
+def _prove_embedded_config(caller: StepCaller, inputs: StepInput) -> list[Result]:
+    """Return the proofs that the nodes which are to start have their embedded configuration, or refuse.
+
+    Any other node must be proved stopped, and may only get that configuration.
+    """
+    context, starting = inputs.context, choose_nodes_to_start(inputs).now
+    stopped = exclude_dropped_nodes(inputs, inputs.plan.nodes_to_stop)
+    if not starting and (failure := find_first_node_failure(inputs, inputs.configured)):
         raise failure
-    if not inputs.plan.live and not set(stopped) <= set(going):
+    if not inputs.plan.live and not set(stopped) <= set(starting):
         identity = timestamp_info(caller, kvs=context.kvs)["identity"]
-        proofs = inputs.idle.proved().proofs
+        proofs = inputs.idle.require_proved().proofs
         require_offline(stopped, proofs, identity, context.max_proof_age, bool(context.accept_unproven))
-    return proofs_of(inputs, [node for node in stopped if node in going], inputs.configured)
+    return require_task_proofs(inputs, [node for node in stopped if node in starting], inputs.configured)
 
 
-def reverse_raise(caller: Coordinator, inputs: StepInput) -> Raised:
-    """Read the bound back, and raise it if further use of TimeLock has brought its counter close to the bound.
+def reverse_raise(caller: StepCaller, inputs: StepInput) -> BoundRaiseResult:
+    """Read the reactivated bound back, and raise it if TimeLock's counter has since come close to it.
 
     A bound that an earlier run has opened stays open.
     """
-    fresh = ask_old_namespace(caller, inputs.context)
-    given_out = highest_issued(inputs.context, fresh)
-    found = caller.begin(Raised(set_to=str(inputs.restored.bound), given_out=str(given_out)))
-    found.fresh_timestamp = fresh["fresh_timestamp"] if fresh else None
-    raise_to = _read_back(caller, inputs, found, was_raised=False)
+    fresh = query_old_namespace(caller, inputs.context)
+    highest = get_highest_issued(inputs.context, fresh)
+    result = caller.track_result(BoundRaiseResult(set_to=str(inputs.restored.bound), given_out=str(highest)))
+    result.fresh_timestamp = fresh["fresh_timestamp"] if fresh else None
+    raise_to = _verify_reactivated_bound(caller, inputs, result, was_raised=False)
     if raise_to is not None:
-        made = _restore(caller, inputs, inputs.restored.configured, fresh, raise_to, found.store["guarded"])
-        found.set_to = str(made["bound"])
-        _read_back(caller, inputs, found, was_raised=True)
-        found.accepted_unproven = made["accepted_unproven"]
-    found.bound, found.nodes = str(found.store["bound"]), starts_at_goal(inputs).now
-    return found
+        raised = _reactivate_bound(caller, inputs, inputs.restored.configured, fresh, raise_to, result.store["guarded"])
+        result.set_to = str(raised["bound"])
+        _verify_reactivated_bound(caller, inputs, result, was_raised=True)
+        result.accepted_unproven = raised["accepted_unproven"]
+    result.bound, result.nodes = str(result.store["bound"]), choose_nodes_to_start(inputs).now
+    return result
 
 
-def _restore(
-    caller: Coordinator, inputs: StepInput, configured: list[Result], last: Result | None, at_least: int, guarded: bool
+def _reactivate_bound(
+    caller: StepCaller, inputs: StepInput, configured: list[Result], last: Result | None, at_least: int, guarded: bool
 ) -> Result:
-    """Make the bound live, or raise it. ``last`` is TimeLock's last answer, or None if TimeLock is lost."""
+    """Reactivate the store's bound at ``at_least`` or above, or raise a bound that is already active.
+
+    ``last`` is TimeLock's last answer, or None if TimeLock is lost.
+    """
     context = inputs.context
     return timestamp_restore(
         caller, kvs=context.kvs, at_least=str(at_least), guarded=guarded, raise_only=not guarded,
-        nodes=starts_at_goal(inputs).now, node_proofs=configured, offline_proofs=inputs.idle.proved().proofs,
+        nodes=choose_nodes_to_start(inputs).now, node_proofs=configured,
+        offline_proofs=inputs.idle.require_proved().proofs,
         timelock_proof=last and last["timelock_proof"], timelock_lost=last is None,
         accept_unproven=context.accept_unproven, max_proof_age=context.max_proof_age,
     )  # fmt: skip
 
 
-def _read_back(caller: Coordinator, inputs: StepInput, found: Raised, was_raised: bool) -> int | None:
-    """Read the store, and refuse it unless its bound is live. Returns a higher bound, if TimeLock is too close."""
+def _verify_reactivated_bound(
+    caller: StepCaller, inputs: StepInput, result: BoundRaiseResult, was_raised: bool
+) -> int | None:
+    """Read the store and refuse unless its bound is active; return a higher bound if TimeLock is too close to it."""
     context = inputs.context
-    found.store = timestamp_info(caller, kvs=context.kvs)
-    checks.require_given_back(inputs.plan, found.store, found.set_to, (context.run_id, context.epoch))
+    result.store = timestamp_info(caller, kvs=context.kvs)
+    checks.require_given_back(inputs.plan, result.store, result.set_to, (context.run_id, context.epoch))
     # A node that was lost at its stop may have been started on the live bound since.
-    plan = inputs.plan._replace(nodes_to_stop=taking_part(inputs, inputs.plan.nodes_to_stop))
-    return checks.raise_to(plan, found.store["bound"], int(found.given_out), context.margin, was_raised)
+    plan = inputs.plan._replace(nodes_to_stop=exclude_dropped_nodes(inputs, inputs.plan.nodes_to_stop))
+    return checks.raise_to(plan, result.store["bound"], int(result.given_out), context.margin, was_raised)
 
 
-def reverse_start_first(caller: Coordinator, inputs: StepInput) -> NodeProofs:
-    """Require that every node serves, and that they take timestamps from the bound."""
+def reverse_start_first(caller: StepCaller, inputs: StepInput) -> NodeProofs:
+    """Refuse unless every node serves after a rollback, and the service takes timestamps from the store's bound."""
     context = inputs.context
-    serving = NodeProofs(proofs=proofs_of_nodes(context.nodes, outcomes(inputs, inputs.online)))
+    serving = NodeProofs(proofs=require_node_proofs(context.nodes, fill_in_earlier_failures(inputs, inputs.online)))
     # Nodes that an earlier run has started have already taken their block of timestamps.
     if not inputs.plan.live:
         # A watchdog may have started them before the bound was read back.
         set_to = int(inputs.raised.set_to)
-        checks.require_use(context.nodes[0], await_store(caller, context, lambda now: now["bound"] != set_to), set_to)
+        checks.require_use(
+            context.nodes[0], poll_store_until(caller, context, lambda store: store["bound"] != set_to), set_to
+        )
     return serving
 
 
-def reverse_start_others(caller: Coordinator, inputs: StepInput) -> NodeProofs:
-    """Require that every node serves. The proof of a node that started quickly is old if another one was slow."""
-    proofs = proofs_of_nodes(inputs.context.nodes, inputs.online)
-    return NodeProofs(proofs=proofs, young=are_young(proofs, inputs.context.max_proof_age))
+def reverse_start_others(caller: StepCaller, inputs: StepInput) -> NodeProofs:
+    """Refuse unless every node serves after a rollback; return the proofs, and whether they are still recent.
+
+    The proof of a node that started quickly has expired if another one was slow.
+    """
+    proofs = require_node_proofs(inputs.context.nodes, inputs.online)
+    return NodeProofs(proofs=proofs, young=are_proofs_recent(proofs, inputs.context.max_proof_age))
 
 
-def reverse_open(caller: Coordinator, inputs: StepInput) -> Opened:
-    """Open the store to the client's own migration if the operator wants that, now that every node serves on it."""
+def reverse_open(caller: StepCaller, inputs: StepInput) -> StoreOpenResult:
+    """After a rollback, allow the AtlasDB client to migrate the store by itself again, if the operator wants that.
+
+    Every node serves on the store by now.
+    """
     context = inputs.context
     if not context.reverse_opens_store:
-        return Opened()
+        return StoreOpenResult()
     opened = timestamp_restore(
         caller, kvs=context.kvs, at_least=inputs.raised.bound, nodes=inputs.plan.nodes,
         node_proofs=inputs.serving.proofs, accept_unproven=context.accept_unproven, max_proof_age=context.max_proof_age,
     )  # fmt: skip
-    return Opened.of(opened)
+    return StoreOpenResult.from_registered(opened)
 
 
-def reverse_report(caller: Coordinator, inputs: StepInput) -> Released:
-    """Record the end, and release the lock."""
-    numbers: Numbers = {"bound": inputs.raised.bound, "fresh": inputs.raised.given_out}
-    end: Document = {"unfinished": False, "outcome": "reversed", "own_migration": False, "numbers": numbers}
-    return release(caller, inputs.context, end, inputs.raised.store["identity"])
+def reverse_report(caller: StepCaller, inputs: StepInput) -> LockReleaseResult:
+    """Finish a rollback: record its outcome and timestamps, and release the service's lock."""
+    numbers: RecordedTimestamps = {"bound": inputs.raised.bound, "fresh": inputs.raised.given_out}
+    end: RecordDocument = {"unfinished": False, "outcome": "reversed", "own_migration": False, "numbers": numbers}
+    return release_service_lock(caller, inputs.context, end, inputs.raised.store["identity"])

@@ -2,81 +2,98 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The steps of a rolling restart: for a new list of servers, and in a rehearsal."""
+"""The steps of a rolling restart, which serves to change the list of TimeLock servers, and to rehearse."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from itertools import chain
 
-from ..planning.course import NEW_LIST
+from ..planning.action_plan import NEW_SERVER_LIST
 from ..refusal import Refusal
 from ..run.operation import Result
-from ..stores.record import Document
+from ..stores.record import RecordDocument
 from ..timelock.servers import in_order
-from .checks.migration import proofs_of_nodes, require_one_cluster, require_succeeded, require_timelock_above
-from .coordinator import Coordinator, ask_timelock, release, update_record
-from .results import GrantedTurn, Intent, Released
+from .checks.migration import (
+    require_node_proofs,
+    require_nodes_succeeded,
+    require_same_cluster,
+    require_timelock_above_issued,
+)
+from .coordinator import StepCaller, query_timelock, release_service_lock, update_record
+from .results import LockReleaseResult, PrepareResult, RestartTurnResult
 from .step_input import StepInput
 
-_FIX_THEM = "No other node was stopped. Fix what their logs say: the next run begins with the nodes that do not serve."
+_UNHEALTHY_NODES_ADVICE = (
+    "No other node was stopped. Fix what their logs say: the next run begins with the nodes that do not serve."
+)
 
 
-def prepare_list(caller: Coordinator, inputs: StepInput, intent: Intent) -> None:
-    """Record the new list, and check that it leads to the counter that the nodes use.
+def prepare_server_list_change(caller: StepCaller, inputs: StepInput, intent: PrepareResult) -> None:
+    """Record the new list of TimeLock servers, and check that it leads to the cluster that the nodes use now.
 
     The run is not on record as unfinished: every node goes on with the same counter, whichever list it has.
     """
     context, servers = inputs.context, inputs.context.timelock["servers"]
-    begun = servers if inputs.plan.todo == NEW_LIST else (inputs.plan.record or {}).get("new_list")
-    changes: Document = {"new_list": begun, "task_files": inputs.plan.task_files}
+    begun = servers if inputs.plan.todo == NEW_SERVER_LIST else (inputs.plan.record or {}).get("new_list")
+    changes: RecordDocument = {"new_list": begun, "task_files": inputs.plan.task_files}
     intent.document = update_record(caller, context, changes)["document"]
-    fresh = ask_timelock(caller, context)
-    require_timelock_above(inputs.plan, fresh["fresh_timestamp"])
+    fresh = query_timelock(caller, context)
+    require_timelock_above_issued(inputs.plan, fresh["fresh_timestamp"])
     for node, used in inputs.plan.used_servers.items():
         if in_order(list(used)) != in_order(servers):
-            require_one_cluster(node, used, fresh)
+            require_same_cluster(node, used, fresh)
 
 
-def turn(caller: Coordinator, inputs: StepInput) -> GrantedTurn:
-    """Give the next ``turn``, if the nodes before it are back. No node that serves stops beside one that does not."""
+def turn(caller: StepCaller, inputs: StepInput) -> RestartTurnResult:
+    """Allow the next ``turn`` of a rolling restart, provided that the nodes of the earlier turns are back.
+
+    No node that serves is stopped while another one does not serve.
+    """
     turns = inputs.plan.turns
-    probed = _states_after(caller, inputs, turns[: inputs.turn])
+    probed = _verify_finished_turns(caller, inputs, turns[: inputs.turn])
     if any(probed[node]["serves"] for node in turns[inputs.turn]):
-        _require_serving(inputs, probed)
-    return GrantedTurn(turn=inputs.turn)
+        _require_nodes_serving(inputs, probed)
+    return RestartTurnResult(turn=inputs.turn)
 
 
-def require_all_back(caller: Coordinator, inputs: StepInput) -> None:
-    """Refuse unless every node has had its turn, and all serve now."""
+def require_all_restarted(caller: StepCaller, inputs: StepInput) -> None:
+    """Refuse unless the rolling restart has succeeded on every node, and all nodes serve now."""
     plan = inputs.plan
-    _require_serving(inputs, _states_after(caller, inputs, plan.turns))
-    with caller.as_part_of("node_by_node"):
-        require_succeeded(plan.absent, [plan.nodes_left_out[node] for node in plan.absent])
+    _require_nodes_serving(inputs, _verify_finished_turns(caller, inputs, plan.turns))
+    with caller.attribute_to_step("node_by_node"):
+        require_nodes_succeeded(plan.absent, [plan.nodes_left_out[node] for node in plan.absent])
 
 
-def list_report(caller: Coordinator, inputs: StepInput) -> Released:
-    """Require that every node serves, then record the list, if all have it, and release the lock."""
-    require_all_back(caller, inputs)
+def list_report(caller: StepCaller, inputs: StepInput) -> LockReleaseResult:
+    """Finish a change of the server list: require that every node serves, record the list, and release the lock.
+
+    The list is recorded only if all nodes have it.
+    """
+    require_all_restarted(caller, inputs)
     servers, used = inputs.context.timelock["servers"], inputs.plan.used_servers.values()
-    all_have_it = inputs.plan.todo == NEW_LIST or all(in_order(list(one)) == in_order(servers) for one in used)
-    return release(caller, inputs.context, {"servers": servers, "new_list": None} if all_have_it else {})
+    all_have_it = inputs.plan.todo == NEW_SERVER_LIST or all(
+        in_order(list(node_servers)) == in_order(servers) for node_servers in used
+    )
+    return release_service_lock(caller, inputs.context, {"servers": servers, "new_list": None} if all_have_it else {})
 
 
-def _states_after(caller: Coordinator, inputs: StepInput, turns: Sequence[Sequence[str]]) -> Mapping[str, Result]:
-    """Whether each node serves. Refuses with the first thing that went wrong in one of ``turns``."""
+def _verify_finished_turns(
+    caller: StepCaller, inputs: StepInput, turns: Sequence[Sequence[str]]
+) -> Mapping[str, Result]:
+    """Refuse if any task of the finished restart ``turns`` has failed; return each node's serving state."""
     nodes = inputs.context.nodes
     after_stop = [inputs.online] if inputs.context.procedure.keeps_namespace else [inputs.tried, inputs.put_back]
-    with caller.as_part_of("node_by_node"):
+    with caller.attribute_to_step("node_by_node"):
         for node in chain.from_iterable(turns):
             parts = ([inputs.offline] if node in inputs.plan.nodes_to_stop else []) + after_stop
-            proofs_of_nodes([node] * len(parts), [part[nodes.index(node)] for part in parts])
+            require_node_proofs([node] * len(parts), [part[nodes.index(node)] for part in parts])
         probed = {node: probe for node, probe in zip(nodes, inputs.probed) if node not in inputs.plan.absent}
-        proofs_of_nodes(list(probed), list(probed.values()))
+        require_node_proofs(list(probed), list(probed.values()))
     return probed
 
 
-def _require_serving(inputs: StepInput, probed: Mapping[str, Result]) -> None:
+def _require_nodes_serving(inputs: StepInput, probed: Mapping[str, Result]) -> None:
     down = [f"{node} does not serve: {probe['state']}." for node, probe in probed.items() if not probe["serves"]]
     if down:
-        raise Refusal("node-unhealthy", " ".join(down), _FIX_THEM)
+        raise Refusal("node-unhealthy", " ".join(down), _UNHEALTHY_NODES_ADVICE)

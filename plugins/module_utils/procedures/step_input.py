@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a step reads: the settings of its service, and the results of earlier tasks and steps."""
+"""The input of a step: the settings of its service, and the results of earlier tasks and steps."""
 
 from __future__ import annotations
 
@@ -10,30 +10,36 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
-from ..look import Sibling
 from ..planning.procedure import Procedure, select_procedure
-from ..planning.service_plan import NOTHING, ServicePlan
-from ..planning.starts import EMBEDDED, timelock_side
+from ..planning.service_plan import EMPTY_DICT, ServicePlan
+from ..planning.starts import EMBEDDED, format_timelock_source
 from ..run.operation import Result
-from ..stores.clients.poolers import HostProbe
+from ..snapshot import SiblingWorkload
+from ..stores.clients.poolers import HostSocketSnapshot
 from ..stores.session_names import SessionName
-from .results import OF_NODES, RECORDS, CoordinatorResults, NodeResults
+from .results import NODE_RESULT_NAMES, RESULT_CLASSES, CoordinatorResults, NodeResults
 
 
-class Outage(NamedTuple):
-    """What holds once every node has its new file staged."""
+class OutageContext(NamedTuple):
+    """When a service's outage began, and what the checks for other clients can rely on during it.
+
+    It is known once every node has its new file staged.
+    """
 
     down_since: float
     all_are_down: bool
-    """False if nodes that an earlier run has started keep their sessions."""
+    """Whether every node is down. False if nodes that an earlier run has started keep their sessions."""
     all_were_seen: bool
     may_miss_clients: bool
     quiet_wait: float
-    """For how many seconds a namespace must be idle before it is left."""
+    """For how many seconds a TimeLock namespace must be idle before the service may leave it."""
 
 
 class ServiceContext(NamedTuple):
-    """A service's settings, and what its preparation has found out: ``timelock_context``. Holds a password."""
+    """A service's settings, plan and lock, as the steps of a run need them: the variable ``timelock_context``.
+
+    It holds the store's password.
+    """
 
     service: str
     nodes: Sequence[str]
@@ -41,20 +47,20 @@ class ServiceContext(NamedTuple):
     direction: str
     playbook: str
     timelock: Result
-    """The options by which TimeLock is reached."""
+    """The module options for connecting to TimeLock."""
     plan: ServicePlan
     kvs: Result
     epoch: int
     namespace: str
     left_namespace: str
-    """The namespace that the service is on, which differs from ``namespace`` in a rename."""
+    """The TimeLock namespace that the service is on now. In a rename it differs from ``namespace``, the new one."""
     max_proof_age: float
     margin: str
     window_limit: float
     planned_procedure: str | None = None
-    """The name of the procedure that the first plan has chosen. The role gives it as ``procedure``."""
-    view: Result = NOTHING
-    """Where the store's clients are seen, by the first plan."""
+    """The name of the procedure that the run's first plan has chosen. The role passes it as ``procedure``."""
+    view: Result = EMPTY_DICT
+    """How the database's client sessions are observed, according to the run's first plan."""
     session_wait: float = 0.0
     store_timeout: float = 0.0
     steady_seconds: float = 0.0
@@ -71,23 +77,29 @@ class ServiceContext(NamedTuple):
     has_stop_hook: bool = False
     obeyed_epoch: int = 0
     logins_in_wave: Sequence[str] = ()
-    """The logins of the wave's other services in the same database. They stop together with this one."""
+    """The database logins of the wave's other services in the same database, which stop together with this one."""
     run: Result | None = None
-    """What a node is told of the run, once the lock is taken."""
+    """The run's id, epoch, operator and playbook, as passed to the nodes. None until the lock is taken."""
     idle: Result | None = None
-    """The ``Idle`` period of the namespace that the service is on, up to the run's last timestamp before the stop."""
-    prepared: Outage | None = None
+    """The period in which nobody has used the service's current namespace, as an IdlePeriod's dictionary.
+
+    It reaches up to the run's last timestamp before the stop.
+    """
+    prepared: OutageContext | None = None
 
     @classmethod
-    def of(cls, context: Result) -> ServiceContext:
-        """Return the context that the filter known_so_far gives. An extra variable (-e) gives a number as text."""
-        found = {key: context[key] for key in cls._fields if key in context}
+    def from_dict(cls, context: Result) -> ServiceContext:
+        """Build the context from the dictionary that the filter known_so_far returns.
+
+        Numbers are converted, since an extra variable (-e) gives them as text.
+        """
+        values = {key: context[key] for key in cls._fields if key in context}
         numbers = ("max_proof_age", "window_limit", "store_timeout", "steady_seconds", "idle_seconds")
-        found.update({key: float(found[key]) for key in numbers if key in found})
-        found.update(plan=ServicePlan.of(context["plan"]), planned_procedure=context.get("procedure"))
+        values.update({key: float(values[key]) for key in numbers if key in values})
+        values.update(plan=ServicePlan.from_result(context["plan"]), planned_procedure=context.get("procedure"))
         if "down_since" in context:
-            found["prepared"] = Outage(*(context[key] for key in Outage._fields))
-        return cls(**found)
+            values["prepared"] = OutageContext(*(context[key] for key in OutageContext._fields))
+        return cls(**values)
 
     @property
     def procedure(self) -> Procedure:
@@ -95,69 +107,71 @@ class ServiceContext(NamedTuple):
         return select_procedure(self.direction, self.plan.rehearsal)
 
     @property
-    def outage(self) -> Outage:
+    def outage_context(self) -> OutageContext:
         if self.prepared is None:
             raise ValueError("The service is not prepared: not every node has its new file staged.")
         return self.prepared
 
     @property
-    def has_first_node(self) -> bool:
-        """Whether one node must serve before the others start."""
+    def has_staggered_start(self) -> bool:
+        """Whether a first node must serve before the service's other nodes are started."""
         return len(self.first_nodes) < len(self.nodes)
 
     @property
-    def goal(self) -> str:
-        """The side to which the run takes the service."""
-        return EMBEDDED if self.procedure.ends_embedded else timelock_side(self.namespace)
+    def target_source(self) -> str:
+        """The timestamp source to which the run moves the service: embedded, or a TimeLock namespace."""
+        return EMBEDDED if self.procedure.ends_embedded else format_timelock_source(self.namespace)
 
     @property
-    def origin(self) -> str:
-        """The side on which the service was."""
-        return EMBEDDED if self.procedure.starts_embedded else timelock_side(self.left_namespace)
+    def original_source(self) -> str:
+        """The timestamp source that the service used before the run: embedded, or a TimeLock namespace."""
+        return EMBEDDED if self.procedure.starts_embedded else format_timelock_source(self.left_namespace)
 
 
-class Part(NamedTuple):
-    """A node's part in the steps that follow the preparation: the role's ``timelock_part``."""
+class NodeAssignment(NamedTuple):
+    """What one node has to do in the steps after the preparation: the role's variable ``timelock_part``."""
 
     run: Result | None
     stops: bool
-    """False if an earlier run has switched the node, which is then neither held nor stopped again."""
+    """Whether the run holds and stops the node. False if an earlier run has already switched it."""
     stages: bool
-    """Whether it gets a new file."""
+    """Whether a new configuration file is staged on the node."""
     is_accounted_for: bool
     """Whether the run can go on if the node fails before its start, since the record stands in for its proofs."""
     anew: bool
-    """Whether its file is made anew, from a corrected inventory."""
+    """Whether the node's configuration file is generated again, from a corrected inventory."""
     new_list: bool
-    """Whether its file is for TimeLock already, and gets the inventory's list of servers."""
+    """Whether the node's configuration is for TimeLock already, and gets the inventory's list of servers."""
     has_stop_hook: bool
     """Whether any node of the service has atlasdb_before_stop_tasks."""
     fenced: bool
     watches_store: bool
-    """Whether the stop is followed by a fence, or by a check on the store's hosts."""
-    siblings: list[Sibling]
-    """The other workloads of the service that mount its file."""
+    """Whether the node's stop is followed by a login fence, or by a check of the sockets on the database's hosts."""
+    siblings: list[SiblingWorkload]
+    """The service's other Kubernetes workloads that mount the same configuration file."""
 
 
 @dataclass
 class StepInput(CoordinatorResults, NodeResults):
-    """What a step reads: the ``context`` of its service, and every earlier result by its name in results.py."""
+    """The input of a step: the ``context`` of its service, and every earlier result by its name in results.py."""
 
     context: ServiceContext
     turn: int
-    host_looks: Sequence[HostProbe]
+    host_looks: Sequence[HostSocketSnapshot]
 
     @classmethod
-    def of(cls, arguments: Result) -> StepInput:
-        """Return the input for ``arguments`` that have the names of its fields. Only ``context`` is required."""
-        results: dict[str, Any] = {name: record.of(arguments.get(name)) for name, record in RECORDS.items()}
-        results.update({name: arguments.get(name) or [] for name in (*OF_NODES, "host_looks")})
-        return cls(context=ServiceContext.of(arguments["context"]), turn=arguments.get("turn") or 0, **results)
+    def from_arguments(cls, arguments: Result) -> StepInput:
+        """Build the input from a dictionary whose keys are the names of its fields. Only ``context`` is required."""
+        results: dict[str, Any] = {
+            name: result_class.from_registered(arguments.get(name)) for name, result_class in RESULT_CLASSES.items()
+        }
+        results.update({name: arguments.get(name) or [] for name in (*NODE_RESULT_NAMES, "host_looks")})
+        return cls(context=ServiceContext.from_dict(arguments["context"]), turn=arguments.get("turn") or 0, **results)
 
     @property
     def plan(self) -> ServicePlan:
         return self.context.plan
 
-    def by_node(self, of_nodes: Sequence[Result]) -> dict[str, Result]:
-        """Return the results of a task by node. They are empty if it has not run."""
-        return {**dict.fromkeys(self.context.nodes, NOTHING), **dict(zip(self.context.nodes, of_nodes))}
+    def map_to_nodes(self, results: Sequence[Result]) -> dict[str, Result]:
+        """Return a task's list of ``results`` keyed by node name. Each is empty if the task has not run."""
+        return {**dict.fromkeys(self.context.nodes, EMPTY_DICT), **dict(zip(self.context.nodes, results))}

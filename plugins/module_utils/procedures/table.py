@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The steps of a handover: what the coordinator does in them, and what they are called.
+"""The table of all steps of the procedures, with each step's short title and the coordinator's tasks in it.
 
 Their order and their titles stand in the role's task file of each procedure, and are read from there.
 """
@@ -17,10 +17,10 @@ from typing import Any, NamedTuple, cast
 from ansible.module_utils.common.yaml import yaml_load
 
 from ..operations import timelock_info
+from ..planning.action_plan import MIGRATE, NEW_SERVER_LIST, REHEARSE, ROLLING, RUN_ACTIONS, START
 from ..planning.checks.client_migration import AUTOMATED
-from ..planning.course import MIGRATE, MOVES, NEW_LIST, REHEARSE, ROLLING, START
 from ..planning.procedure import get_procedure, select_procedure
-from ..planning.service_plan import PlanResult, ServicePlan, service_plans
+from ..planning.service_plan import PlanResult, ServicePlan, parse_service_plans
 from ..run.operation import Result
 from . import (
     abort,
@@ -35,174 +35,195 @@ from . import (
     rollback,
     rolling,
 )
-from .coordinator import Coordinator
+from .coordinator import StepCaller
 from .failure import recover
 from .results import StepResult
 from .step_input import StepInput
 
 
-class Wait(NamedTuple):
-    """What the progress line says that a task waits for, and the numbers and variables whose sum is its time limit."""
+class WaitSpec(NamedTuple):
+    """What a task waits for, as the progress line shows it, and the terms whose sum is its time limit.
+
+    Each of the ``limits`` is a number of seconds, or the name of a variable.
+    """
 
     description: str
     limits: tuple[str | float, ...] = ()
 
 
-class Task(NamedTuple):
-    """One task of the coordinator. handover_step knows it by the name of its function."""
+class StepTask(NamedTuple):
+    """One task that the coordinator runs within a step. The module handover_step finds it by its function's name."""
 
-    take: Callable[[Coordinator, StepInput], StepResult | None]
+    function: Callable[[StepCaller, StepInput], StepResult | None]
     effect: str | None = None
-    """The only module by which it may change something."""
-    waits_for: str | Wait | None = None
-    """Its longest wait, or the module that has it. By default that is its effect."""
+    """The only module through which the task may change anything."""
+    waits_for: str | WaitSpec | None = None
+    """The task's longest wait, or the module in which that wait occurs. By default this is its ``effect``."""
 
 
-class Step(NamedTuple):
-    short: str
-    """What it is called in narrow spaces, and outside a procedure that has it."""
-    tasks: tuple[Task, ...] = ()
-    """The coordinator's tasks, except those that an earlier line of the table has."""
+class StepSpec(NamedTuple):
+    short_title: str
+    """The step's title for narrow spaces, and for use outside a procedure that has the step."""
+    tasks: tuple[StepTask, ...] = ()
+    """The coordinator's tasks in this step, except those that an earlier line of the table lists."""
 
 
 _RECORD, _FORWARD, _LOGIN = "handover_record", "timelock_fast_forward", "kvs_login"
 _INVALIDATE, _RESTORE, _OPEN = "timestamp_invalidate", "timestamp_restore", "timestamp_open"
 _SESSIONS, _TIMELOCK, _STORE = "kvs_sessions_info", "timelock_info", "timestamp_info"
 
-_IDLE = Wait("TimeLock to be asked by nobody else", ("timelock_context.quiet_wait", "timelock_timeout"))
-_MOVED_SECONDS = cast(Result, timelock_info.ARGUMENT_SPEC["moved_seconds"])["default"]
-_ON_TIMELOCK = Wait("a node to take timestamps from TimeLock", (_MOVED_SECONDS, "timelock_timeout"))
-_ON_BOUND = Wait("a node to take timestamps from its bound")
-_OLD_LOGIN = Wait("the store to let the old login in")
-_STEADY = Wait("the nodes to have served for long enough", ("timelock_steady_seconds",))
+_IDLE_WAIT = WaitSpec("TimeLock to be asked by nobody else", ("timelock_context.quiet_wait", "timelock_timeout"))
+_NAMESPACE_USE_SECONDS = cast(Result, timelock_info.ARGUMENT_SPEC["moved_seconds"])["default"]
+_TIMELOCK_USE_WAIT = WaitSpec("a node to take timestamps from TimeLock", (_NAMESPACE_USE_SECONDS, "timelock_timeout"))
+_BOUND_USE_WAIT = WaitSpec("a node to take timestamps from its bound")
+_OLD_LOGIN_WAIT = WaitSpec("the store to let the old login in")
+_STEADY_WAIT = WaitSpec("the nodes to have served for long enough", ("timelock_steady_seconds",))
 
-PUT_BACK = "put_back"
-"""The step that follows a failed one: the service is restored, or stays held. A rollback has steps of its own."""
+RECOVERY_STEP = "put_back"
+"""The name of the step that follows a failed one, in which the service is restored or stays held.
+
+A rollback has steps of its own.
+"""
 
 STEPS = {
-    "prepare": Step(
-        "Prepare", (Task(prepare.lock, _RECORD), Task(prepare.prepare, _RECORD, _TIMELOCK), Task(prepare.staged))
-    ),
-    "stop": Step("Hold and stop", (Task(fence.gone), Task(fence.shut_out, _LOGIN))),
-    "read": Step("Read TS", (Task(migrate.read, _RECORD, _SESSIONS),)),
-    "fast_forward": Step("Fast-forward", (Task(migrate.fast_forward, _FORWARD),)),
-    "invalidate": Step("Invalidate", (Task(migrate.invalidate, _INVALIDATE),)),
-    "read_back": Step("Read back", (Task(migrate.read_back, _RECORD, _SESSIONS),)),
-    "restart_first": Step("Restart one", (Task(migrate.restart_first, waits_for=_ON_TIMELOCK),)),
-    "own_migration": Step("Own migration", (
-        Task(automated.let_migrate, _RECORD, _SESSIONS), Task(automated.open_for_client, _OPEN),
-        Task(automated.migrated, waits_for=_ON_TIMELOCK),
+    "prepare": StepSpec("Prepare", (
+        StepTask(prepare.lock, _RECORD), StepTask(prepare.prepare, _RECORD, _TIMELOCK), StepTask(prepare.staged),
     )),
-    "restart_others": Step("Restart others"),
-    "report": Step("Report", (Task(migrate.report, _RECORD),)),
-
-    "quiet_stop": Step("Hold and stop", (Task(leave_namespace.quiet_stop, _RECORD, _IDLE),)),
-    "reverse_configure": Step("Configure"),
-    "reverse_restore": Step("Restore", (
-        Task(rollback.reverse_restore, _RESTORE), Task(rollback.reverse_raise, _RESTORE),
-        Task(fence.let_in, _LOGIN, _OLD_LOGIN),
+    "stop": StepSpec("Hold and stop", (StepTask(fence.gone), StepTask(fence.shut_out, _LOGIN))),
+    "read": StepSpec("Read TS", (StepTask(migrate.read, _RECORD, _SESSIONS),)),
+    "fast_forward": StepSpec("Fast-forward", (StepTask(migrate.fast_forward, _FORWARD),)),
+    "invalidate": StepSpec("Invalidate", (StepTask(migrate.invalidate, _INVALIDATE),)),
+    "read_back": StepSpec("Read back", (StepTask(migrate.read_back, _RECORD, _SESSIONS),)),
+    "restart_first": StepSpec("Restart one", (StepTask(migrate.restart_first, waits_for=_TIMELOCK_USE_WAIT),)),
+    "own_migration": StepSpec("Own migration", (
+        StepTask(automated.let_migrate, _RECORD, _SESSIONS), StepTask(automated.open_for_client, _OPEN),
+        StepTask(automated.migrated, waits_for=_TIMELOCK_USE_WAIT),
     )),
-    "reverse_start_first": Step("Start", (Task(rollback.reverse_start_first, waits_for=_ON_BOUND),)),
-    "reverse_start_others": Step("All serve", (Task(rollback.reverse_start_others),)),
-    "reverse_report": Step(
-        "Report", (Task(rollback.reverse_open, _RESTORE, _OPEN), Task(rollback.reverse_report, _RECORD))
+    "restart_others": StepSpec("Restart others"),
+    "report": StepSpec("Report", (StepTask(migrate.report, _RECORD),)),
+
+    "quiet_stop": StepSpec("Hold and stop", (StepTask(leave_namespace.quiet_stop, _RECORD, _IDLE_WAIT),)),
+    "reverse_configure": StepSpec("Configure"),
+    "reverse_restore": StepSpec("Restore", (
+        StepTask(rollback.reverse_restore, _RESTORE), StepTask(rollback.reverse_raise, _RESTORE),
+        StepTask(fence.let_in, _LOGIN, _OLD_LOGIN_WAIT),
+    )),
+    "reverse_start_first": StepSpec("Start", (StepTask(rollback.reverse_start_first, waits_for=_BOUND_USE_WAIT),)),
+    "reverse_start_others": StepSpec("All serve", (StepTask(rollback.reverse_start_others),)),
+    "reverse_report": StepSpec(
+        "Report", (StepTask(rollback.reverse_open, _RESTORE, _OPEN), StepTask(rollback.reverse_report, _RECORD))
     ),
 
-    "rename_read": Step("Read the last", (Task(rename.rename_read, _RECORD, _TIMELOCK),)),
-    "rename_read_back": Step("Read back", (Task(rename.rename_read_back, _RECORD, _SESSIONS),)),
-    "rename_report": Step("Report"),
+    "rename_read": StepSpec("Read the last", (StepTask(rename.rename_read, _RECORD, _TIMELOCK),)),
+    "rename_read_back": StepSpec("Read back", (StepTask(rename.rename_read_back, _RECORD, _SESSIONS),)),
+    "rename_report": StepSpec("Report"),
 
-    "node_by_node": Step("Node by node", (Task(rolling.turn),)),
-    "list_report": Step("Report", (Task(rolling.list_report, _RECORD),)),
-    "try_hold": Step("Try the hold"),
-    "start_as_before": Step("Start as before", (Task(rehearsal.as_before, waits_for=_STORE),)),
-    "rehearsal_report": Step("Report", (Task(rehearsal.rehearsal_report, _RECORD),)),
-    "go_back": Step("Start as before", (Task(abort.check_restorable, _RECORD),)),
-    "back_report": Step("Report", (Task(abort.abort_report, _RECORD),)),
+    "node_by_node": StepSpec("Node by node", (StepTask(rolling.turn),)),
+    "list_report": StepSpec("Report", (StepTask(rolling.list_report, _RECORD),)),
+    "try_hold": StepSpec("Try the hold"),
+    "start_as_before": StepSpec("Start as before", (StepTask(rehearsal.as_before, waits_for=_STORE),)),
+    "rehearsal_report": StepSpec("Report", (StepTask(rehearsal.rehearsal_report, _RECORD),)),
+    "go_back": StepSpec("Start as before", (StepTask(abort.check_restorable, _RECORD),)),
+    "back_report": StepSpec("Report", (StepTask(abort.abort_report, _RECORD),)),
 
-    "give_up": Step("Give up", (Task(recover.invalidate_instead, _INVALIDATE), Task(recover.unlock, _RECORD))),
-    "prepare_back": Step("Prepare rollback"),
-    "steady": Step("Stay up", (Task(check_steady.watch, waits_for=_STEADY), Task(check_steady.steady))),
-    PUT_BACK: Step("Put back", (
-        Task(recover.decide, _RESTORE, _STORE), Task(recover.allow_restore, _RECORD),
-        Task(recover.record_recovery, _RECORD),
+    "give_up": StepSpec("Give up", (
+        StepTask(recover.invalidate_instead, _INVALIDATE), StepTask(recover.unlock, _RECORD),
+    )),
+    "prepare_back": StepSpec("Prepare rollback"),
+    "steady": StepSpec("Stay up", (
+        StepTask(check_steady.watch, waits_for=_STEADY_WAIT), StepTask(check_steady.steady),
+    )),
+    RECOVERY_STEP: StepSpec("Put back", (
+        StepTask(recover.decide, _RESTORE, _STORE), StepTask(recover.allow_restore, _RECORD),
+        StepTask(recover.record_recovery, _RECORD),
     )),
 }  # fmt: skip
-"""The steps by the name that the journal has for them."""
+"""All steps of all procedures, by the name that the journal uses for them."""
 
-TASKS = {task.take.__name__: task for step in STEPS.values() for task in step.tasks}
+TASKS = {task.function.__name__: task for step in STEPS.values() for task in step.tasks}
 
-SHORT = {name: step.short for name, step in STEPS.items()}
+SHORT_TITLES = {name: step.short_title for name, step in STEPS.items()}
 
-STOPS = ("stop", "quiet_stop")
+STOP_STEPS = ("stop", "quiet_stop")
 
-_ROLE = Path(__file__).parents[3] / "roles/timelock/tasks"
+_ROLE_TASKS_DIR = Path(__file__).parents[3] / "roles/timelock/tasks"
 
 
 @lru_cache(maxsize=None)
-def _includes(procedure: str) -> dict[str, Mapping[str, Any]]:
-    """The task that begins each step of ``procedure``, in order. Its name is the title, such as (3/9) Read TS."""
-    tasks = yaml_load((_ROLE / f"{get_procedure(procedure).task_file}.yml").read_text(encoding="utf-8"))
+def _load_step_includes(procedure: str) -> dict[str, Mapping[str, Any]]:
+    """Read the procedure's Ansible task file, and return the task that begins each step, in order, by step name.
+
+    A task's name is the step's title, such as (3/9) Read TS.
+    """
+    tasks = yaml_load((_ROLE_TASKS_DIR / f"{get_procedure(procedure).task_file}.yml").read_text(encoding="utf-8"))
     first: dict[str, Mapping[str, Any]] = {}
     for task in tasks:
-        if (step := task.get("vars", {}).get("timelock_step")) not in (None, PUT_BACK):
+        if (step := task.get("vars", {}).get("timelock_step")) not in (None, RECOVERY_STEP):
             first.setdefault(step, task)
     return first
 
 
-def steps_of(procedure: str) -> list[str]:
-    """The steps of ``procedure`` in their order, without PUT_BACK."""
-    return list(_includes(procedure))
+def list_procedure_steps(procedure: str) -> list[str]:
+    """Return the names of the steps of ``procedure`` in their order, without the recovery step."""
+    return list(_load_step_includes(procedure))
 
 
-def procedures_by_service(services: Mapping[str, PlanResult], repair: bool) -> dict[str, str]:
-    """The procedure of each service that its plan moves. A ``repair`` is never left to the client."""
+def choose_service_procedures(services: Mapping[str, PlanResult], repair: bool) -> dict[str, str]:
+    """Return the name of the procedure to run for each service that its plan changes.
+
+    A ``repair`` is never left to the AtlasDB client.
+    """
     return {
-        name: _procedure_to_take(plan, repair) for name, plan in service_plans(services).items() if plan.todo in MOVES
+        name: _choose_procedure(plan, repair)
+        for name, plan in parse_service_plans(services).items()
+        if plan.todo in RUN_ACTIONS
     }
 
 
-def _procedure_to_take(plan: ServicePlan, repair: bool) -> str:
+def _choose_procedure(plan: ServicePlan, repair: bool) -> str:
     if plan.rehearsal == ROLLING:
         return ROLLING
     if plan.todo == MIGRATE and plan.migration == AUTOMATED and not (repair or plan.repairing):
         return AUTOMATED
-    return procedure_taken(plan.todo, [])
+    return infer_procedure(plan.todo, [])
 
 
-def procedure_taken(todo: str, reached: list[str]) -> str:
-    """The procedure that a service took, from its plan's ``todo`` and the steps that it ``reached``."""
+def infer_procedure(todo: str, reached: list[str]) -> str:
+    """Return which procedure a service went through, from its plan's ``todo`` and the steps that it ``reached``."""
     if todo == REHEARSE and "node_by_node" in reached:
         return ROLLING
-    if todo in MOVES and todo != MIGRATE:
-        return NEW_LIST if todo == START else todo
+    if todo in RUN_ACTIONS and todo != MIGRATE:
+        return NEW_SERVER_LIST if todo == START else todo
     return AUTOMATED if "own_migration" in reached else MIGRATE
 
 
-def playbook_of_run(direction: str, rehearsing: bool, repair: bool) -> str:
-    """The playbook of a procedure, as the nodes are told."""
+def get_playbook_name(direction: str, rehearsing: bool, repair: bool) -> str:
+    """Return the name of the playbook that runs a procedure, as it is passed to the nodes."""
     return select_procedure(direction, rehearsing, repair).playbook
 
 
 def get_procedure_for_role(direction: str, is_undone: bool = False) -> Result:
-    """Return what the roles ask of a procedure, or of the one that undoes it. This is the filter get_procedure."""
+    """Return the attributes that the roles need of a procedure, or of the procedure that undoes it.
+
+    This is the filter get_procedure.
+    """
     requested = get_procedure(direction)
     procedure = requested.undone_by if is_undone and requested.undone_by else requested
-    return {key: getattr(procedure, key) for key in _FOR_ROLES}
+    return {key: getattr(procedure, key) for key in _ATTRIBUTES_FOR_ROLES}
 
 
-_FOR_ROLES = (
+_ATTRIBUTES_FOR_ROLES = (
     "name", "direction", "playbook", "starts_embedded", "reactivates_bound", "enters_new_namespace", "keeps_namespace",
 )  # fmt: skip
 
 
-def title(step: str, procedure: str = MIGRATE) -> str:
-    """The title of a step, with its number in that procedure."""
-    include = _includes(procedure).get(step)
-    return include["name"][1:].replace(")", "", 1) if include else SHORT.get(step, step)
+def get_step_title(step: str, procedure: str = MIGRATE) -> str:
+    """Return the title of ``step``, with its number in ``procedure`` if that has the step."""
+    include = _load_step_includes(procedure).get(step)
+    return include["name"][1:].replace(")", "", 1) if include else SHORT_TITLES.get(step, step)
 
 
-def steps_for_role(procedure: str) -> Result:
-    """The result of the filter handover_steps."""
-    titles = {step: include["name"] for step, include in _includes(procedure).items()}
+def get_steps_for_role(procedure: str) -> Result:
+    """Return a procedure's task file and the titles of its steps. This is the filter handover_steps."""
+    titles = {step: include["name"] for step, include in _load_step_includes(procedure).items()}
     return {"files": [get_procedure(procedure).task_file], "titles": titles}

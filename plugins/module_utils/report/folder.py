@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The collection's own files in the folder of reports, where other programs may keep theirs too."""
+"""Finds the collection's journals and reports in the report folder, which may hold other programs' files too."""
 
 from __future__ import annotations
 
@@ -15,37 +15,47 @@ from .. import sizes
 from ..planning.outputs.document import FORMAT, REPORT
 from ..run.operation import Result
 
-_BEGINNING = 1 << 20
-"""Within so many bytes a journal names its run, and a report its format. No more is read of any other file."""
+_MAX_HEAD_BYTES = 1 << 20
+"""How many bytes at the start of a file are searched to recognize it as a journal or a report.
+
+No more is read of any other file.
+"""
 
 
-def journals(folder: str) -> Iterator[tuple[str, str]]:
-    """The run and the path of each journal, the newest first. A journal names the run that it is called after."""
-    for name, path in _named(folder, ".jsonl"):
-        if _says(path, "run", name):
+def find_journals(folder: str) -> Iterator[tuple[str, str]]:
+    """Yield the run id and the path of each journal in ``folder``, the newest first.
+
+    A file is a journal if it names the run that it is called after.
+    """
+    for name, path in _list_files_by_suffix(folder, ".jsonl"):
+        if _has_json_pair(path, "run", name):
             yield name, path
 
 
-def without_report(folder: str) -> list[str]:
-    """The paths of the journals that have no report, the oldest first."""
-    reported = {name for name, _path in _named(folder, ".json")}
-    found = reversed(_named(folder, ".jsonl"))
-    return [path for name, path in found if name not in reported and _says(path, "run", name)]
+def list_unreported_journals(folder: str) -> list[str]:
+    """Return the paths of the journals in ``folder`` that have no report, the oldest first."""
+    reported = {name for name, _path in _list_files_by_suffix(folder, ".json")}
+    found = reversed(_list_files_by_suffix(folder, ".jsonl"))
+    return [path for name, path in found if name not in reported and _has_json_pair(path, "run", name)]
 
 
-def reports(folder: str) -> Iterator[Result]:
-    """The reports that can be read, the newest first."""
-    for _name, path in _named(folder, ".json"):
-        found = None
-        if _says(path, "format", FORMAT):
-            with contextlib.suppress(OSError, ValueError, RecursionError), sizes.opened(path, sizes.REPORT) as file:
-                found = json.load(file)
-        if isinstance(found, dict) and (found.get("format"), found.get("kind")) == (FORMAT, REPORT):
-            yield found
+def read_reports(folder: str) -> Iterator[Result]:
+    """Yield each readable report in ``folder``, parsed from its JSON, the newest first."""
+    for _name, path in _list_files_by_suffix(folder, ".json"):
+        report = None
+        if _has_json_pair(path, "format", FORMAT):
+            with contextlib.suppress(OSError, ValueError, RecursionError), sizes.open_regular_file(
+                path, sizes.REPORT_LIMIT
+            ) as file:
+                report = json.load(file)
+        if isinstance(report, dict) and (report.get("format"), report.get("kind")) == (FORMAT, REPORT):
+            yield report
 
 
-def _named(folder: str, ending: str) -> list[tuple[str, str]]:
-    """What has this ``ending``: its name without it, and its path. A run's name begins with its time.
+def _list_files_by_suffix(folder: str, suffix: str) -> list[tuple[str, str]]:
+    """Return the stem and the path of each file in ``folder`` with this ``suffix``, the newest run first.
+
+    A run's name begins with its time.
 
     The list is empty if the folder is missing or belongs to another user, whose runs this user should not report.
     """
@@ -54,13 +64,13 @@ def _named(folder: str, ending: str) -> list[tuple[str, str]]:
         names = sorted(os.listdir(folder), reverse=True)
     except OSError:
         return []
-    return [(name[: -len(ending)], os.path.join(folder, name)) for name in names if name.endswith(ending)]
+    return [(name[: -len(suffix)], os.path.join(folder, name)) for name in names if name.endswith(suffix)]
 
 
-def _says(path: str, key: str, value: str) -> bool:
-    """Whether ``path`` is a file that has this pair near its beginning, as the collection writes JSON."""
+def _has_json_pair(path: str, key: str, value: str) -> bool:
+    """Return whether the start of the file at ``path`` contains this JSON key and value, as the collection writes it."""
     try:
-        with sizes.opened(path, None) as file:
-            return json.dumps({key: value})[1:-1].encode() in file.read(_BEGINNING)
+        with sizes.open_regular_file(path, None) as file:
+            return json.dumps({key: value})[1:-1].encode() in file.read(_MAX_HEAD_BYTES)
     except OSError:
         return False

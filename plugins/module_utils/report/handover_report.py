@@ -14,9 +14,9 @@ from itertools import islice
 from ..findings import NODE_REACH
 from ..planning.outputs.document import REPORT, document
 from ..planning.outputs.verdict import FAILED
-from ..planning.service_plan import ServicePlan, service_plans
+from ..planning.service_plan import ServicePlan, parse_service_plans
 from ..run import journal
-from ..run.journal_line import Line
+from ..run.journal_line import JournalLine
 from . import folder
 from .history import history
 from .outcome import ends_of
@@ -44,7 +44,7 @@ def file_of(params: dict, ending: str) -> str:
 
 def patches_of(params: dict) -> list[str]:
     """The patches that the run has left for the charts of its workloads."""
-    nodes = (node for service in service_plans(params["plan"]["services"]).values() for node in service.nodes)
+    nodes = (node for service in parse_service_plans(params["plan"]["services"]).values() for node in service.nodes)
     paths = (journal.patch_file(params["directory"], params["plan"]["run_id"], node) for node in nodes)
     return list(filter(os.path.exists, paths))
 
@@ -63,21 +63,28 @@ def report_of(params: dict, made: str, by: dict) -> dict:
         told = {**end, **ended[name], **history(lines[name], name)}
         # The journal ends before the last reading.
         told["outcome"] = FAILED if end["outcome"] == FAILED else told["outcome"]
-        ends[name] = {**told, "unchecked": unchecked(ServicePlan.of(services[name]), told, plan["servers"], params)}
+        ends[name] = {
+            **told,
+            "unchecked": unchecked(ServicePlan.from_result(services[name]), told, plan["servers"], params),
+        }
     told = {key: params[key] for key in ("playbook", "server_version")}
     told["ended"] = params.get("ended") or made
     told["command"] = next((end.get("command") for end in ends.values() if end["outcome"] == FAILED), None)
     return {**document(REPORT, plan, made, by, ends), **told}
 
 
-def _as_tried(service: dict, lines: list[Line]) -> dict:
+def _as_tried(service: dict, lines: list[JournalLine]) -> dict:
     """The plan of a ``service``, with what its step 1 has found of the way to TimeLock."""
     again = [line["plan"]["services"] for line in lines if "plan" in line and line["step"] == "prepare"]
     if not again:
         return service
-    first = ServicePlan.of(service)
-    tried = [note for note in ServicePlan.of(again[0][first.service]).noted if note.concerns == NODE_REACH]
-    plan = first.with_notes([*(note for note in first.noted if note.concerns != NODE_REACH), *tried])
+    first = ServicePlan.from_result(service)
+    tried = [
+        note
+        for note in ServicePlan.from_result(again[0][first.service]).notes_as_findings
+        if note.concerns == NODE_REACH
+    ]
+    plan = first.copy_with_notes([*(note for note in first.notes_as_findings if note.concerns != NODE_REACH), *tried])
     return {**service, "notes": plan.notes, "note_kinds": plan.note_kinds}
 
 
@@ -111,7 +118,7 @@ def _with_text(end: Mapping) -> dict:
 
 def earlier_reports(directory: str) -> list[dict]:
     """The newest reports in the folder for all runs, oldest first."""
-    return list(islice(folder.reports(directory), _EARLIER))[::-1]
+    return list(islice(folder.read_reports(directory), _EARLIER))[::-1]
 
 
 def write(path: str, text: str) -> None:

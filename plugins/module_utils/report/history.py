@@ -9,7 +9,7 @@ from __future__ import annotations
 from datetime import datetime, timedelta
 
 from ..run import journal
-from ..run.journal_line import Line, LoggedProof
+from ..run.journal_line import JournalLine, LoggedProof
 
 BOUND = "bound"
 BACKUP = "backup"
@@ -20,7 +20,7 @@ _OF_A_SERVICE = ("sessions", "timelock")
 _OF_ABSENCE = ("process", "kvs_sockets")
 
 
-def history(lines: list[Line], service: str) -> dict:
+def history(lines: list[JournalLine], service: str) -> dict:
     """``effects``, ``steps``, ``numbers``, ``witnesses`` and ``proofs`` of ``service``, each in the order of time.
 
     ``standbys`` says who had the last invalidation or restored bound before the nodes were started. ``warnings``
@@ -38,7 +38,7 @@ def history(lines: list[Line], service: str) -> dict:
     }
 
 
-def _steps(lines: list[Line]) -> list:
+def _steps(lines: list[JournalLine]) -> list:
     """The steps that had an effect or a look, each with the times when it ``began`` and ``ended``."""
     steps: dict = {}
     for line in lines:
@@ -56,7 +56,7 @@ def _steps(lines: list[Line]) -> list:
     ]
 
 
-def _numbers(lines: list[Line]) -> list:
+def _numbers(lines: list[JournalLine]) -> list:
     """Every bound, backup and fresh timestamp that was seen, as decimal text, with its time and step."""
     seen: list = []
     begun = {}
@@ -79,18 +79,18 @@ def _numbers(lines: list[Line]) -> list:
     ]
 
 
-def _witnesses(lines: list[Line]) -> list:
+def _witnesses(lines: list[JournalLine]) -> list:
     """The store's other numbers when TS was read, which must be at or below TS."""
     reads = [line["corroboration"] for line in lines if line["step"] == "read" and "corroboration" in line]
     return [{**one, "number": str(one["number"])} for one in (reads[-1] if reads else [])]
 
 
-def _standbys(lines: list[Line]) -> list:
+def _standbys(lines: list[JournalLine]) -> list:
     seen = [line["standbys"] for line in lines if "standbys" in line and line["step"] != "reverse_open"]
     return seen[-1] if seen else []
 
 
-def _proofs(lines: list[Line]) -> list:
+def _proofs(lines: list[JournalLine]) -> list:
     """Every proof in the journal.
 
     ``time`` is when it was logged, ``taken`` when its age starts, and ``before`` what the probe saw beforehand.
@@ -103,7 +103,7 @@ def _proofs(lines: list[Line]) -> list:
     ]
 
 
-def _proof(line: Line, proof: LoggedProof) -> dict:
+def _proof(line: JournalLine, proof: LoggedProof) -> dict:
     told = {**proof, "node": None if proof["kind"] in _OF_A_SERVICE else line["node"]}
     if proof["kind"] in _OF_ABSENCE and line.get("before"):
         told["before"] = line["before"]

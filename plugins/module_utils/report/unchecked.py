@@ -6,11 +6,11 @@
 
 from __future__ import annotations
 
-from ..findings import NOT_CHECKED, STORE_USE, UNCHECKED
+from ..findings import NOT_CHECKED_PREFIX, STORE_USE, UNCHECKED
 from ..planning.outputs.verdict import FAILED
 from ..planning.procedure import OUTCOMES
 from ..planning.service_plan import ServicePlan
-from ..procedures.table import procedure_taken, steps_of, title
+from ..procedures.table import get_step_title, infer_procedure, list_procedure_steps
 from ..stores.clients.sessions import HOSTS, NODES
 from ..stores.opening import NONE, OFF, UNNAMED
 
@@ -90,8 +90,8 @@ def _of_store(plan: ServicePlan) -> list:
 
 def _of_notes(plan: ServicePlan) -> list:
     # _of_store has the note on the store's use.
-    notes = [note for note in plan.noted if not (plan.use_unseen and note.concerns == STORE_USE)]
-    said = [note.found[len(NOT_CHECKED) :] for note in notes if note.kind is UNCHECKED]
+    notes = [note for note in plan.notes_as_findings if not (plan.use_unseen and note.concerns == STORE_USE)]
+    said = [note.found[len(NOT_CHECKED_PREFIX) :] for note in notes if note.kind is UNCHECKED]
     return [f"{one[0].upper()}{one[1:].rstrip('.')}." for one in said]
 
 
@@ -108,6 +108,6 @@ def _of_timelock(servers: list, settings: dict) -> list:
 
 def _not_reached(todo: str, end: dict) -> list:
     reached = [step["step"] for step in end["steps"]]
-    way = procedure_taken(todo, reached)
-    missing = [title(step, way) for step in steps_of(way) if step not in reached]
+    way = infer_procedure(todo, reached)
+    missing = [get_step_title(step, way) for step in list_procedure_steps(way) if step not in reached]
     return [f"What belongs to steps that were not reached: {', '.join(missing)}."] if end["failure"] and missing else []

@@ -19,8 +19,8 @@ from typing import Literal
 
 from ..proofs import boot_id
 from ..refusal import Refusal
-from ..stores.record import Holder
-from .life_sign import has_ceased, is_kept
+from ..stores.record import RunLockHolder
+from .liveness_lock import is_lock_held, is_lock_released
 
 
 def user_name() -> str:
@@ -61,7 +61,7 @@ def _pid_namespace() -> str | None:
         return None
 
 
-def holder_of(run_id: str, pid: int) -> Holder:
+def holder_of(run_id: str, pid: int) -> RunLockHolder:
     """The record's holder entry for the run ``run_id``, whose controller process is ``pid`` on this machine."""
     return {
         "run_id": run_id,
@@ -75,7 +75,7 @@ def holder_of(run_id: str, pid: int) -> Holder:
     }
 
 
-def holder_of_worker(run_id: str) -> Holder:
+def holder_of_worker(run_id: str) -> RunLockHolder:
     """The holder entry for the run ``run_id``, whose controller process has forked this worker.
 
     Raises Refusal ``operator-lock-lost`` if the controller has ended: the new parent process is not part of the run.
@@ -90,7 +90,7 @@ def holder_of_worker(run_id: str) -> Holder:
     return holder
 
 
-def is_young(holder: Holder) -> bool:
+def is_young(holder: RunLockHolder) -> bool:
     """Whether ``holder`` took the lock within the last YOUNG_SECONDS, by the clocks of its controller and this one."""
     try:
         since = timegm(time.strptime(holder["since"], _SINCE))
@@ -99,18 +99,18 @@ def is_young(holder: Holder) -> bool:
     return time.time() - since < YOUNG_SECONDS
 
 
-def _runs_here(holder: Holder) -> bool:
+def _runs_here(holder: RunLockHolder) -> bool:
     here = holder_of("", os.getpid())
     is_here = all(here[place] and holder.get(place) == here[place] for place in ("boot_id", "pid_namespace"))
     return is_here and bool(holder.get("start")) and _start_of(int(holder["pid"])) == holder["start"]
 
 
-def holder_lives(holder: Holder) -> bool:
+def holder_lives(holder: RunLockHolder) -> bool:
     """Whether the process of ``holder`` runs here, or a process of its run keeps its life sign. False in any doubt."""
-    return _runs_here(holder) or is_kept(holder.get("life_sign"))
+    return _runs_here(holder) or is_lock_held(holder.get("life_sign"))
 
 
-def refuse_suspended(holder: Holder, found: str) -> Refusal | None:
+def refuse_suspended(holder: RunLockHolder, found: str) -> Refusal | None:
     """The refusal that has ``found`` the lock held, if its ``holder`` is a suspended process of this machine."""
     if not _runs_here(holder) or _stat_of(int(holder["pid"]))[:1] != ["T"]:
         return None
@@ -121,7 +121,7 @@ def refuse_suspended(holder: Holder, found: str) -> Refusal | None:
     )
 
 
-def holder_gone(holder: Holder) -> bool:
+def holder_gone(holder: RunLockHolder) -> bool:
     """Whether ``holder`` was a run of this user on this boot of this machine, and its process does not run any more.
 
     The life sign tells whether a run in another container is gone. The answer is False in any doubt.
@@ -134,5 +134,5 @@ def holder_gone(holder: Holder) -> bool:
     if not shares("user", "boot_id"):
         return False
     if not shares("host", "pid_namespace") or not holder.get("start"):
-        return has_ceased(holder.get("life_sign"))
+        return is_lock_released(holder.get("life_sign"))
     return _start_of(int(holder["pid"])) != holder["start"]

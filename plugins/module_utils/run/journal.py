@@ -21,10 +21,10 @@ from datetime import datetime, timezone
 from typing import Final, cast
 
 from .. import sizes
-from ..stores.record import Effect
+from ..stores.record import EffectSummary
 from ..stores.session_names import describe_sessions
 from .holder import user_name
-from .journal_line import Line, LoggedProof, Who
+from .journal_line import JournalLine, JournalLineOrigin, LoggedProof
 from .operation import went_wrong
 
 EFFECTS = {
@@ -79,9 +79,9 @@ _SHORT: Final = ("time", "step", "node", "effect", "came", "code")
 _OF_EVERY_LINE = ("time", "service", "step", "came")
 
 
-def entry(effect: str, who: Who, result: dict | None = None) -> Line:
+def entry(effect: str, who: JournalLineOrigin, result: dict | None = None) -> JournalLine:
     """A journal line for the start of ``effect``, or for its ``result``."""
-    line: Line = {**_line(who), "effect": effect, "came": BEGUN if result is None else _end(result)}
+    line: JournalLine = {**_line(who), "effect": effect, "came": BEGUN if result is None else _end(result)}
     if result is None:
         return line
     for key in _TOLD:
@@ -97,11 +97,11 @@ def entry(effect: str, who: Who, result: dict | None = None) -> Line:
     return _with_proofs(line, result)
 
 
-def look_entry(look: str, who: Who, result: dict, seconds: float) -> Line:
+def look_entry(look: str, who: JournalLineOrigin, result: dict, seconds: float) -> JournalLine:
     """A journal line for a ``look`` that took ``seconds``: what it saw, or why it failed."""
     seen = (result.get("services") or {}).get(who["service"]) or {} if look == LOOKS["fleet_plan"] else result
     came = SEEN if _end(result) in (CHANGED, UNCHANGED) else _end(result)
-    line: Line = {**_line(who), "look": look, "took": round(seconds, 3), "came": came}
+    line: JournalLine = {**_line(who), "look": look, "took": round(seconds, 3), "came": came}
     for key in _TOLD_OF_A_LOOK:
         if seen.get(key) is not None:
             line[key] = seen[key]
@@ -110,7 +110,7 @@ def look_entry(look: str, who: Who, result: dict, seconds: float) -> Line:
     return _with_proofs(line, result)
 
 
-def with_plan(line: Line, plan: dict, settings: dict) -> Line:
+def with_plan(line: JournalLine, plan: dict, settings: dict) -> JournalLine:
     """The journal ``line`` of a service's planning, with the ``plan`` and the SETTINGS that a report needs.
 
     A killed run leaves them nowhere else.
@@ -122,8 +122,8 @@ def with_plan(line: Line, plan: dict, settings: dict) -> Line:
     return line
 
 
-def _line(who: Who) -> Line:
-    line = cast(Line, who.copy())
+def _line(who: JournalLineOrigin) -> JournalLine:
+    line = cast(JournalLine, who.copy())
     line["by"] = f"{user_name()}@{socket.gethostname()}"
     return line
 
@@ -138,7 +138,7 @@ def _end(result: dict) -> str:
     return CHANGED if result.get("changed") else UNCHANGED
 
 
-def _with_proofs(line: Line, result: dict) -> Line:
+def _with_proofs(line: JournalLine, result: dict) -> JournalLine:
     given = [*(result.get("proofs") or [result.get("proof")]), result.get("timelock_proof")]
     proofs = [_proof(proof) for proof in given if proof]
     return {**line, "proofs": proofs} if proofs else line
@@ -160,7 +160,7 @@ def _pids(seen: dict) -> list:
     return [process["pid"] for process in seen.get("pids") or []]
 
 
-def append(path: str, line: Line) -> None:
+def append(path: str, line: JournalLine) -> None:
     """Append ``line`` with the time to the journal in one write. Raises OSError.
 
     An effect's line is synced, so that it survives a crash of the machine.
@@ -177,7 +177,7 @@ def append(path: str, line: Line) -> None:
         os.close(descriptor)
 
 
-def as_bytes(line: Line) -> bytes:
+def as_bytes(line: JournalLine) -> bytes:
     """``line`` with the time, as a journal has it."""
     return f"{json.dumps({'time': _iso(time.time()), **line}, default=str)}\n".encode()
 
@@ -209,7 +209,7 @@ def _in_turn(descriptor: int) -> Iterator[None]:
         fcntl.flock(descriptor, fcntl.LOCK_UN)
 
 
-def read(path: str, service: str | None = None) -> list[Line]:
+def read(path: str, service: str | None = None) -> list[JournalLine]:
     """The lines of a journal, except those truncated by a crash or a full disk; empty if there is no file.
 
     With ``service``, lines that do not name it are not parsed: a fleet's journal is long. Raises OSError, also for a
@@ -217,13 +217,13 @@ def read(path: str, service: str | None = None) -> list[Line]:
     """
     named = b"" if service is None else json.dumps(service).encode()
     try:
-        with sizes.opened(_as_an_option(path), sizes.JOURNAL) as file:
+        with sizes.open_regular_file(_as_an_option(path), sizes.JOURNAL_LIMIT) as file:
             return parse(text for text in file if named in text)
     except FileNotFoundError:
         return []
 
 
-def parse(texts: Iterable[bytes]) -> list[Line]:
+def parse(texts: Iterable[bytes]) -> list[JournalLine]:
     """The lines of a journal that are whole."""
     lines = []
     for text in texts:
@@ -237,7 +237,7 @@ def patch_file(folder: str, run_id: str, node: str) -> str:
     return os.path.join(folder, f"{run_id}.{node.replace(os.sep, '-')}.patch")
 
 
-def by_service(lines: Iterable[Line]) -> dict[str, list[Line]]:
+def by_service(lines: Iterable[JournalLine]) -> dict[str, list[JournalLine]]:
     """The lines grouped by service. An unknown name gives an empty list."""
     found = defaultdict(list)
     for line in lines:
@@ -245,13 +245,13 @@ def by_service(lines: Iterable[Line]) -> dict[str, list[Line]]:
     return found
 
 
-def short(lines: Iterable[Line], service: str) -> list[Effect]:
+def short(lines: Iterable[JournalLine], service: str) -> list[EffectSummary]:
     """The effects of a run on ``service``, in order, one item each. An effect with no recorded end stays BEGUN."""
-    effects: list[Effect] = []
+    effects: list[EffectSummary] = []
     for line in lines:
         if line["service"] != service or "effect" not in line:
             continue
-        told: Effect = {}
+        told: EffectSummary = {}
         for key in _SHORT:
             if key in line:
                 told[key] = line[key]
@@ -262,5 +262,5 @@ def short(lines: Iterable[Line], service: str) -> list[Effect]:
     return effects
 
 
-def _same(one: Effect, other: Effect) -> bool:
+def _same(one: EffectSummary, other: EffectSummary) -> bool:
     return all(one[key] == other[key] for key in ("step", "node", "effect"))

@@ -10,7 +10,7 @@ import posixpath
 import re
 
 from ..refusal import Refusal
-from .admin_port import EVERYWHERE
+from .admin_port import ALL_INTERFACES
 from .versions import CLUSTER_IN_RUNTIME, SQLITE_COUNTS, installable
 
 SMALLEST_CLUSTER = 3
@@ -83,7 +83,7 @@ def _http(cluster: dict, member: str, password: str) -> dict:
             validateCerts=False,
         )
     admin = {"type": "http", "port": cluster["admin_port"]}
-    if cluster.get("admin_address", EVERYWHERE) != EVERYWHERE:
+    if cluster.get("admin_address", ALL_INTERFACES) != ALL_INTERFACES:
         admin["bindHost"] = cluster["admin_address"]
     return {"applicationConnectors": [connector], "adminConnectors": [admin]}
 

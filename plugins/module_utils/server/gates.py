@@ -134,7 +134,7 @@ def _remedy(failure: dict) -> str | None:
     if failure.get("concerns") == CLOSED_PORT:
         return _DOES_NOT_LISTEN
     do = failure.get("do")
-    return do and do.replace(remedies.TIMEOUT, _START_TIMEOUT)
+    return do and do.replace(remedies.TIMEOUT_VARIABLE, _START_TIMEOUT)
 
 
 def _require_success(cluster: dict, words: str) -> None:

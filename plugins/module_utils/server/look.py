@@ -12,7 +12,7 @@ import socket
 
 from ..node.commands.program import ask
 from . import lock, record as kept
-from .admin_port import admin_port
+from .admin_port import choose_admin_address
 
 ABSENT, EMPTY, PRESENT = "absent", "empty", "present"
 """The states of a directory."""
@@ -27,7 +27,7 @@ _AS_NEW = re.compile(r"^ +is-new-service: true$", re.MULTILINE)
 def look(params: dict) -> dict:
     """See the module timelock_server_info."""
     root = params["root"]
-    record, locked = kept.read(root), lock.read(root)
+    record, locked = kept.read(root), lock.read_lock(root)
     looked = [params["java_home"]] if params["java_home"] else _usual_homes()
     configuration = _configuration(root)
     return {
@@ -41,7 +41,7 @@ def look(params: dict) -> dict:
         "sqlite_directory": params["sqlite_directory"],
         "changed_files": kept.changed(record, params["files"]),
         "configured_as_new": bool(_AS_NEW.search(configuration)),
-        "admin": admin_port(configuration, params["admin_address"])._asdict(),
+        "admin": choose_admin_address(configuration, params["admin_address"])._asdict(),
         "listening": _listens(params["address"], params["port"]),
         "java": next(filter(None, map(_java, looked)), None),
         "java_looked": looked,

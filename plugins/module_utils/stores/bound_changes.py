@@ -14,7 +14,7 @@ from ..bound import ACTIVE, StoreState, out_of_range
 from ..proofs import Guard, guard_of, require_offline, require_timelock
 from ..refusal import CODES, Refusal
 from .interface import Change, Store
-from .record import Record
+from .record import HandoverRecord
 
 
 class Proofs(NamedTuple):
@@ -73,13 +73,13 @@ def require_restorable(state: StoreState, raise_only: bool = False, guarded: boo
         )
 
 
-def next_bound(state: StoreState, at_least: int, record: Record | None) -> int:
+def next_bound(state: StoreState, at_least: int, record: HandoverRecord | None) -> int:
     """The number to restore: at least what is asked, and above the store's number and every number on record.
 
     An old number is never restored, because a leftover process resumes as soon as it finds the number it has in memory.
     Raises Refusal ``bound-out-of-range`` where no headroom is left.
     """
-    known = max(state.bound or 0, state.backup or 0, record.highest() if record else 0)
+    known = max(state.bound or 0, state.backup or 0, record.get_highest_timestamp() if record else 0)
     number = max(at_least, known + 1)
     problem = out_of_range(number)
     if problem:

@@ -14,9 +14,9 @@ from ..identity import Identity
 from ..proofs import Guard
 from ..refusal import Refusal
 from .lock import Claim
-from .punch import ROWS_OF_A_TIME, ROWS_OF_MINUTES, Punch, millis_of, newest_of
-from .record import Document, Holder, Record
-from .session_names import Session, SessionView
+from .punch import RECENT_ROWS_LIMIT, ROWS_PER_LOOKUP, PunchEntry, decode_punch_key, merge_punch_rows
+from .record import HandoverRecord, RecordDocument, RunLockHolder
+from .session_names import SessionView, StoreSession
 
 STORE_AWAY = "kvs-unreachable"
 """The code of a refusal that may pass by itself."""
@@ -151,11 +151,14 @@ class Store:
 
     def punches(self, times: list) -> list:
         """The latest Punch, or None, at each of ``times``; see ``rows_at``."""
-        return [newest_of(rows) for rows in self.rows_at(times, ROWS_OF_A_TIME)]
+        return [merge_punch_rows(rows) for rows in self.rows_at(times, ROWS_PER_LOOKUP)]
 
-    def punch_rows(self, until: int) -> list[Punch]:
+    def punch_rows(self, until: int) -> list[PunchEntry]:
         """Each single Punch of the minutes before ``until``, the latest first; see ``rows_at``."""
-        return [Punch(millis_of(key), number) for key, number in sorted(self.rows_at([until], ROWS_OF_MINUTES)[0])]
+        return [
+            PunchEntry(decode_punch_key(key), number)
+            for key, number in sorted(self.rows_at([until], RECENT_ROWS_LIMIT)[0])
+        ]
 
     def bound_written(self) -> int | None:
         """When the live bound was written, in milliseconds since 1970; None where the store does not tell."""
@@ -211,7 +214,7 @@ class Store:
         """A non-empty table in the service's schema or keyspace, or None. Writes nothing."""
         raise NotImplementedError
 
-    def sessions(self) -> list[Session]:
+    def sessions(self) -> list[StoreSession]:
         """The sessions of others. Fields that the login may not see are empty, but the session is still listed."""
         raise NotImplementedError
 
@@ -252,14 +255,14 @@ class Store:
         """
         raise NotImplementedError
 
-    def record(self) -> Record | None:
+    def record(self) -> HandoverRecord | None:
         """The record, or None where there is none. Writes nothing."""
         raise NotImplementedError
 
     def take_lock(
-        self, holder: Holder, service: str, take_over: str | None, above: int = 0, planned: int | None = None,
+        self, holder: RunLockHolder, service: str, take_over: str | None, above: int = 0, planned: int | None = None,
         claim: Claim | None = None,
-    ) -> Record:  # fmt: skip
+    ) -> HandoverRecord:  # fmt: skip
         """Take the lock for ``holder``, with the next epoch, above ``above``; a no-op if it has the lock.
 
         Raises OperatorLocked while another run has it, unless ``take_over`` names that run, and Refusal ``plan-stale``
@@ -267,7 +270,7 @@ class Store:
         """
         raise NotImplementedError
 
-    def note(self, guard: Guard | None, changes: Document, release: bool) -> Record:
+    def note(self, guard: Guard | None, changes: RecordDocument, release: bool) -> HandoverRecord:
         """Write ``changes`` into the record's document, and give the lock back where ``release`` is set.
 
         Numbers only grow. Raises Refusal ``operator-lock-lost`` unless ``guard`` has the lock. Without a guard the

@@ -10,13 +10,13 @@ from typing import Any, NamedTuple
 
 from ..proofs import Guard
 from ..refusal import Refusal
-from .record import Document, Holder, Record, Sides, Tenure
+from .record import HandoverRecord, LockTenure, NodeTimestampSources, RecordDocument, RunLockHolder
 
 
 class OperatorLocked(Refusal):
     """Another run has the lock: ``holder`` says which."""
 
-    def __init__(self, found: str, holder: Holder):
+    def __init__(self, found: str, holder: RunLockHolder):
         super().__init__("operator-locked", found)
         self.holder = holder
 
@@ -24,7 +24,7 @@ class OperatorLocked(Refusal):
         return {**super().result(), "holder": self.holder}
 
 
-def describe(holder: Holder | None) -> str:
+def describe(holder: RunLockHolder | None) -> str:
     """Who holds the lock, as words."""
     if not holder:
         return "nobody"
@@ -35,7 +35,7 @@ def describe(holder: Holder | None) -> str:
 
 
 def must_take(
-    record: Record | None, service: str, run_id: str, take_over: str | None, planned: int | None = None
+    record: HandoverRecord | None, service: str, run_id: str, take_over: str | None, planned: int | None = None
 ) -> bool:
     """Whether ``run_id`` has to take the lock: False where it has it already.
 
@@ -57,7 +57,7 @@ def must_take(
     return True
 
 
-def next_epoch(record: Record | None, above: int) -> int:
+def next_epoch(record: HandoverRecord | None, above: int) -> int:
     """The epoch for the next holder of the lock.
 
     ``above`` is the highest epoch that anybody has obeyed. A record restored from an older copy of its store is lower.
@@ -68,25 +68,25 @@ def next_epoch(record: Record | None, above: int) -> int:
 class Claim(NamedTuple):
     """What a run writes with the lock: its ``sides``, on condition that the record still has the ``planned`` ones."""
 
-    sides: Sides
-    planned: Sides | None
+    sides: NodeTimestampSources
+    planned: NodeTimestampSources | None
 
 
-def taken(record: Record | None, holder: Holder, above: int, claim: Claim | None) -> Record:
+def taken(record: HandoverRecord | None, holder: RunLockHolder, above: int, claim: Claim | None) -> HandoverRecord:
     """Return ``record`` with the lock given to ``holder``, and with the sides of the ``claim`` under the new epoch.
 
     Raises Refusal ``plan-stale`` if the previous holder has changed the sides since they were planned.
     """
-    epoch, document = next_epoch(record, above), record.document if record else Document()
+    epoch, document = next_epoch(record, above), record.document if record else RecordDocument()
     if claim is None:
-        return Record(epoch, holder, document)
+        return HandoverRecord(epoch, holder, document)
     if document.get("sides") != claim.planned:
         found = "The run that held the service has gone on with it since the plan."
         raise Refusal("plan-stale", found, "See that no run works on it.")
-    return Record(epoch, holder, {**document, "sides": {**claim.sides, "epoch": epoch}})
+    return HandoverRecord(epoch, holder, {**document, "sides": {**claim.sides, "epoch": epoch}})
 
 
-def require_guard(record: Record | None, guard: Guard | None) -> None:
+def require_guard(record: HandoverRecord | None, guard: Guard | None) -> None:
     """Refuse an effect unless ``guard`` has the lock. Without a guard, refuse it if any run has the lock."""
     holder = record.holder if record else None
     if guard is None:
@@ -101,17 +101,17 @@ def require_guard(record: Record | None, guard: Guard | None) -> None:
         )
 
 
-def released_by(guard: Guard) -> Tenure:
+def released_by(guard: Guard) -> LockTenure:
     """The value of ``released`` in a record after ``guard`` has released the lock."""
     return {"run_id": guard.run_id, "epoch": guard.epoch}
 
 
-def is_released_by(record: Record | None, guard: Guard) -> bool:
+def is_released_by(record: HandoverRecord | None, guard: Guard) -> bool:
     """Whether the last write was a release by ``guard``. One whose answer was lost is repeated, and succeeds."""
     return record is not None and not record.holder and record.document.get("released") == released_by(guard)
 
 
-def noted(record: Record, guard: Guard | None, changes: Document, release: bool) -> Record:
+def noted(record: HandoverRecord, guard: Guard | None, changes: RecordDocument, release: bool) -> HandoverRecord:
     """``record`` with ``changes`` written into its document, by ``guard``. A number on record only grows."""
     document = record.document
     numbers: Any = dict(document.get("numbers", {}))  # a caller of handover_record may name its own
@@ -120,4 +120,4 @@ def noted(record: Record, guard: Guard | None, changes: Document, release: bool)
     document = {**document, **changes, "numbers": numbers}
     if guard:
         document["released"] = released_by(guard) if release else None
-    return Record(record.epoch, None if release else record.holder, document)
+    return HandoverRecord(record.epoch, None if release else record.holder, document)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from ..refusal import Refusal
 from .interface import Store
-from .postgres.parameters import sslmode_of
+from .postgres.parameters import choose_sslmode
 from .postgres.store import PostgresStore
 
 
@@ -42,7 +42,7 @@ def trust_in(kvs: dict) -> str:
     if not kvs.get("validate_certs", True):
         return OFF
     if kvs["type"] == "postgres":
-        return {"verify-full": VERIFIED, "verify-ca": UNNAMED}.get(sslmode_of(kvs), NONE)
+        return {"verify-full": VERIFIED, "verify-ca": UNNAMED}.get(choose_sslmode(kvs), NONE)
     if not (kvs.get("ca_path") or kvs.get("tls") or kvs.get("client_cert")):
         return NONE
     return UNNAMED if kvs.get("verify_names") is False else VERIFIED

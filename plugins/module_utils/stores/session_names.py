@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A client's session at a store, and how it is named: by the client, in the inventory, and in a message."""
+"""The types of a client's session at a store, and functions that match sessions by name and describe them."""
 
 from __future__ import annotations
 
@@ -12,30 +12,33 @@ from typing import TypedDict
 
 from ..proofs import Stamp
 
-_ADDED_HOST = re.compile(r" - (?:[0-9a-f.:\[\]]+|unix\S*):[0-9]+\Z")
+_PGBOUNCER_HOST_SUFFIX = re.compile(r" - (?:[0-9a-f.:\[\]]+|unix\S*):[0-9]+\Z")
 
 
 class SessionName(TypedDict):
-    """An entry of timelock_ignore_sessions. Both are empty for a session that is known only by its socket."""
+    """A session's user and application name, as in an entry of timelock_ignore_sessions.
+
+    Both are empty for a session that is known only by its socket.
+    """
 
     user: str
     application: str
 
 
-class Session(SessionName, total=False):
-    """A session of another client. PostgreSQL and its poolers tell ``since`` when, and for how many ``seconds``."""
+class StoreSession(SessionName, total=False):
+    """Another client's session at a store. PostgreSQL and its poolers also report its start and its age in ``seconds``."""
 
     address: str
     port: int | None
     since: str | None
     seconds: float | None
     pid: int
-    """The process of PostgreSQL that serves it."""
+    """The ID of the PostgreSQL backend process that serves the session."""
     at: str
     """The server's endpoint, if the session is known only by its socket."""
 
 
-class LockHolder(SessionName):
+class TableLockHolder(SessionName):
     """A transaction that has a lock on the timestamp table. A prepared one has no ``pid``."""
 
     transaction: str
@@ -44,19 +47,19 @@ class LockHolder(SessionName):
 
 
 class DatabaseServer(TypedDict, total=False):
-    """A server of PostgreSQL, at the moment ``taken`` at which it has listed its sessions."""
+    """A PostgreSQL server's endpoints and table locks, at the moment ``taken`` at which it listed its sessions."""
 
     address: str | None
     entries: list[str]
-    """The endpoints by which we reach it."""
+    """The endpoints by which we reach the server."""
     straight: list[str]
-    """The endpoints that lead to it with one session for each connection."""
-    locks: list[LockHolder]
+    """The endpoints that lead to the server without pooling: one session for each connection."""
+    locks: list[TableLockHolder]
     taken: Stamp
 
 
 class SessionView(TypedDict, total=False):
-    """Unless a store's list of sessions is ``complete``, the sockets at its ``addresses`` and ``ports`` tell more."""
+    """Whether a store's list of sessions is ``complete``, and if not, at which addresses and ports to check sockets."""
 
     complete: bool
     own: list[dict[str, str | int]]
@@ -66,28 +69,28 @@ class SessionView(TypedDict, total=False):
     server: DatabaseServer
 
 
-def own_name(application: str) -> str:
-    """The name that a client gave itself: with application_name_add_host, PgBouncer adds its address and port."""
-    return _ADDED_HOST.sub("", application)
+def strip_pgbouncer_suffix(application: str) -> str:
+    """Return an application name without the address and port that PgBouncer's application_name_add_host appends."""
+    return _PGBOUNCER_HOST_SUFFIX.sub("", application)
 
 
-def is_named(session: SessionName, entries: Sequence[SessionName]) -> bool:
-    """Whether one of ``entries`` has the ``user`` and the ``application`` of ``session``."""
-    names = (session["application"], own_name(session["application"]))
+def is_session_listed(session: SessionName, entries: Sequence[SessionName]) -> bool:
+    """Return whether one of ``entries`` has the ``user`` and the ``application`` of ``session``."""
+    names = (session["application"], strip_pgbouncer_suffix(session["application"]))
     return any({"user": session["user"], "application": name} in entries for name in names)
 
 
-def describe_sessions(sessions: Sequence[Session]) -> str:
-    """The sessions as text, grouped and counted, with a client port that identifies the process on its machine."""
+def describe_sessions(sessions: Sequence[StoreSession]) -> str:
+    """Describe ``sessions`` for a message: grouped and counted, with a client port that identifies the process."""
     names = [
-        f"of {one['user']} ({one['application'] or 'no name'}) from {one['address'] or 'an unknown address'}"
-        if "at" not in one
-        else f"from {one['address']} to {one['at']}"
-        for one in sessions
+        f"of {session['user']} ({session['application'] or 'no name'}) from {session['address'] or 'an unknown address'}"
+        if "at" not in session
+        else f"from {session['address']} to {session['at']}"
+        for session in sessions
     ]
-    ports = {name: one.get("port") for name, one in reversed(list(zip(names, sessions)))}
-    return "; ".join(f"{names.count(name)} {name}{_by_port(ports[name])}" for name in dict.fromkeys(names))
+    ports = {name: session.get("port") for name, session in reversed(list(zip(names, sessions)))}
+    return "; ".join(f"{names.count(name)} {name}{_format_port_suffix(ports[name])}" for name in dict.fromkeys(names))
 
 
-def _by_port(port: int | None) -> str:
+def _format_port_suffix(port: int | None) -> str:
     return "" if port in (None, -1) else f" (port {port} there)"

@@ -17,10 +17,10 @@ from typing import TypedDict
 
 from ..bound import LARGEST_BOUND
 from ..refusal import Refusal
-from ..route import with_route_obstacle
+from ..route import add_route_obstacle
 from . import transport
 from .namespace import require_namespace
-from .remedies import SLOW, code_of, concern_of, is_late, remedy_of
+from .remedies import SLOW_SERVER_REMEDY, choose_refusal_code, choose_remedy, classify_refusal_cause, has_timed_out
 from .servers import Server, find_listed, majority, parse_servers
 from .transport import Deadline
 
@@ -279,12 +279,12 @@ class TimeLock:
                     "is_leader": answer.value,
                     "uuid": uuids[answer.server] if reachable else None,
                     "clock_ahead": answer.clock_ahead if reachable else None,
-                    "code": None if reachable else code_of([answer]),
+                    "code": None if reachable else choose_refusal_code([answer]),
                     "error": None if reachable else answer.words,
-                    "do": None if reachable else remedy_of([answer], 1),
+                    "do": None if reachable else choose_remedy([answer], 1),
                 }
             )
-            if concerns := concern_of([answer], 1):
+            if concerns := classify_refusal_cause([answer], 1):
                 nodes[-1]["concerns"] = concerns
         return nodes
 
@@ -342,8 +342,13 @@ class TimeLock:
     def _below_quorum(self, answers: list[transport.Answer]) -> Refusal:
         found = f"No quorum of {self.quorum} of {len(self.servers)} servers answers: {_words(answers)}."
         silent = [answer.server for answer in answers if answer.kind == transport.SILENT]
-        refusal = Refusal(code_of(answers), found, remedy_of(answers, self.quorum), concern_of(answers, self.quorum))
-        return with_route_obstacle(refusal, [(server.host, server.port) for server in silent])
+        refusal = Refusal(
+            choose_refusal_code(answers),
+            found,
+            choose_remedy(answers, self.quorum),
+            classify_refusal_cause(answers, self.quorum),
+        )
+        return add_route_obstacle(refusal, [(server.host, server.port) for server in silent])
 
     def _no_answer(self, namespace: str, answers: list[transport.Answer]) -> Refusal:
         """The refusal that says why no server served ``namespace`` in time. Its diagnosis creates nothing."""
@@ -369,7 +374,7 @@ class TimeLock:
         if absent and silenced and all(silenced):
             return Refusal("timelock-client-limit", f"{found} The leader did not create the namespace.")
         found = f"{found} {' and '.join(leaders) or 'No server'} claims to lead."
-        return Refusal("timelock-no-leader", found, SLOW if any(map(is_late, answers)) else None)
+        return Refusal("timelock-no-leader", found, SLOW_SERVER_REMEDY if any(map(has_timed_out, answers)) else None)
 
 
 def _require_distinct(nodes: list[ServerState]) -> None:

@@ -17,8 +17,8 @@ from .client import ServerState, TimeLock
 from .namespace import require_namespace
 
 
-class ClusterProbe(TypedDict, total=False):
-    """The result of timelock_info."""
+class ClusterSnapshot(TypedDict, total=False):
+    """The state of a TimeLock cluster at one moment: the result of timelock_info."""
 
     nodes: list[ServerState]  # In the order of the list.
     leader: str | None  # Its URL.
@@ -27,12 +27,12 @@ class ClusterProbe(TypedDict, total=False):
     asked: bool  # Whether anything was asked that creates a namespace.
     fresh_timestamp: Any  # If so, the namespace's next timestamp; else None.
     requests: int  # How many requests were sent for it.
-    moved: bool | None  # After ``await_moved``: whether another client has taken a timestamp.
+    moved: bool | None  # After ``wait_for_namespace_use``: whether another client has taken a timestamp.
     quiet_from: Stamp  # The stamp from which the namespace counts as idle.
 
 
-def open_timelock(params: Mapping[str, Any]) -> TimeLock:
-    """The client for the options in ``arguments.TIMELOCK``; its deadline runs from now."""
+def create_timelock_client(params: Mapping[str, Any]) -> TimeLock:
+    """Return a TimeLock client for the module options in ``arguments.TIMELOCK``. Its deadline runs from now."""
     return TimeLock(
         params["servers"],
         ca_path=params["ca_path"],
@@ -43,11 +43,13 @@ def open_timelock(params: Mapping[str, Any]) -> TimeLock:
     )
 
 
-_STRICT = ("timelock-tls", "timelock-not-timelock")
+_MISCONFIGURED_SERVER_CODES = ("timelock-tls", "timelock-not-timelock")
 
 
-def probe_cluster(timelock: TimeLock, fresh_of: str | None = None) -> ClusterProbe:
-    """The cluster's state. With ``fresh_of``, this creates that namespace and consumes its next timestamp.
+def inspect_cluster(timelock: TimeLock, fresh_of: str | None = None) -> ClusterSnapshot:
+    """Return a snapshot of a TimeLock cluster's servers, leader and namespaces.
+
+    With ``fresh_of``, this creates that namespace and consumes its next timestamp.
 
     Raises Refusal as TimeLock does, and without ``fresh_of`` also when only a minority of the servers is not TimeLock,
     or refuses the certificate. With it, such a server is only reported: the leader's quorum has been proved, and a
@@ -55,44 +57,44 @@ def probe_cluster(timelock: TimeLock, fresh_of: str | None = None) -> ClusterPro
     """
     nodes = timelock.nodes()
     for node in nodes:
-        if fresh_of is None and (code := node["code"] or "") in _STRICT:
+        if fresh_of is None and (code := node["code"] or "") in _MISCONFIGURED_SERVER_CODES:
             raise Refusal(code, f"{node['url']} {node['error']}.", node["do"])
     namespaces = timelock.namespaces()
-    number = None
-    seen = {}
+    timestamp = None
+    leader_by_url = {}
     if fresh_of is not None:
         pinged = timelock.ping(fresh_of)
-        seen = {answer["url"]: answer["leader"] for answer in pinged["answers"]}
-        number = timelock.fresh_timestamp(fresh_of)
+        leader_by_url = {answer["url"]: answer["leader"] for answer in pinged["answers"]}
+        timestamp = timelock.fresh_timestamp(fresh_of)
         leader = timelock.leader
         nodes = timelock.nodes()
     else:
         leader = next((node["url"] for node in nodes if node["is_leader"]), None)
     return {
-        "nodes": [{**node, "leader_seen": seen.get(node["url"])} for node in nodes],
+        "nodes": [{**node, "leader_seen": leader_by_url.get(node["url"])} for node in nodes],
         "leader": leader,
         "quorum": timelock.quorum,
         "namespaces": namespaces,
-        "fresh_timestamp": number,
+        "fresh_timestamp": timestamp,
         "requests": timelock.requests,
         "asked": fresh_of is not None,
     }
 
 
-def clocks_ahead(seen: Mapping[str, Any]) -> dict[str, int]:
-    """By its URL, the seconds that each server of the probe ``seen`` is ahead of this machine, if it told its clock."""
-    return {node["url"]: node["clock_ahead"] for node in seen["nodes"] if node["clock_ahead"] is not None}
+def get_clock_offsets(snapshot: Mapping[str, Any]) -> dict[str, int]:
+    """Return the seconds by which each server's clock is ahead of this machine's, by URL, where it was reported."""
+    return {node["url"]: node["clock_ahead"] for node in snapshot["nodes"] if node["clock_ahead"] is not None}
 
 
-def bring_above(timelock: TimeLock, namespace: str, timestamp: int, check_mode: bool = False) -> dict[str, Any]:
-    """Make ``namespace`` issue only timestamps above ``timestamp``; where it already does, nothing is sent.
+def fast_forward_above(timelock: TimeLock, namespace: str, timestamp: int, check_mode: bool = False) -> dict[str, Any]:
+    """Fast-forward ``namespace`` to issue only timestamps above ``timestamp``, unless it already does, and verify it.
 
     Returns ``changed``; ``before``, the fresh timestamp found, and ``fresh_timestamp``, the last of two read back (both
     are consumed); ``leader``; ``taken``, the stamp of the moment before the reading back; ``asked``, False in check
     mode, where none of these is known and ``changed`` means "might change".
 
     Raises Refusal: ``bound-out-of-range``; ``timelock-behind`` where a fresh timestamp read back is not above
-    ``timestamp``; ``timelock-went-backwards``; and as TimeLock and ``probe_cluster`` do.
+    ``timestamp``; ``timelock-went-backwards``; and as TimeLock and ``inspect_cluster`` do.
     """
     require_namespace(namespace)
     problem = out_of_range(timestamp)
@@ -100,7 +102,7 @@ def bring_above(timelock: TimeLock, namespace: str, timestamp: int, check_mode: 
         raise Refusal("bound-out-of-range", problem)
     if check_mode:
         unknown = dict.fromkeys(("before", "fresh_timestamp", "taken"))
-        return {"changed": True, "leader": probe_cluster(timelock)["leader"], "asked": False, **unknown}
+        return {"changed": True, "leader": inspect_cluster(timelock)["leader"], "asked": False, **unknown}
     leader = timelock.ping(namespace)["leader"]
     before = timelock.fresh_timestamp(namespace)
     changed = before <= timestamp
@@ -119,33 +121,35 @@ def bring_above(timelock: TimeLock, namespace: str, timestamp: int, check_mode: 
     return {"changed": changed, "leader": leader, "asked": True, **known}
 
 
-_FIRST_PAUSE = 0.03
-_LONGEST_PAUSE = 1.0
+_FIRST_POLL_SECONDS = 0.03
+_MAX_POLL_SECONDS = 1.0
 
 
-def await_moved(probe: Callable[[], ClusterProbe], earlier: ClusterProbe, seconds: float) -> ClusterProbe:
-    """Call ``probe`` for up to ``seconds``, until another client has taken a timestamp since the probe ``earlier``.
+def wait_for_namespace_use(
+    inspect: Callable[[], ClusterSnapshot], earlier: ClusterSnapshot, seconds: float
+) -> ClusterSnapshot:
+    """Poll for up to ``seconds``, until another client has taken a timestamp since the snapshot ``earlier``.
 
-    Returns the last probe, with ``moved`` saying whether that happened. Counting restarts when the leader changes,
-    because a new leader skips up to 1,000,000 timestamps. A request of ours whose answer was lost may have taken a
-    timestamp too. Raises Refusal as ``probe`` does.
+    Returns the last snapshot of ``inspect``, with ``moved`` saying whether that happened. Counting restarts when the
+    leader changes, because a new leader skips up to 1,000,000 timestamps. A request of ours whose answer was lost may
+    have taken a timestamp too. Raises Refusal as ``inspect`` does.
     """
-    deadline, pause = time.monotonic() + seconds, _FIRST_PAUSE
-    first, own = earlier, 0
+    deadline, pause = time.monotonic() + seconds, _FIRST_POLL_SECONDS
+    first, own_requests = earlier, 0
     while True:
-        found = probe()
-        own += found["requests"]
-        if found["leader"] != first["leader"]:
-            first, own = found, 0
-        moved = found["fresh_timestamp"] - first["fresh_timestamp"] > own
+        snapshot = inspect()
+        own_requests += snapshot["requests"]
+        if snapshot["leader"] != first["leader"]:
+            first, own_requests = snapshot, 0
+        moved = snapshot["fresh_timestamp"] - first["fresh_timestamp"] > own_requests
         if moved or time.monotonic() + pause > deadline:
-            return {**found, "moved": moved}
+            return {**snapshot, "moved": moved}
         time.sleep(pause)
-        pause = min(2 * pause, _LONGEST_PAUSE)
+        pause = min(2 * pause, _MAX_POLL_SECONDS)
 
 
-def wait_until_idle(earlier: ClusterProbe, seconds: float) -> None:
-    """Sleep until ``seconds`` after the start of the idle period in the probe ``earlier``.
+def wait_out_idle_period(earlier: ClusterSnapshot, seconds: float) -> None:
+    """Sleep until ``seconds`` have passed since the namespace's idle period began, by the snapshot ``earlier``.
 
     Raises Refusal ``timelock-not-quiet`` if the elapsed time is unknown.
     """
@@ -156,13 +160,13 @@ def wait_until_idle(earlier: ClusterProbe, seconds: float) -> None:
     time.sleep(max(0.0, seconds - passed))
 
 
-def is_idle(earlier: Mapping[str, Any], later: Mapping[str, Any]) -> bool:
-    """Whether the timestamps of two probes follow each other under one leader, so that nobody else has taken any."""
+def is_namespace_idle(earlier: Mapping[str, Any], later: Mapping[str, Any]) -> bool:
+    """Return whether no other client took a timestamp between two snapshots: theirs are consecutive, under one leader."""
     return bool(earlier["leader"] == later["leader"] and later["fresh_timestamp"] == earlier["fresh_timestamp"] + 1)
 
 
-def require_idle(earlier: ClusterProbe, later: ClusterProbe) -> None:
-    """Raise Refusal ``timelock-not-quiet`` if the leader changed or anybody took a timestamp between the two probes.
+def require_namespace_idle(earlier: ClusterSnapshot, later: ClusterSnapshot) -> None:
+    """Raise Refusal ``timelock-not-quiet`` if the leader changed or anybody took a timestamp between two snapshots.
 
     A new leader skips up to 1,000,000 timestamps, which would hide those that others took.
     """
@@ -175,7 +179,7 @@ def require_idle(earlier: ClusterProbe, later: ClusterProbe) -> None:
         raise Refusal("timelock-not-quiet", found)
 
 
-PROVED_FOR = {
+PROOF_SCOPE_OPTIONS = {
     "service": {"type": "str"},
     "run_id": {"type": "str"},
     "epoch": {"type": "int"},
@@ -183,23 +187,29 @@ PROVED_FOR = {
 }
 
 
-def proved_for(params: Mapping[str, Any]) -> dict[str, object]:
-    """The fields that a proof must name; empty if no proof is wanted. Raises ValueError if only some are given."""
-    given = {name: params[name] for name in PROVED_FOR if params[name] is not None}
-    if given and len(given) < len(PROVED_FOR):
-        raise ValueError(f"A proof needs all of {', '.join(PROVED_FOR)}; given were only {', '.join(given)}.")
+def read_proof_scope(params: Mapping[str, Any]) -> dict[str, object]:
+    """Return the service, run, epoch and store that a proof is requested for; empty if no proof is requested.
+
+    Raises ValueError if only some are given.
+    """
+    given = {name: params[name] for name in PROOF_SCOPE_OPTIONS if params[name] is not None}
+    if given and len(given) < len(PROOF_SCOPE_OPTIONS):
+        raise ValueError(f"A proof needs all of {', '.join(PROOF_SCOPE_OPTIONS)}; given were only {', '.join(given)}.")
     return given
 
 
-def proof_of(
-    timelock: TimeLock, namespace: str, given: Mapping[str, object], fresh: int | None, taken: object
+def build_timelock_proof(
+    timelock: TimeLock, namespace: str, scope: Mapping[str, object], fresh: int | None, taken: object
 ) -> dict[str, object] | None:
-    """The proof, or None if none was wanted or nothing was asked. ``taken`` was stamped before ``fresh`` was read."""
-    if not given or fresh is None:
+    """Return the proof that ``namespace`` has issued the timestamp ``fresh``; None without a ``scope`` or a timestamp.
+
+    ``taken`` was stamped before ``fresh`` was read.
+    """
+    if not scope or fresh is None:
         return None
     return {
         "kind": "timelock",
-        **given,
+        **scope,
         "servers": timelock.urls,
         "namespace": namespace,
         "fresh_timestamp": fresh,

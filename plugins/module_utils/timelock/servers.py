@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from urllib.parse import urlsplit
 
 from ..refusal import Refusal
-from ..route import current_route
+from ..route import get_current_route
 
 _FORM = "https://HOST:PORT or https://HOST:PORT/CONTEXT"
 _LABEL = "[a-z0-9_-]{1,63}"
@@ -121,7 +121,7 @@ def majority(count: int) -> int:
 
 
 def _addresses(server: Server) -> set:
-    return {(address, server.port) for address in current_route().addresses_of(server.host)}
+    return {(address, server.port) for address in get_current_route().resolve_host(server.host)}
 
 
 def find_listed(servers: tuple[Server, ...], named: Server) -> Server | None:

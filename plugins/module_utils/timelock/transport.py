@@ -20,8 +20,8 @@ from typing import Any
 
 from ..bound import MAX_LONG
 from ..refusal import Refusal
-from ..tls.context import client_context
-from .exchange import Reply, exchange, require_requests
+from ..tls.context import create_client_context
+from .exchange import HttpReply, require_requests_library, send_http_request
 from .servers import Server, parse_server
 
 ANSWERED = "answered"
@@ -152,7 +152,7 @@ def _context(
     ca_path: str | None, client_cert: str | None, client_key: str | None, validate_certs: bool, _written: tuple
 ) -> ssl.SSLContext:
     """Made once for all clients of a task, unless a file is ``_written`` anew: the system's CAs are slow to load."""
-    return client_context(ca_path, client_cert, client_key, validate_certs)
+    return create_client_context(ca_path, client_cert, client_key, validate_certs)
 
 
 class Transport:
@@ -164,7 +164,7 @@ class Transport:
     """
 
     def __init__(self, context: ssl.SSLContext | None, request_timeout: float):
-        require_requests()
+        require_requests_library()
         self._context = context
         self._request_timeout = request_timeout
 
@@ -190,13 +190,13 @@ class Transport:
         answer = _judge(server, request, reply.status, reply.headers, reply.body)
         return replace(answer, clock_ahead=_clock_ahead(reply.headers))
 
-    def _exchange(self, server: Server, request: Request, limit: Deadline) -> Reply:
+    def _exchange(self, server: Server, request: Request, limit: Deadline) -> HttpReply:
         headers = {"User-Agent": USER_AGENT, "Accept": "*/*"}
         if request.bearer:
             # TimeLock wants a token there, and does not look at it (ConjureTimelockResource.java, 0.1175.0).
             headers.update({"Authorization": "Bearer omitted", "Content-Type": "application/json"})
-        reply = exchange(server, self._context, request.method, request.path, headers, limit.left)
-        if reply.status == request.success and not reply.is_whole:
+        reply = send_http_request(server, self._context, request.method, request.path, headers, limit.left)
+        if reply.status == request.success and not reply.is_complete:
             raise http.client.IncompleteRead(reply.body)
         return reply
 

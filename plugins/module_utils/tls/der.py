@@ -12,78 +12,81 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 BOOLEAN, INTEGER, BITS, OCTETS, NULL, OID, SEQUENCE, SET = 1, 2, 3, 4, 5, 6, 0x30, 0x31
-_CONSTRUCTED, _CONTEXT, _NUMBER, _LONG_FORM = 0x20, 0x80, 0x1F, 0x80
-_MOST_FIELDS = 10_000
-_OID = re.compile(rb"(?:(?:[\x81-\xff][\x80-\xff]{0,40})?[\x00-\x7f]){1,200}")
+_CONSTRUCTED, _CONTEXT, _TAG_NUMBER_MASK, _LONG_FORM = 0x20, 0x80, 0x1F, 0x80
+_MAX_CHILDREN = 10_000
+_OID_BODY = re.compile(rb"(?:(?:[\x81-\xff][\x80-\xff]{0,40})?[\x00-\x7f]){1,200}")
 
 
-class Damaged(Exception):
-    """Java cannot load this. The text says why, and follows the file's name in a sentence."""
+class RejectedByJava(Exception):
+    """The error for a certificate, key or key store that Java cannot load. Its text says why, after the file's name."""
 
-    def __init__(self, why: str = "is damaged"):
-        super().__init__(why)
-
-
-class NotUnderstood(Exception):
-    """This uses a part of its format that is not read here. Java may well load it."""
+    def __init__(self, reason: str = "is damaged"):
+        super().__init__(reason)
 
 
-def require(condition: object) -> None:
-    """Raise Damaged unless ``condition`` holds."""
+class UnsupportedFormat(Exception):
+    """The error for data that uses a part of its format that this parser does not read. Java may well load it."""
+
+
+def require_valid(condition: object) -> None:
+    """Raise RejectedByJava unless ``condition`` holds."""
     if not condition:
-        raise Damaged
+        raise RejectedByJava
 
 
-class Element(NamedTuple):
-    """A tag and its ``body``; ``whole`` is both as they are written. All methods raise Damaged or NotUnderstood."""
+class DerElement(NamedTuple):
+    """One DER element: its ``tag``, its ``body``, and all of its bytes as they are ``encoded``.
+
+    All methods raise RejectedByJava or UnsupportedFormat.
+    """
 
     tag: int
     body: bytes
-    whole: bytes
+    encoded: bytes
 
-    def of(self, *tags: int) -> Element:
-        """The element itself, which must have one of these tags."""
-        require(self.tag in tags)
+    def require_tag(self, *tags: int) -> DerElement:
+        """Check that this element has one of ``tags``, and return the element."""
+        require_valid(self.tag in tags)
         return self
 
-    def is_tagged(self, number: int) -> bool:
-        """Whether the tag is what ASN.1 writes as ``[number]``."""
+    def has_context_tag(self, number: int) -> bool:
+        """Return whether this element has the context-specific tag that ASN.1 writes as ``[number]``."""
         return self.tag & ~_CONSTRUCTED == _CONTEXT | number
 
-    def fields(self, *counts: int) -> list[Element]:
-        """The elements inside, whose number must be one of ``counts``, if any are given."""
-        found = list(itertools.islice(elements(self.body), _MOST_FIELDS))
-        require(not counts or len(found) in counts)
-        if len(found) == _MOST_FIELDS:
-            raise NotUnderstood
-        return found
+    def read_children(self, *counts: int) -> list[DerElement]:
+        """Return this element's child elements, whose number must be one of ``counts``, if any are given."""
+        children = list(itertools.islice(parse_elements(self.body), _MAX_CHILDREN))
+        require_valid(not counts or len(children) in counts)
+        if len(children) == _MAX_CHILDREN:
+            raise UnsupportedFormat
+        return children
 
-    def leading(self, count: int) -> list[Element]:
-        """The first ``count`` elements inside, whatever follows them."""
-        found = list(itertools.islice(elements(self.body), count))
-        require(len(found) == count)
-        return found
+    def read_first_children(self, count: int) -> list[DerElement]:
+        """Return the first ``count`` child elements, and ignore whatever follows them."""
+        children = list(itertools.islice(parse_elements(self.body), count))
+        require_valid(len(children) == count)
+        return children
 
-    def sequence(self, *counts: int) -> list[Element]:
-        return self.of(SEQUENCE).fields(*counts)
+    def read_sequence(self, *counts: int) -> list[DerElement]:
+        return self.require_tag(SEQUENCE).read_children(*counts)
 
-    def integer(self) -> int:
-        require(self.of(INTEGER).body)
+    def read_integer(self) -> int:
+        require_valid(self.require_tag(INTEGER).body)
         return int.from_bytes(self.body, "big", signed=True)
 
-    def bits(self) -> bytes:
-        """The bytes of a bit string, with its unused bits."""
-        require(self.of(BITS).body and self.body[0] < 8)
+    def read_bits(self) -> bytes:
+        """Return the bytes of this BIT STRING, including its unused bits."""
+        require_valid(self.require_tag(BITS).body and self.body[0] < 8)
         return self.body[1:]
 
-    def octets(self) -> bytes:
+    def read_octets(self) -> bytes:
         if self.tag == OCTETS | _CONSTRUCTED:
-            return b"".join(piece.of(OCTETS).body for piece in self.fields())
-        return self.of(OCTETS).body
+            return b"".join(piece.require_tag(OCTETS).body for piece in self.read_children())
+        return self.require_tag(OCTETS).body
 
-    def oid(self) -> str:
-        """An object identifier, with dots."""
-        require(_OID.fullmatch(self.of(OID).body))
+    def read_oid(self) -> str:
+        """Return this OBJECT IDENTIFIER in dotted notation."""
+        require_valid(_OID_BODY.fullmatch(self.require_tag(OID).body))
         numbers, number = [], 0
         for byte in self.body:
             number = number << 7 | byte & 0x7F
@@ -94,31 +97,31 @@ class Element(NamedTuple):
         return ".".join(map(str, (root, numbers[0] - 40 * root, *numbers[1:])))
 
 
-def elements(content: bytes) -> Iterator[Element]:
-    """Each element of ``content``. What follows the last one that is asked for is not read."""
-    at = 0
-    while at < len(content):
-        element = first(content, at)
+def parse_elements(content: bytes) -> Iterator[DerElement]:
+    """Yield the consecutive DER elements of ``content``. Each is parsed only when it is asked for."""
+    offset = 0
+    while offset < len(content):
+        element = parse_first(content, offset)
         yield element
-        at += len(element.whole)
+        offset += len(element.encoded)
 
 
-def first(content: bytes, at: int = 0) -> Element:
-    """The element that begins ``at`` this place, whatever follows it."""
-    require(len(content) - at >= 2 and content[at] & _NUMBER != _NUMBER)
-    tag, size, start = content[at], content[at + 1], at + 2
+def parse_first(content: bytes, offset: int = 0) -> DerElement:
+    """Parse the DER element that begins at ``offset`` in ``content``, and ignore whatever follows it."""
+    require_valid(len(content) - offset >= 2 and content[offset] & _TAG_NUMBER_MASK != _TAG_NUMBER_MASK)
+    tag, size, start = content[offset], content[offset + 1], offset + 2
     if size == _LONG_FORM and tag & _CONSTRUCTED:  # BER, with no length
-        raise NotUnderstood
+        raise UnsupportedFormat
     if size >= _LONG_FORM:
-        require(1 <= size - _LONG_FORM <= 4)
+        require_valid(1 <= size - _LONG_FORM <= 4)
         size, start = int.from_bytes(content[start : start + size - _LONG_FORM], "big"), start + size - _LONG_FORM
     if start + size > len(content):
-        raise Damaged("is cut short, or damaged")
-    return Element(tag, content[start : start + size], content[at : start + size])
+        raise RejectedByJava("is cut short, or damaged")
+    return DerElement(tag, content[start : start + size], content[offset : start + size])
 
 
-def only(content: bytes) -> Element:
-    """The element that is all of ``content``."""
-    element = first(content)
-    require(len(element.whole) == len(content))
+def parse_single(content: bytes) -> DerElement:
+    """Parse ``content`` as exactly one DER element, with nothing after it."""
+    element = parse_first(content)
+    require_valid(len(element.encoded) == len(content))
     return element

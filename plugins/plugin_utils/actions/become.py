@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Watches a call's become, and names why it has failed.
+"""Watches Ansible's privilege escalation (become) during a remote command, and diagnoses why it has failed.
 
 Ansible's errors differ by method and by connection, and several methods give none for a wrong password. But every
 connection asks the become plugin whether it sees the prompt, and whether it sees the mark of success. A prompt without
@@ -20,32 +20,32 @@ from ansible.plugins.become import BecomeBase
 
 from ...module_utils.masking import MASK
 from ...module_utils.printable import brief, printable
-from ..output.call_secrets import hide_in_prose
+from ..output.call_secrets import mask_secrets_in_result
 
 
 class BecomeFailure(NamedTuple):
-    """``what`` the method has done, and what to ``do`` about it."""
+    """A diagnosed failure of privilege escalation: ``what`` the become method has done, and what to ``do``."""
 
     what: str
     do: str
 
 
-_GIVE_IT = "with --ask-become-pass, or in ansible_become_password from a vault"
-_WRONG_PASSWORD = BecomeFailure("has not accepted the password", f"Give the right password, {_GIVE_IT}.")
-_NO_PASSWORD = BecomeFailure("wants a password", f"Give it {_GIVE_IT}, or let the login do without one.")
+_HOW_TO_GIVE_PASSWORD = "with --ask-become-pass, or in ansible_become_password from a vault"
+_WRONG_PASSWORD = BecomeFailure("has not accepted the password", f"Give the right password, {_HOW_TO_GIVE_PASSWORD}.")
+_NO_PASSWORD = BecomeFailure("wants a password", f"Give it {_HOW_TO_GIVE_PASSWORD}, or let the login do without one.")
 _TAKES_NO_PASSWORD = BecomeFailure(
     "wants a password, which Ansible cannot give to this method",
     "Let the login do without one, as by a rule of polkit, or set another ansible_become_method.",
 )
-_OTHER_PROMPT = BecomeFailure(
+_UNRECOGNIZED_PROMPT = BecomeFailure(
     "asks in words that Ansible does not answer",
     "Let the login do without that question, or set the method's prompt_l10n. For sudo-rs, upgrade ansible-core or name"
     " the original sudo in ansible_become_exe.",
 )
-_UNKNOWN = BecomeFailure(
+_UNKNOWN_FAILURE = BecomeFailure(
     "has not run the command", "Try it by hand on that host, and correct ansible_become_method and what belongs to it."
 )
-_BY_ITS_WORDS = {
+_FAILURES_BY_PATTERN = {
     r"account\b.*\b(locked|expired)|password\b.*\bexpired|required to change your password": BecomeFailure(
         "finds the account locked, or its password expired", "Have the account unlocked, or its password renewed."
     ),
@@ -71,44 +71,53 @@ _BY_ITS_WORDS = {
         "is not installed, or not on the login's PATH", "Correct ansible_become_method or ansible_become_exe."
     ),
 }
-"""By what sudo, sudo-rs, su, doas, polkit and the others print. The first match counts."""
+"""The become failures, by patterns for what sudo, sudo-rs, su, doas, polkit and others print. The first match counts.
+"""
 _PROMPT = re.compile(r".*:\s*")
-_OF_SSH = re.compile(r"(Shared c|C)onnection to \S+ closed|debug\d: |Warning: Permanently added|>>> Standard ")
-_COLOUR = re.compile(r"\x1b\[[0-9;]*m")
-_KEPT_LINES = 50
+_SSH_NOISE = re.compile(r"(Shared c|C)onnection to \S+ closed|debug\d: |Warning: Permanently added|>>> Standard ")
+_COLOUR_ESCAPE = re.compile(r"\x1b\[[0-9;]*m")
+_MAX_KEPT_LINES = 50
 
 
 class BecomeWatch:
-    """What ``become`` does during one call. It sees that by standing in front of two of the plugin's methods."""
+    """An observer of one remote command's become: whether a password was sent, whether it worked, and its output.
+
+    It wraps two methods of the become plugin.
+    """
 
     def __init__(self, become: BecomeBase):
         self.has_sent_password = self.has_succeeded = False
         self._become = become
         self._lines: list[str] = []
         self._before_prompt: list[str] = []  # such as ssh's banner, which says nothing of the password
-        become.check_password_prompt, become.check_success = self._check_prompt, self._check_success
+        become.check_password_prompt, become.check_success = self._intercept_prompt_check, self._intercept_success_check
 
-    def _check_prompt(self, output: bytes) -> bool:
+    def _intercept_prompt_check(self, output: bytes) -> bool:
         is_prompt = bool(type(self._become).check_password_prompt(self._become, output))
-        if is_prompt and has_password(self._become) and not self.has_sent_password:
+        if is_prompt and has_become_password(self._become) and not self.has_sent_password:
             self.has_sent_password, self._before_prompt, self._lines = True, self._lines, []
         return is_prompt
 
-    def _check_success(self, output: bytes) -> bool:
-        self.see(output)
+    def _intercept_success_check(self, output: bytes) -> bool:
+        self.record_output(output)
         return bool(type(self._become).check_success(self._become, output))
 
-    def see(self, output: bytes | str) -> None:
-        """Note ``output`` of the call. The same text may come again, or longer."""
+    def record_output(self, output: bytes | str) -> None:
+        """Scan a command's ``output`` for become's success marker, and until then keep its last lines for diagnosis.
+
+        The same text may come again, or longer.
+        """
         text = to_text(bytes(output) if isinstance(output, bytearray) else output, errors="replace")
         self.has_succeeded |= bool(type(self._become).check_success(self._become, text.encode(errors="replace")))
-        lines = () if self.has_succeeded else map(str.strip, _COLOUR.sub("", text).splitlines()[-_KEPT_LINES:])
+        lines = (
+            () if self.has_succeeded else map(str.strip, _COLOUR_ESCAPE.sub("", text).splitlines()[-_MAX_KEPT_LINES:])
+        )
         for line in lines:
-            if line and not _OF_SSH.match(line) and line not in self._before_prompt:
-                self._lines = [*(one for one in self._lines[-_KEPT_LINES:] if not line.startswith(one)), line]
+            if line and not _SSH_NOISE.match(line) and line not in self._before_prompt:
+                self._lines = [*(kept for kept in self._lines[-_MAX_KEPT_LINES:] if not line.startswith(kept)), line]
 
     def find_known_failure(self, is_waiting: bool = False) -> BecomeFailure | None:
-        """Return the failure that the method's own words name.
+        """Return the become failure whose known message or prompt appears in the recorded output, or None.
 
         A method that ``is_waiting`` without having got a password has refused nothing, so only a question counts then.
         """
@@ -116,35 +125,38 @@ class BecomeWatch:
         if is_waiting and not self.has_sent_password:
             if not (self._lines and _PROMPT.fullmatch(self._lines[-1])):
                 return None
-            return _OTHER_PROMPT if has_password(self._become) else unsent
-        for pattern, failure in _BY_ITS_WORDS.items():
-            if line := _find_last(pattern, self._lines):
-                is_unsent = failure in (_WRONG_PASSWORD, _NO_PASSWORD) and not has_password(self._become)
-                return self._quote(unsent if is_unsent else failure, line)
+            return _UNRECOGNIZED_PROMPT if has_become_password(self._become) else unsent
+        for pattern, failure in _FAILURES_BY_PATTERN.items():
+            if line := _find_last_matching_line(pattern, self._lines):
+                is_unsent = failure in (_WRONG_PASSWORD, _NO_PASSWORD) and not has_become_password(self._become)
+                return self._add_quoted_line(unsent if is_unsent else failure, line)
         return None
 
-    def name_failure(self) -> BecomeFailure:
-        """Return why a become has failed that has ended without success."""
-        otherwise = _WRONG_PASSWORD if self.has_sent_password else _UNKNOWN
-        return self.find_known_failure() or self._quote(otherwise, "".join(self._lines[-1:]))
+    def diagnose_failure(self) -> BecomeFailure:
+        """Return the most likely reason why privilege escalation has ended without success."""
+        otherwise = _WRONG_PASSWORD if self.has_sent_password else _UNKNOWN_FAILURE
+        return self.find_known_failure() or self._add_quoted_line(otherwise, "".join(self._lines[-1:]))
 
-    def _quote(self, failure: BecomeFailure, line: str) -> BecomeFailure:
-        """Return the ``failure`` with the method's ``line``. A terminal may have echoed the password into that."""
-        if has_password(self._become):
+    def _add_quoted_line(self, failure: BecomeFailure, line: str) -> BecomeFailure:
+        """Return ``failure`` with a ``line`` of the become method's output added, and its secrets masked.
+
+        A terminal may have echoed the password into that line.
+        """
+        if has_become_password(self._become):
             line = line.replace(str(self._become.get_option("become_pass")), MASK)
-        line = hide_in_prose({"line": line})["line"]  # before it is cut, which would leave a part of a secret
+        line = mask_secrets_in_result({"line": line})["line"]  # before it is cut, which would leave a part of a secret
         return failure._replace(what=f'{failure.what}: "{brief(printable(line))}"') if line else failure
 
 
-def _find_last(pattern: str, lines: Iterable[str]) -> str:
+def _find_last_matching_line(pattern: str, lines: Iterable[str]) -> str:
     return "".join([line for line in lines if re.search(pattern, line, re.IGNORECASE)][-1:])
 
 
-def has_password(become: BecomeBase | None) -> bool:
-    """Return whether ``become`` is used, and has a password."""
+def has_become_password(become: BecomeBase | None) -> bool:
+    """Return whether the connection uses privilege escalation (``become``) with a password."""
     return bool(become and become.has_option("become_pass") and become.get_option("become_pass"))
 
 
-def is_used_by(become: BecomeBase | None, command: object) -> bool:
-    """Return whether the ``command`` of a call was built by ``become``."""
+def is_become_command(become: BecomeBase | None, command: object) -> bool:
+    """Return whether the ``become`` plugin has wrapped this remote ``command`` for privilege escalation."""
     return bool(become and isinstance(become.success, str) and become.success and become.success in str(command))

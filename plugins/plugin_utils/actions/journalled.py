@@ -18,14 +18,14 @@ from ansible.utils.display import Display
 
 from ...module_utils.printable import printable
 from ...module_utils.run import journal
-from ...module_utils.run.journal_line import Line, Who
-from ...module_utils.run.life_sign import Keeper
+from ...module_utils.run.journal_line import JournalLine, JournalLineOrigin
+from ...module_utils.run.liveness_lock import LivenessLockKeeper
 from ...module_utils.run.operation import Result
-from ...module_utils.stores.record import Effect, LifeSign
-from ..output.call_secrets import hide_in_prose
-from ..output.last_screen import note_line
+from ...module_utils.stores.record import EffectSummary, LivenessLock
+from ..output.call_secrets import mask_secrets_in_result
+from ..output.last_screen import remember_journal_line
 
-_KEEPER = Keeper()
+_KEEPER = LivenessLockKeeper()
 """Ansible loads this file in its main process, together with the plan's action."""
 
 
@@ -37,7 +37,7 @@ class TaskJournal:
     """
 
     path: str
-    who: Who
+    who: JournalLineOrigin
     playbook: str
 
     @classmethod
@@ -49,14 +49,19 @@ class TaskJournal:
         # Before a run exists, the inventory may set one of these variables. The plan refuses that.
         with contextlib.suppress(AnsibleError):
             run_id, service, step, folder = (value_of(task_vars[name]) for name in names)
-            who: Who = {"run": run_id, "service": service, "node": task_vars["inventory_hostname"], "step": step}
+            who: JournalLineOrigin = {
+                "run": run_id,
+                "service": service,
+                "node": task_vars["inventory_hostname"],
+                "step": step,
+            }
             playbook = value_of(task_vars.get("timelock_playbook", "migrate.yml"))
             return cls(os.path.join(folder, f"{run_id}.jsonl"), who, playbook)
         return None
 
     def around(self, module: str, arguments: Mapping, perform: Callable[[], Result], step: str | None = None) -> Result:
         """The result of ``perform``, which does the work of ``module``, as part of this task's or another ``step``."""
-        who: Who = {**self.who, "step": step or self.who["step"]}
+        who: JournalLineOrigin = {**self.who, "step": step or self.who["step"]}
         began = time.monotonic()
         if module in journal.EFFECTS:
             return self._around_effect(journal.EFFECTS[module], who, perform)
@@ -68,7 +73,7 @@ class TaskJournal:
             self._write(line)
         return result
 
-    def _around_effect(self, effect: str, who: Who, perform: Callable[[], Result]) -> Result:
+    def _around_effect(self, effect: str, who: JournalLineOrigin, perform: Callable[[], Result]) -> Result:
         self._write(journal.entry(effect, who))
         # After an exception, such as a lost connection, it is unknown whether the effect happened.
         result = {"failed": True}
@@ -80,19 +85,19 @@ class TaskJournal:
                 self._write(journal.entry(effect, who, result))
         return result
 
-    def _write(self, line: Line) -> None:
-        line = hide_in_prose(line)
-        note_line(self.path, self.playbook, line)
+    def _write(self, line: JournalLine) -> None:
+        line = mask_secrets_in_result(line)
+        remember_journal_line(self.path, self.playbook, line)
         try:
             journal.append(self.path, line)
         except OSError as error:
             Display().warning(printable(f"The journal {self.path} cannot be written: {error.strerror}"))
 
-    def life_sign(self) -> LifeSign | None:
+    def life_sign(self) -> LivenessLock | None:
         """The run's life sign, which is kept beside its journal."""
-        return _KEEPER.sign(f"{os.path.splitext(self.path)[0]}.lock")
+        return _KEEPER.create_lock(f"{os.path.splitext(self.path)[0]}.lock")
 
-    def summary(self) -> list[Effect] | None:
+    def summary(self) -> list[EffectSummary] | None:
         """The service's effects until now, for its record; None if the journal cannot be read."""
         try:
             told = journal.short(journal.read(self.path, self.who["service"]), self.who["service"])

@@ -20,143 +20,156 @@ from typing import NamedTuple
 
 from ...module_utils.addresses import spelled
 from ...module_utils.findings import Finding
-from ...module_utils.kubernetes.cluster_names import ClusterNames, Obstacle, Target
+from ...module_utils.kubernetes.cluster_names import ClusterResolver, ClusterRouteError, ConnectionTarget
 from ...module_utils.printable import brief
-from ...module_utils.route import INTO_KUBERNETES, Route, Viewpoint
-from .forwarding import END_SECONDS, Listeners
-from .kubectl_proxy import ANSWER_SECONDS, Forward, KubectlProxy
+from ...module_utils.route import VIA_KUBERNETES_VARIABLE, DnsViewpoint, Route
+from .forwarding import CLOSE_TIMEOUT_SECONDS, LoopbackListeners
+from .kubectl_proxy import API_TIMEOUT_SECONDS, KubectlProxy, PodPortForward
 from .node_action import run_on_controller
 
-_TRIAL_SECONDS = 2.0
-_LISTEN = (
+_PORT_CHECK_SECONDS = 2.0
+_NOT_LISTENING_ADVICE = (
     "See that the server runs at that port, and that it listens on 127.0.0.1 too, or on all addresses: a forwarded"
     " connection arrives there."
 )
 
 
-class _Cluster(NamedTuple):
+class _ClusterClients(NamedTuple):
     api: KubectlProxy
-    names: ClusterNames
+    names: ClusterResolver
 
 
 class KubernetesRoute(Route):
-    """Leads into ``namespaces`` of the cluster of ``viewpoint``. Closing it ends the routes made from it too."""
+    """A network route that reaches pods in ``namespaces`` by port forwarding, and other hosts by another route.
 
-    is_straight = False
+    The cluster is that of ``viewpoint``. Closing the route ends the routes made from it too.
+    """
 
-    def __init__(self, namespaces: Sequence[str], viewpoint: Viewpoint) -> None:
-        self._namespaces, self.viewpoint, self.outside = namespaces, viewpoint, Route()
-        self._clusters: dict[str, _Cluster] = {}
-        self._listeners = Listeners()
-        self._carriers: list[threading.Thread] = []
-        self._own_namespace = cache(_own_namespace)
+    keeps_source_port = False
+
+    def __init__(self, namespaces: Sequence[str], viewpoint: DnsViewpoint) -> None:
+        self._namespaces, self.viewpoint, self.outside_route = namespaces, viewpoint, Route()
+        self._clusters: dict[str, _ClusterClients] = {}
+        self._listeners = LoopbackListeners()
+        self._relay_threads: list[threading.Thread] = []
+        self._read_default_namespace = cache(_read_default_namespace)
 
     def close(self) -> None:
         self._listeners.close()
-        deadline = time.monotonic() + END_SECONDS
-        for carrier in self._carriers:
-            carrier.join(max(0.0, deadline - time.monotonic()))
+        deadline = time.monotonic() + CLOSE_TIMEOUT_SECONDS
+        for thread in self._relay_threads:
+            thread.join(max(0.0, deadline - time.monotonic()))
         for cluster in self._clusters.values():
             cluster.api.close()
 
-    def beside(self, outside: Route) -> Route:
-        """This route, with the route ``outside`` to each host that the cluster does not have."""
+    def copy_with_outside_route(self, outside: Route) -> Route:
+        """Return a copy of this route that reaches hosts outside the cluster through the route ``outside``."""
         other = copy.copy(self)
-        other.outside = outside
+        other.outside_route = outside
         return other
 
-    def seen_from(self, viewpoint: Viewpoint | None) -> Route:
+    def adapt_to_viewpoint(self, viewpoint: DnsViewpoint | None) -> Route:
         other = copy.copy(self)
         other.viewpoint = viewpoint or self.viewpoint._replace(namespace=None)
         return other
 
-    def end_of(self, host: str, port: int) -> tuple[str, int]:
+    def get_connect_address(self, host: str, port: int) -> tuple[str, int]:
         # If the cluster cannot be asked, the host may be in it. Here its address may be another machine's.
-        with suppress(Obstacle):
-            target = self._targets(host, port)[0]
+        with suppress(ClusterRouteError):
+            target = self._resolve_targets(host, port)[0]
             if not target.pod:
-                addresses = self.outside.addresses_of(target.host) if target.host != host else []
-                return self.outside.end_of(next(iter(addresses), target.host), target.port)
-        return self._listeners.end_of((self.viewpoint, host, port), partial(self._carry, host, port))
+                addresses = self.outside_route.resolve_host(target.host) if target.host != host else []
+                return self.outside_route.get_connect_address(next(iter(addresses), target.host), target.port)
+        return self._listeners.ensure_listener(
+            (self.viewpoint, host, port), partial(self._relay_connection, host, port)
+        )
 
-    def addresses_of(self, host: str) -> list[str]:
+    def resolve_host(self, host: str) -> list[str]:
         with suppress(ValueError):
             return [spelled(host)]
         try:
-            found = self._cluster.names.addresses_of(host, self._home)
-        except Obstacle:
+            found = self._cluster_clients.names.resolve_addresses(host, self._get_dns_namespace)
+        except ClusterRouteError:
             return []
-        return self.outside.addresses_of(found) if isinstance(found, str) else found
+        return self.outside_route.resolve_host(found) if isinstance(found, str) else found
 
-    def hindrance(self, host: str, port: int) -> Finding | None:
+    def find_obstacle(self, host: str, port: int) -> Finding | None:
         try:
-            target = self._targets(host, port)[0]
+            target = self._resolve_targets(host, port)[0]
             if not target.pod:
-                return self.outside.hindrance(target.host, target.port)
-            self._try(*self._forward(host, port))
-        except Obstacle as obstacle:
-            return obstacle.copy_with(found=f"{obstacle.found.rstrip('.')} ({INTO_KUBERNETES}).")
+                return self.outside_route.find_obstacle(target.host, target.port)
+            self._require_port_open(*self._open_port_forward(host, port))
+        except ClusterRouteError as error:
+            return error.copy_with(found=f"{error.found.rstrip('.')} ({VIA_KUBERNETES_VARIABLE}).")
         return None
 
     @property
-    def _cluster(self) -> _Cluster:
+    def _cluster_clients(self) -> _ClusterClients:
         context = self.viewpoint.context
         api = KubectlProxy(context)
-        return self._clusters.setdefault(context, _Cluster(api, ClusterNames(self._namespaces, api.list)))
+        return self._clusters.setdefault(
+            context, _ClusterClients(api, ClusterResolver(self._namespaces, api.list_objects))
+        )
 
-    def _home(self) -> str | None:
+    def _get_dns_namespace(self) -> str | None:
+        """Return the namespace in which short host names are resolved; None for the viewpoint of a host."""
         if self.viewpoint.namespace != "":
             return self.viewpoint.namespace
-        api = self._cluster.api
-        return api.context.namespace or self._own_namespace(*api.kubectl)
+        api = self._cluster_clients.api
+        return api.bound_context.namespace or self._read_default_namespace(*api.kubectl_command)
 
-    def _targets(self, host: str, port: int) -> list[Target]:
+    def _resolve_targets(self, host: str, port: int) -> list[ConnectionTarget]:
         try:
-            return self._cluster.names.targets(host, port, self._home)
-        except Obstacle:
-            self._cluster.names.forget()
+            return self._cluster_clients.names.find_targets(host, port, self._get_dns_namespace)
+        except ClusterRouteError:
+            self._cluster_clients.names.clear_cache()
             raise
 
-    def _forward(self, host: str, port: int) -> tuple[Forward, Target]:
-        """To the first pod that can be reached. If none can, the next connection reads the cluster anew."""
-        obstacle = Obstacle(f"{host} has left the cluster.", f"Check {INTO_KUBERNETES}.")
-        for target in self._targets(host, port):
+    def _open_port_forward(self, host: str, port: int) -> tuple[PodPortForward, ConnectionTarget]:
+        """Open a port forward to the first reachable pod behind ``host``, and return it with its target.
+
+        If none can be reached, the next connection reads the cluster anew.
+        """
+        failure = ClusterRouteError(f"{host} has left the cluster.", f"Check {VIA_KUBERNETES_VARIABLE}.")
+        for target in self._resolve_targets(host, port):
             try:
                 if target.pod:
-                    return self._cluster.api.forward(target.pod, target.port), target
-            except Obstacle as found:
-                obstacle = found
-        self._cluster.names.forget()
-        raise obstacle
+                    return self._cluster_clients.api.open_port_forward(target.pod, target.port), target
+            except ClusterRouteError as error:
+                failure = error
+        self._cluster_clients.names.clear_cache()
+        raise failure
 
-    def _carry(self, host: str, port: int, end: socket.socket) -> None:
-        self._carriers.append(threading.current_thread())
-        end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        with suppress(Obstacle):
-            forward, _target = self._forward(host, port)
-            forward.carry(end)
+    def _relay_connection(self, host: str, port: int, client: socket.socket) -> None:
+        self._relay_threads.append(threading.current_thread())
+        client.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        with suppress(ClusterRouteError):
+            forward, _target = self._open_port_forward(host, port)
+            forward.relay_bytes(client)
             if forward.error:
-                self._cluster.names.forget()
+                self._cluster_clients.names.clear_cache()
 
     @staticmethod
-    def _try(forward: Forward, target: Target) -> None:
-        """Raise Obstacle if the pod refuses the connection. One that it takes is closed after a moment."""
+    def _require_port_open(forward: PodPortForward, target: ConnectionTarget) -> None:
+        """Raise ClusterRouteError if the pod refuses the forwarded connection. An accepted one is soon closed."""
         ours, theirs = socket.socketpair()
         with ours, theirs:
-            ending = threading.Timer(_TRIAL_SECONDS, ours.close)
-            ending.start()
-            forward.carry(theirs)
-            ending.cancel()
+            timer = threading.Timer(_PORT_CHECK_SECONDS, ours.close)
+            timer.start()
+            forward.relay_bytes(theirs)
+            timer.cancel()
         if forward.error:
-            why = brief(forward.error.strip().rpartition(": ")[2])
-            raise Obstacle(f"Port {target.port} of {target.pod} takes no connection: {why}.", _LISTEN)
+            reason = brief(forward.error.strip().rpartition(": ")[2])
+            raise ClusterRouteError(
+                f"Port {target.port} of {target.pod} takes no connection: {reason}.", _NOT_LISTENING_ADVICE
+            )
 
 
-def _own_namespace(*kubectl: str) -> str:
-    """The namespace that kubectl takes if none is named."""
+def _read_default_namespace(*kubectl: str) -> str:
+    """Return the namespace that kubectl uses if none is named."""
     command = [*kubectl, "config", "view", "--minify", "--output=jsonpath={.contexts[0].context.namespace}"]
     with suppress(OSError):
-        answer = run_on_controller(command, "", ANSWER_SECONDS)
+        answer = run_on_controller(command, "", API_TIMEOUT_SECONDS)
         if not answer.status:
             return answer.output.strip() or "default"
-    raise Obstacle("kubectl does not tell its namespace.", "Set atlasdb_kubernetes_namespace.")
+    raise ClusterRouteError("kubectl does not tell its namespace.", "Set atlasdb_kubernetes_namespace.")

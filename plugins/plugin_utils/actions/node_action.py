@@ -20,9 +20,9 @@ from ...module_utils.node.commands.program import Answer
 from ...module_utils.node.files.disk import FREE_SPACE
 from ...module_utils.refusal import Refusal
 from ...modules.node_call import NODE_MODULES
-from ..kubernetes_binding import bind_context, bind_workload, choose_kubeconfig, find_uid
+from ..kubernetes_binding import bind_context, bind_workload, build_kubeconfig_option, find_bound_workload_uid
 from ..supported_core import require_supported_core
-from .reconnecting import Reconnecting
+from .reconnecting import ReconnectingAction
 
 require_supported_core()
 
@@ -32,7 +32,7 @@ _NO_PREFERENCES = {"KUBERC": "off", "KUBECTL_KUBERC": "false"}
 """A kuberc changes the defaults of kubectl's options, so that a call may end with 0 and have done nothing."""
 
 
-class CallsNode(Reconnecting):
+class CallsNode(ReconnectingAction):
     """Base of the actions that have a module's work done for a node."""
 
     def result_of(self, module: str, arguments: dict, task_vars: dict) -> dict:
@@ -82,7 +82,7 @@ def is_workload(arguments: Mapping) -> bool:
 
 def call_workload(module: str, arguments: Mapping, check_mode: bool) -> dict:
     """Return the result of a node's ``module`` for the workload to which the run is bound."""
-    from ...module_utils.operations.on_kubernetes import on_kubernetes  # no host pays for this
+    from ...module_utils.operations.on_kubernetes import run_module_on_workload  # no host pays for this
 
     service = arguments["service"]
     try:
@@ -91,15 +91,15 @@ def call_workload(module: str, arguments: Mapping, check_mode: bool) -> dict:
         return {**refusal.result(), "changed": False}
 
     def run_kubectl(command: list[str], standard_input: str, seconds: float) -> Answer:
-        kubeconfig = choose_kubeconfig(context, run_on_controller)
+        kubeconfig = build_kubeconfig_option(context, run_on_controller)
         return run_on_controller([command[0], *kubeconfig, *command[1:]], standard_input, seconds)
 
     namespace = service.get("namespace") or context.namespace
     key = f"{context.name}/{namespace}/{service.get('unit')}"
-    bound = {**service, "context": context.name, "namespace": namespace, "uid": find_uid(key)}
+    bound = {**service, "context": context.name, "namespace": namespace, "uid": find_bound_workload_uid(key)}
     digest = hashlib.sha256(str(arguments.get("service_name")).encode()).hexdigest()
     bound["lock_path"] = os.path.join(constants.DEFAULT_LOCAL_TMP, f"workloads-{digest}")
-    result = on_kubernetes(module, {**arguments, "service": bound}, check_mode, run_kubectl)
+    result = run_module_on_workload(module, {**arguments, "service": bound}, check_mode, run_kubectl)
     if "workload" in result:
         bind_workload(key, result["workload"]["uid"])
         if files := os.environ.get("KUBECONFIG"):

@@ -15,13 +15,13 @@ from ansible.module_utils.common.validation import check_type_list
 
 from ...module_utils.printable import printable
 from ...module_utils.refusal import Refusal
-from ...module_utils.route import INTO_KUBERNETES, Route, Viewpoint, using_route
+from ...module_utils.route import VIA_KUBERNETES_VARIABLE, DnsViewpoint, Route, use_route
 from ...module_utils.run.operation import Call, Caller, Result, attempt
-from ..output.call_secrets import hide_in_prose
+from ..output.call_secrets import mask_secrets_in_result
 from ..supported_core import require_supported_core
 from .journalled import TaskJournal
 from .node_action import COLLECTION
-from .reconnecting import Reconnecting
+from .reconnecting import ReconnectingAction
 from .ssh_route import SshRoute
 from .task_caller import TaskCaller
 
@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 require_supported_core()
 
 
-class OperationAction(Reconnecting):
+class OperationAction(ReconnectingAction):
     """Base of the actions whose module has the same name and operation, and of handover_step.
 
     If the task is delegated to ``timelock_via``, the operation still runs here, and connects through that host. For any
@@ -50,7 +50,7 @@ class OperationAction(Reconnecting):
 
     def run(self, tmp=None, task_vars=None):
         result = super().run(tmp, task_vars)
-        self._task.args = hide_in_prose(self._task.args)
+        self._task.args = mask_secrets_in_result(self._task.args)
         try:
             result.update(self.perform(task_vars))
         finally:
@@ -68,13 +68,13 @@ class OperationAction(Reconnecting):
         journal = TaskJournal.of(task_vars, self._templar.template, check_mode)
         return TaskCaller(check_mode, journal, partial(self._run_call, task_vars))
 
-    def viewpoint(self, task_vars: dict) -> Viewpoint:
+    def viewpoint(self, task_vars: dict) -> DnsViewpoint:
         """From where the task sees the names of a cluster."""
         context, namespace, manager = (
             str(self._variable(task_vars, f"atlasdb_{name}") or "")
             for name in ("kubernetes_context", "kubernetes_namespace", "service_manager")
         )
-        return Viewpoint(context, namespace if manager == "kubernetes" else None)
+        return DnsViewpoint(context, namespace if manager == "kubernetes" else None)
 
     def _variable(self, task_vars: dict, name: str) -> Any:
         return task_vars.get(name) and self._templar.template(task_vars[name])
@@ -88,12 +88,12 @@ class OperationAction(Reconnecting):
 
     def _run_here(self, task_vars: dict, route: Route, call: Call) -> Result:
         """Run the operation in this process. ``route`` leads to whatever is not in the cluster."""
-        if not self._into_cluster and (namespaces := self._variable(task_vars, INTO_KUBERNETES)):
+        if not self._into_cluster and (namespaces := self._variable(task_vars, VIA_KUBERNETES_VARIABLE)):
             from .kubernetes_route import KubernetesRoute  # no other run pays for this
 
             named = [str(one).strip() for one in check_type_list(namespaces)]
             self._into_cluster = KubernetesRoute(named, self.viewpoint(task_vars))
-        with using_route(self._into_cluster.beside(route) if self._into_cluster else route):
+        with use_route(self._into_cluster.copy_with_outside_route(route) if self._into_cluster else route):
             return call.run(bool(self._task.check_mode))
 
     def _is_elsewhere(self) -> bool:

@@ -19,16 +19,20 @@ from importlib import import_module
 from ansible import context
 from ansible.plugins.loader import filter_loader, test_loader
 
-from ..ansible_insides.patches import compile_through
-from ..output.call_secrets import hide_on_screen
+from ..ansible_insides.patches import install_template_cache
+from ..output.call_secrets import install_display_masking
 from ..output.skipped_tasks import hide_skipped_tasks
-from .shared_code import SharedCode
+from .template_cache import SharedTemplateCache
 
-_PLUGINS = "ansible_collections.atlasdb.timelock.plugins"
+_PLUGINS_PACKAGE = "ansible_collections.atlasdb.timelock.plugins"
 
 
-def preload(*plugins: str) -> None:
-    """Load Ansible's filters and tests, and the collection's ``plugins``, such as ``filter.fleet``."""
+def preload_plugins(*plugins: str) -> None:
+    """Load Ansible's filters and tests, and the collection's ``plugins``, before the workers are forked.
+
+    A plugin is named like ``filter.fleet``. This also installs the masking of secrets, the hiding of skipped tasks and
+    the template cache.
+    """
     # Only a run has workers: a linter imports actions too.
     if not context.CLIARGS.get("forks"):
         return
@@ -36,7 +40,7 @@ def preload(*plugins: str) -> None:
     was_collecting = gc.isenabled()
     gc.disable()
     try:
-        _load(plugins)
+        _import_plugins(plugins)
     finally:
         gc.freeze()
         if was_collecting:
@@ -44,12 +48,12 @@ def preload(*plugins: str) -> None:
     _prepare_workers()
 
 
-def _load(plugins: tuple[str, ...]) -> None:
+def _import_plugins(plugins: tuple[str, ...]) -> None:
     for plugin in plugins:
-        import_module(f"{_PLUGINS}.{plugin}")
+        import_module(f"{_PLUGINS_PACKAGE}.{plugin}")
     # From here on, a signal gives the run a last screen.
-    import_module(f"{_PLUGINS}.plugin_utils.output.last_screen")
-    hide_on_screen()
+    import_module(f"{_PLUGINS_PACKAGE}.plugin_utils.output.last_screen")
+    install_display_masking()
     hide_skipped_tasks()
     # One of Ansible, one of Jinja and one of ours: for each, Ansible loads all that are beside it.
     for name in ("default", "list", "atlasdb.timelock.server_urls"):
@@ -63,6 +67,6 @@ def _load(plugins: tuple[str, ...]) -> None:
 
 @cache
 def _prepare_workers() -> None:
-    compile_through(SharedCode().code_of)
+    install_template_cache(SharedTemplateCache().get_or_compile)
     # Otherwise each worker's garbage collector writes to the memory shared with the run, which copies it.
     os.register_at_fork(after_in_child=gc.freeze)

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The caller of every operation on the controller, whether a module's own task calls it or a step."""
+"""Runs and journals the operations that a task calls on the controller, for a module or for a handover step."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ from ...module_utils.printable import printable
 from ...module_utils.refusal import Refusal
 from ...module_utils.run.holder import holder_gone, holder_of_worker
 from ...module_utils.run.operation import Call, Caller, Result
-from ...module_utils.stores.record import Document, Holder
+from ...module_utils.stores.record import RecordDocument, RunLockHolder
 from .journalled import TaskJournal
 
 
 class TaskCaller(Caller):
-    """Writes each call into the ``journal``, if the task has one, and warns of the ``cautions`` in its result.
+    """Runs a task's operations, writes each to the ``journal`` if there is one, and shows their ``cautions``.
 
     ``run`` runs a call where the task is delegated to.
     """
@@ -31,15 +31,18 @@ class TaskCaller(Caller):
         self._run = run
 
     def perform(self, call: Call) -> Result:
-        run = self._run_as_holder if call.module == handover_record.__name__ else self._run
+        run = self._run_record_call if call.module == handover_record.__name__ else self._run
         journal = self._journal
         result = journal.around(call.module, call.arguments, lambda: run(call), call.step) if journal else run(call)
         for caution in result.get("cautions", []):
             Display().warning(printable(caution))
         return result
 
-    def _run_as_holder(self, call: Call) -> Result:
-        """Write the record with what only the controller knows. Take the lock over from a dead run of this machine."""
+    def _run_record_call(self, call: Call) -> Result:
+        """Run a call of handover_record, adding this run as the lock's holder and the journal's summary.
+
+        Only the controller knows these. Take the lock over from a dead run of this machine.
+        """
         arguments, journal = dict(call.arguments), self._journal
         if not arguments.get("holder"):
             try:
@@ -50,9 +53,9 @@ class TaskCaller(Caller):
             arguments["holder"] = holder
         # The summary is for readers who can reach the store, but not this machine.
         if journal and arguments.get("changes") and (summary := journal.summary()) is not None:
-            arguments["changes"] = {**arguments["changes"], **Document(journal=summary)}
+            arguments["changes"] = {**arguments["changes"], **RecordDocument(journal=summary)}
         result = self._run(call._replace(arguments=arguments))
-        other: Holder | None = result.get("holder") if result.get("code") == "operator-locked" else None
+        other: RunLockHolder | None = result.get("holder") if result.get("code") == "operator-locked" else None
         if other and holder_gone(other):
             return self._run(call._replace(arguments={**arguments, "take_over": other["run_id"]}))
         return result

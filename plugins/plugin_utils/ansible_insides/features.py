@@ -16,23 +16,23 @@ from typing import Any
 from ansible.release import __version__
 
 from ...module_utils.planning.grouping import abbreviate_names
-from .names import Feature, PrivateName, find_in_callers
+from .names import FeatureRequirements, PrivateName, find_in_call_stack
 
 
-def describe_moved(names: list[str]) -> str:
-    """Return the words that say which private ``names`` this release of ansible-core lacks."""
+def describe_missing_names(names: list[str]) -> str:
+    """Return a message that says which private API ``names`` the installed ansible-core lacks."""
     return f"ansible-core {__version__} lacks {abbreviate_names(names)}"
 
 
-def _construct(kind: Callable[[], object]) -> object:
-    return kind()
+def _instantiate(factory: Callable[[], object]) -> object:
+    return factory()
 
 
-def _get_worker(_kind: type) -> object:
+def _get_current_worker(_kind: type) -> object:
     return multiprocessing.current_process()
 
 
-def _declare(
+def _declare_names(
     module: str, owner: str, *attributes: str, find_instance: Callable[[Any], object] | None = None
 ) -> list[PrivateName]:
     return [PrivateName(module, f"{owner}.{attribute}", find_instance) for attribute in attributes]
@@ -45,31 +45,35 @@ _INCLUDE_ROLE, _VARIABLES = "ansible.playbook.role_include", "ansible.vars.manag
 
 BLOCK, TASK = PrivateName(_BLOCK, "Block"), PrivateName(_TASK, "Task")
 TASK_INCLUDE = PrivateName("ansible.playbook.task_include", "TaskInclude")
-_TASK_ID, _TASK_ROLE, _TASK_PARENT, _TASK_ORIGIN = _declare(
-    _TASK, "Task", "_uuid", "_role", "_parent", "_origin", find_instance=_construct
+_TASK_ID, _TASK_ROLE, _TASK_PARENT, _TASK_ORIGIN = _declare_names(
+    _TASK, "Task", "_uuid", "_role", "_parent", "_origin", find_instance=_instantiate
 )
-_ROLE_PATH, _ROLE_COLLECTION = _declare(_ROLE, "Role", "_role_path", "_role_collection", find_instance=_construct)
+_ROLE_PATH, _ROLE_COLLECTION = _declare_names(
+    _ROLE, "Role", "_role_path", "_role_collection", find_instance=_instantiate
+)
 
 # Features that have a fallback.
 
 TASK_CONTEXT = PrivateName("ansible._internal._task", "TaskContext.current")
 CONTEXT_TASK = PrivateName("ansible._internal._task", "TaskContext.task", lambda kind: kind.current())
-INVENTORY = PrivateName(_VARIABLES, "VariableManager._inventory", find_in_callers)
-OTHER_HOSTS_OPTIONS = Feature([TASK_CONTEXT, CONTEXT_TASK, INVENTORY])
+INVENTORY = PrivateName(_VARIABLES, "VariableManager._inventory", find_in_call_stack)
+OTHER_HOSTS_OPTIONS = FeatureRequirements([TASK_CONTEXT, CONTEXT_TASK, INVENTORY])
 
 INIT_PARSER = PrivateName("ansible.cli.playbook", "PlaybookCLI.init_parser")
-PARSER_ACTIONS = PrivateName("argparse", "ArgumentParser._actions", _construct)
-PRINTED_OPTIONS = Feature([INIT_PARSER, PARSER_ACTIONS])
+PARSER_ACTIONS = PrivateName("argparse", "ArgumentParser._actions", _instantiate)
+PRINTED_OPTIONS = FeatureRequirements([INIT_PARSER, PARSER_ACTIONS])
 
-BECOME_WATCH = Feature(_declare("ansible.plugins.become", "BecomeBase", "check_password_prompt", "check_success"))
+BECOME_WATCH = FeatureRequirements(
+    _declare_names("ansible.plugins.become", "BecomeBase", "check_password_prompt", "check_success")
+)
 
 # Features that only save time or lines.
 
 COMPILE_TEMPLATE = PrivateName("ansible._internal._templating._jinja_bits", "AnsibleEnvironment.compile")
-SHARED_TEMPLATES = Feature([COMPILE_TEMPLATE, TASK_CONTEXT, _TASK_ROLE, _ROLE_COLLECTION])
+SHARED_TEMPLATES = FeatureRequirements([COMPILE_TEMPLATE, TASK_CONTEXT, _TASK_ROLE, _ROLE_COLLECTION])
 
-HIDDEN_SKIPS = Feature(
-    _declare(
+HIDDEN_SKIPS = FeatureRequirements(
+    _declare_names(
         "ansible.plugins.callback.default", "CallbackModule", "v2_playbook_on_task_start",
         "v2_playbook_on_handler_task_start", "v2_playbook_on_include", "get_option", "get_option_and_origin",
     )
@@ -79,58 +83,60 @@ HIDDEN_SKIPS = Feature(
 
 INCLUDE_ROLE = PrivateName(_INCLUDE_ROLE, "IncludeRole")
 LOAD_BLOCKS = PrivateName("ansible.playbook.helpers", "load_list_of_blocks")
-HOOK_DRY_RUN = Feature([
+HOOK_DRY_RUN = FeatureRequirements([
     BLOCK, TASK_INCLUDE, INCLUDE_ROLE, LOAD_BLOCKS, _TASK_ROLE, _TASK_PARENT, _ROLE_PATH,
-    *_declare(_INCLUDE_ROLE, "IncludeRole", "_role_name", "_from_files", find_instance=_construct),
+    *_declare_names(_INCLUDE_ROLE, "IncludeRole", "_role_name", "_from_files", find_instance=_instantiate),
 ])  # fmt: skip
 
 EXECUTE_TASK = PrivateName(_EXECUTOR, "TaskExecutor._execute_internal")
-HOOK_UNREACHABLE = Feature([EXECUTE_TASK, PrivateName(_EXECUTOR, "TaskExecutor._task", find_in_callers)])
+HOOK_UNREACHABLE = FeatureRequirements([EXECUTE_TASK, PrivateName(_EXECUTOR, "TaskExecutor._task", find_in_call_stack)])
 
 SEARCH_HANDLERS = PrivateName(_STRATEGY, "StrategyBase.search_handlers_by_notification")
-HOOK_MISSING_HANDLER = Feature([
+HOOK_MISSING_HANDLER = FeatureRequirements([
     SEARCH_HANDLERS, BLOCK,
-    *_declare(
+    *_declare_names(
         "ansible.executor.play_iterator", "PlayIterator", "_play", "all_tasks", "cur_task", "handlers",
-        find_instance=find_in_callers,
+        find_instance=find_in_call_stack,
     ),
 ])  # fmt: skip
 
 FILTER_TASKS = PrivateName(_BLOCK, "Block.filter_tagged_tasks")
-HOOK_REWRITING = Feature([
+HOOK_REWRITING = FeatureRequirements([
     FILTER_TASKS, BLOCK, TASK, TASK_INCLUDE, _TASK_ID, _TASK_ROLE, _TASK_PARENT, _TASK_ORIGIN,
-    PrivateName(_BLOCK, "Block._play", _construct),
+    PrivateName(_BLOCK, "Block._play", _instantiate),
 ])  # fmt: skip
 
-HOOKS = Feature([*HOOK_DRY_RUN, *HOOK_UNREACHABLE, *HOOK_MISSING_HANDLER, *HOOK_REWRITING])
+HOOKS = FeatureRequirements([*HOOK_DRY_RUN, *HOOK_UNREACHABLE, *HOOK_MISSING_HANDLER, *HOOK_REWRITING])
 
 STATE_CHANGES = {
-    "variables": _declare(
+    "variables": _declare_names(
         _VARIABLES, "VariableManager", "set_host_facts", "set_nonpersistent_facts", "set_host_variable", "clear_facts"
     ),
-    "inventory": _declare("ansible.inventory.manager", "InventoryManager", "add_dynamic_host", "add_dynamic_group"),
-    "recap": _declare(
+    "inventory": _declare_names(
+        "ansible.inventory.manager", "InventoryManager", "add_dynamic_host", "add_dynamic_group"
+    ),
+    "recap": _declare_names(
         "ansible.executor.stats", "AggregateStats", "increment", "set_custom_stats", "update_custom_stats"
     ),
 }
 """The methods by which a play changes what outlives it, for each part of the run's state."""
 
 START_WORKER = PrivateName(_WORKER, "WorkerProcess.start")
-WORKER_QUEUE, WORKER_PLAY_CONTEXT = _declare(
-    _WORKER, "WorkerProcess", "_final_q", "_play_context", find_instance=_get_worker
+WORKER_QUEUE, WORKER_PLAY_CONTEXT = _declare_names(
+    _WORKER, "WorkerProcess", "_final_q", "_play_context", find_instance=_get_current_worker
 )
-RUN_QUEUE_MANAGER = PrivateName(_STRATEGY, "StrategyBase._tqm", find_in_callers)
-SIDE_BY_SIDE = Feature([
+RUN_QUEUE_MANAGER = PrivateName(_STRATEGY, "StrategyBase._tqm", find_in_call_stack)
+SIDE_BY_SIDE = FeatureRequirements([
     START_WORKER, WORKER_QUEUE, WORKER_PLAY_CONTEXT, RUN_QUEUE_MANAGER, BLOCK, TASK,
     _TASK_ID, _TASK_ROLE, _TASK_ORIGIN, _ROLE_PATH, _ROLE_COLLECTION,
     *(method for methods in STATE_CHANGES.values() for method in methods),
-    *_declare(_QUEUE_MANAGER, "TaskQueueManager", "load_callbacks", "send_callback"),
-    *_declare(_QUEUE_MANAGER, "TaskQueueManager", "_stats", "_start_at_done", find_instance=find_in_callers),
-    *_declare(_QUEUE_MANAGER, "FinalQueue", "send_display", "send_prompt"),
-    *_declare(_TASK, "Task", "dump_attrs", "from_attrs"),
-    *_declare(_TASK, "Task", "_loader", "_variable_manager", "implicit", find_instance=_construct),
-    *_declare(_ROLE, "Role", "_uuid", "_role_name", "_default_vars", find_instance=_construct),
-    PrivateName("ansible.playbook.play", "Play._uuid", _construct),
+    *_declare_names(_QUEUE_MANAGER, "TaskQueueManager", "load_callbacks", "send_callback"),
+    *_declare_names(_QUEUE_MANAGER, "TaskQueueManager", "_stats", "_start_at_done", find_instance=find_in_call_stack),
+    *_declare_names(_QUEUE_MANAGER, "FinalQueue", "send_display", "send_prompt"),
+    *_declare_names(_TASK, "Task", "dump_attrs", "from_attrs"),
+    *_declare_names(_TASK, "Task", "_loader", "_variable_manager", "implicit", find_instance=_instantiate),
+    *_declare_names(_ROLE, "Role", "_uuid", "_role_name", "_default_vars", find_instance=_instantiate),
+    PrivateName("ansible.playbook.play", "Play._uuid", _instantiate),
     PrivateName("ansible.inventory.host", "Host"),
     PrivateName("ansible.utils.display", "Display.set_queue"),
     PrivateName("ansible.utils.vars", "random_int"),

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Look up ansible-core's private names when they are used, so that a name that has moved costs only its feature."""
+"""Looks up ansible-core's private API names only when they are used, so that a missing one costs just one feature."""
 
 from __future__ import annotations
 
@@ -14,15 +14,15 @@ from typing import Any, NamedTuple
 from ansible.errors import AnsibleError
 from ansible.release import __version__
 
-from ..supported_core import is_at_least
+from ..supported_core import is_core_at_least
 
 
-class NameMoved(AnsibleError):  # type: ignore[misc]  # Ansible has no types.
-    """This release of ansible-core lacks a private name."""
+class PrivateNameMissing(AnsibleError):  # type: ignore[misc]  # Ansible has no types.
+    """Raised if the installed ansible-core lacks a private class, method or attribute that the collection uses."""
 
 
 class PrivateName(NamedTuple):
-    """A name that any release of ansible-core may move.
+    """A reference to a private class, method or attribute of ansible-core, which any release may move or remove.
 
     ``path`` is ``NAME`` or ``CLASS.NAME`` within ``module``. For an attribute that only instances have,
     ``find_instance`` returns an instance of the class. Releases before ``since`` do not need the name.
@@ -38,63 +38,69 @@ class PrivateName(NamedTuple):
 
     @property
     def attribute(self) -> str:
-        """The last part of the name."""
+        """The last component of the dotted name: the attribute, without its module and class."""
         return self.path.rpartition(".")[2]
 
     def look_up(self) -> Any:
-        """Return what the name refers to. Raises NameMoved."""
+        """Import and return the ansible-core object that this private name refers to. Raises PrivateNameMissing."""
         owner = self.look_up_owner()
-        with self._translating_errors():
+        with self._translate_lookup_errors():
             return getattr(self.find_instance(owner) if self.find_instance else owner, self.attribute)
 
     def look_up_owner(self) -> Any:
-        """Return the class or the module that has the name. Raises NameMoved."""
+        """Return the class or the module of ansible-core that holds this private name. Raises PrivateNameMissing."""
         first, is_in_class, _attribute = self.path.partition(".")
-        with self._translating_errors():
+        with self._translate_lookup_errors():
             module = __import__(self.module, globals(), fromlist=[first])
             return getattr(module, first) if is_in_class else module
 
     def read_from(self, owner: object) -> Any:
-        """Return this attribute of ``owner``. Raises NameMoved."""
-        with self._translating_errors():
+        """Return the attribute of ``owner`` that this private name denotes. Raises PrivateNameMissing."""
+        with self._translate_lookup_errors():
             return getattr(owner, self.attribute)
 
     def patch(self, wrapper: Callable[..., Any]) -> None:
-        """Have each call of this method go to ``wrapper``, with the original as first argument. Raises NameMoved."""
+        """Monkey-patch this method of ansible-core to call ``wrapper``, with the original as its first argument.
+
+        Raises PrivateNameMissing.
+        """
         original, owner = self.look_up(), self.look_up_owner()
 
         def call_wrapper(*args: Any, **kwargs: Any) -> Any:
             return wrapper(original, *args, **kwargs)
 
-        with self._translating_errors():
+        with self._translate_lookup_errors():
             setattr(owner, self.attribute, call_wrapper)
 
-    def has_moved(self) -> bool:
-        """Return whether this release needs the name, and lacks it."""
+    def is_missing(self) -> bool:
+        """Return whether the installed ansible-core lacks this private name, although it is needed for that release."""
         try:
             self.look_up()
-        except NameMoved:
-            return is_at_least(self.since)
+        except PrivateNameMissing:
+            return is_core_at_least(self.since)
         return False
 
     @contextmanager
-    def _translating_errors(self) -> Iterator[None]:
+    def _translate_lookup_errors(self) -> Iterator[None]:
         try:
             yield
         except (ImportError, AttributeError, TypeError):
-            raise NameMoved(f"ansible-core {__version__} lacks {self}.") from None
+            raise PrivateNameMissing(f"ansible-core {__version__} lacks {self}.") from None
 
 
-class Feature(tuple[PrivateName, ...]):
-    """The private names that one feature of the collection needs."""
+class FeatureRequirements(tuple[PrivateName, ...]):
+    """The private API names of ansible-core that one feature of the collection needs."""
 
-    def find_moved(self) -> list[str]:
-        """Return the names that this release lacks. Call it where the instances exist, as they all do in an action."""
-        return [str(name) for name in dict.fromkeys(self) if name.has_moved()]
+    def find_missing_names(self) -> list[str]:
+        """Return those of the feature's private API names that the installed ansible-core lacks.
+
+        Call it where the instances exist, as they all do in an action.
+        """
+        return [str(name) for name in dict.fromkeys(self) if name.is_missing()]
 
     def is_available(self) -> bool:
-        """Return whether this release has all the names."""
-        return not self.find_moved()
+        """Return whether the installed ansible-core has all the private API names that this feature needs."""
+        return not self.find_missing_names()
 
 
 def iterate_caller_locals() -> Iterator[Any]:
@@ -107,6 +113,6 @@ def iterate_caller_locals() -> Iterator[Any]:
         yield from list(frame.f_locals.values())
 
 
-def find_in_callers(kind: type) -> object:
-    """Return the nearest instance of ``kind`` that a calling function has, or None."""
+def find_in_call_stack(kind: type) -> object:
+    """Return the nearest instance of ``kind`` among the local variables of the calling functions, or None."""
     return next((value for value in iterate_caller_locals() if issubclass(type(value), kind)), None)

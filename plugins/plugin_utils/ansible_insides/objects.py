@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Read what Ansible's tasks, roles and managers keep private.
+"""Accessors for the private attributes of Ansible's tasks, roles and managers.
 
 The functions whose names begin with ``find`` work on any release. Call the others only for a feature that is available.
 """
@@ -15,7 +15,7 @@ from itertools import dropwhile
 from typing import TYPE_CHECKING, Any
 
 from .features import CONTEXT_TASK, INIT_PARSER, INVENTORY, PARSER_ACTIONS, TASK, TASK_CONTEXT
-from .names import NameMoved, iterate_caller_locals
+from .names import PrivateNameMissing, iterate_caller_locals
 
 if TYPE_CHECKING:
     from ansible.inventory.manager import InventoryManager
@@ -27,45 +27,45 @@ if TYPE_CHECKING:
 
 
 def find_running_task() -> Task | None:
-    """Return the task of this worker, or None in the run's own process."""
+    """Return the Ansible task that this worker process runs, or None in the main process."""
     try:
         running = TASK_CONTEXT.look_up()(optional=True)
         return CONTEXT_TASK.read_from(running) if running else None
-    except NameMoved as moved:
+    except PrivateNameMissing as missing:
         if not multiprocessing.parent_process():
             return None
         # The functions that the worker has called may hold other tasks. The one that has forked it holds its own.
         worker = multiprocessing.current_process()
-        of_strategy = dropwhile(lambda value: value is not worker, iterate_caller_locals())
-        return _find_by_method(of_strategy, "get_include_params", moved)
+        strategy_locals = dropwhile(lambda value: value is not worker, iterate_caller_locals())
+        return _find_object_with_method(strategy_locals, "get_include_params", missing)
 
 
 def find_inventory(manager: VariableManager) -> InventoryManager:
     """Return the inventory of the run that ``manager`` belongs to."""
     try:
         return INVENTORY.read_from(manager)
-    except NameMoved as moved:
-        return _find_by_method(iterate_caller_locals(), "parse_sources", moved)
+    except PrivateNameMissing as missing:
+        return _find_object_with_method(iterate_caller_locals(), "parse_sources", missing)
 
 
-def _find_by_method(values: Iterable[Any], method: str, moved: NameMoved) -> Any:
-    """Return the first of ``values`` that has the public ``method``, or raise ``moved``. A guess would be unsafe."""
+def _find_object_with_method(values: Iterable[Any], method: str, missing: PrivateNameMissing) -> Any:
+    """Return the first of ``values`` that has the public ``method``, or raise ``missing``. A guess would be unsafe."""
     for value in values:
         if hasattr(type(value), method):
             return value
-    raise moved
+    raise missing
 
 
 def find_playbook_options() -> dict[str, tuple[str, object]] | None:
     """Return the spelling and the default of each option of ansible-playbook, by its key in ``context.CLIARGS``.
 
-    Defaults follow Ansible's settings. Returns None if this release does not tell them.
+    Defaults follow Ansible's settings. Returns None if this release does not expose them.
     """
     try:
         program = INIT_PARSER.look_up_owner()(["ansible-playbook"])
         INIT_PARSER.read_from(program)()
         actions = PARSER_ACTIONS.read_from(program.parser)
-    except NameMoved:
+    except PrivateNameMissing:
         return None
     defaults = vars(program.parser.parse_args(["playbook"]))
     spellings = {action.dest: action.option_strings for action in actions if action.option_strings}
@@ -76,11 +76,11 @@ def find_playbook_options() -> dict[str, tuple[str, object]] | None:
 
 
 def get_task_id(task: Task) -> str:
-    """Return the id by which callbacks know ``task`` and its copies."""
+    """Return the UUID by which Ansible's callbacks identify ``task`` and its copies."""
     return str(task._uuid)
 
 
-def get_role(task: Task) -> Role:
+def get_task_role(task: Task) -> Role:
     """Return the role of ``task``, or None for a task outside of roles."""
     return task._role
 
@@ -90,25 +90,25 @@ def get_role_path(role: Role) -> str:
     return str(role._role_path)
 
 
-def get_block(task: Task) -> Block:
+def get_parent_block(task: Task) -> Block:
     """Return the block that contains ``task``."""
     return task._parent
 
 
-def load_task_beside(task: Task, keywords: dict[str, Any]) -> Task:
-    """Return a new task with the block, the role and the place in a file that ``task`` has."""
+def load_sibling_task(task: Task, keywords: dict[str, Any]) -> Task:
+    """Build a new task from ``keywords``, with the same block, role and source location as ``task``."""
     loaded = TASK.look_up().load(keywords, block=task._parent, role=task._role, loader=task.get_loader())
     loaded._origin = task._origin
     return loaded
 
 
 def get_role_and_files(include: IncludeRole) -> list[str]:
-    """Return the name of the role that is included, and then those of its files, such as ``tasks_from``."""
+    """Return the name of the role that an include_role task names, followed by its files, such as ``tasks_from``."""
     return [include._role_name, *include._from_files.values()]
 
 
 def copy_with_role_and_files(include: IncludeRole, role: str, files: list[str]) -> IncludeRole:
-    """Return a copy of ``include`` that names another role and other files."""
-    named = include.copy()
-    named._role_name, named._from_files = role, dict(zip(include._from_files, files))
-    return named
+    """Return a copy of the include_role task ``include`` that names another role and other files."""
+    copied = include.copy()
+    copied._role_name, copied._from_files = role, dict(zip(include._from_files, files))
+    return copied

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Change how the run's process, and the workers that it forks, behave where Ansible has no setting for it.
+"""Monkey patches of Ansible's main process and its workers, for behaviour that no setting offers.
 
 A patch does nothing if its feature is not available. Some wrappers check that only when they are called, since the
 instances that they read do not exist before.
@@ -21,8 +21,8 @@ from ansible.errors import AnsibleConnectionFailure, AnsibleError
 from ansible.utils.display import Display
 
 from . import features
-from .names import NameMoved
-from .objects import find_running_task, get_role
+from .names import PrivateNameMissing
+from .objects import find_running_task, get_task_role
 
 if TYPE_CHECKING:
     from ansible.executor.play_iterator import PlayIterator
@@ -30,12 +30,15 @@ if TYPE_CHECKING:
     from ansible.playbook.block import Block
     from ansible.playbook.play import Play
 
-_Original = Callable[..., Any]
-"""The method of Ansible that a wrapper stands in front of."""
+_OriginalMethod = Callable[..., Any]
+"""The original method of Ansible, which a patch wraps."""
 
 
-def display_through(edit: Callable[[str, str | None], str]) -> bool:
-    """Pass each message that Ansible displays or logs to ``edit``, with its colour. Return whether that is possible."""
+def install_display_filter(edit: Callable[[str, str | None], str]) -> bool:
+    """Patch Ansible to pass each message that it displays or logs through ``edit``, and return whether that worked.
+
+    ``edit`` also gets the message's colour.
+    """
     display = Display().display
 
     def display_edited(msg: str, color: str | None = None, *args: Any, **kwargs: Any) -> None:
@@ -46,72 +49,76 @@ def display_through(edit: Callable[[str, str | None], str]) -> bool:
     return Display().display is display_edited
 
 
-def compile_through(code_of: Callable[[str, Callable[[], CodeType]], CodeType]) -> None:
-    """Have the tasks of the collection's roles get a template's code from ``code_of``.
+def install_template_cache(cache: Callable[[str, Callable[[], CodeType]], CodeType]) -> None:
+    """Patch Ansible so that tasks of the collection's roles get their compiled templates from ``cache``.
 
     It is given a text that stands for the template, and the function that compiles it.
     """
 
-    def compile_or_recall(compile_template: _Original, environment: Any, source: Any, *args: Any, **kwargs: Any) -> Any:
+    def compile_with_cache(
+        compile_template: _OriginalMethod, environment: Any, source: Any, *args: Any, **kwargs: Any
+    ) -> Any:
         compile_anew, task = partial(compile_template, environment, source, *args, **kwargs), find_running_task()
-        role = task and get_role(task)
+        role = task and get_task_role(task)
         # A condition comes parsed. What a backslash means, and an overlay's syntax, depend on more than the text.
         text = f"text {source}" if isinstance(source, str) else f"tree {source!r}"
         is_plain = not (args or kwargs or environment.overlayed or "\\" in text)
         is_ours = role and role._role_collection == "atlasdb.timelock"
-        return code_of(text, compile_anew) if is_plain and is_ours else compile_anew()
+        return cache(text, compile_anew) if is_plain and is_ours else compile_anew()
 
     if features.SHARED_TEMPLATES.is_available():
-        features.COMPILE_TEMPLATE.patch(compile_or_recall)
+        features.COMPILE_TEMPLATE.patch(compile_with_cache)
 
 
-def fail_if_unreachable(mark: str) -> None:
-    """Have a task with the variable ``mark`` fail if its host cannot be reached, so that a rescue can follow.
+def patch_unreachable_to_fail(marker: str) -> None:
+    """Patch Ansible so that a task with the variable ``marker`` fails, and can be rescued, if its host is unreachable.
 
     Ansible would drop the host from the play, also if only its delegate is unavailable. With ``ignore_unreachable`` it
-    would go on with the next task, and nothing would tell that one was left out.
+    would go on with the next task, and nothing would show that one was left out.
     """
 
-    def execute_or_fail(execute: _Original, executor: TaskExecutor, *args: Any, **kwargs: Any) -> Any:
+    def execute_or_fail(execute: _OriginalMethod, executor: TaskExecutor, *args: Any, **kwargs: Any) -> Any:
         try:
             return execute(executor, *args, **kwargs)
         except AnsibleConnectionFailure as error:
             task = executor._task if features.HOOK_UNREACHABLE.is_available() else None
-            if not task or task.ignore_unreachable or mark not in task.get_vars():
+            if not task or task.ignore_unreachable or marker not in task.get_vars():
                 raise
             message = f"{task.delegate_to or 'The node'} cannot be reached: {error}"
         # Ansible looks for a failed connection among the causes of an error too.
         raise AnsibleError(message)
 
-    with suppress(NameMoved):
+    with suppress(PrivateNameMissing):
         features.EXECUTE_TASK.patch(execute_or_fail)
 
 
-def rewrite_included_blocks(mark: str, rewrite: Callable[[Block, Play], None]) -> None:
-    """Pass each included block with the variable ``mark`` to ``rewrite``, before any host runs it."""
+def rewrite_included_blocks(marker: str, rewrite: Callable[[Block, Play], None]) -> None:
+    """Patch Ansible to pass each included block with the variable ``marker`` to ``rewrite``, before any host runs it."""
 
-    def select_and_rewrite(select: _Original, block: Block, *args: Any, **kwargs: Any) -> Block:
+    def filter_and_rewrite_block(select: _OriginalMethod, block: Block, *args: Any, **kwargs: Any) -> Block:
         selected = select(block, *args, **kwargs)
-        if mark in selected.get_vars():
+        if marker in selected.get_vars():
             rewrite(selected, selected._play)
         return selected
 
     if features.HOOK_REWRITING.is_available():
-        features.FILTER_TASKS.patch(select_and_rewrite)
+        features.FILTER_TASKS.patch(filter_and_rewrite_block)
 
 
-def fail_if_handler_is_missing(mark: str) -> None:
-    """Give a task with the variable ``mark`` a handler that fails, if the one that it notifies is missing.
+def patch_missing_handler_to_fail(marker: str) -> None:
+    """Patch Ansible so that a task with the variable ``marker`` gets a failing handler if it notifies a missing one.
 
     Ansible would end the whole run at once.
     """
 
-    def search_or_add(search: _Original, strategy: object, name: str, iterator: PlayIterator) -> list[Any]:
+    def find_or_add_failing_handler(
+        search: _OriginalMethod, strategy: object, name: str, iterator: PlayIterator
+    ) -> list[Any]:
         found = list(search(strategy, name, iterator))
         if found or not constants.ERROR_ON_MISSING_HANDLER or not features.HOOK_MISSING_HANDLER.is_available():
             return found
         task, play = iterator.all_tasks[iterator.cur_task - 1], iterator._play
-        if mark not in task.get_vars():
+        if marker not in task.get_vars():
             return found
         failing = {"name": name, "ansible.builtin.fail": {"msg": f"there is no handler '{name}'"}}
         block = features.BLOCK.look_up().load([failing], play, use_handlers=True, loader=play.get_loader())
@@ -119,5 +126,5 @@ def fail_if_handler_is_missing(mark: str) -> None:
         iterator.handlers.extend(block.block)
         return list(block.block)
 
-    with suppress(NameMoved):
-        features.SEARCH_HANDLERS.patch(search_or_add)
+    with suppress(PrivateNameMissing):
+        features.SEARCH_HANDLERS.patch(find_or_add_failing_handler)

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a play in a worker needs of Ansible's insides: its own queue manager, and a way to send its events to the run.
+"""Ansible's private API for a nested play in a worker: its own queue manager, and the pickling of its events.
 
 Only a run that moves services side by side imports this file, after its plan has found all names of ``SIDE_BY_SIDE``.
 """
@@ -31,27 +31,33 @@ from ansible.utils import vars as unique_ids
 from .features import RUN_QUEUE_MANAGER, START_WORKER, WORKER_PLAY_CONTEXT, WORKER_QUEUE
 from .objects import find_inventory
 
-_Key = tuple[int, str]
-"""A worker's process, and the id that a play, role or task has in it."""
+_ObjectKey = tuple[int, str]
+"""The key of a pickled play, role or task: the worker's process id, and the object's UUID in that worker."""
 
 
-def get_state(queue: TaskQueueManager) -> dict[str, Any]:
-    """Return what outlives a play of ``queue``, by the keys of ``STATE_CHANGES``."""
+def get_persistent_state(queue: TaskQueueManager) -> dict[str, Any]:
+    """Return the state that outlives a play: the variable manager, the inventory and the recap statistics.
+
+    The keys are those of ``STATE_CHANGES``.
+    """
     return {"variables": queue.get_variable_manager(), "inventory": queue.get_inventory(), "recap": queue._stats}
 
 
-def get_queue_to_run() -> Any:
-    """Return the queue by which this worker has the run's Display called, with ``send_display`` and ``send_prompt``."""
+def get_queue_to_main_process() -> Any:
+    """Return the queue by which this worker sends messages and prompts to the Display of the main process.
+
+    Its methods for that are ``send_display`` and ``send_prompt``.
+    """
     return WORKER_QUEUE.look_up()
 
 
-def get_run_queue_manager() -> TaskQueueManager:
-    """Return the run's queue manager. Call it in the thread that reads the workers' queue."""
+def get_main_queue_manager() -> TaskQueueManager:
+    """Return the TaskQueueManager of the main process. Call it in the thread that reads the workers' queue."""
     return RUN_QUEUE_MANAGER.look_up()
 
 
-def fork_only_with(lock: AbstractContextManager[object]) -> None:
-    """Have Ansible hold ``lock`` while it starts a worker. It takes it before the lock of its Display."""
+def hold_lock_while_forking(lock: AbstractContextManager[object]) -> None:
+    """Patch Ansible to hold ``lock`` while it forks a worker. It takes it before the lock of its Display."""
 
     def start_with_lock(start: Callable[[object], None], worker: object) -> None:
         with lock:
@@ -60,10 +66,10 @@ def fork_only_with(lock: AbstractContextManager[object]) -> None:
     START_WORKER.patch(start_with_lock)
 
 
-class PlayInWorker(TaskQueueManager):  # type: ignore[misc]
-    """Runs a play in a worker of the play ``around``. It loads no callback, and calls ``on_event`` in their place."""
+class InnerPlayQueueManager(TaskQueueManager):  # type: ignore[misc]
+    """A TaskQueueManager that runs a nested play inside a worker, and calls ``on_event`` instead of any callback."""
 
-    def __init__(self, around: Play, told: dict[str, Any], on_event: Callable[..., None]):
+    def __init__(self, outer_play: Play, play_data: dict[str, Any], on_event: Callable[..., None]):
         # Each worker would go on counting where the run was, and callbacks tell tasks apart by these ids.
         unique_ids.random_int = secrets.token_hex(4)
         # From 2.21 on, add_host and group_by ask a server in the process that started it. This play needs its own.
@@ -71,12 +77,12 @@ class PlayInWorker(TaskQueueManager):  # type: ignore[misc]
             server.LocalManager._shared_instance = None
             server._server_ready.clear()
         # The action's own context has the passwords of the task's host. The worker's has those that were typed.
-        typed = WORKER_PLAY_CONTEXT.look_up()
-        passwords = {"conn_pass": typed.password, "become_pass": typed.become_pass}
-        manager, loader = around.get_variable_manager(), around.get_loader()
+        play_context = WORKER_PLAY_CONTEXT.look_up()
+        passwords = {"conn_pass": play_context.password, "become_pass": play_context.become_pass}
+        manager, loader = outer_play.get_variable_manager(), outer_play.get_loader()
         super().__init__(find_inventory(manager), manager, loader, passwords, forks=context.CLIARGS["forks"])
-        self.play = Play.load(told, variable_manager=manager, loader=loader)
-        self.play._uuid = around._uuid
+        self.play = Play.load(play_data, variable_manager=manager, loader=loader)
+        self.play._uuid = outer_play._uuid
         self.send_callback = on_event
         # The run has passed the task of --start-at-task. This play would skip all of its own in search of it.
         self._start_at_done = True
@@ -85,21 +91,22 @@ class PlayInWorker(TaskQueueManager):  # type: ignore[misc]
         pass
 
 
-class Packer(pickle.Pickler):
-    """Pickles what the callbacks of ``play`` get, for ``pickle.loads`` in the run's thread that reads the queue.
+class CallbackPickler(pickle.Pickler):
+    """Pickles the callback arguments of a nested ``play`` compactly, for the main process to unpickle.
 
     A task refers to its whole playbook, and a host to its whole inventory. So a host goes by name, and a task with what
-    it inherits in place of its parents. Play, roles and tasks are described once, and named from then on.
+    it inherits in place of its parents. Play, roles and tasks are described once, and named from then on. Call
+    ``pickle.loads`` in the thread that reads the workers' queue.
     """
 
     def __init__(self, play: Play, play_variables: dict[str, Any]):
         self._packed = io.BytesIO()
         super().__init__(self._packed)
         self._play, self._play_variables = play, play_variables
-        self._described: set[_Key] = set()
-        self._describing: set[_Key] = set()
+        self._described: set[_ObjectKey] = set()
+        self._describing: set[_ObjectKey] = set()
 
-    def pack(self, value: object) -> bytes:
+    def pickle_to_bytes(self, value: object) -> bytes:
         self._packed.seek(0)
         self._packed.truncate()
         self._describing.clear()
@@ -110,60 +117,73 @@ class Packer(pickle.Pickler):
 
     def reducer_override(self, value: Any) -> Any:
         if isinstance(value, Host):
-            return _host, (value.name,)
+            return _unpickle_host, (value.name,)
         if not isinstance(value, (Play, Role, Task)):
             return NotImplemented
         key = (os.getpid(), value._uuid)
         if key in self._described:
-            return _named, (key, value.dump_attrs() if isinstance(value, Task) and value.finalized else None)
+            return _unpickle_reference, (
+                key,
+                value.dump_attrs() if isinstance(value, Task) and value.finalized else None,
+            )
         self._describing.add(key)
         if isinstance(value, Play):
-            return _play, (key, {"name": value.name, "hosts": value.hosts, "vars": self._play_variables})
-        own = {name: vars(value)[name] for name in _NO_KEYWORDS if name in vars(value)}
+            return _unpickle_play, (key, {"name": value.name, "hosts": value.hosts, "vars": self._play_variables})
+        attributes = {name: vars(value)[name] for name in _NON_KEYWORD_ATTRIBUTES if name in vars(value)}
         if isinstance(value, Role):
-            return _role, (key, {**own, "_default_vars": value.get_default_vars(value.get_dep_chain())})
-        return _task, (key, type(value), own, value.dump_attrs(), value.get_vars(), self._play)
+            return _unpickle_role, (key, {**attributes, "_default_vars": value.get_default_vars(value.get_dep_chain())})
+        return _unpickle_task, (key, type(value), attributes, value.dump_attrs(), value.get_vars(), self._play)
 
 
-_NO_KEYWORDS = ("_uuid", "_origin", "implicit", "_role", "_role_name", "_role_collection", "_role_path")
-"""What a callback may read of a task or a role, besides its keywords."""
+_NON_KEYWORD_ATTRIBUTES = ("_uuid", "_origin", "implicit", "_role", "_role_name", "_role_collection", "_role_path")
+"""The attributes of a task or a role that a callback may read, besides its playbook keywords."""
 
-UNPACKED: dict[_Key, Any] = {}
-"""In the run's process: the plays, roles and tasks that were described, by their worker and their id."""
-
-
-def _host(name: str) -> Host:
-    return get_run_queue_manager().get_inventory().get_host(name) or Host(name)
+UNPICKLED_OBJECTS: dict[_ObjectKey, Any] = {}
+"""The plays, roles and tasks that the main process has unpickled so far, by their worker and their id."""
 
 
-def _named(key: _Key, keywords: dict[str, Any] | None) -> Any:
-    """``keywords`` are those of a task that has run, with their templates resolved."""
+def _unpickle_host(name: str) -> Host:
+    return get_main_queue_manager().get_inventory().get_host(name) or Host(name)
+
+
+def _unpickle_reference(key: _ObjectKey, keywords: dict[str, Any] | None) -> Any:
+    """Return the play, role or task that was unpickled earlier under ``key``; with ``keywords``, an updated copy.
+
+    ``keywords`` are those of a task that has run, with their templates resolved.
+    """
     if keywords is None:
-        return UNPACKED[key]
-    task = copy.copy(UNPACKED[key])
+        return UNPICKLED_OBJECTS[key]
+    task = copy.copy(UNPICKLED_OBJECTS[key])
     task.from_attrs(keywords)
     return task
 
 
-def _play(key: _Key, told: dict[str, Any]) -> Play:
-    queue = get_run_queue_manager()
-    play = UNPACKED[key] = Play.load(told, variable_manager=queue.get_variable_manager(), loader=queue.get_loader())
+def _unpickle_play(key: _ObjectKey, play_data: dict[str, Any]) -> Play:
+    queue = get_main_queue_manager()
+    play = UNPICKLED_OBJECTS[key] = Play.load(
+        play_data, variable_manager=queue.get_variable_manager(), loader=queue.get_loader()
+    )
     play._uuid = key[1]
     return play
 
 
-def _role(key: _Key, own: dict[str, Any]) -> Role:
-    role = UNPACKED[key] = Role()
-    vars(role).update(own)
+def _unpickle_role(key: _ObjectKey, attributes: dict[str, Any]) -> Role:
+    role = UNPICKLED_OBJECTS[key] = Role()
+    vars(role).update(attributes)
     return role
 
 
-def _task(
-    key: _Key, kind: type[Task], own: dict[str, Any], keywords: dict[str, Any], variables: dict[str, Any], play: Play
+def _unpickle_task(
+    key: _ObjectKey,
+    kind: type[Task],
+    attributes: dict[str, Any],
+    keywords: dict[str, Any],
+    variables: dict[str, Any],
+    play: Play,
 ) -> Task:
     block = Block(play=play)
     block.vars = variables
     task = kind(block=block)
     task.from_attrs(keywords)
-    vars(task).update(own, _loader=play.get_loader(), _variable_manager=play.get_variable_manager())
-    return UNPACKED.setdefault(key, task)
+    vars(task).update(attributes, _loader=play.get_loader(), _variable_manager=play.get_variable_manager())
+    return UNPICKLED_OBJECTS.setdefault(key, task)

@@ -11,14 +11,14 @@ from ansible.plugins.loader import lookup_loader
 
 from ...module_utils import sizes
 from ...module_utils.client_config.redaction import redact
-from ...module_utils.look import NodeLook, Rendered
 from ...module_utils.refusal import Refusal
+from ...module_utils.snapshot import NodeSnapshot, RenderedTemplate
 
 
 class Rendering:
     """List this mixin before the action's base class."""
 
-    def rendering(self, params: dict, task_vars: dict) -> Rendered:
+    def rendering(self, params: dict, task_vars: dict) -> RenderedTemplate:
         """The ``text`` of the option template, and what it was made ``of``. Raises Refusal ``config-template``.
 
         The one in the option looked is used again, since a template may give another text each time.
@@ -29,7 +29,7 @@ class Rendering:
         # The template gets the complete URLs that the run uses, even if the inventory abbreviates them.
         servers = {"timelock_server_urls": params["timelock"]["servers"]} if params["timelock"] else {}
         made_of = {"template": template, **servers}
-        looked: NodeLook = params["looked"] or {}
+        looked: NodeSnapshot = params["looked"] or {}
         earlier = looked.get("content", {}).get("rendering") or {}
         if earlier.get("of") == made_of:
             return earlier
@@ -47,7 +47,7 @@ def _require_within_limit(path: str | None) -> None:
     """The lookup reads and compiles whatever it is given, and says itself if there is no such file."""
     try:
         if path is not None:
-            sizes.opened(path, sizes.CONFIGURATION).close()
+            sizes.open_regular_file(path, sizes.CONFIG_LIMIT).close()
     except OSError as error:
         found = f"{path} cannot be rendered: {error.strerror}."
         raise Refusal("config-template", found, "Correct atlasdb_config_template.") from None

@@ -23,8 +23,14 @@ from ...module_utils.findings import NOTE, REFUSAL, UNCHECKED, Finding
 from ...module_utils.printable import printable
 from ...module_utils.refusal import Refusal
 from ..ansible_insides.features import BLOCK, HOOK_DRY_RUN, HOOKS, INCLUDE_ROLE, LOAD_BLOCKS, TASK_INCLUDE
-from ..ansible_insides.objects import copy_with_role_and_files, get_block, get_role, get_role_and_files, get_role_path
-from .task_trial import UNKNOWN, Runs, Trial, Turn, is_template
+from ..ansible_insides.objects import (
+    copy_with_role_and_files,
+    get_parent_block,
+    get_role_and_files,
+    get_role_path,
+    get_task_role,
+)
+from .task_dry_run import UNKNOWN, HookDryRun, TaskIteration, WillRun, is_template
 
 if TYPE_CHECKING:
     from ansible.playbook.task import Task
@@ -57,7 +63,7 @@ def _is_of_collection(playbook: str) -> bool:
 
 def find_moved_names(variables: Mapping, templar: Templar) -> list[str]:
     """Return the private names of ansible-core that a node's hooks need, and that this release lacks."""
-    return HOOKS.find_moved() if _read_hook_options(variables, templar) else []
+    return HOOKS.find_missing_names() if _read_hook_options(variables, templar) else []
 
 
 def _read_hook_options(variables: Mapping, templar: Templar) -> dict[str, object]:
@@ -74,14 +80,14 @@ def try_task_files(variables: Mapping, templar: Templar, task: Task, loader: Dat
     """
     found: list[Finding] = []
     named = _read_hook_options(variables, templar)
-    if not named or not HOOK_DRY_RUN.is_available() or get_role(task) is None:
+    if not named or not HOOK_DRY_RUN.is_available() or get_task_role(task) is None:
         return found
     # The second hook may use what the first one registers.
-    trial = Trial(templar, task, variables)
+    trial = HookDryRun(templar, task, variables)
     for option, file in named.items():
         files = _TaskFiles(trial, task, loader)
         try:
-            files.load(str(file), task, Turn(variables, Runs.SURELY), ())
+            files.load(str(file), task, TaskIteration(variables, WillRun.SURELY), ())
         except AnsibleError as error:
             said = f"{option} names {file}, which cannot be loaded: {_words(error)}."
             raise Refusal("inventory-vars-invalid", said, "Correct that option, or the file.") from None
@@ -106,17 +112,17 @@ class _TaskFiles:
     In each method, ``within`` are the files and roles that the tasks are included by.
     """
 
-    def __init__(self, trial: Trial, task: Task, loader: DataLoader):
+    def __init__(self, trial: HookDryRun, task: Task, loader: DataLoader):
         self.unseen: list[str] = []
         self._trial = trial
         self._play = task.get_play()
-        self._own_role = get_role(task)
+        self._own_role = get_task_role(task)
         self._loader = loader
         self._manager = self._play.get_variable_manager()
 
-    def load(self, name: str, include: Task, turn: Turn, within: tuple[str, ...]) -> None:
+    def load(self, name: str, include: Task, turn: TaskIteration, within: tuple[str, ...]) -> None:
         """Load the file ``name`` as ``include`` would."""
-        role = get_role(include)
+        role = get_task_role(include)
         files = (include.get_path().rpartition(":")[0], *reversed(within)) if within else ()
         bases = (get_role_path(role), *map(os.path.dirname, filter(os.path.isabs, files)))
         found = [self._loader.path_dwim_relative(base, "tasks", name, is_role=True) for base in bases]
@@ -129,11 +135,11 @@ class _TaskFiles:
         around = {"role": role, "variable_manager": self._manager, "loader": self._loader}
         # Ansible finds a file's imports beside it through the parent include.
         keywords = {"ansible.builtin.include_tasks": {"file": path}}
-        parent = TASK_INCLUDE.look_up().load(keywords, block=get_block(include), **around).build_parent_block()
+        parent = TASK_INCLUDE.look_up().load(keywords, block=get_parent_block(include), **around).build_parent_block()
         self._walk(LOAD_BLOCKS.look_up()(tasks, play=self._play, parent_block=parent, **around), turn, (*within, path))
 
-    def _walk(self, tasks: list, outer: Turn, within: tuple[str, ...]) -> None:
-        unsure = outer._replace(runs=min(outer.runs, Runs.MAYBE))
+    def _walk(self, tasks: list, outer: TaskIteration, within: tuple[str, ...]) -> None:
+        unsure = outer._replace(runs=min(outer.runs, WillRun.MAYBE))
         for one in tasks:
             if isinstance(one, BLOCK.look_up()):
                 self._walk(one.block, unsure if one.rescue else outer, within)
@@ -144,43 +150,43 @@ class _TaskFiles:
             if isinstance(one, TASK_INCLUDE.look_up()):
                 self._include(one, own, within)
             else:
-                for turn in islice(self._trial.turns(one, own), _TURNS):
-                    self._trial.try_task(one, turn)
-                self._trial.pass_task(one)
+                for turn in islice(self._trial.list_iterations(one, own), _TURNS):
+                    self._trial.check_task(one, turn)
+                self._trial.mark_task_outputs_unknown(one)
 
     def _variables(self, task: Task, outer: Mapping) -> dict:
         """The variables of ``task``. Those of a user's role become late, since their precedence is Ansible's affair."""
-        role, of_role = get_role(task), {}
+        role, of_role = get_task_role(task), {}
         if role is not self._own_role:
             chain = task.get_dep_chain()
-            self._trial.make_late({**role.get_default_vars(chain), **role.get_vars(chain)})
+            self._trial.mark_variables_unknown({**role.get_default_vars(chain), **role.get_vars(chain)})
             of_role = {"role_path": get_role_path(role), "role_name": role.get_name(include_role_fqcn=False)}
         return {**outer, **of_role, **task.get_vars(), **self._manager.extra_vars}
 
-    def _include(self, include: TaskInclude, outer: Turn, within: tuple[str, ...]) -> None:
+    def _include(self, include: TaskInclude, outer: TaskIteration, within: tuple[str, ...]) -> None:
         """A literal name in the hook's own files must be there, whatever the include's condition."""
         is_of_role = isinstance(include, INCLUDE_ROLE.look_up())
         names = get_role_and_files(include) if is_of_role else [include.args["_raw_params"]]
         is_literal = not any(map(is_template, names))
-        is_required = is_literal and get_role(include) is self._own_role
-        turns = list(islice(self._trial.turns(include, outer), _TURNS if is_literal else None))
-        for turn in turns or [outer._replace(runs=Runs.NEVER)] * is_required:
-            resolved = [self._trial.value(include, turn, name) for name in names]
+        is_required = is_literal and get_task_role(include) is self._own_role
+        turns = list(islice(self._trial.list_iterations(include, outer), _TURNS if is_literal else None))
+        for turn in turns or [outer._replace(runs=WillRun.NEVER)] * is_required:
+            resolved = [self._trial.render_template(include, turn, name) for name in names]
             if any(name is UNKNOWN for name in resolved):
                 self.unseen.append(" ".join(map(str, names)))
-                self._trial.make_late(None)
+                self._trial.mark_variables_unknown(None)
                 continue
-            applied = turn._replace(runs=min(turn.runs, Runs.MAYBE)) if include.args.get("apply") else turn
-            self._trial.make_late((include.args.get("apply") or {}).get("vars", ()))
+            applied = turn._replace(runs=min(turn.runs, WillRun.MAYBE)) if include.args.get("apply") else turn
+            self._trial.mark_variables_unknown((include.args.get("apply") or {}).get("vars", ()))
             try:
                 self._follow(include, [str(name) for name in resolved], applied, within)
             except AnsibleError as error:
-                if is_required or (turn.runs == Runs.SURELY and get_role(include) is self._own_role):
+                if is_required or (turn.runs == WillRun.SURELY and get_task_role(include) is self._own_role):
                     raise
-                self._trial.note(include, turn.runs, _words(error))
-                self._trial.make_late(None)
+                self._trial.record_failure(include, turn.runs, _words(error))
+                self._trial.mark_variables_unknown(None)
 
-    def _follow(self, include: TaskInclude, names: list[str], turn: Turn, within: tuple[str, ...]) -> None:
+    def _follow(self, include: TaskInclude, names: list[str], turn: TaskIteration, within: tuple[str, ...]) -> None:
         if not isinstance(include, INCLUDE_ROLE.look_up()):
             self.load(names[0], include, turn, within)
         elif repr(names) not in within:

@@ -18,7 +18,7 @@ from typing import Any
 from ansible.module_utils.common.yaml import yaml_load
 from ansible.utils.vars import load_extra_vars
 
-from ...module_utils.procedures.results import VARIABLES
+from ...module_utils.procedures.results import RESULT_VARIABLES
 from ...module_utils.refusal import Refusal
 
 COLLECTION = Path(__file__).resolve().parents[3]
@@ -61,7 +61,7 @@ def refuse_left_in_the_inventory(given: Mapping[str, str]) -> Refusal | None:
 
 def _is_asked_for(name: str) -> bool:
     """Whether a task or a plugin allows for the variable ``name`` to be missing."""
-    if name in VARIABLES.values():
+    if name in RESULT_VARIABLES.values():
         return True
     in_task = re.compile(rf"\b{name}\b['\])]*\s*(is (not |un)?defined|\|\s*default)|get\('{name}'")
     tasks = [*COLLECTION.glob("roles/*/*/**/*.yml"), *COLLECTION.glob("playbooks/*.yml")]

@@ -2,88 +2,104 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Finds variables whose names are close to an option's. Ansible ignores them without a word."""
+"""Finds variables that look like misspelt options of the collection's roles. Ansible ignores them silently."""
 
 from __future__ import annotations
 
 from difflib import SequenceMatcher, get_close_matches
 
-from ...module_utils.planning.checks.workflow_job import JOB
+from ...module_utils.planning.checks.workflow_job import JOB_VARIABLE
 from ...module_utils.printable import key_name, printable
 from .internal_variables import internal_names
 from .option_kinds import OPTION_NAMES
-from .variable_places import EXTRA, Place, texts_in
+from .variable_origins import EXTRA_VARS_ORIGIN, VariableOrigin, iterate_nested_strings
 
-OWNERS = ("atlasdb", "timelock")
-LIKE = 0.8
-"""Two words that are at least this similar count as one word, misspelt. 1 means equal."""
+OPTION_PREFIXES = ("atlasdb", "timelock")
+MIN_SIMILARITY = 0.8
+"""The similarity ratio from which one word counts as a misspelling of another. 1 means equal."""
 
-_LOOSE = "_raw_params"
+_RAW_PARAMS_VARIABLE = "_raw_params"
 """The variable in which Ansible keeps the words of ``-e`` that have no ``=``."""
-_LOOSE_WORDS = (
+_RAW_PARAMS_WARNING = (
     "Warning: -e has words without NAME=, and Ansible ignores them. Write a file as -e @FILE, a switch as"
     " -e NAME=true, and a value with spaces as -e \"NAME='two words'\"."
 )
 
 
-def find_misspelt(places: list[Place]) -> dict[str, tuple[str, str]]:
-    """Map each variable that resembles an option to that option and to the place that sets the variable.
+def find_misspelt_options(origins: list[VariableOrigin]) -> dict[str, tuple[str, str]]:
+    """Map each variable that looks like a misspelt role option to that option and to where the variable is set.
 
     A variable that another variable uses counts as the user's own. Words of ``-e`` without ``=`` are included, with no
     option.
     """
-    given = find_unknown(places)
-    near = {name: option for name in given if (option := _meant(name, OPTION_NAMES))}
-    if given.get(_LOOSE) == EXTRA:
-        near[_LOOSE] = ""
-    own = {JOB, *internal_names()} if near else set()
+    given = find_non_option_variables(origins)
+    near = {name: option for name in given if (option := _guess_intended_option(name, OPTION_NAMES))}
+    if given.get(_RAW_PARAMS_VARIABLE) == EXTRA_VARS_ORIGIN:
+        near[_RAW_PARAMS_VARIABLE] = ""
+    internal = {JOB_VARIABLE, *internal_names()} if near else set()
     return {
         name: (option, given[name])
         for name, option in near.items()
-        if name not in own and not any(name in text for place in places for text in texts_in(place.variables))
+        if name not in internal
+        and not any(name in text for origin in origins for text in iterate_nested_strings(origin.variables))
     }
 
 
-def find_unknown(places: list[Place]) -> dict[str, str]:
-    """Map each variable that is not an option to the place that sets it."""
-    return {name: place.where for place in places for name in place.variables if name not in OPTION_NAMES}
+def find_non_option_variables(origins: list[VariableOrigin]) -> dict[str, str]:
+    """Map each variable that is not an option of the collection's roles to where it is set."""
+    return {name: origin.where for origin in origins for name in origin.variables if name not in OPTION_NAMES}
 
 
-def warnings_of(found: dict[str, tuple[str, str]]) -> list[str]:
-    """A warning for each name. None is refused: it may be the user's own, and an option that is not set is safe."""
+def format_misspelling_warnings(misspelt: dict[str, tuple[str, str]]) -> list[str]:
+    """Return a warning for each variable that looks like a misspelt option.
+
+    None is refused: it may be the user's own, and an option that is not set is safe.
+    """
     return [
         printable(f"Warning: {key_name(name)} ({where}) is no option, and is not read. Is {option} meant?")
         if option
-        else _LOOSE_WORDS
-        for name, (option, where) in found.items()
+        else _RAW_PARAMS_WARNING
+        for name, (option, where) in misspelt.items()
     ]
 
 
-def _meant(name: str, options: frozenset[str]) -> str | None:
-    """The option that ``name`` resembles, with either prefix in OWNERS."""
+def _guess_intended_option(name: str, options: frozenset[str]) -> str | None:
+    """Return the role option of which ``name`` is probably a misspelling, or None. Either prefix may be meant."""
     letters = name.lower().replace("_", "")
     if same := [option for option in options if option.replace("_", "") == letters]:
         return same[0]
-    owner, *words = name.lower().replace("-", "_").split("_")
-    if not get_close_matches(owner, OWNERS, 1, LIKE):
+    prefix, *words = name.lower().replace("-", "_").split("_")
+    if not get_close_matches(prefix, OPTION_PREFIXES, 1, MIN_SIMILARITY):
         return None
-    longer = [option for option in options if [owner, *words] in _shortened(option)]
+    longer = [option for option in options if [prefix, *words] in _list_variants_missing_a_word(option)]
     if len(longer) == 1:
         return longer[0]
-    like = {option: _likeness("_".join(words), option.partition("_")[2]) for option in sorted(options)}
-    best = max(like, key=lambda option: (like[option], option.startswith(owner)))
-    return best if like[best] >= LIKE else None
+    similarity = {
+        option: _measure_name_similarity("_".join(words), option.partition("_")[2]) for option in sorted(options)
+    }
+    best = max(similarity, key=lambda option: (similarity[option], option.startswith(prefix)))
+    return best if similarity[best] >= MIN_SIMILARITY else None
 
 
-def _shortened(option: str) -> list[list[str]]:
-    """The words of ``option`` with one left out. The last one is left out only if three others remain."""
+def _list_variants_missing_a_word(option: str) -> list[list[str]]:
+    """Return each variant of an option's name that has one word left out, as a list of words.
+
+    The prefix always stays. The last word is left out only if three others remain.
+    """
     words = option.split("_")
-    return [words[:at] + words[at + 1 :] for at in range(1, len(words) if len(words) > 3 else len(words) - 1)]
+    return [words[:index] + words[index + 1 :] for index in range(1, len(words) if len(words) > 3 else len(words) - 1)]
 
 
-def _likeness(name: str, other: str) -> float:
-    """How alike two names are in the words that they do not share; 0 if they are plainly less so than LIKE."""
+def _measure_name_similarity(name: str, other: str) -> float:
+    """Return how similar two variable names are, from 0 to 1, comparing only the words that they do not share.
+
+    Return 0 if they are plainly less similar than MIN_SIMILARITY.
+    """
     words, others = name.split("_"), other.split("_")
     own = "_".join(word for word in words if word not in others)
     matcher = SequenceMatcher(None, own, "_".join(word for word in others if word not in words))
-    return matcher.ratio() if matcher.real_quick_ratio() >= LIKE and matcher.quick_ratio() >= LIKE else 0.0
+    return (
+        matcher.ratio()
+        if matcher.real_quick_ratio() >= MIN_SIMILARITY and matcher.quick_ratio() >= MIN_SIMILARITY
+        else 0.0
+    )

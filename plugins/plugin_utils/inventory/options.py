@@ -16,11 +16,11 @@ from ansible.errors import AnsibleError, AnsibleValueOmittedError
 from jinja2 import UndefinedError
 
 from ...module_utils.findings import Finding
-from ...module_utils.planning.ansible_errors import advice_for
+from ...module_utils.planning.ansible_errors import find_advice_for_error
 from ...module_utils.printable import printable
 from ...module_utils.refusal import Refusal
-from .option_kinds import KINDS
-from .variable_places import Place, is_ignored_in_inventory
+from .option_kinds import KINDS_BY_OPTION
+from .variable_origins import VariableOrigin, is_ignored_in_inventory
 
 _NOT_NULL = (
     "atlasdb_after_start_tasks", "atlasdb_before_stop_tasks", "atlasdb_config_path", "atlasdb_version",
@@ -66,7 +66,7 @@ def refuse_options(variables: Mapping, value_of: Callable, only: tuple[str, ...]
     ``value_of`` resolves a variable. With ``only``, no other options are checked.
     """
     wrong = []
-    for name in KINDS if only is None else only:
+    for name in KINDS_BY_OPTION if only is None else only:
         try:
             if name in variables and (fault := _fault(name, variables, value_of)):
                 wrong.append(fault)
@@ -74,7 +74,7 @@ def refuse_options(variables: Mapping, value_of: Callable, only: tuple[str, ...]
             # The modules have defaults for a node's options.
             if not (isinstance(error, AnsibleValueOmittedError) and name.startswith("atlasdb_")):
                 said = unread(error)
-                do = advice_for({"msg": f"template: {said}"})
+                do = find_advice_for_error({"msg": f"template: {said}"})
                 wrong.append(Finding(_INVALID, f"{name} cannot be read: {said}", do))
     if wrong:
         wrong.sort(key=lambda fault: fault.found)
@@ -84,13 +84,13 @@ def refuse_options(variables: Mapping, value_of: Callable, only: tuple[str, ...]
 
 def _fault(name: str, variables: Mapping, value_of: Callable) -> Finding | None:
     """What is wrong with the option ``name``, and what to do."""
-    value, kind = value_of(variables[name]), KINDS[name]
+    value, kind = value_of(variables[name]), KINDS_BY_OPTION[name]
     if value is None and _needs_value(name, variables, value_of):
         return Finding(_INVALID, f"{name} has no value", "Write a value after the colon, or remove that line.")
     if (value is False and name in _MAY_BE_FALSE) or (value == [] and name in _MAY_BE_EMPTY):
         return None
-    if not kind.fits(value):
-        shown = f"{value!r}, which is " if kind.is_shown and not _has_password(value) else ""
+    if not kind.accepts(value):
+        shown = f"{value!r}, which is " if kind.may_show_value and not _has_password(value) else ""
         return Finding(_INVALID, f"{name} is {shown}not {kind.description}", _AS_JSON if kind.is_nested else None)
     if name in _WRITTEN and value and _is_inventory(str(value), variables, value_of):
         return Finding(_INVALID, f"{name} is {value}, which is the inventory itself", "Name another file.")
@@ -129,7 +129,7 @@ def report_warnings(variables: Mapping, value_of: Callable) -> list[str]:
     return []
 
 
-def version_warnings(places: list[Place]) -> list[str]:
+def version_warnings(places: list[VariableOrigin]) -> list[str]:
     """A line for each atlasdb_version that may have lost a zero: YAML reads 0.910 as 0.91, which is a version too."""
     given = [(place.where, place.variables.get("atlasdb_version")) for place in places]
     return [

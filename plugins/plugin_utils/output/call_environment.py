@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The environment variables that a printed command needs, so that a new shell gives Ansible the same settings."""
+"""Finds the environment variables that a suggested command needs to give Ansible the same settings as this run."""
 
 from __future__ import annotations
 
@@ -16,72 +16,84 @@ from ansible import constants
 from ansible.plugins import loader
 
 from ..inventory.internal_variables import COLLECTION
-from ..kubernetes_binding import VARIABLE, describe_contexts
-from .public_values import is_public_setting
+from ..kubernetes_binding import CONTEXTS_VARIABLE, format_contexts_variable
+from .public_values import is_public_env_variable
 
-_FOR_THE_EYE = re.compile(r"CALLBACK|COLOR|COW|DIFF_|DISPLAY_|SHOW_|VERBOS|WARNING|EDITOR|PAGER|GALAXY|ENCRYPT|^_")
-"""Matches the variables that change only what a run shows, or are for Ansible's other programs."""
-_OF_TAGS = ("TAGS_RUN", "TAGS_SKIP")
-"""The command has these settings as options, since not every selection fits its playbook."""
-_NO_SETTINGS = {"ANSIBLE_CONFIG": "path", "KUBECONFIG": "pathspec", VARIABLE: "pathspec"}
-_LOADED_AT_START = ("inventory", "vars", "cache")
-_LOADED_BY_TASKS = (
+_IRRELEVANT_VARIABLE = re.compile(
+    r"CALLBACK|COLOR|COW|DIFF_|DISPLAY_|SHOW_|VERBOS|WARNING|EDITOR|PAGER|GALAXY|ENCRYPT|^_"
+)
+"""Matches the environment variables that change only what a run shows, or are for Ansible's other programs."""
+_TAG_SETTINGS = ("TAGS_RUN", "TAGS_SKIP")
+"""Ansible's settings for tags, which a suggested command gets as options instead of environment variables.
+
+Not every selection of tags fits its playbook.
+"""
+_NON_SETTING_VARIABLE_TYPES = {"ANSIBLE_CONFIG": "path", "KUBECONFIG": "pathspec", CONTEXTS_VARIABLE: "pathspec"}
+_STARTUP_PLUGIN_TYPES = ("inventory", "vars", "cache")
+_PLUGINS_LOADED_BY_TASKS = (
     (loader.shell_loader, "sh"), (loader.connection_loader, "ssh"), (loader.become_loader, "sudo"),
     (loader.become_loader, "su"),
 )  # fmt: skip
-_IN_A_PATH = re.compile(r"\$\{?(?!(?:HOME|USER|PWD)\b)([A-Za-z_]\w*)")
+_VARIABLE_REFERENCE = re.compile(r"\$\{?(?!(?:HOME|USER|PWD)\b)([A-Za-z_]\w*)")
 
 
-class Variable(NamedTuple):
-    """A variable of the call's environment."""
+class EnvironmentVariable(NamedTuple):
+    """An environment variable of this run, and whether its value is safe to print."""
 
     name: str
     value: str
     is_public: bool
 
 
-def find_variables(playbook_folders: Sequence[str]) -> list[Variable]:
-    """Return the variables that have changed a setting of this run, sorted by name.
+def find_ansible_environment(playbook_folders: Sequence[str]) -> list[EnvironmentVariable]:
+    """Return the environment variables that change a setting of this Ansible run, sorted by name.
 
     Paths are extended by the collections and plugins that Ansible has found in the ``playbook_folders``.
     """
-    given = dict(os.environ)
-    if "ANSIBLE_SSH_AGENT" in given:  # Ansible overwrites it with a socket that ends with the run
-        given["ANSIBLE_SSH_AGENT"] = constants.SSH_AGENT
-    given.update(_extend_paths(playbook_folders))
-    if contexts := describe_contexts():
-        given[VARIABLE] = contexts
+    environment = dict(os.environ)
+    if "ANSIBLE_SSH_AGENT" in environment:  # Ansible overwrites it with a socket that ends with the run
+        environment["ANSIBLE_SSH_AGENT"] = constants.SSH_AGENT
+    environment.update(_extend_search_paths(playbook_folders))
+    if contexts := format_contexts_variable():
+        environment[CONTEXTS_VARIABLE] = contexts
     settings = constants.config.get_configuration_definitions()
-    of_tags = _types_of({name: settings[name] for name in _OF_TAGS})
-    given = {name: value for name, value in given.items() if name not in of_tags and not _FOR_THE_EYE.search(name)}
-    types = _find_types(given)
+    tag_variables = _map_env_names_to_types({name: settings[name] for name in _TAG_SETTINGS})
+    environment = {
+        name: value
+        for name, value in environment.items()
+        if name not in tag_variables and not _IRRELEVANT_VARIABLE.search(name)
+    }
+    types = _find_variable_types(environment)
     return [
-        Variable(name, value, is_public_setting(name, value, types.get(name)))
-        for name, value in sorted(given.items())
+        EnvironmentVariable(name, value, is_public_env_variable(name, value, types.get(name)))
+        for name, value in sorted(environment.items())
         if name in types or name.startswith("ANSIBLE_")
     ]
 
 
-def _find_types(given: Mapping[str, str]) -> dict[str, str]:
-    """Return the type of each variable that Ansible reads, as its definitions of settings have it."""
+def _find_variable_types(environment: Mapping[str, str]) -> dict[str, str]:
+    """Return the declared type of each environment variable that Ansible or its plugins read, by name."""
     config = constants.config
-    types = {**dict.fromkeys(_read_names_in_paths(), "str"), **_types_of(config.get_configuration_definitions())}
-    types.update(_NO_SETTINGS)
-    of_python = given.get("PYTHONPATH", "").split(os.pathsep)
-    if COLLECTION in {Path(folder, "ansible_collections/atlasdb/timelock").resolve() for folder in of_python}:
+    types = {
+        **dict.fromkeys(_find_variables_in_ansible_cfg(), "str"),
+        **_map_env_names_to_types(config.get_configuration_definitions()),
+    }
+    types.update(_NON_SETTING_VARIABLE_TYPES)
+    python_path = environment.get("PYTHONPATH", "").split(os.pathsep)
+    if COLLECTION in {Path(folder, "ansible_collections/atlasdb/timelock").resolve() for folder in python_path}:
         types["PYTHONPATH"] = "pathspec"
-    for kind in _LOADED_AT_START:
+    for kind in _STARTUP_PLUGIN_TYPES:
         for options in config.get_configuration_definitions(kind).values():
-            types = {**_types_of(options), **types}
+            types = {**_map_env_names_to_types(options), **types}
     # Which of these are loaded depends on the process, and all processes of a run must print the same command.
-    for plugins, name in _LOADED_BY_TASKS:
-        if any(variable.startswith("ANSIBLE_") and variable not in types for variable in given):
+    for plugins, name in _PLUGINS_LOADED_BY_TASKS:
+        if any(variable.startswith("ANSIBLE_") and variable not in types for variable in environment):
             plugins.get(name, class_only=True)
-            types = {**_types_of(config.get_configuration_definitions(plugins.type, name)), **types}
+            types = {**_map_env_names_to_types(config.get_configuration_definitions(plugins.type, name)), **types}
     return types
 
 
-def _types_of(settings: Mapping[str, Any]) -> dict[str, str]:
+def _map_env_names_to_types(settings: Mapping[str, Any]) -> dict[str, str]:
     return {
         source["name"]: setting.get("type") or "str"
         for setting in settings.values()
@@ -89,17 +101,20 @@ def _types_of(settings: Mapping[str, Any]) -> dict[str, str]:
     }
 
 
-def _read_names_in_paths() -> list[str]:
-    """Return the variables that Ansible expands in its configuration file, as in ``inventory = $STAGE/hosts``."""
+def _find_variables_in_ansible_cfg() -> list[str]:
+    """Return the environment variables that ansible.cfg refers to, as in ``inventory = $STAGE/hosts``."""
     try:
         text = Path(constants.CONFIG_FILE or os.devnull).read_text(encoding="utf-8", errors="replace")
     except OSError:
         return []
-    return _IN_A_PATH.findall(re.sub(r"(?m)^\s*[#;].*", "", text))
+    return _VARIABLE_REFERENCE.findall(re.sub(r"(?m)^\s*[#;].*", "", text))
 
 
-def _extend_paths(playbook_folders: Sequence[str]) -> Iterator[tuple[str, str]]:
-    """Yield each search path that has a folder beside a playbook, such as ``collections``, with that folder first."""
+def _extend_search_paths(playbook_folders: Sequence[str]) -> Iterator[tuple[str, str]]:
+    """Yield Ansible's search-path variables, each with its folders beside the playbooks put first.
+
+    A variable is yielded only if there is such a folder, such as ``collections``.
+    """
     for name, setting in constants.config.get_configuration_definitions().items():
         # Ansible looks for roles beside the playbook that has the play, which is the collection's.
         if setting.get("type") == "pathspec" and name != "DEFAULT_ROLES_PATH":

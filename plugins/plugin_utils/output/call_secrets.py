@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Keep the secrets of a call out of what a run shows and writes, also where ssh, sudo or a hook repeats them.
+"""Masks the secrets of a run's options in all that it shows and writes, also where ssh, sudo or a hook echoes them.
 
 Each action notes the secrets that it knows before it connects, in memory that the run's processes share. They are
 hidden in all that Ansible displays, and in the messages that go into plan, journal, record and report.
@@ -19,95 +19,109 @@ from ansible import constants, context
 from ansible.plugins.connection import ConnectionBase
 from ansible.utils.display import Display
 
-from ...module_utils.masking import hide_words
-from ..ansible_insides.patches import display_through
-from ..memory_files import append_note, open_in_memory, read_notes
-from .command_line import command_for, find_withheld
+from ...module_utils.masking import mask_known_secrets
+from ..ansible_insides.patches import install_display_filter
+from ..memory_files import append_json_line, open_memory_file, read_json_lines
+from .command_line import build_playbook_command, find_possibly_secret_variables
 from .public_values import are_public_ssh_options
 from .secret_words import Secrecy, find_secret_words
 
-_PROSE = (
+_MESSAGE_KEYS = (
     "msg", "found", "error", "failed", "detail", "cause", "line", "evidence", "warnings", "hook_warnings",
     "module_stdout", "module_stderr", "manager_state", "why_not_startable", "start_command", "stop_command",
     "hook_faults", "accept_unproven", "unchecked",
 )  # fmt: skip
-"""The keys of a result whose text may come from another program, or from the call. Any other value stays as it is."""
-_OF_SSH = ("ssh_args", "ssh_common_args", "ssh_extra_args", "scp_extra_args", "sftp_extra_args")
-_OF_BECOME = ("become_exe", "become_flags")
-_NOT_HIDDEN = (
+"""The keys of a result in which secrets are masked, since their text may come from another program or an option.
+
+Any other value stays as it is.
+"""
+_SSH_ARGUMENT_OPTIONS = ("ssh_args", "ssh_common_args", "ssh_extra_args", "scp_extra_args", "sftp_extra_args")
+_BECOME_COMMAND_OPTIONS = ("become_exe", "become_flags")
+_CANNOT_MASK_WARNING = (
     "This ansible-core does not let atlasdb.timelock edit what it displays. Its errors, and -v, may show a password"
     " that is part of an option. Plan, journal, record and report still hide it."
 )
-_NOTES = open_in_memory()
-"""Ansible loads this file in its main process, together with the first action."""
+_SECRETS_FILE = open_memory_file()
+"""The in-memory file in which a run's processes share the secrets to mask.
+
+Ansible loads this module in its main process, together with the first action.
+"""
 
 Value = TypeVar("Value")
 
 
 @cache
-def hide_on_screen() -> None:
-    """From now on, hide the noted secrets in what Ansible displays and logs. Call it in the run's main process."""
+def install_display_masking() -> None:
+    """Patch Ansible to mask the registered secrets in all that it displays and logs. Call it in the main process."""
     # Only a run has workers: a linter imports actions too.
     if context.CLIARGS.get("forks"):
-        _find_in_call()  # once, and not in each worker
-        if not display_through(_hide_in_message):
-            Display().warning(_NOT_HIDDEN)
+        _find_command_line_secrets()  # once, and not in each worker
+        if not install_display_filter(_mask_displayed_message):
+            Display().warning(_CANNOT_MASK_WARNING)
 
 
-def note_secrets(connection: ConnectionBase, variables: Mapping[str, Any]) -> None:
-    """Note the secrets of the call, and those in the commands by which ``connection`` reaches its host."""
-    found = dict(_find_in_call())
-    for command in _read_commands(connection):
+def register_secrets(connection: ConnectionBase, variables: Mapping[str, Any]) -> None:
+    """Register for masking the secrets in the run's -e and environment, and in the SSH and become options."""
+    found = dict(_find_command_line_secrets())
+    for command in _read_ssh_and_become_options(connection):
         found.update(find_secret_words("ansible_command", command))
-    noted = _read_notes()
-    if new := {word: secrecy for word, secrecy in found.items() if word not in noted}:
+    registered = _read_registered_secrets()
+    if new := {word: secrecy for word, secrecy in found.items() if word not in registered}:
         # A word that the run prints anyway cannot be hidden, and its commands must stay whole.
         groups = variables.get("groups", {})
         names = [*groups, *groups.get("all", ()), variables.get("atlasdb_service_name"), os.getcwd()]
-        public = " ".join(map(str, [*names, command_for("resume.yml"), "abort status migrate"]))
-        new.update((word, Secrecy.PUBLIC) for word in list(new) if hide_words(public, [word]) != public)
-        append_note(_NOTES, new)
+        public = " ".join(map(str, [*names, build_playbook_command("resume.yml"), "abort status migrate"]))
+        new.update((word, Secrecy.PUBLIC) for word in list(new) if mask_known_secrets(public, [word]) != public)
+        append_json_line(_SECRETS_FILE, new)
 
 
-def hide_in_prose(result: Value) -> Value:
-    """Return ``result`` without the noted secrets in its messages, however deep they lie."""
-    secrets = _select(Secrecy.POSSIBLE)
-    return cast(Value, _hide(result, secrets, is_prose=False)) if secrets else result
+def mask_secrets_in_result(result: Value) -> Value:
+    """Return a task's ``result`` with the registered secrets masked in its message fields, at any depth."""
+    secrets = _select_secrets(Secrecy.POSSIBLE)
+    return cast(Value, _mask_nested_messages(result, secrets, is_message=False)) if secrets else result
 
 
-def _hide(value: object, secrets: list[str], is_prose: bool) -> object:
+def _mask_nested_messages(value: object, secrets: list[str], is_message: bool) -> object:
     if isinstance(value, Mapping):
-        return {key: _hide(inner, secrets, key in _PROSE) for key, inner in value.items()}
+        return {key: _mask_nested_messages(inner, secrets, key in _MESSAGE_KEYS) for key, inner in value.items()}
     if isinstance(value, list):
-        return [_hide(inner, secrets, is_prose) for inner in value]
-    return hide_words(value, secrets) if is_prose and isinstance(value, str) else value
+        return [_mask_nested_messages(inner, secrets, is_message) for inner in value]
+    return mask_known_secrets(value, secrets) if is_message and isinstance(value, str) else value
 
 
-def _hide_in_message(message: str, color: str | None) -> str:
-    """Hide what only may be a secret in errors alone, since the team's other plays go through here too."""
+def _mask_displayed_message(message: str, color: str | None) -> str:
+    """Mask the secrets in a ``message`` that Ansible displays; merely possible ones only in errors and verbose output.
+
+    The messages of the team's other plays go through here too.
+    """
     is_error = color in (constants.COLOR_ERROR, constants.COLOR_UNREACHABLE, constants.COLOR_VERBOSE)
-    return hide_words(message, _select(Secrecy.POSSIBLE if is_error else Secrecy.SURE))
+    return mask_known_secrets(message, _select_secrets(Secrecy.POSSIBLE if is_error else Secrecy.SURE))
 
 
 @cache
-def _find_in_call() -> dict[str, Secrecy]:
-    each = (find_secret_words(name, value) for name, value in find_withheld(context.CLIARGS))
-    return dict(sorted((pair for words in each for pair in words.items()), key=lambda pair: pair[1]))
+def _find_command_line_secrets() -> dict[str, Secrecy]:
+    per_variable = (find_secret_words(name, value) for name, value in find_possibly_secret_variables(context.CLIARGS))
+    return dict(sorted((pair for words in per_variable for pair in words.items()), key=lambda pair: pair[1]))
 
 
-def _read_commands(connection: ConnectionBase) -> Iterator[str]:
-    """Yield the settings that may hold a password, whether the call, the inventory or a file has made them."""
-    options = (connection.get_option(option) for option in _OF_SSH if connection.has_option(option))
+def _read_ssh_and_become_options(connection: ConnectionBase) -> Iterator[str]:
+    """Yield the values of the connection's SSH and become options that may contain a password.
+
+    They may come from the command line, the inventory or a file.
+    """
+    options = (connection.get_option(option) for option in _SSH_ARGUMENT_OPTIONS if connection.has_option(option))
     yield from (str(given) for given in options if given and not are_public_ssh_options(str(given)))
     if become := connection.become:
-        words = [str(become.get_option(option) or "") for option in _OF_BECOME if become.has_option(option)]
+        words = [
+            str(become.get_option(option) or "") for option in _BECOME_COMMAND_OPTIONS if become.has_option(option)
+        ]
         yield from (given for given in words if " " in given or given.startswith("-"))
 
 
-def _select(least: Secrecy) -> list[str]:
-    return [word for word, secrecy in _read_notes().items() if secrecy >= least]
+def _select_secrets(min_secrecy: Secrecy) -> list[str]:
+    return [word for word, secrecy in _read_registered_secrets().items() if secrecy >= min_secrecy]
 
 
-def _read_notes() -> dict[str, int]:
-    """Return the Secrecy of each noted word."""
-    return {word: secrecy for note in read_notes(_NOTES) for word, secrecy in note.items()}
+def _read_registered_secrets() -> dict[str, int]:
+    """Return each word that was registered for masking, with how certain it is to be a secret."""
+    return {word: secrecy for entry in read_json_lines(_SECRETS_FILE) for word, secrecy in entry.items()}

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Build the command line for another playbook of the collection, with the settings of the current call."""
+"""Builds the command lines that a run suggests to the operator, with the options that the run itself was given."""
 
 from __future__ import annotations
 
@@ -25,224 +25,277 @@ from ...module_utils.playbook_command import PlaybookCommand
 from ...module_utils.printable import limit_to
 from ..ansible_insides.objects import find_playbook_options
 from ..inventory.internal_variables import COLLECTION
-from .call_environment import find_variables
+from .call_environment import find_ansible_environment
 from .public_values import are_public_ssh_options, is_public_variable
 
-NAME = "atlasdb.timelock"
-_OF_ONE_PLAYBOOK = (
+COLLECTION_NAME = "atlasdb.timelock"
+_PER_PLAYBOOK_VARIABLES = (
     "timelock_rename_to", "timelock_lost", "timelock_highest_issued", "timelock_rehearse_rolling", "timelock_repair",
     "timelock_release_lock", "timelock_status_file", "timelock_fresh", "timelock_confirmed_down",
 )  # fmt: skip
-"""The extra variables that belong to one playbook. A printed command has those that it needs."""
-_PLAN_FILE = "timelock_plan_file"
-_HELD_TO_NO_PLAN = ("resume", "abort")
-"""These playbooks only read addresses from a plan file. The others would find it stale, or write over it."""
-_OF_THIS_CALL = ("check", "diff", "verbosity", "step", "start_at_task", "flush_cache")
-"""The options that say how to go through one call, and not where it acts."""
-_REWRITTEN = ("inventory", "extra_vars", "subset", "tags", "skip_tags")
-_SSH = ("ssh_common_args", "ssh_extra_args", "scp_extra_args", "sftp_extra_args")
-_TUNING = (*_SSH, "timeout", "forks", "module_path", "force_handlers")
-"""These options come last, so that playbook and service are near the beginning of a long line."""
-_SKIPS_EVERY_TASK = {"all", "untagged"}
-"""Only tags on an import let a run go on despite these, and the printed playbook has none."""
-_OF_THIS_PROCESS = re.compile(r"(^|@)/(dev/(fd/|stdin)|proc/)")
-"""A file that ends with the call, such as a shell makes of ``<(pass show vault)``."""
-_BARE = re.compile(r"[\w@%+:,./-]+")
+"""The extra variables that belong to one playbook, and are not copied into a suggested command.
+
+Such a command names those that it needs.
+"""
+_PLAN_FILE_VARIABLE = "timelock_plan_file"
+_PLAYBOOKS_KEEPING_PLAN_FILE = ("resume", "abort")
+"""The playbooks whose suggested command keeps the run's plan file, since they only read addresses from it.
+
+The others would find it stale, or write over it.
+"""
+_ONE_OFF_OPTIONS = ("check", "diff", "verbosity", "step", "start_at_task", "flush_cache")
+"""The options that a suggested command leaves out, since they set how one run proceeds, and not where it acts."""
+_REWRITTEN_OPTIONS = ("inventory", "extra_vars", "subset", "tags", "skip_tags")
+_SSH_OPTIONS = ("ssh_common_args", "ssh_extra_args", "scp_extra_args", "sftp_extra_args")
+_TUNING_OPTIONS = (*_SSH_OPTIONS, "timeout", "forks", "module_path", "force_handlers")
+"""The options that come last in a suggested command, so that playbook and service are near its beginning."""
+_CATCH_ALL_TAGS = {"all", "untagged"}
+"""The values of --skip-tags that would skip every task of a suggested playbook.
+
+Only tags on an import let a run go on despite these, and the suggested playbook has none.
+"""
+_PROCESS_LOCAL_PATH = re.compile(r"(^|@)/(dev/(fd/|stdin)|proc/)")
+"""Matches a path that is valid only in this process, such as a shell makes of ``<(pass show vault)``."""
+_NEEDS_NO_QUOTES = re.compile(r"[\w@%+:,./-]+")
 _read_playbook_options = cache(find_playbook_options)
 
 
-class _Options(NamedTuple):
-    """Options of the call: the ``words`` that a command can have, and the names of those ``to_add`` by hand."""
+class _CommandOptions(NamedTuple):
+    """A part of a suggested command: its shell ``words``, and the names of ``omitted`` options to add by hand."""
 
     words: list[str]
-    to_add: list[str]
+    omitted: list[str]
 
 
-def command_for(do: str) -> str | None:
-    """The command for ``do``, such as ``migrate.yml --limit orders-1``; None where that names no playbook."""
-    return command_as_called(do, context.CLIARGS)
+def build_playbook_command(invocation: str) -> str | None:
+    """Return the full ansible-playbook command for ``invocation``, with the options of the current run.
+
+    ``invocation`` is like ``migrate.yml --limit orders-1``. Return None if it names no playbook.
+    """
+    return build_command_from_cli_args(invocation, context.CLIARGS)
 
 
-def to_type(playbook: str, purpose: str) -> list[str]:
-    """Two lines: one that begins with the ``purpose``, and the command for ``playbook``."""
-    command, missing = command_for(playbook), lacking_options()
+def format_command_hint(playbook: str, purpose: str) -> list[str]:
+    """Return two lines for the operator: "``purpose``, type:", and the full command that runs ``playbook``."""
+    command, missing = build_playbook_command(playbook), lacking_options()
     return [f"{purpose}, type{f' this, and add {missing}' if command and missing else ''}:", command or playbook]
 
 
-def with_plan_file(do: str) -> str:
-    """``do``, with the call's plan file if it is a migration. That is for one which no run has begun to carry out."""
-    named = [(_variables_in(given) or {}).get(_PLAN_FILE) for given in context.CLIARGS.get("extra_vars") or () if given]
-    path = next((path for path in reversed(named) if path is not None), None)
-    return f"{do} -e {shlex.quote(_assignment(_PLAN_FILE, path))}" if path and do == "migrate.yml" else do
+def append_plan_file_option(invocation: str) -> str:
+    """Return ``invocation`` with this run's ``-e timelock_plan_file`` appended, if it is just ``migrate.yml``.
+
+    Use it only for a plan that no run has begun to carry out.
+    """
+    paths = [
+        (_parse_extra_vars(given) or {}).get(_PLAN_FILE_VARIABLE)
+        for given in context.CLIARGS.get("extra_vars") or ()
+        if given
+    ]
+    path = next((path for path in reversed(paths) if path is not None), None)
+    return (
+        f"{invocation} -e {shlex.quote(_format_extra_var(_PLAN_FILE_VARIABLE, path))}"
+        if path and invocation == "migrate.yml"
+        else invocation
+    )
 
 
 def lacking_options() -> str:
     """Return ``options_to_add`` for the present call."""
-    return options_to_add(context.CLIARGS)
+    return describe_omitted_options(context.CLIARGS)
 
 
-def noting_options_to_add(document: Mapping[str, object]) -> dict[str, object]:
-    """The JSON ``document``, with the options that its commands lack."""
+def add_omitted_options_field(document: Mapping[str, object]) -> dict[str, object]:
+    """Return the JSON ``document`` with the key ``options_to_add``, which names the options that its commands omit."""
     return {**document, "options_to_add": lacking_options() or None}
 
 
-def called_playbook() -> str | None:
-    """The collection's playbook that this run was called with, such as ``migrate.yml``; None for any other."""
-    called = set(map(os.path.basename, context.CLIARGS.get("args") or ()))
-    own = (COLLECTION / "playbooks").glob("*.yml")
-    return next((one.name for one in own if called & {one.name, f"{NAME}.{one.stem}"}), None)
+def find_invoked_playbook() -> str | None:
+    """Return which of the collection's playbooks the command line names, such as ``migrate.yml``; None if none."""
+    invoked = set(map(os.path.basename, context.CLIARGS.get("args") or ()))
+    playbooks = (COLLECTION / "playbooks").glob("*.yml")
+    return next((file.name for file in playbooks if invoked & {file.name, f"{COLLECTION_NAME}.{file.stem}"}), None)
 
 
-def options_to_add(called: Mapping[str, Any]) -> str:
-    """The options of a call that its commands lack, in words; empty if there are none.
+def describe_omitted_options(cli_args: Mapping[str, Any]) -> str:
+    """Return a phrase that names the run's options that suggested commands omit; empty if there are none.
 
     Their values may be secret, or cannot be written down.
     """
-    variables = _extra_variables(called, (*_OF_ONE_PLAYBOOK, _PLAN_FILE))
-    parts = (_inventories(called), *_options(called), variables, _environment(called))
-    names = dict.fromkeys(name for part in parts for name in part.to_add)
+    variables = _build_extra_vars_options(cli_args, (*_PER_PLAYBOOK_VARIABLES, _PLAN_FILE_VARIABLE))
+    parts = (
+        _build_inventory_options(cli_args),
+        *_build_non_default_options(cli_args),
+        variables,
+        _build_env_assignments(cli_args),
+    )
+    names = dict.fromkeys(name for part in parts for name in part.omitted)
     return f"{', '.join(names)} as before" if names else ""
 
 
-def find_withheld(called: Mapping[str, Any]) -> Iterator[tuple[str, object]]:
-    """Yield name and value of each extra variable and environment variable of a call that may be a secret."""
-    for given in called.get("extra_vars") or ():
+def find_possibly_secret_variables(cli_args: Mapping[str, Any]) -> Iterator[tuple[str, object]]:
+    """Yield name and value of each extra variable (-e) and environment variable of the run that may hold a secret."""
+    for given in cli_args.get("extra_vars") or ():
         if given and not given.startswith("@"):
-            variables = _variables_in(given) or {"": given}
+            variables = _parse_extra_vars(given) or {"": given}
             yield from ((name, value) for name, value in variables.items() if not is_public_variable(name, value))
-    yield from ((name, value) for name, value, is_public in find_variables(()) if not is_public)
+    yield from ((name, value) for name, value, is_public in find_ansible_environment(()) if not is_public)
 
 
-def command_as_called(do: str, called: Mapping[str, Any]) -> str | None:
-    """Like ``command_for``, for a run that was ``called`` with these options of ansible-playbook.
+def build_command_from_cli_args(invocation: str, cli_args: Mapping[str, Any]) -> str | None:
+    """Return the ansible-playbook command for ``invocation``, repeating the options in ``cli_args``.
 
-    It has that call's options, but for ``options_to_add``. The options in ``do`` must be quoted for a shell already.
+    Return None if ``invocation`` names no playbook. Options that ``describe_omitted_options`` names are left out. The
+    options in ``invocation`` must be quoted for a shell already.
     """
-    file, options = PlaybookCommand.parse(do)
+    file, options = PlaybookCommand.parse(invocation)
     if not file:
         return None
     name = file.removesuffix(".yml")
-    playbook, (access, tuning) = _playbook(name, called), _options(called)
-    words = [_program("ansible-playbook"), *_inventories(called).words, *access.words, playbook]
-    words += _extra_variables(called, _OF_ONE_PLAYBOOK + (() if name in _HELD_TO_NO_PLAN else (_PLAN_FILE,))).words
-    if called.get("subset") and "--limit" not in options:
-        options = f" {limit_to([called['subset']])}{options}"
-    last = shlex.join([*_tags(called, playbook), *tuning.words])
-    return " ".join([*_environment(called, playbook).words, shlex.join(words) + options, last]).rstrip()
+    playbook, (access, tuning) = _locate_playbook(name, cli_args), _build_non_default_options(cli_args)
+    words = [
+        _locate_ansible_program("ansible-playbook"),
+        *_build_inventory_options(cli_args).words,
+        *access.words,
+        playbook,
+    ]
+    words += _build_extra_vars_options(
+        cli_args, _PER_PLAYBOOK_VARIABLES + (() if name in _PLAYBOOKS_KEEPING_PLAN_FILE else (_PLAN_FILE_VARIABLE,))
+    ).words
+    if cli_args.get("subset") and "--limit" not in options:
+        options = f" {limit_to([cli_args['subset']])}{options}"
+    last = shlex.join([*_build_tag_options(cli_args, playbook), *tuning.words])
+    return " ".join([*_build_env_assignments(cli_args, playbook).words, shlex.join(words) + options, last]).rstrip()
 
 
-def command_on(host: str, command: str) -> str:
-    """The command line that runs ``command`` on an inventory ``host``."""
-    called = context.CLIARGS
-    parts = (_inventories(called), *_options({**called, "force_handlers": False}))
-    options = [word for part in (*parts, _extra_variables(called, _OF_ONE_PLAYBOOK)) for word in part.words]
-    words = [_program("ansible"), *options, host, "-m", "ansible.builtin.raw", "-a", command]
-    return " ".join([*_environment(called).words, shlex.join(words)])
+def build_ad_hoc_command(host: str, command: str) -> str:
+    """Return the ad hoc ``ansible`` command line that runs the shell ``command`` on an inventory ``host``."""
+    cli_args = context.CLIARGS
+    parts = (_build_inventory_options(cli_args), *_build_non_default_options({**cli_args, "force_handlers": False}))
+    options = [
+        word for part in (*parts, _build_extra_vars_options(cli_args, _PER_PLAYBOOK_VARIABLES)) for word in part.words
+    ]
+    words = [_locate_ansible_program("ansible"), *options, host, "-m", "ansible.builtin.raw", "-a", command]
+    return " ".join([*_build_env_assignments(cli_args).words, shlex.join(words)])
 
 
-def _program(name: str) -> str:
-    """Return Ansible's program ``name``, with its folder if the call has passed over the one in PATH."""
-    folder, called = os.path.split(sys.argv[0])
-    if called != "ansible-playbook" or os.path.realpath(shutil.which(called) or "") == os.path.realpath(sys.argv[0]):
+def _locate_ansible_program(name: str) -> str:
+    """Return how to spell Ansible's program ``name`` in a command: with its folder if this run did not use PATH's."""
+    folder, invoked = os.path.split(sys.argv[0])
+    if invoked != "ansible-playbook" or os.path.realpath(shutil.which(invoked) or "") == os.path.realpath(sys.argv[0]):
         return name
-    return os.path.join(_short(folder), name)
+    return os.path.join(_shorten_path(folder), name)
 
 
-def _environment(called: Mapping[str, Any], playbook: str = "") -> _Options:
-    """Return the assignments that precede a command for ``playbook``. They are quoted for a shell."""
-    folders = [os.path.dirname(path) for path in called.get("args") or () if os.path.isfile(path)]
+def _build_env_assignments(cli_args: Mapping[str, Any], playbook: str = "") -> _CommandOptions:
+    """Return the shell-quoted NAME=VALUE environment assignments that precede a command for ``playbook``."""
+    folders = [os.path.dirname(path) for path in cli_args.get("args") or () if os.path.isfile(path)]
     if os.path.isfile(playbook):
         folders = [folder for folder in folders if folder != os.path.dirname(playbook)]
-    found = _Options([], [])
-    for name, value, is_public in find_variables(folders):
-        if is_public and _can_be_repeated(value):
+    found = _CommandOptions([], [])
+    for name, value, is_public in find_ansible_environment(folders):
+        if is_public and _is_reusable_in_new_shell(value):
             found.words.append(f"{name}={shlex.quote(value)}")
         else:
-            found.to_add.append(name)
+            found.omitted.append(name)
     return found
 
 
-def _inventories(called: Mapping[str, Any]) -> _Options:
-    named = list(called.get("inventory") or ())
-    if named == list(constants.DEFAULT_HOST_LIST):
-        return _Options([], [])
-    words = [word for one in filter(_can_be_repeated, named) for word in _with_value("-i", _short(one))]
-    return _Options(words, [] if all(map(_can_be_repeated, named)) else ["-i"])
+def _build_inventory_options(cli_args: Mapping[str, Any]) -> _CommandOptions:
+    sources = list(cli_args.get("inventory") or ())
+    if sources == list(constants.DEFAULT_HOST_LIST):
+        return _CommandOptions([], [])
+    words = [
+        word
+        for source in filter(_is_reusable_in_new_shell, sources)
+        for word in _format_option("-i", _shorten_path(source))
+    ]
+    return _CommandOptions(words, [] if all(map(_is_reusable_in_new_shell, sources)) else ["-i"])
 
 
-def _selects_an_import(called: Mapping[str, Any]) -> bool:
-    """Whether the call's tags leave out every task that has none, such as those of the collection's playbooks."""
-    return {"all", "untagged"}.isdisjoint(called.get("tags") or ["all"])
+def _tags_skip_untagged_tasks(cli_args: Mapping[str, Any]) -> bool:
+    """Return whether the run's --tags leave out all untagged tasks, such as those of the collection's playbooks."""
+    return {"all", "untagged"}.isdisjoint(cli_args.get("tags") or ["all"])
 
 
-def _tags(called: Mapping[str, Any], playbook: str) -> list[str]:
-    """Return the options that select the whole of ``playbook``, and the same tasks of a hook as the call."""
-    selected, skipped = set(called.get("tags") or ["all"]), set(called.get("skip_tags") or ())
-    if _selects_an_import(called) and playbook not in called["args"]:
+def _build_tag_options(cli_args: Mapping[str, Any], playbook: str) -> list[str]:
+    """Return the --tags and --skip-tags that run all of ``playbook``, and select the same hook tasks as this run."""
+    selected, skipped = set(cli_args.get("tags") or ["all"]), set(cli_args.get("skip_tags") or ())
+    if _tags_skip_untagged_tasks(cli_args) and playbook not in cli_args["args"]:
         # The tasks have inherited a tag from the import. That has selected each, even one with the tag never.
         selected = {"all", *selected} if "tagged" in selected else {"all", "never"}
-    skipped -= _SKIPS_EVERY_TASK
-    words = _with_value("--tags", ",".join(sorted(selected))) if selected != {"all"} else []
-    return words + (_with_value("--skip-tags", ",".join(sorted(skipped))) if skipped else [])
+    skipped -= _CATCH_ALL_TAGS
+    words = _format_option("--tags", ",".join(sorted(selected))) if selected != {"all"} else []
+    return words + (_format_option("--skip-tags", ",".join(sorted(skipped))) if skipped else [])
 
 
-def _options(called: Mapping[str, Any]) -> tuple[_Options, _Options]:
-    """Return the options that differ from their defaults: those for access to hosts and vaults, and _TUNING."""
-    access, tuning = _Options([], []), _Options([], [])
+def _build_non_default_options(cli_args: Mapping[str, Any]) -> tuple[_CommandOptions, _CommandOptions]:
+    """Return the run's non-default options in two groups: those for access to hosts and vaults, and those for tuning."""
+    access, tuning = _CommandOptions([], []), _CommandOptions([], [])
     options = _read_playbook_options()
     if options is None:
-        return _Options([], ["the call's other options"]), tuning
+        return _CommandOptions([], ["the call's other options"]), tuning
     for key, (option, default) in options.items():
-        given, found = called.get(key), tuning if key in _TUNING else access
-        if given is None or given == default or key in (*_OF_THIS_CALL, *_REWRITTEN):
+        given, found = cli_args.get(key), tuning if key in _TUNING_OPTIONS else access
+        if given is None or given == default or key in (*_ONE_OFF_OPTIONS, *_REWRITTEN_OPTIONS):
             continue
         if key == "module_path":
             given = os.pathsep.join(given)
         for value in given if isinstance(given, (list, tuple)) else [given]:
             if isinstance(value, bool):
                 found.words.extend([option] if value else [])
-            elif _can_be_repeated(str(value)) and (key not in _SSH or are_public_ssh_options(value)):
-                found.words.extend(_with_value(option, _short(str(value))))
+            elif _is_reusable_in_new_shell(str(value)) and (key not in _SSH_OPTIONS or are_public_ssh_options(value)):
+                found.words.extend(_format_option(option, _shorten_path(str(value))))
             else:
-                found.to_add.append(option)
+                found.omitted.append(option)
     return access, tuning
 
 
-def _with_value(option: str, value: str) -> list[str]:
-    """Ansible would take a word that begins with a dash for another option."""
+def _format_option(option: str, value: str) -> list[str]:
+    """Return the command-line words for ``option`` with ``value``, joined by ``=`` if the value begins with a dash.
+
+    Ansible would take such a value for another option.
+    """
     return [f"{option}={value}"] if value.startswith("-") else [option, value]
 
 
-def _can_be_repeated(value: str) -> bool:
-    return value.isprintable() and not _OF_THIS_PROCESS.search(value)
+def _is_reusable_in_new_shell(value: str) -> bool:
+    return value.isprintable() and not _PROCESS_LOCAL_PATH.search(value)
 
 
-def _extra_variables(called: Mapping[str, Any], without: tuple[str, ...]) -> _Options:
-    """The call's -e in their order, since the last one counts."""
-    found = _Options([], [])
-    for given in filter(None, called.get("extra_vars") or ()):
-        if given.startswith("@") and _can_be_repeated(given):
-            found.words.extend(["-e", f"@{_short(given[1:])}"])
+def _build_extra_vars_options(cli_args: Mapping[str, Any], excluded: tuple[str, ...]) -> _CommandOptions:
+    """Return the run's -e options for a suggested command, without possible secrets and the ``excluded`` variables.
+
+    They keep their order, since the last one counts.
+    """
+    found = _CommandOptions([], [])
+    for given in filter(None, cli_args.get("extra_vars") or ()):
+        if given.startswith("@") and _is_reusable_in_new_shell(given):
+            found.words.extend(["-e", f"@{_shorten_path(given[1:])}"])
             continue
-        variables = _variables_in(given)
+        variables = _parse_extra_vars(given)
         if variables is None:
-            found.to_add.append("-e")
+            found.omitted.append("-e")
         for name, value in (variables or {}).items():
-            if name in without:
+            if name in excluded:
                 continue
             if is_public_variable(name, value):
-                found.words.extend(["-e", _assignment(name, value)])
+                found.words.extend(["-e", _format_extra_var(name, value)])
             else:
-                found.to_add.append(f"-e {name}")
+                found.omitted.append(f"-e {name}")
     return found
 
 
-def _assignment(name: str, value: object) -> str:
-    return f"{name}={value}" if isinstance(value, str) and _BARE.fullmatch(value) else json.dumps({name: value})
+def _format_extra_var(name: str, value: object) -> str:
+    return (
+        f"{name}={value}" if isinstance(value, str) and _NEEDS_NO_QUOTES.fullmatch(value) else json.dumps({name: value})
+    )
 
 
-def _variables_in(given: str) -> Mapping[str, Any] | None:
-    """The variables of one -e; None if it has anything else, such as the second word of a password."""
+def _parse_extra_vars(given: str) -> Mapping[str, Any] | None:
+    """Parse the value of one -e option into its variables; return None if it has anything but variables.
+
+    That may be a file, or the second word of a password.
+    """
     try:
         variables = DataLoader().load(given) if given[0] in "[{" else parse_kv(given)
     except AnsibleError:
@@ -251,20 +304,23 @@ def _variables_in(given: str) -> Mapping[str, Any] | None:
     return variables if is_whole and all(str(name).isidentifier() for name in variables) else None
 
 
-def _short(path: str) -> str:
-    """``path`` relative to the working folder, if it is inside it."""
+def _shorten_path(path: str) -> str:
+    """Return ``path`` relative to the working directory if it is inside it, and otherwise unchanged."""
     if not os.path.isabs(path):
         return path
     relative = os.path.relpath(path)
     return path if relative.startswith(("..", "~", "-")) else relative
 
 
-def _playbook(name: str, called: Mapping[str, Any]) -> str:
-    """The path of playbook ``name`` beside the collection's playbook that was called, else its fully qualified name."""
-    for playbook in called.get("args") or ():
-        beside = os.path.join(os.path.dirname(playbook), f"{name}.yml")
-        if _selects_an_import(called) and beside != playbook:
+def _locate_playbook(name: str, cli_args: Mapping[str, Any]) -> str:
+    """Return how a command names the collection's playbook ``name``: by path, or by fully qualified name.
+
+    The path is used if the file is beside the collection's playbook that this run was called with.
+    """
+    for playbook in cli_args.get("args") or ():
+        sibling = os.path.join(os.path.dirname(playbook), f"{name}.yml")
+        if _tags_skip_untagged_tasks(cli_args) and sibling != playbook:
             continue  # a playbook of the team's, in which these tags may select anything
-        if (COLLECTION / "playbooks" / os.path.basename(playbook)).is_file() and os.path.isfile(beside):
-            return beside
-    return f"{NAME}.{name}"
+        if (COLLECTION / "playbooks" / os.path.basename(playbook)).is_file() and os.path.isfile(sibling):
+            return sibling
+    return f"{COLLECTION_NAME}.{name}"

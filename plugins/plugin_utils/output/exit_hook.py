@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Lets the run's process have a last word, also if a signal ends it.
+"""Runs a final callback when Ansible's main process exits, also if a signal ends it.
 
 Ctrl-C makes Ansible exit in order. A second Ctrl-C, SIGTERM and SIGHUP would end it at once, without ``atexit``.
 
@@ -26,22 +26,22 @@ from types import FrameType
 
 from ansible.errors import ExitCode
 
-_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
-_WORKERS_SECONDS = 2.0
-_IN_ORDER_SECONDS = 10
-"""After Ctrl-C, Ansible has this long to end its play. Then it exits, and still removes its temporary files."""
-_LONGEST_SECONDS = 20
-"""The process ends after this long even if nobody reads its output."""
+_EXIT_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+_WORKER_EXIT_SECONDS = 2.0
+_GRACEFUL_EXIT_SECONDS = 10
+"""How long Ansible may take to end its play after Ctrl-C. Then it exits, and still removes its temporary files."""
+_FORCED_EXIT_SECONDS = 20
+"""How long after a fatal signal the process ends at the latest, even if nobody reads its output."""
 
 
-def before_exit(last_word: Callable[[bool], None]) -> None:
-    """Call ``last_word`` when the process ends, after its workers, and tell it whether a signal has ended the process.
+def register_exit_callback(callback: Callable[[bool], None]) -> None:
+    """Have ``callback`` called when the process exits, after its workers, with whether a signal has ended it.
 
     The exit status stays that of the signal.
 
     Does nothing outside the main process of a run. A SIGHUP that is ignored, as by ``nohup``, stays ignored.
     """
-    run, on_ctrl_c = os.getpid(), signal.getsignal(signal.SIGINT)
+    main_pid, on_ctrl_c = os.getpid(), signal.getsignal(signal.SIGINT)
     # Ansible handles SIGTERM from the moment that it has made the queue of a run.
     if multiprocessing.parent_process() or not (callable(on_ctrl_c) and callable(signal.getsignal(signal.SIGTERM))):
         return
@@ -49,50 +49,53 @@ def before_exit(last_word: Callable[[bool], None]) -> None:
     received: list[int] = []
 
     @functools.cache
-    def finish() -> None:
-        _end_workers()
-        last_word(bool(received))
+    def stop_workers_and_call_back() -> None:
+        _terminate_workers()
+        callback(bool(received))
 
-    def end(number: int, _frame: FrameType | None) -> None:
+    def handle_fatal_signal(number: int, _frame: FrameType | None) -> None:
         received.append(number)
         try:
-            if os.getpid() == run:
+            if os.getpid() == main_pid:
                 # A terminal that closes, and the command timeout, send their signal twice.
-                for other in _SIGNALS:
+                for other in _EXIT_SIGNALS:
                     signal.signal(other, signal.SIG_IGN)
                 signal.signal(signal.SIGALRM, signal.SIG_DFL)
-                signal.alarm(_LONGEST_SECONDS)
-                finish()
+                signal.alarm(_FORCED_EXIT_SECONDS)
+                stop_workers_and_call_back()
         finally:
             signal.signal(number, signal.SIG_DFL)
             signal.raise_signal(number)
 
-    def interrupt(number: int, frame: FrameType | None) -> None:
+    def handle_first_ctrl_c(number: int, frame: FrameType | None) -> None:
         received.append(number)
         signal.signal(signal.SIGALRM, lambda *_alarm: sys.exit(ExitCode.KEYBOARD_INTERRUPT))
-        signal.alarm(_IN_ORDER_SECONDS)
+        signal.alarm(_GRACEFUL_EXIT_SECONDS)
         try:
             on_ctrl_c(number, frame)
         finally:
-            signal.signal(number, end)
+            signal.signal(number, handle_fatal_signal)
 
     @atexit.register
-    def in_order() -> None:
+    def handle_normal_exit() -> None:
         signal.alarm(0)
-        finish()
+        stop_workers_and_call_back()
 
     if threading.current_thread() is threading.main_thread():
-        for number in _SIGNALS:
+        for number in _EXIT_SIGNALS:
             if signal.getsignal(number) != signal.SIG_IGN:
-                signal.signal(number, interrupt if number == signal.SIGINT else end)
+                signal.signal(number, handle_first_ctrl_c if number == signal.SIGINT else handle_fatal_signal)
 
 
-def _end_workers() -> None:
-    """Workers have sessions of their own, and would go on with their effects."""
-    for end in (BaseProcess.terminate, BaseProcess.kill):
+def _terminate_workers() -> None:
+    """Terminate Ansible's worker processes, and kill those that do not exit in time.
+
+    Workers have sessions of their own, and would go on with their effects.
+    """
+    for stop in (BaseProcess.terminate, BaseProcess.kill):
         workers = multiprocessing.active_children()
-        deadline = time.monotonic() + _WORKERS_SECONDS
+        deadline = time.monotonic() + _WORKER_EXIT_SECONDS
         for worker in workers:
-            end(worker)
+            stop(worker)
         for worker in workers:
             worker.join(max(0.0, deadline - time.monotonic()))

@@ -10,9 +10,9 @@ import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 
-from ...module_utils.planning.service_plan import service_plans
+from ...module_utils.planning.service_plan import parse_service_plans
 from ...module_utils.procedures.handover_step import find_task
-from ...module_utils.procedures.table import Wait, title
+from ...module_utils.procedures.table import WaitSpec, get_step_title
 
 WAITS = {
     "client_config": ("{nodes} to stage the new configuration", ()),
@@ -40,7 +40,7 @@ The limit is a sum of numbers and variables, or empty if unknown, as for a store
 retries.
 """
 
-_FOR_NO_MODULE = Wait("a check of what the nodes have said")
+_FOR_NO_MODULE = WaitSpec("a check of what the nodes have said")
 
 LONG_SECONDS = 10.0
 """A task without a description of its wait, such as a service's hook, is shown only after this long."""
@@ -95,7 +95,9 @@ class Progress:
 
     def planned(self, services: dict) -> None:
         """Record each node's service, from the ``services`` that fleet_plan returns."""
-        self._services.update({node: name for name, plan in service_plans(services).items() for node in plan.nodes})
+        self._services.update(
+            {node: name for name, plan in parse_service_plans(services).items() for node in plan.nodes}
+        )
 
     def task(self, step: str | None, title: str, task: Task | None) -> list:
         """Record the start of a task or play, in ``step`` if any. Return the lines of the step that this ends."""
@@ -161,4 +163,4 @@ class Progress:
 
 
 _NUMBER = re.compile(r"^(\d+/\d+) .*")
-_WIDEST = len(title("restart_others"))
+_WIDEST = len(get_step_title("restart_others"))

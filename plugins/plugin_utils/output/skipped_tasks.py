@@ -22,38 +22,48 @@ from ansible.plugins.loader import callback_loader
 from ansible.utils.display import Display
 
 from ..ansible_insides.features import HIDDEN_SKIPS
-from ..ansible_insides.names import NameMoved
+from ..ansible_insides.names import PrivateNameMissing
 
 if TYPE_CHECKING:
     from ansible.playbook.task import Task
 
-_SKIPPED, _OK = "display_skipped_hosts", "display_ok_hosts"
-_ROOT = Path(__file__).parents[3]
-_FOLDERS = tuple(
+_DISPLAY_SKIPPED, _DISPLAY_OK = "display_skipped_hosts", "display_ok_hosts"
+_COLLECTION_ROOT = Path(__file__).parents[3]
+_OWN_TASK_FOLDERS = tuple(
     f"{root / folder}/"
-    for root in (_ROOT, _ROOT.resolve())
+    for root in (_COLLECTION_ROOT, _COLLECTION_ROOT.resolve())
     for folder in ("playbooks", "roles/timelock", "roles/atlasdb")
 )
-_PRINTING = ("atlasdb.timelock.say", "atlasdb.timelock.wait_steady")
+_PRINTING_ACTIONS = ("atlasdb.timelock.say", "atlasdb.timelock.wait_steady")
 
 
 @cache
 def hide_skipped_tasks() -> None:
-    """Hide them from now on, unless the call has -v or sets those options itself. For the run's main process."""
+    """Patch Ansible's default callback to hide the collection's skipped tasks, includes and set_facts.
+
+    They stay visible with -v, or if the user sets the callback's display options. Call it in the main process.
+    """
     callback = callback_loader.get(constants.DEFAULT_STDOUT_CALLBACK, class_only=True)
     if callback and vars(callback).get("CALLBACK_NAME") == "default" and not Display().verbosity:
-        with suppress(NameMoved):
-            _wrap_methods(callback)
+        with suppress(PrivateNameMissing):
+            _wrap_callback_methods(callback)
 
 
-def _wrap_methods(callback: Any) -> None:
-    """Make the options read as false during the collection's tasks. Ansible then shows a name with its first result."""
+def _wrap_callback_methods(callback: Any) -> None:
+    """Wrap the callback so that display_skipped_hosts and display_ok_hosts can be off for the collection's tasks.
+
+    Ansible then shows a task's name with its first result.
+    """
     original = SimpleNamespace(**{method.attribute: method.read_from(callback) for method in HIDDEN_SKIPS})
     switched_off: list[str] = []
 
     def on_task_start(self: Any, task: Task, is_conditional: bool) -> None:
         switched_off.clear()
-        unset = [name for name in _options_off(task) if original.get_option_and_origin(self, name)[1] == "default"]
+        unset = [
+            name
+            for name in _list_display_options_to_disable(task)
+            if original.get_option_and_origin(self, name)[1] == "default"
+        ]
         switched_off.extend(unset)
         original.v2_playbook_on_task_start(self, task, is_conditional)
 
@@ -62,7 +72,7 @@ def _wrap_methods(callback: Any) -> None:
         original.v2_playbook_on_handler_task_start(self, task)
 
     def on_include(self: Any, included_file: object) -> None:
-        if _SKIPPED not in switched_off:
+        if _DISPLAY_SKIPPED not in switched_off:
             original.v2_playbook_on_include(self, included_file)
 
     def get_option_for_task(self: Any, name: str, *args: Any, **kwargs: Any) -> Any:
@@ -74,9 +84,12 @@ def _wrap_methods(callback: Any) -> None:
     callback.get_option = get_option_for_task
 
 
-def _options_off(task: Task) -> list[str]:
-    """Return the options to switch off for ``task``. One that prints lines itself needs its name above them."""
-    prints_lines = task.action in _PRINTING and task.args.get("lines") != []
-    if prints_lines or not task.get_path().startswith(_FOLDERS):
+def _list_display_options_to_disable(task: Task) -> list[str]:
+    """Return the callback's display options to switch off while ``task`` runs.
+
+    A task that prints lines itself needs its name above them.
+    """
+    prints_lines = task.action in _PRINTING_ACTIONS and task.args.get("lines") != []
+    if prints_lines or not task.get_path().startswith(_OWN_TASK_FOLDERS):
         return []
-    return [_SKIPPED, _OK] if task.action == "ansible.builtin.set_fact" else [_SKIPPED]
+    return [_DISPLAY_SKIPPED, _DISPLAY_OK] if task.action == "ansible.builtin.set_fact" else [_DISPLAY_SKIPPED]

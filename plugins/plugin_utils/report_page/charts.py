@@ -10,7 +10,7 @@ import math
 from datetime import datetime
 from xml.etree import ElementTree
 
-from ...module_utils.procedures.table import STOPS
+from ...module_utils.procedures.table import STOP_STEPS
 from ...module_utils.report.history import BACKUP, BOUND, FRESH
 
 try:
@@ -43,7 +43,7 @@ def charts(end: dict, titles: dict) -> list:
 
 def find_zero_step(steps: list) -> dict:
     """Return the step from whose beginning the seconds count: the run's first stop, or else its first step."""
-    stops = [step for step in steps if step["step"] in STOPS]
+    stops = [step for step in steps if step["step"] in STOP_STEPS]
     return (stops or steps)[0]
 
 

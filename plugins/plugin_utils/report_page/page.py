@@ -15,12 +15,12 @@ from markupsafe import Markup
 
 from ...module_utils.planning.outputs import verdict
 from ...module_utils.planning.outputs.downtime import format_duration
-from ...module_utils.planning.outputs.expected import seconds_of
-from ...module_utils.planning.outputs.table import alike
+from ...module_utils.planning.outputs.table import group_nodes_by_diff
+from ...module_utils.planning.outputs.time_estimates import get_elapsed_seconds
 from ...module_utils.planning.procedure import MIGRATION, OUTCOMES, PROCEDURES, ROLLBACK
 from ...module_utils.planning.service_plan import ServicePlan
 from ...module_utils.procedures import table as steps
-from ...module_utils.report.outage import Part
+from ...module_utils.report.outage import ServiceRun
 from ...module_utils.report.unchecked import UNPROVABLE
 from . import words
 from .charts import SERIES, charts, find_zero_step
@@ -38,7 +38,10 @@ def page(report: dict) -> str:
     )
     environment.filters.update(moment=_moment, clock=_clock, grouped=words.grouped, seconds=_seconds)
     way_back = report["playbook"] == ROLLBACK.playbook
-    told = {name: Reported(ServicePlan.of(one), one["status"], one["end"]) for name, one in report["services"].items()}
+    told = {
+        name: Reported(ServicePlan.from_result(one), one["status"], one["end"])
+        for name, one in report["services"].items()
+    }
     services = [
         _service(name, service, f"service-{number}", way_back or service.plan.procedure.reactivates_bound)
         for number, (name, service) in enumerate(told.items(), 1)
@@ -62,7 +65,7 @@ def page(report: dict) -> str:
 def _took(taken: list, expected: dict | None) -> str | None:
     if not taken or not expected:
         return None
-    return f"{format_duration(seconds_of(taken))} (expected {format_duration(expected['run_seconds'])})"
+    return f"{format_duration(get_elapsed_seconds(taken))} (expected {format_duration(expected['run_seconds'])})"
 
 
 def _headline(outcomes: list, playbook: str) -> str:
@@ -78,10 +81,10 @@ def _headline(outcomes: list, playbook: str) -> str:
 
 def _service(name: str, service: Reported, anchor: str, way_back: bool) -> dict:
     end = service.end
-    way = steps.procedure_taken(service.plan.todo, [step["step"] for step in end["steps"]])
+    way = steps.infer_procedure(service.plan.todo, [step["step"] for step in end["steps"]])
     return {
         "name": name,
-        "titles": {step: steps.title(step, way) for step in steps.SHORT},
+        "titles": {step: steps.get_step_title(step, way) for step in steps.SHORT_TITLES},
         "anchor": anchor,
         "end": end,
         "tone": _TONES.get(end["outcome"], "still"),
@@ -97,9 +100,12 @@ def _service(name: str, service: Reported, anchor: str, way_back: bool) -> dict:
         "proofs": words.proofs(service),
         "charts": [
             {key: Markup(value) if key != "width" and value else value for key, value in chart.items()}
-            for chart in charts(end, steps.SHORT)
+            for chart in charts(end, steps.SHORT_TITLES)
         ],
-        "diffs": [(nodes, [_line(line) for line in text.splitlines()]) for nodes, text in alike(service.plan.diffs)],
+        "diffs": [
+            (nodes, [_line(line) for line in text.splitlines()])
+            for nodes, text in group_nodes_by_diff(service.plan.diffs)
+        ],
     }
 
 
@@ -107,7 +113,7 @@ def _outage(service: Reported) -> str:
     end = service.end
     if end["down_since"]:
         return f"down since {_clock(end['down_since'])}"
-    if end["outage_seconds"] is None and Part(service.plan, end["effects"]).finds_nodes_down:
+    if end["outage_seconds"] is None and ServiceRun(service.plan, end["effects"]).began_with_nodes_down:
         return "began before this run"
     expected = end["outage_seconds"] and end["expected_seconds"]
     return _seconds(end["outage_seconds"]) + (f" (expected {_seconds(expected)})" if expected else "")

@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from ...module_utils.findings import ACCEPTED
 from ...module_utils.identity import Identity
-from ...module_utils.planning.course import MOVES, RENAME, REVERSE
+from ...module_utils.planning.action_plan import RENAME, ROLL_BACK, RUN_ACTIONS
 from ...module_utils.planning.nodes import HELD
 from ...module_utils.planning.outputs import verdict
 from ...module_utils.planning.procedure import (
@@ -24,11 +24,11 @@ from ...module_utils.planning.procedure import (
     Procedure,
 )
 from ...module_utils.planning.service_plan import ServicePlan
-from ...module_utils.procedures.table import PUT_BACK, steps_of
+from ...module_utils.procedures.table import RECOVERY_STEP, list_procedure_steps
 from ...module_utils.report.history import BOUND, FRESH
 from ...module_utils.run import journal
 from ...module_utils.stores.clients.sessions import HOSTS, NODES, STORE
-from ...module_utils.stores.record import Effect
+from ...module_utils.stores.record import EffectSummary
 
 _SESSIONS = {
     STORE: "the database's own list of its sessions",
@@ -138,7 +138,7 @@ def _of_numbers(service: Reported) -> list:
     if given and end["ts"]:
         above = "above TS" if int(given) > int(end["ts"]) else "not above TS"
         said.append(f"TimeLock gave {grouped(given)} after it was fast-forwarded, {above}.")
-    effects: list[Effect] = end["effects"]
+    effects: list[EffectSummary] = end["effects"]
     came = [one["came"] for one in effects if one["effect"] == journal.EFFECTS["timestamp_invalidate"]]
     if journal.CHANGED in came:
         said.append("The old timestamp service was invalidated, on condition that its bound was still TS.")
@@ -188,7 +188,7 @@ def caption(service: Reported) -> str:
     if service.plan.procedure.reactivates_bound:
         above = "All that TimeLock gave out is below the bound that was made live; all that is taken now is above."
         return above if end["restored_to"] else ""
-    if not end["ts"] or (service.plan.todo in MOVES and not service.plan.procedure.changes_source):
+    if not end["ts"] or (service.plan.todo in RUN_ACTIONS and not service.plan.procedure.changes_source):
         return ""
     is_rename = service.plan.procedure.enters_new_namespace
     old, new = ("old namespace", "the new one") if is_rename else ("old timestamp service", "TimeLock")
@@ -198,17 +198,17 @@ def caption(service: Reported) -> str:
 def accepted(service: Reported) -> list:
     """What was accepted without a proof, and why."""
     reason = service.end["accepted_unproven"]
-    at_the_plan = [note.found for note in service.plan.noted if note.kind is ACCEPTED]
+    at_the_plan = [note.found for note in service.plan.notes_as_findings if note.kind is ACCEPTED]
     where = _ACCEPTED_AT.get(service.plan.todo, "invalidation")
     return [*at_the_plan, *([f"At the {where}: {reason}"] if reason else [])]
 
 
-_ACCEPTED_AT = {REVERSE: "restoring of the bound", RENAME: "start on the new namespace"}
+_ACCEPTED_AT = {ROLL_BACK: "restoring of the bound", RENAME: "start on the new namespace"}
 
 
 def noted(service: Reported) -> list:
     """The plan's other notes on the service."""
-    return [note.found for note in service.plan.noted if note.kind is not ACCEPTED]
+    return [note.found for note in service.plan.notes_as_findings if note.kind is not ACCEPTED]
 
 
 def facts(service: Reported, way_back: bool) -> list:
@@ -265,7 +265,7 @@ def _where(proof: dict) -> dict:
 def _moving(service: Reported) -> list:
     """The proof that the first node uses the right timestamp source: its number moved in the step that started it."""
     end = service.end
-    started = [proof for proof in end["proofs"] if proof["kind"] == "serving" and proof["step"] != PUT_BACK]
+    started = [proof for proof in end["proofs"] if proof["kind"] == "serving" and proof["step"] != RECOVERY_STEP]
     if not started or (end["failure"] or {}).get("step") == started[0]["step"]:
         return []
     what = BOUND if service.plan.procedure.reactivates_bound else FRESH
@@ -306,11 +306,11 @@ def _proof(service: Reported, proof: dict) -> dict:
 
 def _how(procedure: Procedure, proof: dict) -> tuple:
     kind = proof["kind"]
-    if kind == "serving" and (proof["step"] == PUT_BACK or procedure in (REHEARSAL, RESTORATION)):
+    if kind == "serving" and (proof["step"] == RECOVERY_STEP or procedure in (REHEARSAL, RESTORATION)):
         return _HOW_PUT_BACK
     if procedure.enters_new_namespace and kind == "timelock" and not _forwarded(proof):
         return _HOW_LEFT
-    is_rollback_step = proof["step"] in steps_of(REVERSE)[1:] and not procedure.enters_new_namespace
+    is_rollback_step = proof["step"] in list_procedure_steps(ROLL_BACK)[1:] and not procedure.enters_new_namespace
     back = procedure.reactivates_bound or is_rollback_step
     return (_HOW_BACK if back and kind in _HOW_BACK else _HOW).get(kind, (kind, "–"))
 

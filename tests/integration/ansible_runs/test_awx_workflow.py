@@ -13,12 +13,14 @@ import threading
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.workflow_job import (
-    JOB,
-    refuse_job,
-    success_statistic,
+    JOB_VARIABLE,
+    build_success_stats,
+    check_workflow_job,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.document import FORMAT
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.workflow import workflow as workflow_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.workflow import (
+    build_workflow as workflow_of,
+)
 
 from lab import playbooks
 from support.fleets.fleet import Run
@@ -126,12 +128,12 @@ def test_after_a_job_that_did_not_succeed_no_later_one_changes_anything_and_the_
         begun = set()
 
         def run(node: dict, handed: dict) -> tuple[str, dict]:
-            job, fate = node.get("extra_data", {}).get(JOB), fates.get(node["identifier"], SUCCESSFUL)
-            if job and refuse_job(job, plan, job["services"], handed):
+            job, fate = node.get("extra_data", {}).get(JOB_VARIABLE), fates.get(node["identifier"], SUCCESSFUL)
+            if job and check_workflow_job(job, plan, job["services"], handed):
                 return FAILED, {}
             begun.add(node["identifier"])
             # A playbook of the user's own may fail the job after the migration has ended well.
-            return fate, {} if fate in NOT_WEIGHED else success_statistic(job)
+            return fate, {} if fate in NOT_WEIGHED else build_success_stats(job)
 
         return begun, set(run_workflow(made["nodes"], run).values())
 

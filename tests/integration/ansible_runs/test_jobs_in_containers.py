@@ -12,8 +12,11 @@ import sys
 from pathlib import Path
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.workflow_job import JOB
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.workflow import read_plan, workflow
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.workflow_job import JOB_VARIABLE
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.workflow import (
+    build_workflow,
+    read_plan_file,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run import journal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.holder import holder_gone
 
@@ -67,7 +70,7 @@ def test_a_slice_is_refused_and_a_new_job_takes_up_the_locks_and_the_report_of_a
         file = str(tmp_path / "plan.json")
         assert services.play("plan.yml", "-e", f"timelock_plan_file={file}").ok
         settings = {"organization": "Default", "job_template": "Migrate", "group_size": 1, "jobs_at_once": 1}
-        (node,) = workflow(read_plan(file), {**settings, "plan_path": file, "canary": names})["nodes"]
+        (node,) = build_workflow(read_plan_file(file), {**settings, "plan_path": file, "canary": names})["nodes"]
 
         def second_slice(everything: dict) -> None:
             groups = everything["children"]["atlasdb_services"]["children"]
@@ -95,7 +98,7 @@ def test_a_slice_is_refused_and_a_new_job_takes_up_the_locks_and_the_report_of_a
         wait_for(lambda: all(map(holder_gone, left)), "the end of the cancelled job", 60)
 
         # As the job of a later round would be, after two of which one was cancelled.
-        node["extra_data"][JOB]["after"] = ["group-1", "group-2"]
+        node["extra_data"][JOB_VARIABLE]["after"] = ["group-1", "group-2"]
         hasty = launch(services, tmp_path / "job-after", node, {"timelock_ended_group_1": True}).wait()
         assert not hasty.ok and hasty.begun() == [], hasty.tail
         assert "plan-stale: This job comes after the job group-2, which was cancelled" in hasty.reasons[0]

@@ -14,7 +14,7 @@ from types import SimpleNamespace
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.downtime import format_duration
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import title
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import get_step_title
 
 from support.fleets.fleet import Fleet, Run, fleet, lab, wait_for
 
@@ -68,7 +68,7 @@ def story(lab, tmp_path_factory):
         try:
             told.failed.wait_at("begin-put_back")
             wait_for(lambda: len(_ended(told.failed)) == 3, "an end of all other services")
-            stopped = f"{mistaken.name}  {title('stop')} "
+            stopped = f"{mistaken.name}  {get_step_title('stop')} "
             told.live = wait_for(lambda: stopped in told.failed.output and told.failed.output, "a line of its stop")
             told.failed.go_on("begin-put_back")
             told.failed.wait()
@@ -116,7 +116,7 @@ def test_output_and_report_of_a_failure_have_the_command_that_goes_on(story):
 def test_the_output_has_a_line_for_each_service_and_step(story):
     for name in (story.plain.name, story.mistaken.name):
         assert f"== {name}\n" in story.failed.output
-        assert f"{name}  {title('stop')} " in story.failed.output
+        assert f"{name}  {get_step_title('stop')} " in story.failed.output
 
 
 def test_a_file_has_the_lines_of_a_service_that_is_still_down_and_no_control_character(story):

@@ -22,7 +22,7 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import LARGEST_BOUND
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.route import current_route
+from ansible_collections.atlasdb.timelock.plugins.module_utils.route import get_current_route
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import (
     connection as cassandra_connection,
     record as cassandra_record,
@@ -34,7 +34,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.sessions import sessions_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import INVALIDATE, Trial
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening import open_store
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import Punch, key_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import PunchEntry, encode_punch_key
 from cassandra import (
     ConsistencyLevel,
     InvalidRequest,
@@ -483,7 +483,7 @@ def punch(service):
     service.session.execute(f"CREATE TABLE {table} ({columns})")
 
     def write(minute: int, timestamp: int) -> None:
-        key = key_of(PUNCHED_SINCE + 60_000 * minute).hex()
+        key = encode_punch_key(PUNCHED_SINCE + 60_000 * minute).hex()
         service.session.execute(
             f"INSERT INTO {table} (key, column1, column2, value)"
             f" VALUES (0x{key}, 0x74, {~timestamp}, 0x{encode(timestamp).hex()})"
@@ -535,7 +535,7 @@ def test_what_was_written_down_last_is_told_for_any_time_and_not_hidden_by_a_wro
     for minute in (10**6, 10**6 + 1, 10**6 + 2):
         punch(minute, 5)
     times = [PUNCHED_SINCE + 60_000 * minute + 1 for minute in (39, 20, -1)]
-    assert store.punches(times) == [Punch(times[0] - 1, 40_000), Punch(times[1] - 1, 21_000), None]
+    assert store.punches(times) == [PunchEntry(times[0] - 1, 40_000), PunchEntry(times[1] - 1, 21_000), None]
 
 
 def test_when_the_live_bound_was_written_is_told_by_the_ballot_of_its_write(service, opened):
@@ -981,7 +981,7 @@ def test_thrift_and_cql_are_shown_to_be_one_cluster_or_the_plan_says_that_they_w
     assert finding.found.startswith("not checked: ") and "port in atlasdb_kvs_overrides" in finding.do
     assert store.other_ports({service.cluster.port}) == []
     if port:
-        name, versions = cassandra_thrift._by_thrift(None, service.cluster.addresses[0], port)
+        name, versions = cassandra_thrift._identify_by_thrift(None, service.cluster.addresses[0], port)
         ((own_name, version),) = service.cql("SELECT cluster_name, schema_version FROM system.local")
         assert name == own_name and str(version).encode() in versions
         assert opened(service.kvs).other_ports({port}) == []
@@ -994,7 +994,9 @@ def test_thrift_of_another_cluster_of_the_same_name_is_refused(service, opened, 
     other = Cassandra(tmp_path / service.cluster.folder.name, {})
     other.create(service.cluster.version)
     store = opened(service.kvs)
-    monkeypatch.setattr(current_route(), "end_of", lambda host, to: (other.addresses[0] if to == port else host, to))
+    monkeypatch.setattr(
+        get_current_route(), "get_connect_address", lambda host, to: (other.addresses[0] if to == port else host, to)
+    )
     try:
         other.start()
         refusal = refused(store.other_ports, {port})

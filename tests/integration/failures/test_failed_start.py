@@ -184,7 +184,7 @@ def test_a_run_that_is_killed_on_its_own_way_back_is_ended_by_what_status_names(
     it: so past the one after which there is no return, and past the last.
     """
     *earlier, intent, _staging = usual_effects(["give_up", "prepare_back"])
-    *_others, last = usual_effects(steps.steps_of(AUTOMATIC_ROLLBACK.name))
+    *_others, last = usual_effects(steps.list_procedure_steps(AUTOMATIC_ROLLBACK.name))
     (live,) = usual_effects(["reverse_restore"])
     with fleet(lab, tmp_path, 1, rate=2) as services:
         services.set(**QUICK, timelock_migration="automated")

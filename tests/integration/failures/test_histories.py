@@ -6,8 +6,8 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.results import VARIABLES
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import steps_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.results import RESULT_VARIABLES
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import list_procedure_steps
 
 from histories.controller import Run, simulating
 from histories.history import Command, Event, History
@@ -60,7 +60,7 @@ def test_no_result_of_a_failed_attempt_stands_in_for_one_of_its_rollback(command
 
     def watch(run, task, host, value_of):
         if value_of("timelock_is_rolling_back") and not found:
-            found.append([name for own in run.hostvars.values() for name in VARIABLES.values() if own.get(name)])
+            found.append([name for own in run.hostvars.values() for name in RESULT_VARIABLES.values() if own.get(name)])
         return perform(run, task, host, value_of)
 
     monkeypatch.setattr(Run, "perform", watch)
@@ -145,7 +145,7 @@ def test_a_migration_rolls_back_without_a_timelock_that_is_gone_before_any_node_
 def test_after_a_kill_at_any_step_resume_reaches_the_goal_and_abort_the_origin(
     before, command, procedure, origin, goal
 ):
-    for step in steps_of(procedure)[1:]:
+    for step in list_procedure_steps(procedure)[1:]:
         for way_out, source in (("resume.yml", goal), ("abort.yml", origin)):
             simulation = after(*before, Command(command, (Event("kill", None, step),)), Command(way_out))
             assert serving(simulation) == dict.fromkeys((ONE, TWO, THREE), source), simulation.story

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import fleet
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.course import MOVES, REFUSED
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.action_plan import REFUSED, RUN_ACTIONS
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_state import ServiceState
 
@@ -64,7 +64,7 @@ def test_each_command_does_in_a_state_what_the_table_says(state, monkeypatch):
     make_screen, plan_service = Screen.of, fleet.plan_service
 
     def note_plan(run, playbook):
-        plans.append(ServicePlan.of(run.hostvars["localhost"]["timelock_plan"]["services"][SERVICE]))
+        plans.append(ServicePlan.from_result(run.hostvars["localhost"]["timelock_plan"]["services"][SERVICE]))
         return make_screen(run, playbook)
 
     def note_state(service, findings):
@@ -85,5 +85,5 @@ def test_each_command_does_in_a_state_what_the_table_says(state, monkeypatch):
             simulation.type(text + VOUCHING if state is ServiceState.NEEDS_REPAIR else text)
             plan = plans.pop()
             assert (states_in_planner[0], plan.state) == (state, state), command
-            found[command] = "acts" if plan.todo in MOVES else "refused" if plan.todo == REFUSED else "nothing"
+            found[command] = "acts" if plan.todo in RUN_ACTIONS else "refused" if plan.todo == REFUSED else "nothing"
     assert found == row

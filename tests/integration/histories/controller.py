@@ -18,7 +18,7 @@ from ansible_collections.atlasdb.timelock.plugins.action import client_config, c
 from ansible_collections.atlasdb.timelock.plugins.filter import calls, fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils import addresses, proofs
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config import node_facts
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node import hold_trial, module_base
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node import hold_check, module_base
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import (
     fleet_plan,
     node_info,
@@ -28,9 +28,9 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import internal_errors
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.failed_services import (
-    plain_command_lines,
+    format_plain_command_hint,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.arguments import gather_arguments
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.arguments import gather_step_arguments
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.handover_check import handover_check
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.handover_step import handover_step
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
@@ -143,7 +143,7 @@ def _parsing_once():
 def simulating():
     """Within this block, the product reaches the world of the current Run in place of the real one."""
     product = [module for name, module in sys.modules.items() if name.startswith(proofs.__package__)]
-    assert hold_trial in product, "node_offline imports it late, and it must get the clock too"
+    assert hold_check in product, "node_offline imports it late, and it must get the clock too"
     replacements = [
         *MACHINE.replacements(),
         *_parsing_once(),
@@ -161,7 +161,7 @@ def simulating():
             "holder_of_worker",
             lambda _run: {"user": "operator", "host": "controller", "since": f"{CLOCK.date():%FT%TZ}"},
         ),
-        (internal_errors, "refuse_for_error", _report_crash),
+        (internal_errors, "refuse_for_exception", _report_crash),
         (journal, "read", lambda _path: []),
         (opening, "PostgresStore", lambda _kvs: Store(MACHINE.world)),
         (cluster, "TimeLock", lambda urls, **_options: TimeLock(MACHINE.world, urls)),
@@ -169,12 +169,12 @@ def simulating():
         (fleet_plan, "ThreadPoolExecutor", lambda _size: contextlib.nullcontext(SimpleNamespace(map=map))),
         *(
             (client_config_info, name, lambda *_: None)
-            for name in ("first_reach_request", "reach_result", "try_login_on_node")
+            for name in ("build_first_reachability_request", "resolve_reachability", "check_login_from_node")
         ),
-        (fleet, "as_seen_here", lambda hostvars: hostvars),
+        (fleet, "add_task_variables", lambda hostvars: hostvars),
         (fleet, "_Readable", lambda variables: variables),
-        (fleet, "to_type", plain_command_lines),
-        (fleet, "command_for", lambda do: do if ".yml" in do else None),
+        (fleet, "format_command_hint", format_plain_command_hint),
+        (fleet, "build_playbook_command", lambda do: do if ".yml" in do else None),
     ]
     with contextlib.ExitStack() as stack:
         for holder, name, replacement in replacements:
@@ -266,7 +266,7 @@ class Run(Interpreter):
 
     def _handover_step(self, host, arguments):
         settings = self.hostvars[host]["timelock_settings"]
-        registered = gather_arguments(settings, [self.hostvars[node] for node in settings["nodes"]], [])
+        registered = gather_step_arguments(settings, [self.hostvars[node] for node in settings["nodes"]], [])
         return _without_crash(handover_step(arguments, self._caller(host), registered))
 
     def _fleet_plan(self, host, arguments):

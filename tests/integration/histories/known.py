@@ -40,7 +40,7 @@ _UNLISTED = "planning/checks/unlisted_nodes.py"
 CASES = {
     "a rename misses a node that has left the inventory": _case(
         [MIGRATE, Event("die_and_drop", THREE), Command(RENAME), Event("come_back", THREE)],
-        Edit(_UNLISTED, "side != goal_of(service)"),
+        Edit(_UNLISTED, "source != get_target_source(service)"),
     ),
     "a rename is renamed back though the node that served is gone": _case(
         [
@@ -48,7 +48,7 @@ CASES = {
             *[Command(f"abort.yml -e timelock_confirmed_down={ONE}")] * 6,
         ],
         Edit("planning/facts.py", "or is_on_record", ""),
-        Edit("planning/facts.py", 'bool(self.noted_sides.get("renamed"))'),
+        Edit("planning/facts.py", 'bool(self.trusted_sources_entry.get("renamed"))'),
     ),
     "a run that goes on forgets no node": _case(
         [
@@ -56,19 +56,19 @@ CASES = {
             killed("resume.yml", "stop"), ABORT, Event("come_back", ONE),
         ],
         Edit(
-            "procedures/standing.py", '"nodes": sides,',
-            '"nodes": dict(zip(context.nodes, map(sides.get, context.nodes))),'
+            "procedures/node_progress.py", '"nodes": sources,',
+            '"nodes": dict(zip(context.nodes, map(sources.get, context.nodes))),'
         ),
     ),
     "a held file allows nothing that is unsafe": _case(
         [MIGRATE, killed(RENAME, "restart_first"), Event("lose_ssh", THREE), Event("release", THREE), RESUME],
         Edit("node/files/hold.py", "playbook not in _AS_IT_WAS", "playbook == 'reverse.yml'"),
         Edit("node/files/hold.py", "_AS_IT_WAS[playbook]", "_AS_IT_WAS.get(playbook, 'has its new namespace yet')"),
-        Edit("procedures/coordinator.py", "_may_be_on_old_namespace(caller, inputs.context)"),
+        Edit("procedures/coordinator.py", "_may_sessions_use_old_namespace(caller, inputs.context)"),
     ),
     "a second timestamp service keeps the nodes held": _case(
         [Command("migrate.yml", (Event("start_stray", None, "fast_forward"),)), ABORT],
-        Edit("planning/checks/second_service.py", "record.began not in (MIGRATE, REVERSE)", "True"),
+        Edit("planning/checks/second_service.py", "record.unfinished_direction not in (MIGRATE, ROLL_BACK)", "True"),
     ),
     "a rollback leaves the store closed": _case(
         [MIGRATE, Command("reverse.yml"), Event("deploy_for_timelock", THREE)],
@@ -76,7 +76,7 @@ CASES = {
     ),
     "a rollback that waits for a lost node turns around": _case(
         [killed("migrate.yml", "restart_others"), Command("abort.yml", (Event("lose_ssh", THREE, "quiet_stop"),))],
-        Edit("planning/facts.py", "not goes_back", "True"),
+        Edit("planning/facts.py", "not is_undoing", "True"),
     ),
     "the sides outlive a run that has only taken the lock": _case(
         [killed("migrate.yml", "invalidate"), Event("lose_ssh", THREE), killed("resume.yml", "prepare", 5)],
@@ -91,7 +91,7 @@ CASES = {
         [killed("migrate.yml", "read_back"), Event("replace", THREE)],
         Edit(
             _UNLISTED, "if elsewhere:",
-            'if elsewhere or (service.record.unfinished and set(service.names) - set(service.sides_on_record)):',
+            "if elsewhere or (service.record.has_unfinished_run and set(service.node_names) - set(service.recorded_sources)):",
         ),
         Edit(_UNLISTED, " or not unlisted", ""),
     ),

@@ -13,10 +13,10 @@ import json
 from types import SimpleNamespace
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import info, offline, online, staging
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands import kept_environment, launch
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands import launch, saved_environment
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start import cause as failure_cause
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.cause import Explanation
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.kinds import LOGGED_ERROR, Reason
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.cause import StartDiagnosis
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.kinds import LOGGED_ERROR, FailureCause
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files import disk, hold
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.names import Beside
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.interface import Manager, State
@@ -66,8 +66,12 @@ class Machine(Manager):
     def replacements(self):
         """Return each name by which the node modules reach the operating system, with what stands in for it."""
         node = Node(_Beside(CONFIG), None, _SERVICE, self, self, self, {})
-        cause = SimpleNamespace(see=_nothing, leave_out=_nothing, logs=SimpleNamespace(mark=_nothing, marks={}))
-        cause.tell = lambda *_arguments, **_named: Explanation(self.read_log(), "")
+        cause = SimpleNamespace(
+            observe_processes=_nothing,
+            ignore_previous_exit=_nothing,
+            logs=SimpleNamespace(mark_current_end=_nothing, marks={}),
+        )
+        cause.diagnose = lambda *_arguments, **_named: StartDiagnosis(self.read_log(), "")
         jars = {"atlasdb_version": None, "missing_files": [], "unreadable_files": []}
         of_disk = ("read", "read_json", "write_json", "changed_at", "prepare", "move", "discard")
         return [
@@ -76,28 +80,32 @@ class Machine(Manager):
             (disk.Ownership, "of", lambda _path: _OWNERSHIP),
             *((module, "require_plain", _nothing) for module in (hold, staging)),
             *(
-                (module, "moved_link", lambda *_arguments, **_named: None)
+                (module, "check_moved_link", lambda *_arguments, **_named: None)
                 for module in (info, node_offline, node_online)
             ),
             *(
                 (module, "locked", lambda *_: contextlib.nullcontext())
                 for module in (node_offline, node_online, node_stage)
             ),
-            *((kept_environment, name, _nothing) for name in ("keep", "take_off_disk", "without_secrets", "is_own")),
-            *((launch, name, _nothing) for name in ("launch_for_stop", "launch_for_start", "wants_root")),
+            *((saved_environment, name, _nothing) for name in ("save_environment", "move_to_tmpfs", "load_without_secrets", "is_owned_by_login")),
+            *((launch, name, _nothing) for name in ("build_stop_options", "build_start_options", "start_needs_root")),
             *((module, "Command", self.run_command) for module in (offline, online)),
-            *((module, "Cause", lambda *_: cause) for module in (failure_cause, online)),
+            *((module, "StartDiagnoser", lambda *_: cause) for module in (failure_cause, online)),
             (offline, "_signal", lambda _node, processes, _signal: list(processes) and self.run_command(self.stop)),
-            (online, "Watch", lambda _node: SimpleNamespace(rewritten=_none_of, note=_nothing)),
+            (
+                online,
+                "RewriteDetector",
+                lambda _node: SimpleNamespace(find_rewritten_files=_none_of, record_rewrites=_nothing),
+            ),
             (online, "is_wanted", _nothing),
-            (online, "resolve_for", lambda _node, _look, endpoints: set(endpoints)),
+            (online, "resolve_as_service", lambda _node, _look, endpoints: set(endpoints)),
             (info, "_file", self.describe_file),
             (info, "_which_file", lambda *_: str(self.host.number)),
-            (info, "java_options", lambda *_: {}),
-            (info, "named_instead", _none_of),
+            (info, "list_override_options", lambda *_: {}),
+            (info, "find_path_mismatches", _none_of),
             (info, "predict_stop", lambda *_: self.after_stop()),
-            (info, "restarts_of", lambda *_: (0, None)),
-            (info, "jars_and_stores", lambda *_: jars),
+            (info, "estimate_restarts", lambda *_: (0, None)),
+            (info, "inspect_jars_and_stores", lambda *_: jars),
         ]
 
     # The disk.
@@ -191,7 +199,7 @@ class Machine(Manager):
         return look.running and look.client.started < moment
 
     def read_log(self):
-        return Reason(LOGGED_ERROR, self.host.log) if self.host.log else None
+        return FailureCause(LOGGED_ERROR, self.host.log) if self.host.log else None
 
     def health(self, look, **_login):
         serves = self.world.serves(self.host)

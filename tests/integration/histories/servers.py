@@ -11,7 +11,7 @@ from dataclasses import replace
 from ansible_collections.atlasdb.timelock.plugins.module_utils import bound
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores import bound_changes, interface, lock
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import Punch
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import PunchEntry
 
 from .world import CLOSED, INVALIDATED, OPEN, Violation
 
@@ -48,10 +48,12 @@ class Store(interface.Store):
         return [{"source": interface.PUNCH_TABLE, "number": self._world.punches[0][1]}]
 
     def punches(self, times):
-        return [next((Punch(*punch) for punch in self._world.punches if punch[0] <= until), None) for until in times]
+        return [
+            next((PunchEntry(*punch) for punch in self._world.punches if punch[0] <= until), None) for until in times
+        ]
 
     def punch_rows(self, until):
-        return [Punch(*punch) for punch in self._world.punches if punch[0] <= until]
+        return [PunchEntry(*punch) for punch in self._world.punches if punch[0] <= until]
 
     def missing_rights(self):
         return []

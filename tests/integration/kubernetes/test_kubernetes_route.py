@@ -17,7 +17,7 @@ from pathlib import Path
 
 import psycopg
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.route import Viewpoint
+from ansible_collections.atlasdb.timelock.plugins.module_utils.route import DnsViewpoint
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.kubernetes_route import KubernetesRoute
 
 from lab import processes
@@ -33,10 +33,10 @@ pytestmark = pytest.mark.long("kubernetes")
 
 OPEN_A_ROUTE = """
 import sys
-from ansible_collections.atlasdb.timelock.plugins.module_utils.route import Viewpoint
+from ansible_collections.atlasdb.timelock.plugins.module_utils.route import DnsViewpoint
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.kubernetes_route import KubernetesRoute
-route = KubernetesRoute([sys.argv[1]], Viewpoint("", sys.argv[1]))
-print(route.addresses_of("timelock"), flush=True)
+route = KubernetesRoute([sys.argv[1]], DnsViewpoint("", sys.argv[1]))
+print(route.resolve_host("timelock"), flush=True)
 input()
 """
 
@@ -53,7 +53,7 @@ def postgres(inside):
 def route(inside, monkeypatch, tmp_path):
     for name, value in {**inside.cluster.environment(), "LAB_ROUTE": str(tmp_path)}.items():
         monkeypatch.setenv(name, value)
-    made = KubernetesRoute([inside.namespace], Viewpoint("", inside.namespace))
+    made = KubernetesRoute([inside.namespace], DnsViewpoint("", inside.namespace))
     with inside.controller.inside(), contextlib.closing(made):
         yield made
     wait_for(lambda: not _proxies(f"LAB_ROUTE={tmp_path}"), "kubectl ends with the route")
@@ -72,7 +72,7 @@ def _proxies(variable: str) -> dict[processes.Process, Path]:
 
 
 def _session(inside, route, host: str, port: int) -> psycopg.Connection:
-    address, port = route.end_of(host, port)
+    address, port = route.get_connect_address(host, port)
     password = inside.lab.postgres.settings["password"]
     return psycopg.connect(host=address, port=port, user="postgres", password=password, autocommit=True)
 
@@ -97,9 +97,9 @@ def test_a_named_target_port_is_that_of_the_pod_and_what_does_not_listen_on_loop
     with pod.inside(), socket.create_server(("", 7001)) as server, socket.create_server((pod.address, 7002)):
         server.settimeout(120)
         with inside.controller.inside():
-            first = socket.create_connection(route.end_of("echo", 80), 120)
+            first = socket.create_connection(route.get_connect_address("echo", 80), 120)
             first_there = server.accept()[0]
-            with socket.create_connection(route.end_of("echo", 80), 120) as second:
+            with socket.create_connection(route.get_connect_address("echo", 80), 120) as second:
                 with server.accept()[0] as reset:
                     reset.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
                 assert second.recv(1) == b""
@@ -107,8 +107,8 @@ def test_a_named_target_port_is_that_of_the_pod_and_what_does_not_listen_on_loop
                 sent = os.urandom(100_000)
                 first_there.sendall(sent)
                 assert received.read(len(sent)) == sent, "a connection outlives the reset of another"
-            assert route.hindrance("echo", 80) is None
-            obstacle = route.hindrance("echo", 81)
+            assert route.find_obstacle("echo", 80) is None
+            obstacle = route.find_obstacle("echo", 81)
     assert f"Port 7002 of the pod echo-0 in {inside.namespace} takes no connection" in obstacle.found
     assert "127.0.0.1" in obstacle.do
 

@@ -14,9 +14,9 @@ from pathlib import Path
 import pytest
 import yaml
 from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import NOTE, REFUSAL, UNCHECKED, Finding
-from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.trial.places import TRIAL
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.preflight.script_runners import PREFLIGHT_LABEL
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands.program import Answer
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.on_kubernetes import on_kubernetes
+from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.on_kubernetes import run_module_on_workload
 
 from lab.kubernetes import programs
 from lab.kubernetes.cluster import OPERATOR, until
@@ -76,8 +76,10 @@ def found(workload, servers, calls=None, may_try=True, check_mode=False, before=
         "service": {"unit": workload.unit, "namespace": workload.namespace, "may_try": may_try},
         "timelock": {"servers": list(servers), "ssl_json": json.dumps({"trustStorePath": str(TRUST_STORE), **ssl})},
     }  # fmt: skip
-    reach = on_kubernetes("node_info", arguments, check_mode, kubectl)["reach"]
-    return [(Finding.of(one).kind, one["found"]) for one in (*reach["findings"], *reach["servers"].values()) if one]
+    reach = run_module_on_workload("node_info", arguments, check_mode, kubectl)["reach"]
+    return [
+        (Finding.from_data(one).kind, one["found"]) for one in (*reach["findings"], *reach["servers"].values()) if one
+    ]
 
 
 def has(findings, *expected) -> None:
@@ -146,7 +148,7 @@ def test_a_short_lived_pod_gets_no_traffic_and_what_keeps_it_from_the_truth_only
         with pytest.raises(Killed):
             found(workload, closed, before=die)
 
-        (left,) = workload.get("pods", f"--selector={TRIAL}")["items"]
+        (left,) = workload.get("pods", f"--selector={PREFLIGHT_LABEL}")["items"]
         assert left["metadata"]["labels"]["app"] == workload.name
         assert [one["uid"] for one in left["metadata"]["ownerReferences"]] == [serving["metadata"]["uid"]]
         assert left["spec"]["readinessGates"] and "config" not in [one["name"] for one in left["spec"]["volumes"]]

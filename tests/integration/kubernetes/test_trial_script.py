@@ -14,17 +14,17 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import NOTE, REFUSAL, UNCHECKED, Finding
-from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.trial.greeting import Greeting
-from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.trial.pod_files import WITHHELD, PodFiles
-from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.trial.script import (
-    CERTIFICATES,
-    EVERYTHING,
-    printed_in,
-    script,
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.preflight.handshake import RelayedHandshake
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.preflight.pod_files import WITHHELD, PodStoreFiles
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.preflight.script import (
+    PRINT_ALL,
+    PRINT_CERTIFICATES,
+    build_preflight_script,
+    parse_script_output,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands.as_service import Place
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.client_ssl import read_stores
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.reach import reach
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands.as_service import ExecutionContext
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.client_ssl import read_tls_stores
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.reach import check_timelock_access
 from cryptography import x509
 
 from support.tls.tls_parts import DAY, STORE_PASSWORD, Authority, authority, key_store, keytool, serve, trust_store
@@ -35,16 +35,16 @@ VERSIONS = [ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3]
 
 
 def run(stores, urls=(), path=os.environ["PATH"]):
-    greetings = {url: Greeting(url) for url in urls}
-    command = [shutil.which("sh"), "-c", script(stores, greetings)]
+    greetings = {url: RelayedHandshake(url) for url in urls}
+    command = [shutil.which("sh"), "-c", build_preflight_script(stores, greetings)]
     output = subprocess.run(command, env={"PATH": path}, capture_output=True, text=True, check=True).stdout
-    return printed_in(output, greetings)
+    return parse_script_output(output, greetings)
 
 
 def of_a_pod(settings, *urls):
-    printed = run({path: EVERYTHING for key, path in settings.items() if key.endswith("Path")}, urls)
-    read = read_stores(settings, PodFiles(printed.entries, printed.user, "unseen"))
-    return [*read.findings, *(printed.attempts[url].finding(read) for url in urls)]
+    printed = run({path: PRINT_ALL for key, path in settings.items() if key.endswith("Path")}, urls)
+    read = read_tls_stores(settings, PodStoreFiles(printed.entries, printed.user, "unseen"))
+    return [*read.findings, *(printed.attempts[url].find_failure(read) for url in urls)]
 
 
 def in_short(finding: Finding | None) -> tuple | None:
@@ -52,9 +52,9 @@ def in_short(finding: Finding | None) -> tuple | None:
 
 
 def of_a_host(settings, *urls):
-    told = reach(Place(None, None, None), list(urls), settings, True)
+    told = check_timelock_access(ExecutionContext(None, None, None), list(urls), settings, True)
     return [
-        one and (Finding.of(one).kind, one["code"], one["found"])
+        one and (Finding.from_data(one).kind, one["code"], one["found"])
         for one in (*told["findings"], *told["servers"].values())
     ]
 
@@ -119,7 +119,7 @@ def test_only_certificates_are_printed_for_a_log(authority, tmp_path):
     into = ("-destkeystore", tmp_path / "key.jks", "-deststoretype", "JKS")
     keytool("-importkeystore", "-srckeystore", tmp_path / "key.p12", *into, *passwords)
 
-    entries = run({str(tmp_path): CERTIFICATES}).entries
+    entries = run({str(tmp_path): PRINT_CERTIFICATES}).entries
 
     withheld = {Path(path).name for path, entry in entries.items() if entry == (WITHHELD, b"")}
     assert withheld == {"client.key", "both.pem", "password", "key.p12", "key.jks"}
@@ -135,10 +135,10 @@ def test_a_closed_port_fails_and_a_missing_tool_does_not(authority, tmp_path):
 
         tools = tmp_path / "bin"
         tools.mkdir()
-        assert run({}, [url], str(tools)).lacks == "cat"
+        assert run({}, [url], str(tools)).missing_tool == "cat"
         for tool in ("cat", "dd", "head", "id", "ls", "od", "sleep", "tr"):
             (tools / tool).symlink_to(shutil.which(tool))
-        printed = run({authority.path: CERTIFICATES}, [url], str(tools))
-        assert (printed.lacks, printed.attempts, list(printed.entries)) == ("bash or nc", {}, [authority.path])
+        printed = run({authority.path: PRINT_CERTIFICATES}, [url], str(tools))
+        assert (printed.missing_tool, printed.attempts, list(printed.entries)) == ("bash or nc", {}, [authority.path])
         (tools / "nc").symlink_to(shutil.which("ls"))
-        assert run({}, [url], str(tools)).attempts[url].finding(None).kind == UNCHECKED
+        assert run({}, [url], str(tools)).attempts[url].find_failure(None).kind == UNCHECKED

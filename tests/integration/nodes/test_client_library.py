@@ -16,9 +16,9 @@ from urllib.parse import urlsplit
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import NOTE, REFUSAL, UNCHECKED
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands.as_service import Place
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.client_ssl import read_stores
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.store_files import OnDisk
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands.as_service import ExecutionContext
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.client_ssl import read_tls_stores
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.store_files import LocalTlsStoreFiles
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.client import TimeLock
 
@@ -52,7 +52,10 @@ def compare(library, tmp_path, monkeypatch):
     (tmp_path / "none.pem").touch()
 
     def verdict(settings):
-        ours = read_stores({"trustStorePath": str(tmp_path / "none.pem"), **settings}, OnDisk(Place(None, None, None)))
+        ours = read_tls_stores(
+            {"trustStorePath": str(tmp_path / "none.pem"), **settings},
+            LocalTlsStoreFiles(ExecutionContext(None, None, None)),
+        )
         java = library(settings)
         kinds = {finding.kind for finding in ours.findings}
         warned = [one for one in ours.findings if one.kind == NOTE]
@@ -122,7 +125,10 @@ def test_a_folder_is_loaded_or_refused_as_by_the_client(samples, library, tmp_pa
             (folder / name).write_bytes(other.encode() if is_other else content)
         settings = {"trustStorePath": samples[0].written(tmp_path)["trustStorePath"]}
         settings |= {f"{store}Path": str(folder), f"{store}Type": kind}
-        kinds = [finding.kind for finding in read_stores(settings, OnDisk(Place(None, None, None))).findings]
+        kinds = [
+            finding.kind
+            for finding in read_tls_stores(settings, LocalTlsStoreFiles(ExecutionContext(None, None, None))).findings
+        ]
         assert kinds == ([REFUSAL] if library(settings).error else []), layout
 
 

@@ -15,7 +15,7 @@ from types import SimpleNamespace
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import NOTE, REFUSAL, UNCHECKED, Finding
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands.as_service import Place
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands.as_service import ExecutionContext
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls import reach
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import rsa
@@ -67,9 +67,9 @@ def java(made):
 
 def found(settings, *urls, place=None, connect=True):
     """All findings, those of the stores first."""
-    told = reach.reach(place or Place(None, None, None), list(urls), settings, connect)
+    told = reach.check_timelock_access(place or ExecutionContext(None, None, None), list(urls), settings, connect)
     assert STORE_PASSWORD not in repr(told) and "PRIVATE KEY" not in repr(told)
-    return [Finding.of(one) for one in (*told["findings"], *told["servers"].values()) if one]
+    return [Finding.from_data(one) for one in (*told["findings"], *told["servers"].values()) if one]
 
 
 def only(kind, words, findings):
@@ -95,8 +95,8 @@ def test_a_closed_port_and_a_name_that_does_not_resolve_are_sure_failures(made, 
 
 
 def test_servers_that_do_not_answer_are_waited_for_together_and_may_be_merely_slow(made, monkeypatch):
-    monkeypatch.setattr(reach, "CONNECT_SECONDS", 3600)
-    monkeypatch.setattr(reach, "_SERVER_SECONDS", 2)
+    monkeypatch.setattr(reach, "CONNECT_TIMEOUT_SECONDS", 3600)
+    monkeypatch.setattr(reach, "_SERVER_TIMEOUT_SECONDS", 2)
     with socket.create_server(("127.0.0.1", 0)) as one, socket.create_server(("127.0.0.1", 0)) as two:
         findings = found(made.pem, *(f"https://127.0.0.1:{mute.getsockname()[1]}" for mute in (one, two)))
         assert [finding.kind for finding in findings] == [NOTE] * 2
@@ -212,7 +212,10 @@ def test_a_line_break_after_a_store_in_pkcs12_does_no_harm(made, java, serve, tm
     for name in ("open.p12", "ours.p12"):
         (tmp_path / name).write_bytes((java / name).read_bytes() + b"\n")
     settings = {"trustStorePath": "open.p12", "keyStorePath": "ours.p12", "keyStorePassword": STORE_PASSWORD}
-    assert found(settings, serve(made.server, clients=made.authority), place=Place(None, None, str(tmp_path))) == []
+    assert (
+        found(settings, serve(made.server, clients=made.authority), place=ExecutionContext(None, None, str(tmp_path)))
+        == []
+    )
 
 
 @pytest.mark.parametrize("options", ["", "-certpbe NONE"])
@@ -238,8 +241,12 @@ def test_every_file_of_a_folder_counts_unless_it_is_hidden(made, serve, tmp_path
 
 def test_a_relative_path_is_the_services_own_and_a_placeholder_is_not_checked(made, serve, tmp_path):
     settings, url = {"trustStorePath": "authority.pem"}, serve(made.server)
-    assert found(settings, url, place=Place(None, None, str(made.folder))) == []
-    only(REFUSAL, f"{tmp_path}/authority.pem does not exist", found(settings, place=Place(None, None, str(tmp_path))))
+    assert found(settings, url, place=ExecutionContext(None, None, str(made.folder))) == []
+    only(
+        REFUSAL,
+        f"{tmp_path}/authority.pem does not exist",
+        found(settings, place=ExecutionContext(None, None, str(tmp_path))),
+    )
     only(UNCHECKED, "in which folder", found(settings, url))
     encrypted = made.pem | {"keyStorePath": "/key.jks", "keyStorePassword": "${enc:c2VjcmV0}"}
     only(UNCHECKED, "its keyStorePassword", found(encrypted, serve(made.server, clients=made.authority)))
@@ -310,6 +317,6 @@ def test_the_stores_are_read_with_the_rights_of_the_service(made, java, serve):
         for source in (made.authority.path, java / "ours.p12"):
             os.chmod(shutil.copy(source, folder), 0o644)
         settings = {"trustStorePath": "authority.pem", "keyStorePath": "ours.p12", "keyStorePassword": STORE_PASSWORD}
-        assert found(settings, url, place=Place(None, user, folder)) == []
+        assert found(settings, url, place=ExecutionContext(None, user, folder)) == []
         os.chmod(f"{folder}/ours.p12", 0o600)
-        only(REFUSAL, "runs as the user 12345", found(settings, url, place=Place(None, user, folder)))
+        only(REFUSAL, "runs as the user 12345", found(settings, url, place=ExecutionContext(None, user, folder)))

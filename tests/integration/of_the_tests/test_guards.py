@@ -47,7 +47,7 @@ class Guard(NamedTuple):
 
 GUARDS = {
     "a_pod_is_seen_to_end": Guard(
-        "kubernetes/offline.py", "workload.unproved and not _may_go_on(workload)",
+        "kubernetes/offline.py", "workload.pods_not_seen_to_end and not _may_skip_end_proof(workload)",
         f"{WORKLOAD}::test_a_pod_that_is_not_seen_to_end_proves_nothing_and_the_others_come_back",
     ),
     "a_running_container_is_no_end": Guard(
@@ -55,7 +55,7 @@ GUARDS = {
         f"{UNITS}/kubernetes/test_reading.py::test_a_container_that_runs_outweighs_every_other_sign",
     ),
     "the_cluster_has_seen_the_stop": Guard(
-        "kubernetes/offline.py", "not workload.is_observed",
+        "kubernetes/offline.py", "not workload.is_generation_observed",
         f"{WORKLOAD}::test_nothing_is_proved_until_the_cluster_has_acted_on_the_stop",
     ),
     "every_pod_that_may_run_is_deleted": Guard(
@@ -67,15 +67,15 @@ GUARDS = {
         f"{WORKLOAD}::test_a_gated_pod_has_not_ended_since_its_gate_may_be_lifted", "True",
     ),
     "no_rollout_starts_a_second_embedded_pod": Guard(
-        "kubernetes/workload.py", 'self.found["spec"].get("strategy", {}).get("type") != "Recreate"',
+        "kubernetes/workload.py", 'self.manifest["spec"].get("strategy", {}).get("type") != "Recreate"',
         f"{WRITERS}::test_no_answer_to_a_rehearsal_makes_two_embedded_pods_and_one_serves_in_the_end",
     ),
     "a_lone_pod_ends_before_it_is_deleted": Guard(
-        "kubernetes/offline.py", "not workload.is_lone_deployment",
+        "kubernetes/offline.py", "not workload.is_single_pod_deployment",
         f"{WRITERS}::test_no_answer_to_a_rehearsal_makes_two_embedded_pods_and_one_serves_in_the_end", "True",
     ),
     "no_other_pod_has_the_configuration": Guard(
-        "kubernetes/sharing.py", "pod.may_run and workload.shares_with(pod.spec)",
+        "kubernetes/sharing.py", "pod.may_run and workload.find_shared_key(pod.spec)",
         f"{WORKLOAD}::test_a_pod_of_nobody_with_the_configuration_is_found_by_the_plan_and_by_the_proof",
     ),
     "a_shared_file_is_switched_only_when_all_its_pods_have_ended": Guard(
@@ -91,9 +91,9 @@ GUARDS = {
         f"{PLAN}/test_siblings.py::test_a_template_needs_a_pod_that_bears_it_out",
     ),
     "no_pod_is_spared_that_may_have_a_block": Guard(
-        "planning/facts.py", "self.handover is Handover.FINISHED",
+        "planning/facts.py", "self.handover_evidence is HandoverEvidence.FINISHED",
         f"{PLAN}/test_siblings.py::test_the_workload_is_stopped_unless_a_pod_is_known_to_serve_on_timelock",
-        "self.invalidated",
+        "self.is_bound_invalidated",
     ),
     "a_paused_deployment_has_a_gated_replica_set": Guard(
         "kubernetes/revisions.py", "workload.is_paused and replica_set is newest",
@@ -112,11 +112,11 @@ GUARDS = {
         f"{STORE}::TestPostgres::test_a_bound_that_is_not_the_expected_one_is_left_alone",
     ),
     "what_only_the_primary_has_is_not_done": Guard(
-        "stores/postgres/store.py", "not confirmed and self._connection.standbys().any_synchronous",
+        "stores/postgres/store.py", "not confirmed and self._connection.standbys().has_synchronous_commits",
         f"{EFFECTS}::test_no_invalidation_counts_while_a_synchronous_standby_is_away",
     ),
     "an_asynchronous_standby_is_waited_for": Guard(
-        "stores/postgres/store.py", "standbys.are_behind(position)",
+        "stores/postgres/store.py", "standbys.has_lagging_standby(position)",
         f"{EFFECTS}::test_an_invalidation_waits_for_an_asynchronous_standby_that_is_behind",
     ),
     "a_change_by_the_client_waits_for_the_standbys": Guard(
@@ -166,17 +166,17 @@ GUARDS = {
         f"{TABLE}::test_no_effect_of_a_run_is_on_another_table_than_the_one_on_its_record",
     ),
     "no_variable_of_the_controller_leads_a_connection_elsewhere": Guard(
-        "stores/postgres/connection.py", "environment.unheard()",
+        "stores/postgres/connection.py", "pg_variable_hider.hide_variables()",
         "tests/integration/postgres/test_postgres_connection.py"
         "::test_several_connections_at_once_are_all_made_without_the_environment",
         "threading.Lock()",
     ),
     "the_running_service_uses_the_store_that_was_read": Guard(
-        "planning/checks/wall_clock_checks.py", "silent = _silent(service)",
+        "planning/checks/wall_clock_checks.py", "silent = _list_nodes_missing_punches(service)",
         f"{UNITS}/planning/checks/test_wall_clock_checks.py", "silent = []",
     ),
     "timestamps_that_went_back_are_found": Guard(
-        "planning/checks/wall_clock_checks.py", 'after["at"] - before["at"] > explained + _SLACK',
+        "planning/checks/wall_clock_checks.py", 'after["at"] - before["at"] > explained + _SLACK_MS',
         f"{UNITS}/planning/checks/test_wall_clock_checks.py",
     ),
     "an_effect_needs_the_lock_of_its_run": Guard(
@@ -213,11 +213,11 @@ GUARDS = {
         f"{UNITS}/procedures/test_handover_check.py",
     ),
     "the_lock_was_not_lost_since_ts_was_read": Guard(
-        "procedures/checks/migration.py", "(run_id, epoch) != _lock(expected)",
+        "procedures/checks/migration.py", "(run_id, epoch) != _get_lock_holder(expected)",
         f"{UNITS}/procedures/test_handover_check.py",
     ),
     "no_node_goes_back_to_a_store_below_what_was_read_of_it": Guard(
-        "procedures/failure/decision.py", "number_of(store) < _highest_read(plan, expected)",
+        "procedures/failure/decision.py", "get_bound_or_backup(store) < _get_highest_bound_read(plan, expected)",
         f"{UNITS}/procedures/test_handover_check.py",
     ),
     "a_node_starts_only_with_the_handover_of_its_own_run": Guard(
@@ -229,7 +229,7 @@ GUARDS = {
         "node/online.py", "while look.running:", SWITCHING, "while False:",
     ),
     "the_store_is_the_one_that_the_running_service_has": Guard(
-        "client_config/java_options.py", "keys and keys[0] in _READ", f"{UNITS}/client_config/test_java_options.py"
+        "client_config/java_options.py", "keys and keys[0] in _APPLIED_KEYS", f"{UNITS}/client_config/test_java_options.py"
     ),
     "the_store_is_the_one_of_the_install_configuration": Guard(
         "client_config/cassandra_address.py", "own = _listed(block, version)",
@@ -239,7 +239,7 @@ GUARDS = {
         "timelock/cluster.py", "if taken:", f"{UNITS}/timelock/test_timelock_info.py", "if False:"
     ),
     "an_idle_period_goes_on_only_if_nobody_has_taken_a_timestamp": Guard(
-        "procedures/leave_namespace.py", "is_idle(earlier.left, answer)",
+        "procedures/leave_namespace.py", "is_namespace_idle(earlier.left, answer)",
         f"{STEPS}::test_the_idle_period_passes_during_a_failed_start_unless_somebody_takes_a_timestamp", "True",
     ),
     # Whose process it is
@@ -248,7 +248,7 @@ GUARDS = {
         "node.probe.look(seen).processes",
     ),
     "a_process_without_port_or_configuration_is_not_proved": Guard(
-        "node/processes/ownership.py", "if tree & bearers else", OWNERSHIP, "if True else",
+        "node/processes/ownership.py", "if tree & evident else", OWNERSHIP, "if True else",
     ),
     "a_likely_process_must_be_the_one_that_the_plan_has_seen": Guard(
         "node/processes/probe.py", "look.verdict.likely & _among(look.processes, planned or [])", OWNERSHIP,
@@ -261,12 +261,12 @@ GUARDS = {
         "node/processes/procfs.py", 'str(user["uid"]), ', OWNERSHIP, "",
     ),
     "a_wrapper_is_the_parent_of_nothing_else": Guard(
-        "node/processes/ownership.py", "other = self._bystander(pid, bearers)", OWNERSHIP, "other = None",
+        "node/processes/ownership.py", "other = self._find_unrelated_descendant(pid, evident)", OWNERSHIP, "other = None",
     ),
     "the_first_process_is_never_the_services_own": Guard("node/processes/ownership.py", "pid == 1", OWNERSHIP),
     "a_supervisor_is_never_the_services_own": Guard("node/processes/ownership.py", "names & _SUPERVISORS", OWNERSHIP),
     "the_login_is_never_the_services_own": Guard(
-        "node/processes/ownership.py", "if pid in self.login:", OWNERSHIP, "if False:",
+        "node/processes/ownership.py", "if pid in self.self_and_ancestors:", OWNERSHIP, "if False:",
     ),
     "the_node_looks_again_before_the_hold": Guard("node/offline.py", "doubt is not None", OWNERSHIP),
     "no_stop_script_is_run_on_a_pid_file_that_names_a_stranger": Guard(
@@ -282,26 +282,26 @@ GUARDS = {
         "node/files/config_in_use.py", "if read and (keeper", OWNERSHIP, "if False and (keeper",
     ),
     "the_replication_must_bear_it": Guard(
-        "planning/checks/store_checks.py", "concerned and finding.refuses and not deferred",
+        "planning/checks/store_checks.py", "concerned and finding.is_refusal and not deferred",
         f"{PLAN}/checks/test_replication.py",
     ),
     "the_probe_of_the_ports_must_see_the_node": Guard(
         "planning/checks/node_checks.py", "if silent:", f"{PLAN}/test_fleet_plan.py", "if False:",
     ),
     "the_probe_of_the_sessions_must_see_the_node": Guard(
-        "planning/sessions/visibility.py", "[_not_shown(service, hidden)] if hidden else []",
+        "planning/sessions/visibility.py", "[_refuse_hidden_nodes(service, hidden)] if hidden else []",
         f"{PLAN}/test_fleet_plan.py", "[]",
     ),
     "pods_on_cassandra_need_a_fence_if_nobody_sees_them": Guard(
-        "planning/sessions/visibility.py", "node.workload and asks_for_fence(service.store)",
+        "planning/sessions/visibility.py", "node.workload and is_fence_requested(service.store)",
         f"{PLAN}/checks/test_workloads.py::test_on_cassandra_a_workload_needs_its_hosts_or_a_fence", "node.workload",
     ),
     "the_hosts_of_cassandra_must_show_each_pod": Guard(
-        "planning/sessions/visibility.py", 'shows_each_pod(node, service.store["sessions"])',
+        "planning/sessions/visibility.py", 'has_session_per_pod(node, service.store["sessions"])',
         f"{PLAN}/checks/test_workloads.py::test_the_hosts_of_cassandra_must_show_each_pod_and_nobody_else", "True",
     ),
     "a_node_must_get_through_to_timelock": Guard(
-        "planning/checks/reach_checks.py", "if finding.refuses:", f"{PLAN}/checks/test_reach_checks.py",
+        "planning/checks/reach_checks.py", "if finding.is_refusal:", f"{PLAN}/checks/test_reach_checks.py",
         "if False:",
     ),
     "the_plan_makes_no_namespace": Guard(
@@ -311,7 +311,7 @@ GUARDS = {
         "operations/fleet_plan.py", " and not caller.check_mode", f"{UNITS}/operations/test_fleet_plan.py", "",
     ),
     "the_namespace_of_a_service_that_another_run_holds_is_left_alone": Guard(
-        "planning/checks/timelock_checks.py", "record.holder_of_another(take_over, holder_gone) is None",
+        "planning/checks/timelock_checks.py", "record.find_blocking_lock_holder(take_over, holder_gone) is None",
         f"{PLAN}/checks/test_own_namespaces.py", "True",
     ),
     "a_namespace_of_somebody_else_is_not_used": Guard(
@@ -329,25 +329,25 @@ GUARDS = {
         "planning/procedures/rollback.py", "service.fresh_timestamp is not None", f"{PLAN}/procedures/test_rollback.py",
     ),
     "the_number_for_a_lost_timelock_is_above_all_that_is_known": Guard(
-        "planning/procedures/rollback.py", "above and not service.live", f"{PLAN}/procedures/test_rollback.py",
+        "planning/procedures/rollback.py", "above and not service.is_bound_live", f"{PLAN}/procedures/test_rollback.py",
     ),
     "several_embedded_nodes_have_a_leader_block": Guard(
-        "planning/procedures/rollback.py", "not service.leaderless", f"{PLAN}/procedures/test_rollback.py", "True",
+        "planning/procedures/rollback.py", "not service.nodes_without_leader_block", f"{PLAN}/procedures/test_rollback.py", "True",
     ),
     "a_node_that_a_run_has_left_behind_may_have_joined_the_others": Guard(
-        "planning/sides.py", "service.sides_on_record[name] in (HELD, EMBEDDED)", f"{PLAN}/test_nodes_on_record.py",
+        "planning/timestamp_sources.py", "service.recorded_sources[name] in (HELD, EMBEDDED)", f"{PLAN}/test_nodes_on_record.py",
     ),
     "no_number_is_needed_only_if_every_node_is_still_held": Guard(
         "planning/checks/timelock_checks.py", " and held and ", f"{PLAN}/procedures/test_lost_timelock.py", " and ",
     ),
     "another_list_has_a_server_that_the_nodes_use": Guard(
-        "planning/procedures/server_list.py", "not in_common(used, named)", f"{PLAN}/procedures/test_server_list.py",
+        "planning/procedures/server_list.py", "not in_common(used, listed)", f"{PLAN}/procedures/test_server_list.py",
     ),
     "a_rename_stops_every_node": Guard(
         "planning/procedures/rename.py", "name not in _serving_renamed(service)", f"{PLAN}/procedures/test_rename.py",
     ),
     "but_those_that_serve_after_its_read_back": Guard(
-        "planning/procedures/rename.py", "if is_open(service)", f"{PLAN}/test_sides.py", "if True",
+        "planning/procedures/rename.py", "if is_target_cleared_for_starts(service)", f"{PLAN}/test_timestamp_sources.py", "if True",
     ),
     "a_repair_takes_no_node_for_gone_without_a_word": Guard(
         "planning/checks/manual_migration.py", "if not names:", f"{PLAN}/checks/test_manual_migration.py", "if True:",
@@ -363,20 +363,20 @@ GUARDS = {
         "planning/checks/node_checks.py", " and node.name in seen", NEXT, "",
     ),
     "a_node_that_serves_shows_its_session_now": Guard(
-        "planning/sessions/visibility.py", "service.record.unfinished or node.is_down", NEXT, "True",
+        "planning/sessions/visibility.py", "service.record.has_unfinished_run or node.is_down", NEXT, "True",
     ),
-    "only_a_namespace_that_was_opened_is_left_again": Guard("planning/facts.py", " and self.is_forwarded", NEXT, ""),
+    "only_a_namespace_that_was_opened_is_left_again": Guard("planning/facts.py", " and self.is_rename_target_forwarded", NEXT, ""),
     "a_rename_back_is_not_undone_before_it_has_ended": Guard(
-        "planning/facts.py", ' and (self.is_cornered or not document.get("renames_back"))', NEXT, "",
+        "planning/facts.py", ' and (self.undo_waits_for_absent_node or not document.get("renames_back"))', NEXT, "",
     ),
     "a_rename_back_goes_above_the_new_namespace": Guard(
-        "planning/procedures/rename.py", "if service.is_to_be_renamed_back else", NEXT, "if False else",
+        "planning/procedures/rename.py", "if service.requests_rename_back else", NEXT, "if False else",
     ),
     "a_rollback_does_without_timelock_by_itself_only_if_no_node_was_on_it": Guard(
-        "planning/procedures/rollback.py", " or highest_known(service) is None", NEXT, "",
+        "planning/procedures/rollback.py", " or prove_highest_timestamp(service) is None", NEXT, "",
     ),
     "no_node_is_started_by_hand_beside_another_refusal": Guard(
-        "planning/next_command.py", '{refusal["code"] for refusal in refusals} != {DOWN}',
+        "planning/next_command.py", '{refusal["code"] for refusal in refusals} != {UNHEALTHY_CODE}',
         f"{NEXT}::test_a_stopped_node_of_an_embedded_service_is_started_by_hand_unless_more_is_wrong",
     ),
     # The hold
@@ -400,7 +400,7 @@ GUARDS = {
     "no_process_of_the_host_may_be_connected_to_the_store": Guard(
         "node/offline.py", "while left:", SWITCHING, "while False:",
     ),
-    "a_held_node_that_comes_up_is_no_rehearsal": Guard("node/hold_trial.py", "if sign:", TRIAL, "if False:"),
+    "a_held_node_that_comes_up_is_no_rehearsal": Guard("node/hold_check.py", "if evidence:", TRIAL, "if False:"),
     "a_node_works_under_its_lock_file": Guard(
         "node/files/lock.py", "fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)",
         f"{NODE}::test_a_module_that_is_stopped_keeps_its_successor_out_and_one_that_waited_obeys_the_newer_run",
@@ -457,7 +457,7 @@ GUARDS = {
         "stores/clients/poolers.py", "direct + pooled", f"{PLAN}/sessions/test_route.py", "pooled",
     ),
     "a_new_session_is_the_poolers_only_from_its_host": Guard(
-        "stores/clients/poolers.py", "return from_there and", f"{PLAN}/sessions/test_route.py", "return",
+        "stores/clients/poolers.py", "return is_from_host and", f"{PLAN}/sessions/test_route.py", "return",
     ),
     "a_pooler_that_no_node_uses_is_asked": Guard(
         "planning/sessions/spare_poolers.py", "self._consoles or self._ports", f"{PLAN}/sessions/test_route.py"
@@ -498,7 +498,7 @@ GUARDS = {
         "timelock/cluster.py", 'earlier["leader"] != later["leader"]', f"{UNITS}/timelock/test_timelock_info.py",
     ),
     "a_namespace_must_move_by_more_than_the_runs_own_calls": Guard(
-        "timelock/cluster.py", 'first["fresh_timestamp"] > own', f"{UNITS}/timelock/test_timelock_info.py",
+        "timelock/cluster.py", 'first["fresh_timestamp"] > own_requests', f"{UNITS}/timelock/test_timelock_info.py",
         'first["fresh_timestamp"] > 0',
     ),
     "no_client_has_written_down_a_timestamp_while_all_is_quiet": Guard(
@@ -573,123 +573,123 @@ GUARDS = {
     ),
     # The steps
     "no_lock_is_taken_for_a_refused_plan": Guard(
-        "procedures/prepare.py", "require_planned(inputs.plan)", STEPS, "pass",
+        "procedures/prepare.py", "require_plan_not_refused(inputs.plan)", STEPS, "pass",
     ),
     "no_other_way_has_begun_since_the_plan": Guard(
         "procedures/prepare.py", "require_same_procedure(inputs.lock.document, context.direction)",
         STEPS, "pass",
     ),
     "no_node_starts_beside_one_on_another_side": Guard(
-        "planning/starts.py", "node.side not in (HELD, self.side)", f"{PLAN}/test_starts.py",
+        "planning/starts.py", "node.source not in (HELD, self.source)", f"{PLAN}/test_starts.py",
     ),
     "an_absent_node_is_accounted_for": Guard(
-        "procedures/standing.py", "plan.only_back or node not in plan.accounted_for", STEPS,
+        "procedures/node_progress.py", "plan.only_back or node not in plan.accounted_for", STEPS,
     ),
     "a_node_that_may_have_served_at_the_goal_is_not_held_on_record": Guard(
-        "procedures/standing.py", "in _with_file_for_goal(context)", f"{UNITS}/procedures/test_standing.py", "in ()",
+        "procedures/node_progress.py", "in _list_nodes_with_target_config(context)", f"{UNITS}/procedures/test_node_progress.py", "in ()",
     ),
     "none_is_put_back_beside_a_node_that_has_staged_nothing": Guard(
-        "procedures/standing.py", " or went_wrong(staged[node])", f"{UNITS}/procedures/test_standing.py", "",
+        "procedures/node_progress.py", " or went_wrong(staged[node])", f"{UNITS}/procedures/test_node_progress.py", "",
     ),
     "a_failed_switch_is_harmless_only_behind_its_hold": Guard(
-        "procedures/standing.py", ' and result.get("held")', f"{UNITS}/procedures/test_standing.py", "",
+        "procedures/node_progress.py", ' and result.get("held")', f"{UNITS}/procedures/test_node_progress.py", "",
     ),
     "a_lost_node_of_a_migrated_service_was_seen_on_timelock": Guard(
-        "planning/sides.py", " and service.handover is Handover.FINISHED", f"{PLAN}/test_sides.py", "",
+        "planning/timestamp_sources.py", " and service.handover_evidence is HandoverEvidence.FINISHED", f"{PLAN}/test_timestamp_sources.py", "",
     ),
     "ts_speaks_only_for_the_nodes_of_its_own_migration": Guard(
-        "planning/sides.py", " and service.handover is not Handover.FINISHED", f"{PLAN}/test_sides.py", "",
+        "planning/timestamp_sources.py", " and service.handover_evidence is not HandoverEvidence.FINISHED", f"{PLAN}/test_timestamp_sources.py", "",
     ),
     "an_absent_node_has_no_unread_file_to_start_with": Guard(
-        "planning/sides.py", "if _may_start_unseen(service, node):", f"{PLAN}/test_sides.py", "if False:",
+        "planning/timestamp_sources.py", "if _may_start_with_unread_config(service, node):", f"{PLAN}/test_timestamp_sources.py", "if False:",
     ),
     "an_absent_node_is_on_the_same_cluster": Guard(
-        "planning/sides.py", "not service.same_cluster", f"{PLAN}/test_sides.py", "False",
+        "planning/timestamp_sources.py", "not service.uses_recorded_timelock_cluster", f"{PLAN}/test_timestamp_sources.py", "False",
     ),
     "an_absent_node_is_checked_as_far_as_it_was_read": Guard(
-        "planning/service.py", "len(unread) == len(present.absent)", f"{PLAN}/test_sides.py", "True",
+        "planning/service.py", "len(unread) == len(present.absent)", f"{PLAN}/test_timestamp_sources.py", "True",
     ),
     "the_next_node_to_try_has_its_side_on_record": Guard(
-        "procedures/standing.py", ", *inputs.first_start.next", f"{UNITS}/procedures/test_standing.py", "",
+        "procedures/node_progress.py", ", *inputs.first_start.next", f"{UNITS}/procedures/test_node_progress.py", "",
     ),
     "a_way_out_holds_only_for_what_it_was_chosen_for": Guard(
-        "planning/fleet.py", 'plan.choice != settings["choices"].get(service.name)', f"{PLAN}/test_ways_out.py",
+        "planning/fleet.py", 'plan.choice != settings["choices"].get(service.name)', f"{PLAN}/test_resume_abort.py",
     ),
     "no_abort_puts_back_beside_a_node_that_may_be_on_timelock": Guard(
-        "planning/procedures/put_back.py", "service.record.client_may_migrate or is_switched",
-        f"{PLAN}/test_ways_out.py",
+        "planning/procedures/restore.py", "service.record.client_may_self_migrate or is_switched",
+        f"{PLAN}/test_resume_abort.py",
     ),
     "no_abort_puts_back_a_rollback_that_has_changed_a_file": Guard(
-        "planning/ways_out.py", "service.live or service.embedded or ", f"{PLAN}/test_ways_out.py", "",
+        "planning/resume_abort.py", "service.is_bound_live or service.embedded_node_names or ", f"{PLAN}/test_resume_abort.py", "",
     ),
     "the_sides_on_record_are_current": Guard(
-        "planning/facts.py", 'noted.get("epoch") == self.record.epoch or is_untouched', f"{PLAN}/test_sides.py", "True",
+        "planning/facts.py", 'entry.get("epoch") == self.record.epoch or is_untouched', f"{PLAN}/test_timestamp_sources.py", "True",
     ),
     "the_sides_on_record_are_of_this_timeline": Guard(
-        "planning/facts.py", 'noted.get("timeline") != (self.store.get("identity") or {}).get("timeline")',
-        f"{PLAN}/test_sides.py",
+        "planning/facts.py", 'entry.get("timeline") != (self.store.get("identity") or {}).get("timeline")',
+        f"{PLAN}/test_timestamp_sources.py",
     ),
     "the_sides_at_the_lock_are_as_planned": Guard("stores/lock.py", 'document.get("sides") != claim.planned', STEPS),
     "a_dropped_node_on_another_side_is_in_the_way": Guard(
         "planning/checks/unlisted_nodes.py", "if elsewhere:", f"{PLAN}/test_nodes_on_record.py", "if False:",
     ),
     "a_rename_that_was_opened_is_renamed_back": Guard(
-        "planning/ways_out.py", "if service.is_forwarded", f"{PLAN}/test_nodes_on_record.py", "if service.renamed",
+        "planning/resume_abort.py", "if service.is_rename_target_forwarded", f"{PLAN}/test_nodes_on_record.py", "if service.renamed",
     ),
     "a_rename_that_may_have_been_opened_is_not_put_back": Guard(
-        "planning/ways_out.py", "puts_back=not service.may_be_renamed", f"{PLAN}/test_nodes_on_record.py",
+        "planning/resume_abort.py", "puts_back=not service.may_have_used_rename_target", f"{PLAN}/test_nodes_on_record.py",
         "puts_back=True",
     ),
     "a_node_that_runs_is_not_confirmed_down": Guard(
         "planning/confirmation.py", "node.running or node.serves_unseen", f"{PLAN}/test_confirmation.py",
     ),
     "a_session_may_be_of_the_old_namespace": Guard(
-        "procedures/coordinator.py", "_may_be_on_old_namespace(caller, inputs.context)", STEPS,
+        "procedures/coordinator.py", "_may_sessions_use_old_namespace(caller, inputs.context)", STEPS,
     ),
     "no_node_is_put_back_beside_a_second_service": Guard(
         "procedures/failure/recover.py", "check_second_service(caller, inputs, store)", STEPS,
     ),
     "leave_to_start_is_on_record": Guard(
-        "procedures/migrate.py", ", **leave_for_goal(inputs, is_open=True)", STEPS, "",
+        "procedures/migrate.py", ", **build_target_sources_update(inputs, is_open=True)", STEPS, "",
     ),
     "leave_to_go_back_is_on_record": Guard(
         "procedures/failure/recover.py", "inputs.bound.ts or inputs.idle.nodes or ", STEPS, "False and ",
     ),
-    "a_node_that_stays_held_is_proved_gone": Guard("procedures/rollback.py", "not set(stopped) <= set(going)", STEPS),
-    "the_intent_is_on_record": Guard("procedures/prepare.py", "**_intent(context), ", STEPS, ""),
+    "a_node_that_stays_held_is_proved_gone": Guard("procedures/rollback.py", "not set(stopped) <= set(starting)", STEPS),
+    "the_intent_is_on_record": Guard("procedures/prepare.py", "**_build_intent_record(context), ", STEPS, ""),
     "a_rehearsal_asks_timelock_nothing": Guard("procedures/prepare.py", "if plan.rehearsal:", STEPS, "if False:"),
     "every_node_is_proved_gone": Guard(
-        "procedures/standing.py", "proofs_of(inputs, taking_part(inputs, plan.nodes_to_stop), inputs.offline)", STEPS,
+        "procedures/node_progress.py", "require_task_proofs(inputs, exclude_dropped_nodes(inputs, plan.nodes_to_stop), inputs.offline)", STEPS,
         "[]",
     ),
     "ts_is_read_when_nobody_uses_the_store": Guard(
-        "procedures/migrate.py", "bound.proofs = prove_offline(caller, inputs)", STEPS, "pass",
+        "procedures/migrate.py", "bound.proofs = prove_service_offline(caller, inputs)", STEPS, "pass",
     ),
     "ts_is_on_record": Guard("procedures/migrate.py", '"numbers": {"bound": bound.ts}, ', STEPS, ""),
     "the_sessions_are_checked_again_before_the_invalidation": Guard(
-        "procedures/migrate.py", "(proofs=prove_offline(caller, inputs))", STEPS, "(proofs=inputs.bound.proofs)",
+        "procedures/migrate.py", "(proofs=prove_service_offline(caller, inputs))", STEPS, "(proofs=inputs.bound.proofs)",
     ),
     "the_read_back_checks_the_sessions": Guard(
-        "procedures/migrate.py", "found.proofs = prove_alone(caller, inputs)", STEPS,
-        "found.proofs = list(inputs.bound.proofs)",
+        "procedures/migrate.py", "result.proofs = prove_no_other_sessions(caller, inputs)", STEPS,
+        "result.proofs = list(inputs.bound.proofs)",
     ),
     "the_store_that_is_read_back_is_the_same_one": Guard(
         "procedures/checks/migration.py", 'later_identity(expected["identity"], store["identity"])', STEPS, "pass",
     ),
     "the_first_node_takes_timestamps_before_the_others_start": Guard(
-        "procedures/migrate.py", 'checks.require_moved(serving[0], fresh["moved"], fresh)', STEPS, "pass",
+        "procedures/migrate.py", 'checks.require_namespace_used(serving[0], fresh["moved"], fresh)', STEPS, "pass",
     ),
     "a_client_that_migrates_itself_needs_the_proofs_of_an_invalidation": Guard(
-        "procedures/automated.py", "prove_offline(caller, inputs)", STEPS, "inputs.bound.proofs",
+        "procedures/automated.py", "prove_service_offline(caller, inputs)", STEPS, "inputs.bound.proofs",
     ),
     "a_client_that_migrates_itself_is_on_record_first": Guard(
         "procedures/automated.py", '{"own_migration": True}', STEPS, "{}",
     ),
     "a_namespace_is_left_when_nobody_has_a_session": Guard(
-        "procedures/leave_namespace.py", "gone + prove_alone(caller, inputs)", STEPS, "gone",
+        "procedures/leave_namespace.py", "stop_proofs + prove_no_other_sessions(caller, inputs)", STEPS, "stop_proofs",
     ),
     "the_quiet_period_passes": Guard(
-        "procedures/leave_namespace.py", "quiet_seconds=context.outage.quiet_wait", STEPS, "quiet_seconds=0",
+        "procedures/leave_namespace.py", "quiet_seconds=context.outage_context.quiet_wait", STEPS, "quiet_seconds=0",
     ),
     "the_last_timestamp_follows_the_one_before_without_a_gap": Guard(
         "procedures/leave_namespace.py", "quiet_since=idle.left, ", STEPS, "",
@@ -719,10 +719,10 @@ GUARDS = {
         "procedures/checks/start_proofs.py", 'require_above_known(plan, last, "timelock-behind-backup")', STEPS, "pass",
     ),
     "the_old_namespace_is_still_quiet_after_a_rename": Guard(
-        "procedures/checks/start_proofs.py", "require_idle(earlier, later)", STEPS, "pass",
+        "procedures/checks/start_proofs.py", "require_namespace_idle(earlier, later)", STEPS, "pass",
     ),
     "another_list_leads_to_the_same_leader": Guard(
-        "procedures/rolling.py", "require_one_cluster(node, used, fresh)", STEPS, "pass",
+        "procedures/rolling.py", "require_same_cluster(node, used, fresh)", STEPS, "pass",
     ),
     "a_lost_invalidation_is_made_to_fail_before_nodes_are_put_back": Guard(
         "procedures/failure/recover.py", "raised = _raise_bound(caller, inputs)", STEPS, "pass",
@@ -734,28 +734,28 @@ GUARDS = {
         "procedures/failure/decision.py", "else plan.has_served", STEPS, "else False",
     ),
     "a_failed_rename_is_over_only_when_every_node_is_switched": Guard(
-        "procedures/failure/recover.py", " and _all_are_switched(inputs)", f"{UNITS}/procedures/test_failure.py", "",
+        "procedures/failure/recover.py", " and _are_all_nodes_switched(inputs)", f"{UNITS}/procedures/test_failure.py", "",
     ),
     "a_rename_whose_namespace_does_not_move_is_not_over": Guard(
         "procedures/failure/recover.py", ' and any(start.get("failed") for start in inputs.online)',
         f"{UNITS}/procedures/test_failure.py", "",
     ),
     "a_lost_answer_stays_unknown_when_the_store_is_asked_again": Guard(
-        "procedures/coordinator.py", "{**came, **lost}", f"{UNITS}/procedures/test_coordinator.py", "came",
+        "procedures/coordinator.py", "{**result, **lost}", f"{UNITS}/procedures/test_coordinator.py", "result",
     ),
     "an_idle_client_is_waited_for_if_no_node_shows_the_way_to_the_store": Guard(
         "procedures/arguments.py", " and not plan.sessions_recalled", f"{UNITS}/procedures/test_arguments.py", "",
     ),
     "a_client_that_did_not_migrate_is_invalidated_for": Guard(
         "procedures/failure/recover.py",
-        "invalidate(caller, replace(inputs, context=context, forwarded=Forwarded.of(fresh)))", STEPS, "None",
+        "invalidate(caller, replace(inputs, context=context, forwarded=FastForwardResult.from_registered(fresh)))", STEPS, "None",
     ),
     "no_node_is_put_back_once_another_may_be_on_timelock": Guard(
-        "procedures/failure/decision.py", "if _may_be_on_timelock(plan, starts)",
+        "procedures/failure/decision.py", "if _may_any_node_use_timelock(plan, starts)",
         f"{UNITS}/procedures/test_handover_check.py", "if False",
     ),
     "no_node_is_put_back_while_an_earlier_run_may_give_one_its_file": Guard(
-        "procedures/failure/decision.py", 'step == "prepare" and _may_be_overtaken(plan, lock.document)',
+        "procedures/failure/decision.py", 'step == "prepare" and _may_plan_be_stale(plan, lock.document)',
         f"{UNITS}/procedures/checks/test_rollback.py",
     ),
     "a_client_that_has_migrated_itself_is_not_believed": Guard(

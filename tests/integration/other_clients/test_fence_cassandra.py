@@ -18,7 +18,7 @@ import yaml
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.fleet_plan import fence_look
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.kvs_login import kvs_login
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.fence import against_shutting_out
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import Service, Timelock
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import ServiceFacts, TimelockSnapshot
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.nodes import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import NODE_KINDS, Guard, stamp_now
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
@@ -179,8 +179,8 @@ def against(seen: dict) -> list:
     """What the plan says against it."""
     identity = seen["trial"]["identity"] if seen["trial"] and "identity" in seen["trial"] else {}
     node = Node.of({"name": "orders-1", "look": {"config": {"mode": "leader", "login": "orders"}}})
-    timelock = Timelock(refusals=(), namespaces=(), fresh={})
-    return against_shutting_out(Service("orders", (node,), {"identity": identity}, timelock, None), seen)
+    timelock = TimelockSnapshot(refusals=(), namespaces=(), fresh={})
+    return against_shutting_out(ServiceFacts("orders", (node,), {"identity": identity}, timelock, None), seen)
 
 
 def gets_in(service: Fenced) -> bool:

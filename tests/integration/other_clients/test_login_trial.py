@@ -10,8 +10,8 @@ import subprocess
 from subprocess import PIPE
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.postgres.client import Login
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.postgres.login_trial import try_login
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.postgres.client import LoginParameters
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.postgres.login_check import check_login
 
 from lab import ports
 from lab.hosts import image
@@ -24,7 +24,9 @@ PASSWORD = "pässword\N{NO-BREAK SPACE}\N{ROMAN NUMERAL NINE}"
 
 
 def tried(database, user: str, password: str = PASSWORD, sslmode: str = "prefer", port: int | None = None) -> dict:
-    return try_login([("127.0.0.1", port or database.server.port)], Login(user, password, database.name, sslmode, None))
+    return check_login(
+        [("127.0.0.1", port or database.server.port)], LoginParameters(user, password, database.name, sslmode, None)
+    )
 
 
 @pytest.fixture

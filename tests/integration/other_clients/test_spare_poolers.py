@@ -12,7 +12,9 @@ from types import SimpleNamespace
 
 import psycopg
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.pgbouncer import read_console
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.pgbouncer import (
+    read_pgbouncer_connections,
+)
 
 from lab import poolers
 from support.fleets.fleet import fleet, lab
@@ -88,6 +90,6 @@ def test_a_client_whose_login_was_slow_is_found_although_pgbouncer_lists_its_dat
         while (state := slow.connect_poll()) != psycopg.pq.PollingStatus.OK:
             assert state != psycopg.pq.PollingStatus.FAILED, slow.error_message
             time.sleep(0.7)
-        listed = read_console(database.kvs, f"127.0.0.1:{pooler.port}", database.name)
+        listed = read_pgbouncer_connections(database.kvs, f"127.0.0.1:{pooler.port}", database.name)
         slow.finish()
     assert [one["application"] for one in listed.clients] == ["slow"]

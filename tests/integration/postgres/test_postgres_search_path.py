@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 import psycopg
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres.search_path import schemas_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres.search_path import resolve_search_path
 
 from support.databases.stores import opened, refused
 from support.fleets.fleet import wait_for
@@ -71,14 +71,14 @@ def test_any_login_can_tell_which_schemas_the_sessions_of_the_service_look_into(
     roles.run_as_superuser(*settings)
     started = {} if at_start is None else {"options": f"-c search_path={at_start.replace(' ', chr(92) + ' ')}"}
     own = login(roles, "orders", roles.password, **started).execute("SELECT current_schemas(false)").fetchone()[0]
-    assert schemas_of(login(roles, "watcher", "w").cursor(), "orders", at_start) == own
+    assert resolve_search_path(login(roles, "watcher", "w").cursor(), "orders", at_start) == own
 
 
 def test_what_a_login_of_its_own_settings_hides_or_nobody_knows_is_not_guessed(roles):
-    assert schemas_of(login(roles, "watcher", "w").cursor(), "orders", "") is None
+    assert resolve_search_path(login(roles, "watcher", "w").cursor(), "orders", "") is None
     roles.run_as_superuser("ALTER ROLE watcher SET search_path = aside")
-    assert schemas_of(login(roles, "watcher", "w").cursor(), "orders", None) is None
-    assert schemas_of(login(roles, "watcher", "w").cursor(), "nobody", "public") is None
+    assert resolve_search_path(login(roles, "watcher", "w").cursor(), "orders", None) is None
+    assert resolve_search_path(login(roles, "watcher", "w").cursor(), "nobody", "public") is None
 
 
 def table(schema: str, bound: int) -> tuple[str, str]:

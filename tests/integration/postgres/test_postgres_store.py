@@ -23,7 +23,11 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres i
     punch as postgres_punch,
     table as postgres_table,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import Punch, key_of, newest_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import (
+    PunchEntry,
+    encode_punch_key,
+    merge_punch_rows,
+)
 
 from lab import ports
 from support.databases import documented_statements
@@ -323,7 +327,7 @@ def punched(database, rows: list) -> None:
     """Write rows of AtlasDB's table of timestamps by wall clock: milliseconds since 1970, and a timestamp."""
     with database.session() as session, session.cursor().copy("COPY _punch FROM STDIN") as copy:
         for millis, timestamp in rows:
-            copy.write_row((key_of(millis), b"t", timestamp, b""))
+            copy.write_row((encode_punch_key(millis), b"t", timestamp, b""))
 
 
 def test_the_puncher_table_is_a_witness_where_there_is_one(database, opened):
@@ -344,10 +348,14 @@ def test_of_the_puncher_table_the_newest_rows_are_read_and_not_those_of_years_or
     punched(database, [(now + minute * ahead, ahead) for ahead in range(1, 20_000)])
     database.run("ANALYZE _punch")
     cursor = database.session(autocommit=False).cursor()
-    assert postgres_punch.highest(cursor, postgres_table.Place("public"), "_timestamp") == 200_000
+    assert postgres_punch.read_highest_timestamp(cursor, postgres_table.Place("public"), "_timestamp") == 200_000
     times = [now, now - 90 * minute, 0]
-    found = postgres_punch.rows(cursor, postgres_table.Place("public"), "_timestamp", times, 3)
-    assert list(map(newest_of, found)) == [Punch(now, 200_000), Punch(now - 90 * minute, 199_910), None]
+    found = postgres_punch.read_rows_at(cursor, postgres_table.Place("public"), "_timestamp", times, 3)
+    assert list(map(merge_punch_rows, found)) == [
+        PunchEntry(now, 200_000),
+        PunchEntry(now - 90 * minute, 199_910),
+        None,
+    ]
     cursor.execute("SELECT seq_scan FROM pg_stat_xact_user_tables WHERE relname = '_punch'")
     assert cursor.fetchone() == (0,)
 
@@ -760,7 +768,7 @@ def test_a_lock_whose_answer_is_lost_is_taken_once(database, wired, how):
 def test_a_release_whose_answer_is_lost_is_done_once(database, opened, wired, how):
     opened(database.kvs).take_lock({**HOLDER, "run_id": "one"}, "orders", None)
     record = wired(how).note(Guard("one", 1), {"numbers": {"bound": 5}}, True)
-    assert (record.epoch, record.holder, record.highest()) == (1, None, 5)
+    assert (record.epoch, record.holder, record.get_highest_timestamp()) == (1, None, 5)
 
 
 def test_a_session_that_the_server_ends_in_the_middle_leaves_nothing_behind(database, opened, monkeypatch):

@@ -16,8 +16,8 @@ import tempfile
 from pathlib import Path
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.postgres.client import Login
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.postgres.login_trial import try_login
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.postgres.client import LoginParameters
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.postgres.login_check import check_login
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening import open_store
 
@@ -201,8 +201,8 @@ def test_a_server_without_tls_is_refused_where_it_is_to_be_trusted(database, tls
 
 def test_a_node_sends_a_new_login_only_to_a_server_that_its_service_would_trust(server, tls, others):
     def arrives(sslmode: str, authority: Path) -> bool:
-        login = Login(NAME, server.password, NAME, sslmode, str(authority / certificates.AUTHORITY))
-        tried = try_login([("127.0.0.1", server.server.port)], login)
+        login = LoginParameters(NAME, server.password, NAME, sslmode, str(authority / certificates.AUTHORITY))
+        tried = check_login([("127.0.0.1", server.server.port)], login)
         assert tried["denied"] == []
         return bool(tried["sessions"])
 

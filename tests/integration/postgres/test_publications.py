@@ -173,7 +173,7 @@ def test_a_subscriber_that_an_earlier_release_has_stopped_goes_on_with_the_state
     orders.run("DROP SCHEMA atlasdb_timelock CASCADE", name)
     orders.run("UPDATE atlasdb_timelock.record SET epoch = epoch + 1")
     (finding,) = wait_for(lambda: [one for one in store.replication() if one.concerns == "the store"], "no word of it")
-    assert not finding.refuses and f"slot {name} is not connected" in finding.found
+    assert not finding.is_refusal and f"slot {name} is not connected" in finding.found
     orders.follow(finding.do)
     orders.assert_subscribers_go_on()
 

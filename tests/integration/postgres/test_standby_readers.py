@@ -125,7 +125,7 @@ def test_the_plan_says_which_triggers_a_copy_misses(kvs, as_superuser):
 def test_the_plan_says_what_a_reader_would_cost_the_invalidation(servers, kvs, commit, cost):
     rows(servers.primary, f"ALTER ROLE orders SET synchronous_commit = {commit}")
     (note,) = notes_of(kvs)
-    assert (note.concerns, note.refuses) == (BOUND_CHANGE, False)
+    assert (note.concerns, note.is_refusal) == (BOUND_CHANGE, False)
     assert "The standby far, near replays" in note.found and "for up to 30s" in note.found and cost in note.found
 
 

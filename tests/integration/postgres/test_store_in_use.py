@@ -9,13 +9,17 @@ from __future__ import annotations
 import time
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timestamp_info import describe_store
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.action_plan import ActionPlan
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks import wall_clock_checks
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.course import Course
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import Request, Service, Timelock
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import (
+    OperatorRequest,
+    ServiceFacts,
+    TimelockSnapshot,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.nodes import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.punches import read_punches
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import key_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import encode_punch_key
 
 from support.databases.stores import opened
 
@@ -33,7 +37,7 @@ def use(schema: str, bound: int, database, last_minutes_ago: int) -> None:
         f"CREATE TABLE {schema}._punch (row_name bytea, col_name bytea, ts int8, val bytea)",
     )
     for minute in range(10):
-        key = key_of(now - (last_minutes_ago + minute) * MINUTE).hex()
+        key = encode_punch_key(now - (last_minutes_ago + minute) * MINUTE).hex()
         database.run(f"INSERT INTO {schema}._punch VALUES ('\\x{key}', 't', {bound - 10 - minute}, '')")
 
 
@@ -47,17 +51,17 @@ def weighed(store, check, mode: str = "leader", hours: int = 0) -> list:
     nodes = (Node.of({"name": "orders-1", "look": look}),)
     read = {**describe_store(store), "punches": read_punches(store, nodes, hours)}
     read["elsewhere"] = store.records_elsewhere(["orders-1"])
-    nothing_asked = Request(**dict.fromkeys(Request.__dataclass_fields__))
-    service = Service("orders", nodes, read, Timelock((), ("orders",), {}), nothing_asked)
-    return check(service, Course("migrate", ("orders-1",), (), True, False, False))
+    nothing_asked = OperatorRequest(**dict.fromkeys(OperatorRequest.__dataclass_fields__))
+    service = ServiceFacts("orders", nodes, read, TimelockSnapshot((), ("orders",), {}), nothing_asked)
+    return check(service, ActionPlan("migrate", ("orders-1",), (), True, False, False))
 
 
 def test_a_table_to_which_the_running_service_writes_nothing_is_refused_and_its_own_is_not(empty_database, opened):
     use("orders", 52_010_001, empty_database, 0)
     use("public", 1_010_001, empty_database, 60)
-    assert weighed(opened(empty_database.kvs), wall_clock_checks.check_uses_this_store) == []
+    assert weighed(opened(empty_database.kvs), wall_clock_checks.check_nodes_write_to_store) == []
     (refusal,) = weighed(
-        opened({**empty_database.kvs, "search_path": "public"}), wall_clock_checks.check_uses_this_store
+        opened({**empty_database.kvs, "search_path": "public"}), wall_clock_checks.check_nodes_write_to_store
     )
     assert refusal.code == "probe-blind" and "the table public._timestamp the last one is of" in refusal.found
 
@@ -74,7 +78,7 @@ def test_a_service_that_was_moved_by_another_table_is_found_by_its_record_and_by
     wrong.invalidate(1_010_001, guard)
     wrong.note(guard, {"nodes": ["orders-1"], "outcome": "migrated"}, release=True)
     for minute in range(3):
-        key = key_of(int(time.time() * 1000) - minute * MINUTE).hex()
+        key = encode_punch_key(int(time.time() * 1000) - minute * MINUTE).hex()
         empty_database.run(f"INSERT INTO orders._punch VALUES ('\\x{key}', 't', {1_010_010 - minute}, '')")
     store = opened(empty_database.kvs)
     (refusal,) = weighed(store, wall_clock_checks.check_timestamps_rose, "timelock")

@@ -170,7 +170,7 @@ def test_the_plan_names_the_triggers_that_are_enabled(database, opened):
     assert store.hindrances() == []
     database.run_as_superuser(*event_trigger(), *row_trigger("TRIGGER t BEFORE UPDATE ON _timestamp", "RETURN NEW"))
     (finding,) = store.hindrances()
-    assert "the event trigger frozen, the trigger t." in finding.found and not finding.refuses
+    assert "the event trigger frozen, the trigger t." in finding.found and not finding.is_refusal
     database.run_as_superuser("ALTER EVENT TRIGGER frozen DISABLE", "ALTER TABLE _timestamp DISABLE TRIGGER t")
     assert store.hindrances() == []
 
@@ -186,7 +186,7 @@ def test_the_plan_refuses_if_the_sessions_of_the_service_are_read_only(database,
 def test_the_plan_names_an_idle_session_timeout_with_a_statement_that_ends_it(database, opened):
     database.run_as_superuser("ALTER ROLE orders SET idle_session_timeout = '10min'")
     (finding,) = opened(database.kvs).hindrances()
-    assert (finding.concerns, finding.refuses) == (IDLE_SESSIONS, False) and "after 10min" in finding.found
+    assert (finding.concerns, finding.is_refusal) == (IDLE_SESSIONS, False) and "after 10min" in finding.found
     try:
         database.run_as_superuser(finding.do.partition(": ")[2].partition(". ")[0])
         assert opened(database.kvs).hindrances() == []

@@ -103,7 +103,9 @@ def test_a_rehearsal_shows_a_start_that_writes_over_the_hold_and_one_that_reads_
 @pytest.mark.long("kills")
 @pytest.mark.parametrize(("way", "nodes", "options"), [("rehearse", 1, ()), ("rolling", 3, ROLLING)])
 def test_a_rehearsal_that_is_killed_past_each_effect_goes_on_by_what_status_names(lab, tmp_path, way, nodes, options):
-    effects = [effect for effect in usual_effects(steps.steps_of(way)) if not effect.task.startswith("Switch ")]
+    effects = [
+        effect for effect in usual_effects(steps.list_procedure_steps(way)) if not effect.task.startswith("Switch ")
+    ]
     with fleet(lab, tmp_path, nodes, rate=2) as services:
         for effect in effects[:-1]:
             kill_past(services, "rehearse.yml", effect, *options)

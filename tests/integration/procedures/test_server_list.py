@@ -170,7 +170,9 @@ def test_a_rename_that_began_after_the_plan_keeps_its_held_node_off_the_old_name
 @pytest.mark.long("kills")
 def test_a_run_that_is_killed_past_each_effect_is_ended_by_the_next(migrated, urls):
     of_rehearsal = ("Start the held node", "Put the old configuration back")
-    effects = [one for one in usual_effects(steps.steps_of("new list")) if not one.task.startswith(of_rehearsal)]
+    effects = [
+        one for one in usual_effects(steps.list_procedure_steps("new list")) if not one.task.startswith(of_rehearsal)
+    ]
     for effect in effects:
         kill_past(migrated, "server_list.yml", effect)
         assert any(node.health() is None for node in migrated.nodes)

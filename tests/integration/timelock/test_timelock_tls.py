@@ -33,7 +33,7 @@ def test_the_authority_of_ca_path_is_trusted(authority, serve):
 
 
 def test_without_ca_path_a_private_authority_is_not_trusted(authority, serve):
-    assert "issuer certificate" in refusal(serve(authority.issue("server")), remedies.OTHER_AUTHORITY)
+    assert "issuer certificate" in refusal(serve(authority.issue("server")), remedies.UNKNOWN_CA_REMEDY)
 
 
 def test_bundles_of_the_environment_are_not_used(authority, serve, monkeypatch):
@@ -44,12 +44,12 @@ def test_bundles_of_the_environment_are_not_used(authority, serve, monkeypatch):
 
 def test_an_expired_certificate_is_refused(authority, serve):
     url = serve(authority.issue("server", lifetime=-DAY))
-    assert "expired" in refusal(url, remedies.OUT_OF_DATE, ca_path=authority.path)
+    assert "expired" in refusal(url, remedies.CERTIFICATE_DATES_REMEDY, ca_path=authority.path)
 
 
 def test_a_certificate_for_another_name_is_refused(authority, serve):
     url = serve(authority.issue("server", alternatives=[x509.DNSName("tl-1.example.com")]))
-    assert "127.0.0.1" in refusal(url, remedies.OTHER_NAME, ca_path=authority.path)
+    assert "127.0.0.1" in refusal(url, remedies.CERTIFICATE_NAME_REMEDY, ca_path=authority.path)
 
 
 def test_a_certificate_of_another_authority_is_refused(authority, serve, tmp_path):
@@ -77,13 +77,15 @@ def test_a_certificate_and_its_key_may_be_one_file(authority, serve, tmp_path):
 
 
 def test_a_missing_client_certificate_is_told(authority, serve):
-    refusal(serve(authority.issue("server"), clients=authority), remedies.WANTS_CERTIFICATE, ca_path=authority.path)
+    refusal(
+        serve(authority.issue("server"), clients=authority), remedies.CLIENT_CERTIFICATE_REMEDY, ca_path=authority.path
+    )
 
 
 def test_a_client_certificate_that_the_server_does_not_trust_is_told(authority, serve, tmp_path):
     certificate, key = Authority(tmp_path, "other").issue("client")
     url = serve(authority.issue("server"), clients=authority)
-    refusal(url, remedies.WANTS_CERTIFICATE, ca_path=authority.path, client_cert=certificate, client_key=key)
+    refusal(url, remedies.CLIENT_CERTIFICATE_REMEDY, ca_path=authority.path, client_cert=certificate, client_key=key)
 
 
 def test_a_key_under_a_passphrase_is_refused_and_never_asked_for(authority, serve):

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Ask the cluster, while the pods still serve, whether it will accept all that a run and its rollback need."""
+"""Asks the cluster by dry runs, before any pod stops, whether it will accept all writes of a run and its rollback."""
 
 from __future__ import annotations
 
@@ -11,18 +11,18 @@ from concurrent.futures import ThreadPoolExecutor
 
 from ...findings import DRY_RUN, NOTE, Finding, FindingData
 from ...refusal import Refusal
-from ..kubectl import Write
+from ..kubectl import WriteRequest
 from ..workload import Workload
-from .next_pod import check_next_pod
-from .recording import Change, record_writes
+from .next_pod import check_new_pod_admission
+from .recording import DryRunChange, record_writes
 
-_CALLS_AT_ONCE = 4
-_OVERTAKEN = "config-changed"
-"""The code for an object that has come, changed or gone since it was read. That says nothing of the cluster's rules."""
+_MAX_PARALLEL_CALLS = 4
+_CONFLICT_CODE = "config-changed"
+"""The refusal code for an object that was created, changed or deleted since it was read. No rule has objected."""
 
 
-def check_admission(workload: Workload, change: Change) -> list[FindingData]:
-    """Return what server-side dry runs find against the ``change``. They store nothing.
+def check_admission(workload: Workload, change: DryRunChange) -> list[FindingData]:
+    """Return the findings from server-side dry runs of the ``change`` and of a new pod. Nothing is stored.
 
     A workload without a ready pod is not asked about: a refusal would only keep it down.
     """
@@ -32,19 +32,22 @@ def check_admission(workload: Workload, change: Change) -> list[FindingData]:
         writes = record_writes(workload, change)
     except Refusal as refusal:
         found = f"The cluster was not asked whether it accepts the run's writes: {refusal.found}"
-        of_writes = [refusal.copy_with(found=found, kind=NOTE)]
+        write_findings = [refusal.copy_with(found=found, kind=NOTE)]
     else:
-        of_writes = list(_check_writes(workload, writes))
-    return [finding.copy_with(concerns=DRY_RUN).as_objection() for finding in (*of_writes, *check_next_pod(workload))]
+        write_findings = list(_dry_run_writes(workload, writes))
+    return [
+        finding.copy_with(concerns=DRY_RUN).as_objection_entry()
+        for finding in (*write_findings, *check_new_pod_admission(workload))
+    ]
 
 
-def _check_writes(workload: Workload, writes: Sequence[Write]) -> Iterator[Finding]:
-    """Object to the first write to each object that the cluster rejects."""
-    with ThreadPoolExecutor(_CALLS_AT_ONCE) as pool:
+def _dry_run_writes(workload: Workload, writes: Sequence[WriteRequest]) -> Iterator[Finding]:
+    """Send the ``writes`` as dry runs, and yield a refusal for the first rejected write to each object."""
+    with ThreadPoolExecutor(_MAX_PARALLEL_CALLS) as pool:
         rejections = list(pool.map(workload.kubectl.dry_run, writes))
     named: set[str] = set()
     for write, rejection in zip(writes, rejections):
-        if rejection and rejection.refusal.code != _OVERTAKEN and named.isdisjoint(write.names):
+        if rejection and rejection.refusal.code != _CONFLICT_CODE and named.isdisjoint(write.names):
             named.update(write.names)
             found = f"The cluster rejects a write of the run or its rollback. In a dry run, {rejection.refusal.found}"
             yield rejection.refusal.copy_with(found=found)

@@ -20,9 +20,9 @@ import socket
 import time
 from dataclasses import dataclass
 
-from ...masking import hide_secrets, secrets_in_environment
+from ...masking import find_environment_secrets, hide_secrets
 from . import logind, output, program
-from .launch import Launch
+from .launch import LaunchOptions
 
 _WORDS = 400
 
@@ -45,14 +45,14 @@ class Command:
     With ``keep_words`` its outcome has the end of its output. ``printed`` has more of it, with any secret in it.
     """
 
-    def __init__(self, arguments: list[str], folder: str, keep_words: bool, launch: Launch | None = None):
-        self.launch = launch or Launch()
+    def __init__(self, arguments: list[str], folder: str, keep_words: bool, launch: LaunchOptions | None = None):
+        self.launch = launch or LaunchOptions()
         self._outcome: Outcome | None = None
         self._pid: int | None = None
         self._buffer = b""
         self._keep_words = keep_words
         self._reader, writer = os.pipe()
-        self._asking, asked = output.socket_pair()
+        self._asking, asked = output.create_socket_pair()
         self._keeper = os.fork()
         if self._keeper == 0:
             try:
@@ -64,7 +64,7 @@ class Command:
 
     def printed(self) -> str:
         """The last lines that the command, and whatever it has left behind, have printed so far."""
-        return output.output_so_far(self._asking)
+        return output.fetch_output(self._asking)
 
     def poll(self, seconds: float) -> Outcome | None:
         """The outcome, after at most ``seconds``; None while it runs."""
@@ -86,7 +86,9 @@ class Command:
             elif told["status"] is None or not self._keep_words:
                 self._outcome = Outcome(told["status"], told["words"])
             else:
-                secrets = secrets_in_environment(self.launch.setting.environment if self.launch.setting else os.environ)
+                secrets = find_environment_secrets(
+                    self.launch.setting.environment if self.launch.setting else os.environ
+                )
                 self._outcome = Outcome(told["status"], hide_secrets(self.printed(), secrets)[-_WORDS:])
         if not data and self._outcome is None:
             self._outcome = Outcome(None, "the process that ran it was killed")
@@ -112,15 +114,15 @@ class Command:
         os.waitpid(self._keeper, 0)
 
 
-def _run(arguments: list[str], folder: str, asked: socket.socket, writer: int, launch: Launch) -> None:
+def _run(arguments: list[str], folder: str, asked: socket.socket, writer: int, launch: LaunchOptions) -> None:
     os.setsid()
     null = os.open(os.devnull, os.O_RDWR)
     for descriptor in (0, 1, 2):
         os.dup2(null, descriptor)
     try:
-        words, reader = output.collect(asked)
+        words, reader = output.start_collector(asked)
         if launch.scope:
-            logind.leave_login(launch.scope, [reader] if launch.opens_session else [reader, os.getpid()])
+            logind.move_to_new_scope(launch.scope, [reader] if launch.opens_session else [reader, os.getpid()])
         pid = program.begin(arguments, folder, words, words, launch.user, launch.setting)
         _tell(writer, {"pid": pid})
         _tell(writer, {"status": program.wait(pid), "words": ""})

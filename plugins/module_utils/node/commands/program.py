@@ -23,7 +23,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from ...look import User
+from ...snapshot import ProcessUser
 
 
 @dataclass(frozen=True)
@@ -44,7 +44,7 @@ class Setting(NamedTuple):
 
 
 def begin(
-    arguments: list[str], folder: str, output: int, words: int, user: User | None = None,
+    arguments: list[str], folder: str, output: int, words: int, user: ProcessUser | None = None,
     setting: Setting | None = None,
 ) -> int:  # fmt: skip
     """Start a program in ``folder``, in a new session. Return its pid, which the caller must pass to ``wait``.
@@ -73,7 +73,13 @@ def begin(
 
 
 def _become(
-    arguments: list[str], folder: str, output: int, words: int, failure: int, user: User | None, setting: Setting | None
+    arguments: list[str],
+    folder: str,
+    output: int,
+    words: int,
+    failure: int,
+    user: ProcessUser | None,
+    setting: Setting | None,
 ) -> None:
     used = folder
     try:
@@ -133,7 +139,7 @@ def wait(pid: int) -> int:
     return os.WEXITSTATUS(status) if os.WIFEXITED(status) else -os.WTERMSIG(status)
 
 
-def ask(arguments: list[str], seconds: float, user: User | None = None) -> Answer:
+def ask(arguments: list[str], seconds: float, user: ProcessUser | None = None) -> Answer:
     """Run a program with ``begin``, and capture its output.
 
     Raises OSError as ``begin`` does. Kills the program and raises TimeoutError if its output has not ended after

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Why a node does not serve, in the words of its start command and of its log: short, and without secrets."""
+"""Explains why a node does not serve, from its start command's output and its logs: briefly, without secrets."""
 
 from __future__ import annotations
 
@@ -15,182 +15,217 @@ from typing import NamedTuple
 from ... import masking
 from ...printable import printable
 from ...refusal import Refusal
-from ..commands import kept_environment
+from ..commands import saved_environment
 from ..files import disk, plain_file
 from ..managers.interface import OUT_OF_MEMORY, Ending
 from ..node import Node
 from ..processes.probe import Look
 from . import kinds
-from .entries import WARN, Entry, entries_of
-from .kernel_log import killed_for_memory
-from .kinds import Reason
-from .logs import Logs
+from .entries import WARN, LogEntry, parse_log
+from .kernel_log import find_oom_killed_pids
+from .kinds import FailureCause
+from .log_analysis import find_cause_entry, find_trailing_output
+from .logs import NodeLogs
 from .root_cause import find_root_cause
-from .story import cause_among, last_words
 
-_LINES = 10
-_LINE_LENGTH = 400
-_SHORT_LENGTH = 160
-_FRAME = re.compile(r"\s+(at \S+\(.*|\.\.\. \d+ .*)|! (at |\.\.\. ).*")
+_MAX_EXCERPT_LINES = 10
+_MAX_LINE_LENGTH = 400
+_MAX_CAUSE_LENGTH = 160
+_STACK_FRAME = re.compile(r"\s+(at \S+\(.*|\.\.\. \d+ .*)|! (at |\.\.\. ).*")
 """A line of a Java stack trace that is no message. A trace has dozens, which would push its cause out."""
-_NO_CAUSE = "; no cause in the log"
+_NO_CAUSE_SUFFIX = "; no cause in the log"
 
 
-class Explanation(NamedTuple):
-    """The ``reason`` that logs, disks and manager give, if any; and all the ``evidence``, in sentences.
+class StartDiagnosis(NamedTuple):
+    """Why a node does not serve: the ``reason`` from its logs, disks and manager, if any, and the ``evidence`` as text.
 
     ``ended``: how the last process ended, if that is known. ``lacks_cause``: a log was read, and has no cause.
     """
 
-    reason: Reason | None
+    reason: FailureCause | None
     evidence: str
     ended: str = ""
     lacks_cause: bool = False
 
-    def name_cause(self, symptom: Reason, port_holders: str = "") -> Reason:
-        """Return the one cause to show, in a line. ``symptom`` is what the node lacks to count as serving.
+    def choose_cause(self, symptom: FailureCause, port_holders: str = "") -> FailureCause:
+        """Choose the one-line cause to show for a node that does not serve: a taken port, the diagnosis or the symptom.
 
-        A node whose health check is refused or cut short may be well, so its log does not explain that. A full disk
-        explains a check that hangs.
+        ``symptom`` is what the node lacks to count as serving. A node whose health check is refused or cut short may be
+        well, so its log does not explain that. A full disk explains a check that hangs.
         """
         if port_holders or symptom.kind == kinds.PORT_TAKEN:
-            return Reason(kinds.PORT_TAKEN, _shorten(port_holders or f"{symptom.line}, which another process has"))
+            return FailureCause(
+                kinds.PORT_TAKEN, _shorten(port_holders or f"{symptom.line}, which another process has")
+            )
         is_full = bool(self.reason and self.reason.kind == kinds.DISK_FULL)
-        is_of_the_check = symptom.kind == kinds.LOGIN_REFUSED or (symptom.kind == kinds.HEALTH_TIMEOUT and not is_full)
-        kind, line = symptom if is_of_the_check or not self.reason else self.reason
-        is_unexplained = self.lacks_cause and not is_of_the_check and kind != kinds.DISK_FULL
-        return Reason(kind, _shorten(line, _NO_CAUSE if is_unexplained else ""))
+        is_check_failure = symptom.kind == kinds.HEALTH_LOGIN_REFUSED or (
+            symptom.kind == kinds.HEALTH_TIMEOUT and not is_full
+        )
+        kind, line = symptom if is_check_failure or not self.reason else self.reason
+        is_unexplained = self.lacks_cause and not is_check_failure and kind != kinds.DISK_FULL
+        return FailureCause(kind, _shorten(line, _NO_CAUSE_SUFFIX if is_unexplained else ""))
 
 
-class Cause:
-    """Tells what the node's ``logs`` have since its start."""
+class StartDiagnoser:
+    """Finds why a node does not serve, from its ``logs`` since its start, its disks and how its last process ended."""
 
     def __init__(self, node: Node, log_path: str):
-        self.logs = Logs(node, log_path)
+        self.logs = NodeLogs(node, log_path)
         self._node = node
-        left = kept_environment.recall(node)
-        self._environments: list[Mapping[str, str]] = [os.environ, left.setting.environment if left else {}]
-        self._seen: set[int] = set()
+        saved = saved_environment.load_environment(node)
+        self._environments: list[Mapping[str, str]] = [os.environ, saved.setting.environment if saved else {}]
+        self._seen_pids: set[int] = set()
         self._ended: Ending | None = None
         self._ended_before: Ending | None = None
 
-    def leave_out(self, look: Look) -> None:
-        """Before a start: the manager goes on telling how the process before it ended, until there is a new one."""
-        self._ended_before = look.state.ended
+    def ignore_previous_exit(self, probe: Look) -> None:
+        """Note before a start how the previous process ended, so that this is not taken for the new one's failure.
 
-    def see(self, look: Look) -> None:
-        """Remember what may be gone when the start has failed: the secrets of its processes, and how one ended."""
-        self.logs.watch()
-        for pid in set(look.pids) - self._seen:
-            self._seen.add(pid)
+        The manager goes on reporting that end until there is a new process.
+        """
+        self._ended_before = probe.state.ended
+
+    def observe_processes(self, probe: Look) -> None:
+        """Record what is lost once a start has failed: the secrets of the service's processes, and how one ended."""
+        self.logs.note_emptied_files()
+        for pid in set(probe.pids) - self._seen_pids:
+            self._seen_pids.add(pid)
             with contextlib.suppress(Refusal):  # this login may not see it
                 self._environments.append(self._node.processes.environment(pid))
-        if look.running or look.state.coming:
+        if probe.running or probe.state.coming:
             self._ended_before = None
-        if look.state.ended not in (None, self._ended_before):
-            self._ended = look.state.ended
+        if probe.state.ended not in (None, self._ended_before):
+            self._ended = probe.state.ended
 
-    def tell(self, probe: Look, printed: str = "", status: int | None = None, began: float = 0.0) -> Explanation:
-        """The cause, given what the start command has ``printed`` and its exit ``status``.
+    def diagnose(self, probe: Look, printed: str = "", status: int | None = None, began: float = 0.0) -> StartDiagnosis:
+        """Return why the node does not serve, from its logs and its start command's output and exit ``status``.
 
         What was logged before the Unix time ``began`` is left out.
         """
-        secrets = self._secrets()
-        own, managers, files = entries_of(printed), self.logs.of_manager(began), self.logs.of_files(began)
-        said = {"The start command printed": own, **managers, **{f"{path} has": files[path] for path in files}}
-        evidence = [f"{where}: [{lines}]." for where, log in said.items() if (lines := _excerpt(log, secrets))]
-        logged = [*files.values(), *managers.values()]
+        secrets = self._collect_secrets()
+        command_log, manager_logs, files = (
+            parse_log(printed),
+            self.logs.read_manager_logs(began),
+            self.logs.read_log_files(began),
+        )
+        sources = {
+            "The start command printed": command_log,
+            **manager_logs,
+            **{f"{path} has": files[path] for path in files},
+        }
+        evidence = [
+            f"{heading}: [{lines}]." for heading, log in sources.items() if (lines := _excerpt_entries(log, secrets))
+        ]
+        logged = [*files.values(), *manager_logs.values()]
         if not any(logged):
-            places = " or ".join(self.logs.places)
+            paths = " or ".join(self.logs.locations)
             hint = "With atlasdb_log_path, the end of its log would stand here."
-            evidence.append(f"Nothing new is in {places}." if places else hint)
-        is_restarted = bool(probe.state.restarts or probe.state.coming or self._seen - set(probe.pids))
-        logs = [own, *logged] if status else [*logged, own]
+            evidence.append(f"Nothing new is in {paths}." if paths else hint)
+        is_restarted = bool(probe.state.restarts or probe.state.coming or self._seen_pids - set(probe.pids))
+        logs = [command_log, *logged] if status else [*logged, command_log]
         reason = find_logged_cause(logs, secrets, probe.running, is_restarted)
-        lacks_cause = not reason and bool(self.logs.places or any(logged))
-        ended = self._how_it_ended(probe, began)
-        reason = weigh_end(reason, ended)
+        lacks_cause = not reason and bool(self.logs.locations or any(logged))
+        ended = self._find_process_ending(probe, began)
+        reason = combine_log_and_exit(reason, ended)
         if status and not (reason or probe.running):
-            reason = Reason(kinds.ENDED, f"its start command ended with exit status {status}")
-        if full := self._full_disk(probe):
-            reason, evidence = Reason(kinds.DISK_FULL, full), [f"On the node, {full}.", *evidence]
-        return Explanation(reason, " ".join(evidence), ended.words if ended else "", lacks_cause)
+            reason = FailureCause(kinds.PROCESS_EXITED, f"its start command ended with exit status {status}")
+        if full := self._describe_full_disk(probe):
+            reason, evidence = FailureCause(kinds.DISK_FULL, full), [f"On the node, {full}.", *evidence]
+        return StartDiagnosis(reason, " ".join(evidence), ended.words if ended else "", lacks_cause)
 
-    def _how_it_ended(self, probe: Look, began: float) -> Ending | None:
-        gone = self._seen - set(probe.pids)
+    def _find_process_ending(self, probe: Look, began: float) -> Ending | None:
+        exited = self._seen_pids - set(probe.pids)
         for path in () if probe.running else probe.state.pid_files:
             with contextlib.suppress(ValueError):  # it names no process
-                gone.add(int(disk.peek(path)))
-        return OUT_OF_MEMORY if gone and gone & killed_for_memory(max(self.logs.since, began)) else self._ended
+                exited.add(int(disk.peek(path)))
+        return (
+            OUT_OF_MEMORY
+            if exited and exited & find_oom_killed_pids(max(self.logs.cutoff_time, began))
+            else self._ended
+        )
 
-    def _full_disk(self, probe: Look) -> str:
-        """The words for a full disk that the service writes to; empty if there is none."""
+    def _describe_full_disk(self, probe: Look) -> str:
+        """Return a message that names a full disk to which the service writes; empty if there is none."""
         node = self._node
         pid_files = filter(None, (node.service.pid_file, *probe.state.pid_files))
         own = [node.manager.folder] if node.manager.folder != "/" else []
-        folders = [*self.logs.folders(), *own, *map(os.path.dirname, pid_files), node.install.folder]
-        return next((f"the disk of {one} is full" for one in dict.fromkeys(folders) if plain_file.why_full(one)), "")
+        folders = [*self.logs.list_log_folders(), *own, *map(os.path.dirname, pid_files), node.install.folder]
+        return next((f"the disk of {path} is full" for path in dict.fromkeys(folders) if plain_file.why_full(path)), "")
 
-    def _secrets(self) -> set[str]:
-        """Those of the configuration in all its versions, of the start command, the environment and the health URL."""
+    def _collect_secrets(self) -> set[str]:
+        """Return the secrets to mask: of all configuration versions, the start command, environment and health URL."""
         texts = list(self._node.manager.start)
         texts.append(" ".join(texts))
         texts += [disk.peek(path) for beside in self._node.files for path in (beside.path, *beside.all_kept())]
         sent = {value.rpartition(" ")[2] for value in self._node.service.health_headers.values()}
         sent.add(self._node.service.health_login.partition(":")[2])
-        return sent.union(*map(masking.secrets_in, texts), *map(masking.secrets_in_environment, self._environments))
+        return sent.union(*map(masking.find_secrets, texts), *map(masking.find_environment_secrets, self._environments))
 
 
 def _shorten(text: str, end: str = "") -> str:
-    """``text`` for a screen that has one line for it, followed by ``end``."""
-    text, room = printable(text).rstrip("."), _SHORT_LENGTH - len(end)
+    """Return ``text`` printable and cut to fit one line of a screen, followed by ``end``."""
+    text, room = printable(text).rstrip("."), _MAX_CAUSE_LENGTH - len(end)
     return (text if len(text) <= room else f"{text[: room - 3]}...") + end
 
 
-def excerpt(text: str, secrets: set[str]) -> str:
-    """The last lines of the log ``text`` as one line, each only once. A cause that lies before them leads."""
-    return _excerpt(entries_of(text), secrets)
+def excerpt_log(text: str, secrets: set[str]) -> str:
+    """Return a log's last distinct lines as one line, without secrets. An earlier line with the cause comes first."""
+    return _excerpt_entries(parse_log(text), secrets)
 
 
 def find_logged_cause(
-    logs: list[list[Entry]], secrets: set[str], is_running: bool, is_restarted: bool = False
-) -> Reason | None:
-    """Return the cause in the first log that has one. Without any, what was last printed past an ended service's."""
-    causes = filter(None, (cause_among(log, is_running, is_restarted) for log in logs))
-    if cause := min(causes, key=lambda one: one.level == WARN, default=None):
-        return find_root_cause(_lines(cause, secrets))
-    last = None if is_running else next(filter(None, map(last_words, logs)), None)
-    if not last or not (reason := find_root_cause(_lines(last, secrets))).line:
+    logs: list[list[LogEntry]], secrets: set[str], is_running: bool, is_restarted: bool = False
+) -> FailureCause | None:
+    """Return the cause of a failure from the first log that has one, preferring an error to a warning.
+
+    Without any, and if the service has ended, return what a script or the JVM has printed after its last entry.
+    """
+    causes = filter(None, (find_cause_entry(log, is_running, is_restarted) for log in logs))
+    if cause := min(causes, key=lambda entry: entry.level == WARN, default=None):
+        return find_root_cause(_mask_and_drop_frames(cause, secrets))
+    last = None if is_running else next(filter(None, map(find_trailing_output, logs)), None)
+    if not last or not (reason := find_root_cause(_mask_and_drop_frames(last, secrets))).line:
         return None
-    return reason._replace(kind=kinds.ENDED) if reason.kind == kinds.LOGGED_ERROR and not last.level else reason
+    return (
+        reason._replace(kind=kinds.PROCESS_EXITED) if reason.kind == kinds.LOGGED_ERROR and not last.level else reason
+    )
 
 
-def weigh_end(logged: Reason | None, ended: Ending | None) -> Reason | None:
-    """Return the cause, given the ``logged`` one and how the last process ``ended``, if that is known.
+def combine_log_and_exit(logged: FailureCause | None, ended: Ending | None) -> FailureCause | None:
+    """Return the cause of a failure, given the ``logged`` cause and how the last process ``ended``, if known.
 
     An error explains an exit status or a manager's signal. It does not explain a kill for lack of memory.
     """
     if ended and ended.is_out_of_memory:
-        return Reason(kinds.OUT_OF_MEMORY, f"its last process {ended.words}")
-    if not ended or (logged and logged.kind != kinds.ENDED):
+        return FailureCause(kinds.OUT_OF_MEMORY, f"its last process {ended.words}")
+    if not ended or (logged and logged.kind != kinds.PROCESS_EXITED):
         return logged
-    return Reason(kinds.ENDED, f"its last process {ended.words}" + (f": {logged.line}" if logged else ""))
+    return FailureCause(
+        kinds.PROCESS_EXITED, f"its last process {ended.words}" + (f": {logged.line}" if logged else "")
+    )
 
 
-def _excerpt(log: list[Entry], secrets: set[str]) -> str:
-    """Requests are left out: they would push out all else, and their addresses are the users' own."""
+def _excerpt_entries(log: list[LogEntry], secrets: set[str]) -> str:
+    """Return the last distinct lines of the log entries as one line, without secrets and HTTP requests.
+
+    Requests would push out all else, and their addresses are the users' own.
+    """
     shown: dict[str, None] = {}
-    for line in (line for entry in reversed(log) if not entry.status for line in reversed(_lines(entry, secrets))):
+    for line in (
+        line for entry in reversed(log) if not entry.status for line in reversed(_mask_and_drop_frames(entry, secrets))
+    ):
         shown[line.strip()] = None
-        if len(shown) == _LINES:
+        if len(shown) == _MAX_EXCERPT_LINES:
             break
-    if cause := cause_among(log, True, True):
-        root = find_root_cause(_lines(cause, secrets)).line
+    if cause := find_cause_entry(log, True, True):
+        root = find_root_cause(_mask_and_drop_frames(cause, secrets)).line
         shown.update({} if any(root in line for line in shown) else {root: None})
-    half = _LINE_LENGTH // 2
-    return " | ".join(one if len(one) <= _LINE_LENGTH else f"{one[:half]}...{one[-half:]}" for one in reversed(shown))
+    half = _MAX_LINE_LENGTH // 2
+    return " | ".join(
+        text if len(text) <= _MAX_LINE_LENGTH else f"{text[:half]}...{text[-half:]}" for text in reversed(shown)
+    )
 
 
-def _lines(entry: Entry, secrets: set[str]) -> list[str]:
+def _mask_and_drop_frames(entry: LogEntry, secrets: set[str]) -> list[str]:
     masked = masking.hide_secrets("\n".join(entry.lines), secrets)
-    return [line for line in masked.splitlines() if line.strip() and not _FRAME.fullmatch(line)]
+    return [line for line in masked.splitlines() if line.strip() and not _STACK_FRAME.fullmatch(line)]

@@ -137,13 +137,13 @@ def read(path: str, most: int = -1) -> bytes | None:
     """The bytes of a regular file, or the first ``most``; None if there is none. Raises Refusal config-missing if it
     cannot be read, config-invalid if it is to be read whole and is larger than a configuration may be."""
     try:
-        with sizes.opened(path, sizes.CONFIGURATION if most < 0 else None) as file:
+        with sizes.open_regular_file(path, sizes.CONFIG_LIMIT if most < 0 else None) as file:
             return file.read(most)
     except FileNotFoundError:
         return None
-    except sizes.NotRegular:
+    except sizes.NotRegularFile:
         raise Refusal("config-missing", f"{path} is not a regular file.") from None
-    except sizes.TooLarge as error:
+    except sizes.FileTooLarge as error:
         do = "See that atlasdb_config_path and atlasdb_runtime_config_path name the service's configuration files."
         raise Refusal("config-invalid", f"{path} is not read: {error.strerror}.", do) from None
     except OSError as error:

@@ -14,7 +14,7 @@ from typing import NamedTuple
 from ...refusal import Refusal
 from ..processes.procfs import Processes
 
-_MOST_LINKS = 40
+_MAX_SYMLINKS = 40
 
 
 class Mount(NamedTuple):
@@ -25,35 +25,38 @@ class Mount(NamedTuple):
     point: str
 
 
-def mounts_of(mountinfo: str) -> list[Mount]:
-    """The mounts in the text of a mountinfo (proc(5)). A mounted file that was replaced keeps its former name."""
-    lines = (map(_unescaped, line.split(" ")[2:5]) for line in mountinfo.split("\n") if line)
+def parse_mountinfo(mountinfo: str) -> list[Mount]:
+    """Parse the text of /proc/PID/mountinfo into mounts. A mounted file that was replaced keeps its former name."""
+    lines = (map(_unescape_octal, line.split(" ")[2:5]) for line in mountinfo.split("\n") if line)
     return [Mount(device, re.sub("//deleted$", "", source), point) for device, source, point in lines]
 
 
-def _unescaped(field: str) -> str:
+def _unescape_octal(field: str) -> str:
     return re.sub(r"\\([0-7]{3})", lambda code: chr(int(code[1], 8)), field)
 
 
-def _places(path: str, here: list[Mount], there: list[Mount]) -> dict[str, bool]:
-    """Where the mounts ``there`` show what is at ``path`` ``here``; for each, whether it is mounted by itself."""
-    above = [mount for mount in here if _below(mount.point, path) is not None]
+def _translate_path(path: str, here: list[Mount], there: list[Mount]) -> dict[str, bool]:
+    """Translate ``path`` from the mount table ``here`` to the paths at which the table ``there`` shows the same file.
+
+    Each of these maps to whether the file is mounted there by itself.
+    """
+    above = [mount for mount in here if _make_relative(mount.point, path) is not None]
     if not above:
         return {}
     ours = max(reversed(above), key=lambda mount: len(mount.point))
-    source = os.path.normpath(f"{ours.source.rstrip('/')}/{_below(ours.point, path)}")
-    rests = ((mount, _below(mount.source, source)) for mount in there if mount.device == ours.device)
-    return {os.path.normpath(os.path.join(mount.point, rest)): not rest for mount, rest in rests if rest is not None}
+    source = os.path.normpath(f"{ours.source.rstrip('/')}/{_make_relative(ours.point, path)}")
+    remainders = ((mount, _make_relative(mount.source, source)) for mount in there if mount.device == ours.device)
+    return {os.path.normpath(os.path.join(mount.point, rest)): not rest for mount, rest in remainders if rest is not None}
 
 
-def _below(folder: str, path: str) -> str | None:
-    """``path`` relative to ``folder``; empty if they are the same, and None if it lies elsewhere."""
+def _make_relative(folder: str, path: str) -> str | None:
+    """Return ``path`` relative to ``folder``; empty if they are the same, and None if it lies elsewhere."""
     inside = folder.rstrip("/") + "/"
     return path[len(inside):] if (path + "/").startswith(inside) else None
 
 
-class FileView:
-    """The view of process ``pid``. Paths are the process's own, unless they are called ours."""
+class ProcessFileView:
+    """The file system as process ``pid`` sees it. A ``host_path`` is the caller's; other paths are the process's."""
 
     def __init__(self, processes: Processes, pid: int):
         self._processes = processes
@@ -62,48 +65,54 @@ class FileView:
 
     @property
     def has_own_root(self) -> bool:
-        """Whether the process is seen to have another root directory than ours, as in a container."""
-        return os.path.isdir(self._root) and not _is_same(self._root, "/")
+        """Whether the process is seen to have another root directory than this one, as in a container."""
+        return os.path.isdir(self._root) and not _is_same_inode(self._root, "/")
 
     @property
-    def is_apart(self) -> bool:
-        """Whether a path may lead the process to another file than us."""
+    def is_isolated(self) -> bool:
+        """Whether the process has its own root or mount namespace, so that a path may lead it to another file."""
         return self.has_own_root or self._processes.is_apart(self._pid, "mnt")
 
-    def reached(self, path: str) -> str:
-        """Our way to what the process has at ``path``."""
-        return self._root + self.resolved(path)
+    def to_proc_path(self, path: str) -> str:
+        """Return the path under /proc/PID/root by which the host reaches what the process has at ``path``."""
+        return self._root + self.resolve_path(path)
 
-    def entries(self, ours: str) -> list[str]:
-        """Where the process sees the file ``ours`` within its folder, and so any file that is renamed over it."""
-        real = os.path.realpath(ours)
-        below_root = _below(os.path.realpath(self._root), real)
-        paths = {real, f"/{below_root or ''}", *_places(real, self._our_mounts(), self._its_mounts())}
-        return sorted(path for path in paths if self.is_entry(path, ours) and _is_same(self._root + path, ours))
+    def find_paths_seeing_rename(self, host_path: str) -> list[str]:
+        """Return the paths at which the process sees a host's file through its folder, and so sees a rename over it."""
+        real = os.path.realpath(host_path)
+        below_root = _make_relative(os.path.realpath(self._root), real)
+        paths = {real, f"/{below_root or ''}", *_translate_path(real, self._read_host_mounts(), self._read_process_mounts())}
+        return sorted(path for path in paths if self.is_same_dir_entry(path, host_path) and _is_same_inode(self._root + path, host_path))
 
-    def file_mounts(self, ours: str) -> list[str]:
-        """Where ``ours`` is mounted by itself. Such a mount keeps its file when another is renamed over that."""
-        places = _places(os.path.realpath(ours), self._our_mounts(), self._its_mounts())
-        return sorted(path for path, by_itself in places.items() if by_itself)
+    def find_file_mounts(self, host_path: str) -> list[str]:
+        """Return the paths at which the process has a host's file bind-mounted by itself, without its folder.
 
-    def on_host(self, path: str) -> str | None:
-        """Our path of the file that is mounted for the process at ``path``; None if it belongs to its own root."""
-        mounted = [mount for mount in self._its_mounts() if mount.point != "/"]
-        places = _places(self.resolved(path), mounted, self._our_mounts())
-        return next((place for place in sorted(places, key=len) if _is_same(place, self.reached(path))), None)
+        Such a mount keeps its file when another is renamed over that.
+        """
+        paths = _translate_path(os.path.realpath(host_path), self._read_host_mounts(), self._read_process_mounts())
+        return sorted(path for path, by_itself in paths.items() if by_itself)
 
-    def _our_mounts(self) -> list[Mount]:
-        return mounts_of(self._processes.mounts(os.getpid()))
+    def find_host_path(self, path: str) -> str | None:
+        """Return the host's path of the file that is mounted for the process at ``path``; None if it is not mounted."""
+        mounted = [mount for mount in self._read_process_mounts() if mount.point != "/"]
+        candidates = _translate_path(self.resolve_path(path), mounted, self._read_host_mounts())
+        return next((candidate for candidate in sorted(candidates, key=len) if _is_same_inode(candidate, self.to_proc_path(path))), None)
 
-    def _its_mounts(self) -> list[Mount]:
-        return mounts_of(self._processes.mounts(self._pid))
+    def _read_host_mounts(self) -> list[Mount]:
+        return parse_mountinfo(self._processes.mounts(os.getpid()))
 
-    def is_file(self, path: str, ours: str) -> bool:
-        """Whether the resolved ``path`` leads to the file ``ours`` at present, by whichever way."""
-        return _is_same(self._root + path, ours)
+    def _read_process_mounts(self) -> list[Mount]:
+        return parse_mountinfo(self._processes.mounts(self._pid))
 
-    def resolved(self, path: str) -> str:
-        """``path`` without links. The kernel would follow an absolute link from our root, and not from this one."""
+    def is_same_file(self, path: str, host_path: str) -> bool:
+        """Return whether the process's resolved ``path`` is at present the same file (inode) as ``host_path``."""
+        return _is_same_inode(self._root + path, host_path)
+
+    def resolve_path(self, path: str) -> str:
+        """Return ``path`` made absolute and with its symbolic links resolved, as the process would resolve them.
+
+        The kernel would follow an absolute link from the caller's root, and not from the process's.
+        """
         left = os.path.join(self._processes.working_folder(self._pid), path).split("/")
         done, links = "/", 0
         while left:
@@ -114,34 +123,35 @@ class FileView:
                 done = step
                 continue
             links += 1
-            if links > _MOST_LINKS:
+            if links > _MAX_SYMLINKS:
                 return step
             left[:0] = target.split("/")
             done = "/" if target.startswith("/") else done
         return done
 
-    def is_entry(self, path: str, ours: str) -> bool:
-        """Whether the resolved ``path`` is the same name in the same folder as ``ours``, so that it sees a rename."""
-        folder, name = os.path.split(os.path.realpath(ours))
-        return os.path.basename(path) == name and _is_same(self._root + os.path.dirname(path), folder)
+    def is_same_dir_entry(self, path: str, host_path: str) -> bool:
+        """Return whether the resolved ``path`` is the same name in the same folder as ``host_path``, so sees a rename.
+        """
+        folder, name = os.path.split(os.path.realpath(host_path))
+        return os.path.basename(path) == name and _is_same_inode(self._root + os.path.dirname(path), folder)
 
-    def named(self) -> set[str]:
-        """What the arguments name, resolved, if they are taken for paths."""
+    def list_argument_paths(self) -> set[str]:
+        """Return the process's command-line arguments, each taken for a path and resolved."""
         words = {word.rpartition("=")[2] for word in self._processes.command_line(self._pid)[1:]}
-        return {self.resolved(word) for word in words if word}
+        return {self.resolve_path(word) for word in words if word}
 
-    def holds(self, ours: str) -> bool:
-        """Whether the process names ``ours`` in its arguments or its environment, or has it open."""
+    def uses_file(self, host_path: str) -> bool:
+        """Return whether the process names a host's file in its arguments or its environment, or has it open."""
         others = self._processes.open_files(self._pid)
         with contextlib.suppress(Refusal):  # it is another user's
             others += self._processes.environment(self._pid).values()
-        name = os.path.basename(ours)
-        paths = self.named() | {self.resolved(other) for other in others if other.endswith(name)}
-        return any(self.is_entry(path, ours) or self.is_file(path, ours) for path in paths)
+        name = os.path.basename(host_path)
+        paths = self.list_argument_paths() | {self.resolve_path(other) for other in others if other.endswith(name)}
+        return any(self.is_same_dir_entry(path, host_path) or self.is_same_file(path, host_path) for path in paths)
 
 
-def _is_same(one: str, other: str) -> bool:
+def _is_same_inode(path: str, other: str) -> bool:
     try:
-        return os.path.samefile(one, other)
+        return os.path.samefile(path, other)
     except OSError:
         return False

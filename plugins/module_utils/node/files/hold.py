@@ -15,8 +15,8 @@ import json
 import shlex
 import time
 
-from ...look import Marker, Sight
 from ...refusal import Refusal
+from ...snapshot import HoldMarker, ProcessSnapshot
 from . import disk
 from .epoch import MIGRATE, REHEARSE, REPAIR, SERVER_LIST, Run
 from .names import HOLD_FIRST_LINE, Beside, is_hold
@@ -82,24 +82,24 @@ def _quoted(text: str) -> str:
     return f'"{"".join(escaped)}"'
 
 
-def read_marker(beside: Beside) -> Marker | None:
+def read_marker(beside: Beside) -> HoldMarker | None:
     """The marker of a held node; None if it is not held."""
     return disk.read_json(beside.marker, _KEYS)
 
 
-def is_intact(beside: Beside, marker: Marker) -> bool:
+def is_intact(beside: Beside, marker: HoldMarker) -> bool:
     """Whether the hold is in place and unchanged."""
     current = disk.read(beside.path)
     return current is not None and disk.sha256(current) == marker["hold_sha256"]
 
 
-def is_original(beside: Beside, marker: Marker) -> bool:
+def is_original(beside: Beside, marker: HoldMarker) -> bool:
     """Whether the configuration file has the content that it had before the hold."""
     current = disk.read(beside.path)
     return current is not None and disk.sha256(current) == marker["sha256"]
 
 
-def require_intact(beside: Beside, marker: Marker | None) -> Marker:
+def require_intact(beside: Beside, marker: HoldMarker | None) -> HoldMarker:
     """The marker. Raises Refusal proof-missing if the node is not held, hold-impossible if its hold was
     overwritten."""
     if marker is None:
@@ -140,12 +140,12 @@ def read_kept(beside: Beside, sha256: str) -> bytes:
     return data
 
 
-def original_ownership(beside: Beside, marker: Marker) -> disk.Ownership:
+def original_ownership(beside: Beside, marker: HoldMarker) -> disk.Ownership:
     """Owner, mode and attributes that the configuration had when it was held."""
     return disk.Ownership.of(beside.kept(marker["sha256"]))
 
 
-def take(beside: Beside, run: Run, seen: Sight, was_running: bool) -> None:
+def take(beside: Beside, run: Run, seen: ProcessSnapshot, was_running: bool) -> None:
     """Hold a node that is not held. Raises Refusal; the node is then not held."""
     require_plain(beside.path)
     original = disk.read(beside.path)
@@ -159,7 +159,7 @@ def take(beside: Beside, run: Run, seen: Sight, was_running: bool) -> None:
     keep(beside, original, ownership)
     since = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
     text = render(beside, run, since, sha256)
-    marker: Marker = {
+    marker: HoldMarker = {
         **run.noted(), "since": since, "operator": run.operator,
         "kept": beside.kept(sha256), "sha256": sha256, "hold_sha256": disk.sha256(text), "mode": ownership.mode,
         "uid": ownership.uid, "gid": ownership.gid, "seen": seen, "was_running": was_running,
@@ -177,7 +177,7 @@ def take(beside: Beside, run: Run, seen: Sight, was_running: bool) -> None:
             raise
 
 
-def retake(beside: Beside, marker: Marker, also: str | None) -> bool:
+def retake(beside: Beside, marker: HoldMarker, also: str | None) -> bool:
     """Complete an interrupted hold, or undo an interrupted switch. Return whether anything changed.
 
     Raises Refusal hold-impossible unless the configuration is the hold, the original, or has the hash ``also``.

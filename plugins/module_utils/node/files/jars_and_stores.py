@@ -2,56 +2,56 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The service's jars and stores, at the paths that the service has for them."""
+"""Finds a service's AtlasDB version from its jars, and checks its trust and key stores, at the service's own paths."""
 
 from __future__ import annotations
 
 import os
 import re
 
-from ...look import AtlasdbVersion, JarsAndStores
+from ...snapshot import AtlasdbVersion, JarAndKeyStoreInfo
 from ..node import Node
 from ..processes.probe import Look
-from .file_view import FileView
+from .file_view import ProcessFileView
 from .plain_file import unreadable
 
-_JAR = re.compile(r"atlasdb-([a-z][a-z0-9-]*?)-([0-9]+\.[0-9]+\.[0-9]+(?:[.-][A-Za-z0-9.-]+)?)\.jar")
-_NO_LIBRARY = ("-sources", "-javadoc", "-tests")
+_ATLASDB_JAR = re.compile(r"atlasdb-([a-z][a-z0-9-]*?)-([0-9]+\.[0-9]+\.[0-9]+(?:[.-][A-Za-z0-9.-]+)?)\.jar")
+_NON_LIBRARY_SUFFIXES = ("-sources", "-javadoc", "-tests")
 
 
-def jars_and_stores(node: Node, seen: Look, folders: list[str], required: list[str]) -> JarsAndStores:
-    """The version of the jars, and what is wrong with the ``required`` files.
+def inspect_jars_and_stores(node: Node, probe: Look, folders: list[str], required: list[str]) -> JarAndKeyStoreInfo:
+    """Return the AtlasDB version of the service's jars, and which ``required`` files are missing or unreadable.
 
     The ``folders`` of the jars may be a container's or the host's. While a container is down, the version is the one
     from before its hold, and no file counts as missing.
     """
-    if node.lacks_its_container(seen):
-        return _found(node.before.get("atlasdb_version") or atlasdb_version(folders), [], [])
-    view = FileView(node.processes, seen.main) if seen.main else None
+    if node.lacks_its_container(probe):
+        return _build_result(node.before.get("atlasdb_version") or find_atlasdb_version(folders), [], [])
+    view = ProcessFileView(node.processes, probe.main) if probe.main else None
     if view is None or not view.has_own_root:
-        user = node.processes.user(seen.main) if seen.main else None
+        user = node.processes.user(probe.main) if probe.main else None
         missing = [path for path in required if not os.path.exists(path)]
-        return _found(atlasdb_version(folders), missing, unreadable(required, user))
-    inside = [view.reached(folder) if os.path.isdir(view.reached(folder)) else folder for folder in folders]
-    version = atlasdb_version(inside)
+        return _build_result(find_atlasdb_version(folders), missing, unreadable(required, user))
+    inside = [view.to_proc_path(folder) if os.path.isdir(view.to_proc_path(folder)) else folder for folder in folders]
+    version = find_atlasdb_version(inside)
     if version["source"]:
-        version["source"] = version["source"].replace(node.processes.root_folder(seen.main or 0), "", 1)
+        version["source"] = version["source"].replace(node.processes.root_folder(probe.main or 0), "", 1)
     # Whether its user can read a store is seen where the stores are opened, within the container.
-    return _found(version, [path for path in required if not os.path.exists(view.reached(path))], [])
+    return _build_result(version, [path for path in required if not os.path.exists(view.to_proc_path(path))], [])
 
 
-def _found(version: AtlasdbVersion, missing: list[str], shut: list[str]) -> JarsAndStores:
-    return {"atlasdb_version": version, "missing_files": missing, "unreadable_files": shut}
+def _build_result(version: AtlasdbVersion, missing: list[str], unreadable_files: list[str]) -> JarAndKeyStoreInfo:
+    return {"atlasdb_version": version, "missing_files": missing, "unreadable_files": unreadable_files}
 
 
-def atlasdb_version(folders: list[str]) -> AtlasdbVersion:
-    """That of ``atlasdb-client-VERSION.jar``, else of any other ``atlasdb-*-VERSION.jar``."""
+def find_atlasdb_version(folders: list[str]) -> AtlasdbVersion:
+    """Return the AtlasDB version in the name of ``atlasdb-client-VERSION.jar``, else of any other AtlasDB jar."""
     client: dict[str, str] = {}
     others: dict[str, str] = {}
     for folder in folders:
-        for name in _files_in(folder):
-            match = _JAR.fullmatch(name)
-            if match and not match[2].endswith(_NO_LIBRARY):
+        for name in _list_folder(folder):
+            match = _ATLASDB_JAR.fullmatch(name)
+            if match and not match[2].endswith(_NON_LIBRARY_SUFFIXES):
                 (client if match[1] == "client" else others).setdefault(match[2], os.path.join(folder, name))
     found = client or others
     if len(found) > 1:
@@ -61,7 +61,7 @@ def atlasdb_version(folders: list[str]) -> AtlasdbVersion:
     return {"version": None, "source": None}
 
 
-def _files_in(folder: str) -> list[str]:
+def _list_folder(folder: str) -> list[str]:
     try:
         return sorted(os.listdir(folder))
     except OSError:

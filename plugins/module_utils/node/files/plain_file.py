@@ -13,12 +13,12 @@ import shlex
 import stat
 
 from ...findings import Finding
-from ...look import User
 from ...refusal import Refusal
+from ...snapshot import ProcessUser
 from ..commands import program
 from ..processes.procfs import Processes
 from . import disk
-from .file_view import mounts_of
+from .file_view import parse_mountinfo
 
 # From linux/fs.h, for architectures with the generic ioctl numbers. Elsewhere the call fails and gives no flags.
 _FS_IOC_GETFLAGS = 0x80086601
@@ -30,7 +30,7 @@ _NOT_WRITABLE = "config-not-writable"
 def is_mount(path: str, mountinfo: str = "/proc/self/mountinfo") -> bool:
     """Whether something is mounted on ``path`` itself, a file included."""
     with open(mountinfo, encoding="utf-8", errors="surrogateescape") as file:
-        return os.path.realpath(path) in {mount.point for mount in mounts_of(file.read())}
+        return os.path.realpath(path) in {mount.point for mount in parse_mountinfo(file.read())}
 
 
 def require_plain(path: str) -> None:
@@ -100,7 +100,7 @@ def _flags(path: str) -> int:
 _TIMEOUT_SECONDS = 10
 
 
-def unreadable(paths: list[str], user: User | None) -> list[str]:
+def unreadable(paths: list[str], user: ProcessUser | None) -> list[str]:
     """The existing ``paths`` that ``user`` (from ``Processes.user``) cannot read.
 
     The list is empty if the user is unknown, or if this login is neither root nor that user and so cannot check.
@@ -110,7 +110,7 @@ def unreadable(paths: list[str], user: User | None) -> list[str]:
     return [path for path in paths if os.path.isfile(path) and _is_shut(path, user)]
 
 
-def _is_shut(path: str, user: User) -> bool:
+def _is_shut(path: str, user: ProcessUser) -> bool:
     """Whether ``user`` cannot read ``path``. The kernel checks modes, groups, ACLs and parent folders."""
     try:
         return program.ask(["test", "-r", path], _TIMEOUT_SECONDS, user).status == 1

@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from ...look import Rewritten
+from ...snapshot import RewrittenFile
 from ..node import Node
 from . import disk, hold, switching
 from .names import Beside
@@ -19,83 +19,89 @@ from .names import Beside
 SAME = "same"
 CHANGED = "changed"
 UNDONE = "undone"
-"""What a start has made of a file: the same settings, other settings, or those that the node was to leave."""
-SETTINGS = {SAME: "the same", CHANGED: "other", UNDONE: "former"}
+"""What a start has written into a configuration file: the same settings, others, or those from before the switch."""
+REWRITE_ADJECTIVES = {SAME: "the same", CHANGED: "other", UNDONE: "former"}
 
 _COMMENT = re.compile(rb"(?m)(?:^|[ \t])#.*")
-_TIMELOCK = {b"timelock", b"timelockRuntime"}
+_TIMELOCK_KEYS = {b"timelock", b"timelockRuntime"}
 _WORD = re.compile(rb"[\w.-]+")
 
 
-class _Placed(NamedTuple):
+class _FileBeforeStart(NamedTuple):
     beside: Beside
     content: bytes
     ownership: disk.Ownership
-    writing: tuple[int, int] | None
+    write_stamp: tuple[int, int] | None
 
 
-class Watch:
-    """The node's files as they are just before a start."""
+class RewriteDetector:
+    """Remembers a node's configuration files just before a start, to detect and undo a rewrite by that start."""
 
     def __init__(self, node: Node):
         self._node = node
-        self._placed = [
-            _Placed(beside, content, disk.Ownership.of(os.path.realpath(beside.path)), _writing(beside.path))
+        self._originals = [
+            _FileBeforeStart(
+                beside, content, disk.Ownership.of(os.path.realpath(beside.path)), _read_write_stamp(beside.path)
+            )
             for beside in node.files
             if (content := disk.read(beside.path)) is not None
         ]
 
-    def rewritten(self) -> list[Rewritten]:
-        """The files that were written since."""
-        written = [one for one in self._placed if _writing(one.beside.path) != one.writing]
-        return [Rewritten(path=one.beside.path, how=self._judge(one)) for one in written]
+    def find_rewritten_files(self) -> list[RewrittenFile]:
+        """Return the configuration files that were written since just before the start, each with the kind of change."""
+        written = [file for file in self._originals if _read_write_stamp(file.beside.path) != file.write_stamp]
+        return [RewrittenFile(path=file.beside.path, how=self._classify_change(file)) for file in written]
 
-    def _judge(self, placed: _Placed) -> str:
+    def _classify_change(self, placed: _FileBeforeStart) -> str:
         # A node that never left its embedded timestamps is not harmed by a former file for them.
         stays = (switching.read_record(self._node.install) or {}).get("how") == switching.PUT_BACK
-        stays = stays and not any(_TIMELOCK.intersection(_describe(one.content)) for one in self._placed)
+        stays = stays and not any(_TIMELOCK_KEYS.intersection(_split_words(file.content)) for file in self._originals)
         former = [] if stays else [disk.read(path) or b"" for path in placed.beside.all_kept()]
         return classify_rewrite(placed.content, disk.read(placed.beside.path) or b"", former)
 
-    def restore(self) -> None:
-        """Put the files there again that the node was to start with. What the start made of them is kept beside."""
-        for one in self._placed:
-            current = disk.read(one.beside.path)
-            if current == one.content:
+    def restore_files(self) -> None:
+        """Restore the configuration files that the node was to start with, and save the rewritten ones beside them."""
+        for file in self._originals:
+            current = disk.read(file.beside.path)
+            if current == file.content:
                 continue
             if current is not None:
-                hold.keep(one.beside, current, one.ownership)
-            with disk.prepared(one.beside.next, one.content, one.ownership):
-                disk.move(one.beside.next, one.beside.path)
+                hold.keep(file.beside, current, file.ownership)
+            with disk.prepared(file.beside.next, file.content, file.ownership):
+                disk.move(file.beside.next, file.beside.path)
 
-    def note(self, rewritten: list[Rewritten]) -> None:
-        """Write into the record of the last switch what this start did, where the plan and the status read it."""
+    def record_rewrites(self, rewritten: list[RewrittenFile]) -> None:
+        """Save which files this start has rewritten in the node's switch record, where plan and status read it."""
         record = switching.read_record(self._node.install)
         if record is not None and record.get("rewritten", []) != rewritten:
             switching.note(self._node.install, {"rewritten": rewritten})
 
 
 def classify_rewrite(placed: bytes, now: bytes, former: Iterable[bytes]) -> str:
-    """What a start has made of the file ``placed``. ``former`` are the files that the node had earlier.
+    """Classify how a start has rewritten a configuration file: same settings, other settings, or the switch undone.
 
-    A node cannot parse YAML, and a template may spell the same settings otherwise. So this goes by words: a file is
-    undone if TimeLock has come or gone, or if it sides with a former file where that differs from the placed one.
+    ``placed`` is what the run had put there, and ``former`` are the files that the node had earlier. A node cannot
+    parse YAML, and a template may spell the same settings otherwise. So this goes by words: a file is undone if
+    TimeLock has come or gone, or if it agrees with a former file where that differs from the placed one.
     """
-    if _describe(placed) == _describe(now):
+    if _split_words(placed) == _split_words(now):
         return SAME
-    wanted, found = set(_describe(placed)), set(_describe(now))
-    if _TIMELOCK.isdisjoint(wanted) != _TIMELOCK.isdisjoint(found):
+    wanted, found = set(_split_words(placed)), set(_split_words(now))
+    if _TIMELOCK_KEYS.isdisjoint(wanted) != _TIMELOCK_KEYS.isdisjoint(found):
         return UNDONE
-    differences = (wanted ^ set(_describe(text)) for text in former)
+    differences = (wanted ^ set(_split_words(text)) for text in former)
     return UNDONE if any(2 * len(words & (wanted ^ found)) > len(words) for words in differences) else CHANGED
 
 
-def _describe(text: bytes) -> list[bytes]:
+def _split_words(text: bytes) -> list[bytes]:
     return _WORD.findall(_COMMENT.sub(b"", text))
 
 
-def _writing(path: str) -> tuple[int, int] | None:
-    """What differs after any writing, even of the same bytes. The ctime would also count a chown in a start script."""
+def _read_write_stamp(path: str) -> tuple[int, int] | None:
+    """Return a file's inode and mtime, which differ after any write, even of the same bytes; None if it is missing.
+
+    The ctime would also count a chown in a start script.
+    """
     try:
         found = os.stat(path)
     except OSError:

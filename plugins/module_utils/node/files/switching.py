@@ -9,10 +9,10 @@ from __future__ import annotations
 import contextlib
 import os
 
-from ...look import Hashes, Marker, Staged, Switched
 from ...refusal import Refusal
+from ...snapshot import ConfigHashes, HoldMarker, LastConfigSwitch, StagedFileInfo
 from .. import staging
-from ..commands import kept_environment
+from ..commands import saved_environment
 from ..node import Node
 from ..processes.procfs import GRAIN_SECONDS
 from . import disk, hold
@@ -25,34 +25,34 @@ PUT_BACK = "put back"
 _KEYS = ("how", "sha256", "hold_sha256", "service", "epoch", "run_id", "boot_id", "ticks", "was_running")
 
 
-def read_record(beside: Beside) -> Switched | None:
+def read_record(beside: Beside) -> LastConfigSwitch | None:
     """The record of the last switch and its run; None if there was none."""
     return disk.read_json(beside.switched, _KEYS)
 
 
-def public(record: Switched | None) -> Switched | None:
+def public(record: LastConfigSwitch | None) -> LastConfigSwitch | None:
     """The record without what stays on the node."""
     return record and {key: value for key, value in record.items() if key not in ("log_marks", "heritage")}
 
 
-def note(beside: Beside, more: Switched) -> None:
+def note(beside: Beside, more: LastConfigSwitch) -> None:
     """Add what a start has seen to the record, if there is one. A disk without room for that keeps no node down."""
     record = read_record(beside)
     if record is not None:
         # The new file is this login's own, and would vouch for an environment that another user has written.
-        if not kept_environment.is_own(beside.switched):
+        if not saved_environment.is_owned_by_login(beside.switched):
             record.pop("heritage", None)
         with contextlib.suppress(Refusal):
             disk.write_json(beside.switched, {**record, **more})
 
 
-def in_place(beside: Beside) -> Switched | None:
+def in_place(beside: Beside) -> LastConfigSwitch | None:
     """The record, if the node still has the file that a run switched in, gave back or put back; else None."""
     record = read_record(beside)
     return record if is_done(beside, record, (SWITCHED, REVERSED, PUT_BACK), None) else None
 
 
-def is_done(beside: Beside, record: Switched | None, how: tuple[str, ...], marker: Marker | None) -> bool:
+def is_done(beside: Beside, record: LastConfigSwitch | None, how: tuple[str, ...], marker: HoldMarker | None) -> bool:
     """Whether the last switch is one of ``how`` and its file is still in place.
 
     With a ``marker``, the switch must also have happened since that hold began.
@@ -83,7 +83,7 @@ def while_held(node: Node) -> range:
     return range(record.get("held_ticks", record["ticks"]), record["ticks"])
 
 
-def plan_switch(node: Node, marker: Marker | None) -> tuple[Staged, Staged | None]:
+def plan_switch(node: Node, marker: HoldMarker | None) -> tuple[StagedFileInfo, StagedFileInfo | None]:
     """The notes of the staged files. Raises Refusal if the files cannot be switched in."""
     marker = hold.require_intact(node.install, marker)
     hold.read_kept(node.install, marker["sha256"])
@@ -97,7 +97,7 @@ def plan_switch(node: Node, marker: Marker | None) -> tuple[Staged, Staged | Non
     return about, _plan_runtime(node, about)
 
 
-def _plan_runtime(node: Node, about: Staged) -> Staged | None:
+def _plan_runtime(node: Node, about: StagedFileInfo) -> StagedFileInfo | None:
     """The note of the runtime file that is still to be switched in; None if there is none."""
     wanted = about["with_runtime"]
     if wanted is None:
@@ -121,7 +121,7 @@ def _plan_runtime(node: Node, about: Staged) -> Staged | None:
     return runtime
 
 
-def switch(node: Node, run: Run, marker: Marker, about: Staged, runtime: Staged | None) -> None:
+def switch(node: Node, run: Run, marker: HoldMarker, about: StagedFileInfo, runtime: StagedFileInfo | None) -> None:
     """Switch in what was planned: the runtime file first, since nothing reads it while the node is held."""
     if runtime is not None:
         old = disk.read(node.runtime.path)
@@ -135,7 +135,7 @@ def switch(node: Node, run: Run, marker: Marker, about: Staged, runtime: Staged 
         disk.move(node.install.next, node.install.path)
 
 
-def put_back(node: Node, run: Run, marker: Marker) -> None:
+def put_back(node: Node, run: Run, marker: HoldMarker) -> None:
     """Replace the hold with the kept file. Restore the runtime file too, if the new one was switched in already."""
     original = hold.read_kept(node.install, marker["sha256"])
     runtime = staging.read_about(node.runtime) if node.runtime is not None else None
@@ -151,22 +151,22 @@ def put_back(node: Node, run: Run, marker: Marker) -> None:
         disk.move(node.install.next, node.install.path)
 
 
-def _record(node: Node, run: Run, how: str, about: Staged, marker: Marker) -> None:
+def _record(node: Node, run: Run, how: str, about: StagedFileInfo, marker: HoldMarker) -> None:
     if how == SWITCHED and not about.get("from_timelock"):
         runtime = staging.read_about(node.runtime) if node.runtime is not None else None
-        embedded = Hashes(install=marker["sha256"], runtime=runtime["source_sha256"] if runtime else None)
+        embedded = ConfigHashes(install=marker["sha256"], runtime=runtime["source_sha256"] if runtime else None)
     else:
         embedded = (read_record(node.install) or {}).get("embedded")
     # ticks_at takes one grain off, and the second is the margin.
     held_ticks = node.processes.ticks_at(disk.changed_at(node.install.path) + 2 * GRAIN_SECONDS)
     now = node.processes.now()
-    record: Switched = {
+    record: LastConfigSwitch = {
         "how": how, "sha256": about["sha256"], "hold_sha256": marker["hold_sha256"],
         "was_running": marker["was_running"], "seen": marker["seen"], "embedded": embedded,
         "service": run.service, "epoch": run.epoch, "run_id": run.run_id,
         "boot_id": node.processes.boot_id(), "ticks": now,
         "held_ticks": held_ticks if hold.is_intact(node.install, marker) else now,
-        "heritage": kept_environment.without_secrets(node),
+        "heritage": saved_environment.load_without_secrets(node),
     }  # fmt: skip
     disk.write_json(node.install.switched, record)
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ...look import ManagerFacts
+from ...snapshot import ServiceManagerFacts
 from ..processes.procfs import Processes
 from ..service import Service
 from .interface import Manager
@@ -27,19 +27,19 @@ def manager_class(name: str) -> Any:
 
         return PidCommand
     if name == "supervisord":
-        from .supervisord import Supervisord
+        from .supervisord import SupervisordManager
 
-        return Supervisord
+        return SupervisordManager
     if name in ("podman", "docker"):
-        from .container import Container
+        from .container import ContainerManager
 
-        return Container
-    from .scripts import Sls, SysVInit
+        return ContainerManager
+    from .scripts import SlsManager, SysVInitManager
 
-    return {"sls": Sls, "sysvinit": SysVInit}[name]
+    return {"sls": SlsManager, "sysvinit": SysVInitManager}[name]
 
 
-def manager_of(service: Service, processes: Processes, facts: ManagerFacts) -> Manager:
+def manager_of(service: Service, processes: Processes, facts: ServiceManagerFacts) -> Manager:
     """The manager that the inventory names. ``facts`` as in ``Manager.recalling``."""
     return manager_class(service.manager)(service, processes).recalling(facts)
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The program through which a service manager is asked, run as the user whose manager it is."""
+"""Runs a service manager's command-line client, such as systemctl or podman, as the user who owns that manager."""
 
 from __future__ import annotations
 
@@ -13,28 +13,32 @@ from ...refusal import Refusal
 from ..commands import program
 
 _TIMEOUT_SECONDS = 30
-_LOG_SECONDS = 10
-_WORDS = 400
+_LOG_TIMEOUT_SECONDS = 10
+_MAX_MESSAGE_LENGTH = 400
 
 
-class Client:
-    """The program ``command``, with its first arguments. ``user`` is a name or a number; empty for the login.
+class ManagerCli:
+    """A service manager's command-line client, such as systemctl, supervisorctl or docker, run as a given user.
 
-    ``account`` is that user's entry, or None. Raises Refusal probe-blind if the login cannot act as that user.
+    ``command`` is the program with its first arguments. ``user`` is a name or a number; empty for the login.
+    ``account`` is that user's passwd entry, or None. Raises Refusal probe-blind if the login cannot act as that user.
     """
 
     def __init__(self, command: list[str], user: str):
         self._name = os.path.basename(command[0])
-        self.account = _account(user) if user else None
-        self._command = [*(_as(self.account) if self.account else []), *command]
+        self.account = _look_up_account(user) if user else None
+        self._command = [*(_build_run_as_prefix(self.account) if self.account else []), *command]
 
-    def command(self, *arguments: str) -> list[str]:
+    def build_command(self, *arguments: str) -> list[str]:
         return [*self._command, *arguments]
 
-    def ask(self, *arguments: str) -> program.Answer:
-        """Its answer, whatever its status. Raises Refusal probe-blind if there is none."""
+    def run(self, *arguments: str) -> program.Answer:
+        """Run the manager's client, and return its exit status and output, even if it fails.
+
+        Raises Refusal probe-blind if it cannot be run or does not answer in time.
+        """
         try:
-            return program.ask(self.command(*arguments), _TIMEOUT_SECONDS)
+            return program.ask(self.build_command(*arguments), _TIMEOUT_SECONDS)
         except TimeoutError as error:
             do = f"See on the node why {self._name} does not answer."
             raise Refusal("probe-blind", f"{self._name} did not answer within {_TIMEOUT_SECONDS} s.", do) from error
@@ -43,22 +47,25 @@ class Client:
             do = "Correct atlasdb_service_manager, or name the program in atlasdb_manager_command."
             raise Refusal("probe-blind", found, do) from error
 
-    def printed(self, *arguments: str) -> str:
-        """All that it prints; empty if it fails. It is for logs, which a refusal can do without."""
+    def read_output(self, *arguments: str) -> str:
+        """Run the manager's client, and return all that it prints; empty if it fails.
+
+        This is for logs, which a refusal can do without.
+        """
         try:
-            answer = program.ask(self.command(*arguments), _LOG_SECONDS)
+            answer = program.ask(self.build_command(*arguments), _LOG_TIMEOUT_SECONDS)
         except OSError:  # there is no such program, or it hangs
             return ""
         return "" if answer.status else answer.output + answer.words
 
-    def failure(self, verb: str, answer: program.Answer, do: str | None = None) -> Refusal:
-        """The refusal for an ``answer`` that is of no use."""
-        words = (answer.words.strip() or answer.output.strip())[:_WORDS].rstrip(".")
-        found = f"{self._name} {verb} failed with status {answer.status}: {words}."
+    def build_refusal(self, verb: str, answer: program.Answer, do: str | None = None) -> Refusal:
+        """Return the refusal for a failed call of the manager's client, with its exit status and its message."""
+        message = (answer.words.strip() or answer.output.strip())[:_MAX_MESSAGE_LENGTH].rstrip(".")
+        found = f"{self._name} {verb} failed with status {answer.status}: {message}."
         return Refusal("probe-blind", found, do or f"Fix what {self._name} says there.")
 
 
-def _account(user: str) -> pwd.struct_passwd:
+def _look_up_account(user: str) -> pwd.struct_passwd:
     try:
         account = pwd.getpwuid(int(user)) if user.isdecimal() else pwd.getpwnam(user)
     except (KeyError, OverflowError):
@@ -77,8 +84,11 @@ def _account(user: str) -> pwd.struct_passwd:
     return account
 
 
-def _as(account: pwd.struct_passwd) -> list[str]:
-    """What runs a program as that user. su would open a session each time, and take the program along when it ends."""
+def _build_run_as_prefix(account: pwd.struct_passwd) -> list[str]:
+    """Return the command prefix (env or setpriv) that runs a program as the user ``account``.
+
+    su would open a session each time, and take the program along when it ends.
+    """
     runtime = f"/run/user/{account.pw_uid}"
     variables = {"HOME": account.pw_dir, "USER": account.pw_name, "LOGNAME": account.pw_name}
     if os.path.isdir(runtime):

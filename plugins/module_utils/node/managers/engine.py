@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What podman or Docker says of containers."""
+"""Queries podman or Docker for the state, the processes and the logs of containers."""
 
 from __future__ import annotations
 
@@ -15,24 +15,24 @@ from typing import NamedTuple
 from ...findings import Finding
 from ...refusal import Refusal
 from ..processes.procfs import Processes
-from .client import Client
-from .command_lines import Named
+from .client import ManagerCli
+from .command_lines import ContainerTarget
 from .interface import State, ended_by, report_slip
 
-_UP = ("running", "paused", "stopping")
-_OF_COMPOSE = "label=com.docker.compose.project"
-_STORE = re.compile(r"(\S*/)?(postgres|postmaster|pgbouncer)\b|.*\.CassandraDaemon\b")
-_NAME_IT = (
+_ACTIVE_STATUSES = ("running", "paused", "stopping")
+_COMPOSE_FILTER = "label=com.docker.compose.project"
+_DATABASE_COMMAND = re.compile(r"(\S*/)?(postgres|postmaster|pgbouncer)\b|.*\.CassandraDaemon\b")
+_CONTAINER_NAME_ADVICE = (
     "Set atlasdb_service_unit to a name that the engine's ps --all shows; compose calls a container PROJECT-SERVICE-1."
     " For a rootless container, name its user in atlasdb_manager_user."
 )
 
 
-class Unknown(Refusal):
-    """The engine has no container of that name."""
+class NoSuchContainer(Refusal):
+    """The refusal for a container name that the engine (podman or Docker) does not know."""
 
 
-class Member(NamedTuple):
+class ComposeContainer(NamedTuple):
     """A container of a project of compose. ``pid`` is 0 unless it runs."""
 
     name: str
@@ -40,22 +40,30 @@ class Member(NamedTuple):
 
 
 @dataclass(frozen=True)
-class Inspected:
-    """A container's ``name``, ``labels``, ``status`` in the engine's word, ``state``, and whether a stop removes it."""
+class ContainerDetails:
+    """A container's ``name``, ``labels``, ``status`` in the engine's terms, ``state``, and whether a stop removes it."""
 
     name: str
     labels: dict[str, str]
     status: str
     state: State
-    is_removed: bool
+    is_auto_removed: bool
 
 
-def inspect(client: Client, name: str, processes: Processes) -> Inspected:
-    """Ask the engine. Raises Unknown, or Refusal probe-blind if it does not tell, or the container is elsewhere."""
-    answer = client.ask("container", "inspect", name)
+def inspect_container(client: ManagerCli, name: str, processes: Processes) -> ContainerDetails:
+    """Return a container's state, processes, ports and labels, from the engine's ``container inspect``.
+
+    Raises NoSuchContainer, or Refusal probe-blind if the engine gives no usable answer or the container is on another
+    machine.
+    """
+    answer = client.run("container", "inspect", name)
     if answer.status:
-        failure = client.failure("inspect", answer)
-        raise Unknown(failure.code, failure.found, _NAME_IT) if "no such" in answer.words.lower() else failure
+        failure = client.build_refusal("inspect", answer)
+        raise (
+            NoSuchContainer(failure.code, failure.found, _CONTAINER_NAME_ADVICE)
+            if "no such" in answer.words.lower()
+            else failure
+        )
     try:
         (found,) = json.loads(answer.output)
         status, pid, settings = found["State"]["Status"], int(found["State"]["Pid"]), found["HostConfig"]
@@ -70,28 +78,28 @@ def inspect(client: Client, name: str, processes: Processes) -> Inspected:
         found = f"The container engine's answer about the container {name} cannot be read."
         raise Refusal("probe-blind", found, "Correct atlasdb_service_manager or atlasdb_manager_command.") from None
     coming = status == "restarting" or bool(found["State"].get("Restarting"))
-    if status not in _UP and (settings.get("RestartPolicy") or {}).get("Name") not in (None, "", "no"):
-        coming = coming or _is_cleaned_up(str(found.get("Id")), processes)
-    active = coming or status in _UP
-    members = _members(name, pid, processes) if active and pid else set()
-    words = f"the container {name} is {status}"
-    has_ended = status not in (*_UP, "created") and "ExitCode" in found["State"]
+    if status not in _ACTIVE_STATUSES and (settings.get("RestartPolicy") or {}).get("Name") not in (None, "", "no"):
+        coming = coming or _is_cleanup_running(str(found.get("Id")), processes)
+    active = coming or status in _ACTIVE_STATUSES
+    pids = _list_container_pids(name, pid, processes) if active and pid else set()
+    summary = f"the container {name} is {status}"
+    has_ended = status not in (*_ACTIVE_STATUSES, "created") and "ExitCode" in found["State"]
     ended = ended_by(found["State"]["ExitCode"], bool(found["State"].get("OOMKilled"))) if has_ended else None
-    state = State(words, members & {pid}, members, active, coming, published=published)
+    state = State(summary, pids & {pid}, pids, active, coming, published=published)
     state = replace(state, restarts=found.get("RestartCount"), ended=ended)
     labels = (found.get("Config") or {}).get("Labels") or {}
     own_name = str(found.get("Name", name)).lstrip("/")
-    return Inspected(own_name, labels, status, state, bool(settings.get("AutoRemove")))
+    return ContainerDetails(own_name, labels, status, state, bool(settings.get("AutoRemove")))
 
 
-def _is_cleaned_up(container_id: str, processes: Processes) -> bool:
-    """Whether podman still cleans up after the container's end. It restarts it in doing so, and does not tell."""
+def _is_cleanup_running(container_id: str, processes: Processes) -> bool:
+    """Return whether podman is still cleaning up after a container's exit, during which it restarts it unreported."""
     lines = map(processes.command_line, processes.pids())
     return any(container_id in words and "cleanup" in words and "--exec" not in words for words in lines)
 
 
-def _members(name: str, pid: int, processes: Processes) -> set[int]:
-    """The processes that share the mounts of the container's first one. What exec has started is no child of that."""
+def _list_container_pids(name: str, pid: int, processes: Processes) -> set[int]:
+    """Return a container's pids: all in the mount namespace of its first process, of which an exec is no child."""
     mounts = processes.namespace(pid, "mnt")
     if not mounts:
         processes.sockets(pid)  # raises if this login may not look; else the process has just ended
@@ -105,76 +113,79 @@ def _members(name: str, pid: int, processes: Processes) -> set[int]:
     return processes.in_namespace("mnt", mounts)
 
 
-def members(named: Named) -> list[Member]:
-    """The containers that a command of compose is about, except those that have done their work and ended well.
+def list_compose_containers(target: ContainerTarget) -> list[ComposeContainer]:
+    """Return the containers that a compose command acts on, except those that have exited with status 0.
 
     There are none for another command. Raises Refusal probe-blind.
     """
-    if named.project is None:
+    if target.project is None:
         return []
-    client = named.client()
-    listed = client.ask("ps", "--all", "--quiet", "--filter", _OF_COMPOSE)
+    client = target.get_engine_client()
+    listed = client.run("ps", "--all", "--quiet", "--filter", _COMPOSE_FILTER)
     if listed.status:
-        raise client.failure("ps", listed)
+        raise client.build_refusal("ps", listed)
     if not listed.output.split():
         return []
     # It fails if a container has gone meanwhile, and tells of the others all the same.
-    answer = client.ask("container", "inspect", *listed.output.split())
+    answer = client.run("container", "inspect", *listed.output.split())
     try:
         return sorted(
-            Member(one["Name"].lstrip("/"), int(one["State"]["Pid"]))
-            for one in json.loads(answer.output or "[]")
-            if named.project.has(one["Config"]["Labels"])
-            and (one["State"]["Status"], one["State"]["ExitCode"]) != ("exited", 0)
+            ComposeContainer(details["Name"].lstrip("/"), int(details["State"]["Pid"]))
+            for details in json.loads(answer.output or "[]")
+            if target.project.matches_labels(details["Config"]["Labels"])
+            and (details["State"]["Status"], details["State"]["ExitCode"]) != ("exited", 0)
         )
     except (ValueError, LookupError, TypeError, AttributeError):
         found = "The container engine's answer about the containers of compose cannot be read."
         raise Refusal("probe-blind", found, "Correct atlasdb_service_manager or atlasdb_manager_command.") from None
 
 
-def container_names(named: Named) -> list[str]:
-    """The containers that a command is about. Raises Refusal probe-blind."""
-    return [named.name] if named.name else [one.name for one in members(named)]
+def list_container_names(target: ContainerTarget) -> list[str]:
+    """Return the names of the containers that a command acts on. Raises Refusal probe-blind."""
+    return [target.name] if target.name else [member.name for member in list_compose_containers(target)]
 
 
-def unclear_manager_note(manager: str, named: Named | None) -> list[Finding]:
-    """The slip of naming a ``manager`` whose client does not show which container is the service."""
-    if named is None or named.name or os.path.basename(named.engine) != "docker":
+def check_container_identifiable(manager: str, target: ContainerTarget | None) -> list[Finding]:
+    """Return a refusal if the ``manager`` runs an unnamed Docker container or several, so the service's is unknown."""
+    if target is None or target.name or os.path.basename(target.engine) != "docker":
         return []
-    if named.project is None:
+    if target.project is None:
         found = f"{manager} runs a container without a name, whose processes cannot be found."
         return [report_slip(found, "Add --name to its docker run, and restart it.", is_grave=True)]
-    running = [one.name for one in members(named) if one.pid]
+    running = [member.name for member in list_compose_containers(target) if member.pid]
     found = f"{manager} runs several containers: {', '.join(running)}."
     do = "Set atlasdb_service_manager: docker, and name the service's container in atlasdb_service_unit."
     return [report_slip(found, do, is_grave=True)] if len(running) > 1 else []
 
 
-def stops_others_note(manager: str, others: set[Member], processes: Processes) -> list[Finding]:
-    """The slip of a ``manager`` whose stop ends ``others`` too. Without its store a service cannot even be put back."""
-    running = sorted(one for one in others if one.pid)
+def check_stop_spares_others(manager: str, others: set[ComposeContainer], processes: Processes) -> list[Finding]:
+    """Return a finding if stopping the ``manager`` also stops other containers: a refusal if one is a database.
+
+    Without its store a service cannot even be restored.
+    """
+    running = sorted(member for member in others if member.pid)
     if not running:
         return []
-    inside = (pid for one in running for pid in _members(one.name, one.pid, processes))
-    has_store = any(_STORE.match(" ".join(processes.command_line(pid))) for pid in inside)
-    found = f"Stopping {manager} also stops the container {', '.join(one.name for one in running)}"
+    inside = (pid for member in running for pid in _list_container_pids(member.name, member.pid, processes))
+    has_store = any(_DATABASE_COMMAND.match(" ".join(processes.command_line(pid))) for pid in inside)
+    found = f"Stopping {manager} also stops the container {', '.join(member.name for member in running)}"
     do = "Let the unit run and stop the service's container alone, or run compose up -d in a unit of Type=oneshot."
     return [report_slip(found + (", and with that a database." if has_store else "."), do, has_store)]
 
 
-def logs(client: Client, name: str, since: float | None) -> str:
-    """The end of what a container has printed, from the Unix time ``since``."""
-    return client.printed("logs", "--tail", "400", *(["--since", f"{since:.3f}"] if since else []), name)
+def read_container_log(client: ManagerCli, name: str, since: float | None) -> str:
+    """Return the end of what a container has printed, from the Unix time ``since``."""
+    return client.read_output("logs", "--tail", "400", *(["--since", f"{since:.3f}"] if since else []), name)
 
 
-def state_with_container(state: State, container: Named | None, processes: Processes) -> State:
-    """The ``state`` of a manager that runs only the client of a ``container``, with that container as the service."""
+def merge_container_state(state: State, container: ContainerTarget | None, processes: Processes) -> State:
+    """Return a manager's ``state`` with the processes and ports of the ``container`` whose client it runs."""
     if container is None:
         return state
     try:
-        found = members(container)
-        name = container.name or _only([one for one in found if one.pid] or found)
-        inner = inspect(container.client(), name, processes).state if name else None
+        found = list_compose_containers(container)
+        name = container.name or _get_name_if_single([member for member in found if member.pid] or found)
+        inner = inspect_container(container.get_engine_client(), name, processes).state if name else None
     except Refusal:  # the client has not made it yet, or has removed it
         inner = None
     if inner is None:
@@ -191,5 +202,5 @@ def state_with_container(state: State, container: Named | None, processes: Proce
     )
 
 
-def _only(found: list[Member]) -> str:
+def _get_name_if_single(found: list[ComposeContainer]) -> str:
     return found[0].name if len(found) == 1 else ""

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from ...findings import NOTE, REFUSAL, Finding
-from ...look import AfterStop, ManagerFacts, Sight
+from ...snapshot import ProcessSnapshot, ServiceManagerFacts, StopConsequences
 
 LOGGED = "Its manager has logged"
 
@@ -47,7 +47,7 @@ class State:
     pid_files: dict[str, int] = field(default_factory=dict)
     hints: dict[int, str] = field(default_factory=dict)
     published: dict[int, int] | None = None
-    facts: ManagerFacts = field(default_factory=ManagerFacts)
+    facts: ServiceManagerFacts = field(default_factory=ServiceManagerFacts)
     restarts: int | None = None
     ended: Ending | None = None
 
@@ -90,18 +90,18 @@ class Manager:
     start_leaves_a_monitor = False
     restarts_while_held = False
 
-    def recalling(self, facts: ManagerFacts) -> Manager:
+    def recalling(self, facts: ServiceManagerFacts) -> Manager:
         """The manager to use, given the ``facts`` of its state before the last hold; they are empty without one."""
         return self
 
-    def state(self, remembered: Sight | None) -> State:
+    def state(self, remembered: ProcessSnapshot | None) -> State:
         """The service's state. Raises Refusal probe-blind if it cannot be read.
 
         ``remembered`` is an earlier description of the service, or None.
         """
         raise NotImplementedError
 
-    def after_stop(self) -> AfterStop:
+    def after_stop(self) -> StopConsequences:
         """Predict the consequences of stopping the service."""
         return {"why_not_startable": None, "stops_along": []}
 

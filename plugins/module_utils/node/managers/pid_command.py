@@ -10,7 +10,7 @@ import os
 import re
 
 from ...findings import Finding
-from ...look import Sight
+from ...snapshot import ProcessSnapshot
 from ..processes.procfs import Processes
 from ..service import Service
 from .interface import Manager, State, report_slip
@@ -33,7 +33,7 @@ class PidCommand(Manager):
         self._pid_file = service.pid_file
         self._processes = processes
 
-    def state(self, remembered: Sight | None) -> State:
+    def state(self, remembered: ProcessSnapshot | None) -> State:
         return state_of([self._pid_file], os.path.dirname(self._pid_file), self._processes, remembered)
 
     def slips(self) -> list[Finding]:

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import os
 
-from ...look import Sight
 from ...refusal import Refusal
+from ...snapshot import ProcessSnapshot
 from ..processes.procfs import Process, Processes
 from .interface import State
 
@@ -17,7 +17,7 @@ from .interface import State
 _GRAIN_SECONDS = 2
 
 
-def state_of(paths: list[str], folder: str, processes: Processes, remembered: Sight | None) -> State:
+def state_of(paths: list[str], folder: str, processes: Processes, remembered: ProcessSnapshot | None) -> State:
     """The state according to these pid files. ``folder`` is used by the service and by hardly anything else."""
     main: dict[int, str] = {}
     words, written = [], {}
@@ -45,7 +45,7 @@ def state_of(paths: list[str], folder: str, processes: Processes, remembered: Si
     return State(said, set(main), set(), active=bool(main), coming=False, pid_files=written, hints=main)
 
 
-def _is_another(process: Process, written: int, remembered: Sight | None, path: str) -> bool:
+def _is_another(process: Process, written: int, remembered: ProcessSnapshot | None, path: str) -> bool:
     """Whether the pid file is unchanged since the last look, but a newer process has reused its pid."""
     if remembered is None or remembered["pid_files"].get(path) != written:
         return False

@@ -13,15 +13,15 @@ import shlex
 from dataclasses import replace
 
 from ...findings import Finding
-from ...look import AfterStop, ManagerFacts, Sight
 from ...refusal import Refusal
+from ...snapshot import ProcessSnapshot, ServiceManagerFacts, StopConsequences
 from ..commands import logind
 from ..files import disk
 from ..processes.procfs import Processes
 from ..service import Service
 from . import command_lines, engine
-from .client import Client
-from .command_lines import Named
+from .client import ManagerCli
+from .command_lines import ContainerTarget
 from .interface import LOGGED, Ending, Manager, State, ended_by, report_slip
 
 UNIT_FOLDER = "/etc/systemd/system"
@@ -57,7 +57,7 @@ class Systemd(Manager):
 
     start_ends = True
 
-    def __init__(self, service: Service, processes: Processes, container: str = "", asked_by: Client | None = None):
+    def __init__(self, service: Service, processes: Processes, container: str = "", asked_by: ManagerCli | None = None):
         if not _UNIT.fullmatch(service.unit):
             raise Refusal("probe-blind", f"{service.unit!r} is not a valid name of a systemd unit.", _NAME_IT)
         if service.unit.endswith(_OTHER_KINDS):
@@ -66,22 +66,22 @@ class Systemd(Manager):
         self._unit = service.unit if service.unit.endswith(".service") else service.unit + ".service"
         self._user = service.manager_user
         options = [*_OPTIONS, "--user"] if self._user else _OPTIONS
-        self._client = Client([*(service.manager_command or ["systemctl"]), *options], self._user)
+        self._client = ManagerCli([*(service.manager_command or ["systemctl"]), *options], self._user)
         account = self._client.account
         self._uid, self._gid = (account.pw_uid, account.pw_gid) if account else (os.geteuid(), os.getegid())
         self._processes = processes
         self._wanted, self._asked_by = container, asked_by
         self._failed = self._is_spent = False
-        self._before: ManagerFacts = {}
-        self.start = self._client.command("start", self._unit)
-        self.stop = self._client.command("stop", self._unit)
+        self._before: ServiceManagerFacts = {}
+        self.start = self._client.build_command("start", self._unit)
+        self.stop = self._client.build_command("stop", self._unit)
 
-    def recalling(self, facts: ManagerFacts) -> Manager:
+    def recalling(self, facts: ServiceManagerFacts) -> Manager:
         self._before = facts if facts.get("unit") == self._unit else {}
         self.starts_on_demand = self.restarts_while_held = bool(self._before.get("triggers"))
         # A timer may start the service at once, and systemd starts no socket of a service that runs.
         units = sorted([self._unit, *self._before.get("triggers", [])], key=lambda name: not name.endswith(".socket"))
-        self.start = self._client.command("start", *units)
+        self.start = self._client.build_command("start", *units)
         return self
 
     @property
@@ -90,7 +90,7 @@ class Systemd(Manager):
         folder = os.path.join(account.pw_dir, ".config/systemd/user") if account else UNIT_FOLDER
         return os.path.join(folder, f"{self._unit}.d", _DROP_IN)
 
-    def state(self, remembered: Sight | None) -> State:
+    def state(self, remembered: ProcessSnapshot | None) -> State:
         found = self._show()
         if found.get("LoadState") in ("not-found", "error", "bad-setting", None):
             said = f"systemd has no usable {self._unit}: LoadState={found.get('LoadState')}."
@@ -104,7 +104,7 @@ class Systemd(Manager):
         callers = {name for key in _PULLED_IN for name in _listed(found, key) if name.endswith(".service")}
         shown = [found, *(self._show("TriggeredBy", name) for name in sorted(callers))]
         triggers = [name for one in shown for name in self._triggers(one)]
-        self.stop = self._client.command("stop", *triggers, self._unit)
+        self.stop = self._client.build_command("stop", *triggers, self._unit)
         members = self._processes.in_cgroup(group) if group.strip("/") else set()
         state = State(
             words=f"{self._unit} is {found['ActiveState']} ({found['SubState']}), {found['LoadState']}",
@@ -117,39 +117,44 @@ class Systemd(Manager):
             restarts=int(found["NRestarts"]) if found.get("NRestarts", "").isdecimal() else None,
             ended=_ended(found),
         )
-        state = engine.state_with_container(state, self._container(found), self._processes)
+        state = engine.merge_container_state(state, self._container(found), self._processes)
         if not active and self._before.get("is_container"):
             state = replace(state, published=state.published or {})
-        facts: ManagerFacts = {"unit": self._unit, "user": self._user, "triggers": triggers, "container": self._wanted}
+        facts: ServiceManagerFacts = {
+            "unit": self._unit,
+            "user": self._user,
+            "triggers": triggers,
+            "container": self._wanted,
+        }
         self._is_spent = found["SubState"] == "exited" and state.published is not None and not state.main
         return replace(state, facts={**facts, "is_container": state.published is not None})
 
     def _triggers(self, found: dict[str, str]) -> list[str]:
         return [name for name in _listed(found, "TriggeredBy") if self._is_up(name)]
 
-    def _client_of(self, found: dict[str, str]) -> Named | None:
+    def _client_of(self, found: dict[str, str]) -> ContainerTarget | None:
         """What the unit runs by an engine's client. To follow a container's log is not yet to run it."""
-        running = command_lines.targets_of_service({int(found.get("MainPID", 0))} - {0}, self._processes)
+        running = command_lines.find_service_container({int(found.get("MainPID", 0))} - {0}, self._processes)
         named = running or next(reversed(self._commands(found, "ExecStart")), None)
         if named is None or named.action == command_lines.ENDS:
             return None
         around = [one.name for one in self._commands(found, *_AROUND)]
         is_its_own = named.action == command_lines.RUNS or named.name in around
-        return named._replace(asked_by=self._asked_by) if is_its_own else None
+        return named._replace(configured_client=self._asked_by) if is_its_own else None
 
-    def _commands(self, found: dict[str, str], *keys: str) -> list[Named]:
+    def _commands(self, found: dict[str, str], *keys: str) -> list[ContainerTarget]:
         """Those of the unit's commands under ``keys`` that are about containers."""
         folder = found.get("WorkingDirectory", "").lstrip("!-") or "/"
         variables = dict(one.split("=", 1) for one in _listed(found, "Environment") if "=" in one)
         lines = [line.split() for key in keys for line in _ARGUMENTS.findall(found.get(key, ""))]
-        named = filter(None, (command_lines.target_of_command(line, folder, variables) for line in lines))
-        return [one._replace(user=found.get("User") or self._user, asked_by=self._asked_by) for one in named]
+        named = filter(None, (command_lines.parse_container_command(line, folder, variables) for line in lines))
+        return [one._replace(user=found.get("User") or self._user, configured_client=self._asked_by) for one in named]
 
-    def _container(self, found: dict[str, str]) -> Named | None:
+    def _container(self, found: dict[str, str]) -> ContainerTarget | None:
         named = self._client_of(found)
         return named._replace(name=self._wanted, project=None) if named and named.project and self._wanted else named
 
-    def client(self) -> Named | None:
+    def client(self) -> ContainerTarget | None:
         """What the unit runs by an engine's client, if anything."""
         return self._client_of(self._show())
 
@@ -182,13 +187,19 @@ class Systemd(Manager):
         named = self._client_of(found) if found.get("ActiveState") == "active" else None
         if named is None:
             return []
-        if not self._wanted and (unclear := engine.unclear_manager_note(self._unit, named)):
+        if not self._wanted and (unclear := engine.check_container_identifiable(self._unit, named)):
             return unclear
-        own = [self._wanted] if self._wanted else engine.container_names(named)
-        stopped = {one for command in (named, *self._commands(found, *_AT_STOP)) for one in engine.members(command)}
-        return engine.stops_others_note(self._unit, {one for one in stopped if one.name not in own}, self._processes)
+        own = [self._wanted] if self._wanted else engine.list_container_names(named)
+        stopped = {
+            one
+            for command in (named, *self._commands(found, *_AT_STOP))
+            for one in engine.list_compose_containers(command)
+        }
+        return engine.check_stop_spares_others(
+            self._unit, {one for one in stopped if one.name not in own}, self._processes
+        )
 
-    def after_stop(self) -> AfterStop:
+    def after_stop(self) -> StopConsequences:
         # An older systemd omits the properties that it does not know.
         found = self._show(",".join(("LoadState", "CanStart", "Transient", *_STOP_ALONG, *_START_ALONG)))
         why_not = None
@@ -219,16 +230,16 @@ class Systemd(Manager):
         return found
 
     def _call(self, *arguments: str) -> str:
-        answer = self._client.ask(*arguments)
+        answer = self._client.run(*arguments)
         if answer.status:
             linger = f"Let that user's systemd run: loginctl enable-linger {self._user}."
             is_down = self._user and not os.path.isdir(f"/run/user/{self._uid}/systemd")
-            raise self._client.failure(arguments[0], answer, linger if is_down else None)
+            raise self._client.build_refusal(arguments[0], answer, linger if is_down else None)
         return answer.output
 
     def before_start(self) -> None:
         if self._is_spent:  # it stays active after its container has ended, so a start would do nothing
-            self.start = self._client.command("restart", self._unit)
+            self.start = self._client.build_command("restart", self._unit)
         if self._failed or self.starts_on_demand:
             # A unit may have reached its start limit. If the reset fails, the start reports the problem.
             with contextlib.suppress(Refusal):
@@ -239,13 +250,15 @@ class Systemd(Manager):
         # With --since, --lines gives the first lines in some versions.
         unit = [f"_SYSTEMD_USER_UNIT={self._unit}", f"_UID={self._uid}"] if self._user else ["--unit", self._unit]
         options = ["--no-pager", "--quiet", "--output=cat", *(begin or ["-n", "400"]), *unit]
-        logs = {LOGGED: Client(["journalctl"], "").printed(*options)}
+        logs = {LOGGED: ManagerCli(["journalctl"], "").read_output(*options)}
         with contextlib.suppress(Refusal):  # the journal is all that there is then
             found = self._show()
             # A client that has detached passes nothing on to the journal.
             if found.get("SubState") == "exited" and (named := self._container(found)):
-                for name in engine.container_names(named)[:1]:
-                    logs[f"The container {name} has printed"] = engine.logs(named.client(), name, since)
+                for name in engine.list_container_names(named)[:1]:
+                    logs[f"The container {name} has printed"] = engine.read_container_log(
+                        named.get_engine_client(), name, since
+                    )
         return logs
 
     def has_barrier(self, marker: str) -> bool:
@@ -266,7 +279,7 @@ class Systemd(Manager):
             return
         if self._user:
             # As that user, who must own it, and may have laid links into the home.
-            answer = Client(["mkdir"], self._user).ask("-p", folder)
+            answer = ManagerCli(["mkdir"], self._user).run("-p", folder)
             if answer.status:
                 raise Refusal("config-not-writable", f"{folder} cannot be made: {answer.words.strip()}.")
             return
@@ -287,7 +300,7 @@ class Systemd(Manager):
 def unit_of(pid: int, processes: Processes) -> tuple[str, str] | None:
     """The service unit of a process, and the user whose systemd has it: empty for the system's."""
     found = next(filter(None, map(_GROUP.search, processes.cgroups(pid))), None)
-    return (found[2], logind.user_name(int(found[1])) if found[1] else "") if found else None
+    return (found[2], logind.get_user_name(int(found[1])) if found[1] else "") if found else None
 
 
 def _ended(found: dict[str, str]) -> Ending | None:

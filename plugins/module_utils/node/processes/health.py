@@ -15,7 +15,7 @@ import time
 from typing import NamedTuple
 from urllib.parse import SplitResult, unquote, urljoin, urlsplit, urlunsplit
 
-from ...look import HealthAnswer
+from ...snapshot import HealthCheckResult
 
 LOOPBACK = ("localhost", "127.0.0.1", "::1")
 _LEADER_SECONDS = 5
@@ -48,7 +48,7 @@ class Health:
         self._url, self._ca_path, self._timeout = url, ca_path, timeout
         self._headers = {**(headers or {}), **(_basic(login) if login else {})}
         self._refused_at: list[float] = []
-        self._refusal: HealthAnswer = {}
+        self._refusal: HealthCheckResult = {}
 
     def _may_send_login(self, is_last: bool, was_accepted: bool) -> bool:
         """Return whether to ask again. A third refusal of a wrong password would lock many an account.
@@ -61,7 +61,7 @@ class Health:
             return refusals < 2 + was_accepted
         return was_accepted and refusals == 1 and time.monotonic() >= self._refused_at[0] + _PAUSE_SECONDS
 
-    def ask(self, is_last: bool = False, was_accepted: bool = False) -> HealthAnswer:
+    def ask(self, is_last: bool = False, was_accepted: bool = False) -> HealthCheckResult:
         """``ok``, only with status 200; a ``detail`` without any login or query; the ``status``, if one was given.
 
         ``is_last``: the caller gives up after this answer. ``was_accepted``: the service has accepted the login before.
@@ -84,7 +84,7 @@ class Health:
             return {"ok": False, "detail": f"{_shown(parts)}: {said}", "timeout": self._timeout}
         if status in _REFUSED:
             said += ": it refuses the login" if headers else ": it may want a login"
-        answer: HealthAnswer = {"ok": status == 200, "detail": f"{_shown(parts)}: {said}"}
+        answer: HealthCheckResult = {"ok": status == 200, "detail": f"{_shown(parts)}: {said}"}
         if status:
             answer["status"] = status
         if status in _REFUSED and headers:

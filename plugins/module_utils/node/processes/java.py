@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Read the names of the options of a node's Java processes.
+"""Reads the names of the system properties (-D options) of a node's Java processes.
 
 These options may override where the configuration file puts the timestamps. Only names leave the node: a value may be a
 password.
@@ -15,7 +15,7 @@ import shlex
 
 from .procfs import Processes
 
-ELSEWHERE = {
+REDIRECTING_OPTIONS = {
     "hikaricp.configurationFile": "search_path",
     "jdk.net.hosts.file": "hosts",
     "socksProxyHost": "hosts",
@@ -29,53 +29,63 @@ is the prefix of several options.
 
 # In Dropwizard, `dw.PATH` overrides the file's value at PATH; a service may use another prefix. The excluded blocks are
 # Dropwizard's own, and none contains AtlasDB.
-_MATTERING = re.compile(
+_RELEVANT_OPTION = re.compile(
     r"dw\.(?!(?:server|logging|metrics|admin|health)\b)|.*\b(?:keyValueService|timelockRuntime)\b|"
-    + "|".join(re.escape(name) + r"\b" for name in ELSEWHERE),
+    + "|".join(re.escape(name) + r"\b" for name in REDIRECTING_OPTIONS),
     re.DOTALL,
 )
-VARIABLES = ("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS")
-_FILE = re.compile(r"(@|-XX:VMOptionsFile=)(.+)", re.DOTALL)
+OPTION_VARIABLES = ("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS")
+_OPTIONS_FILE = re.compile(r"(@|-XX:VMOptionsFile=)(.+)", re.DOTALL)
 
 
-def java_options(processes: Processes, pids: list[int]) -> list[str]:
-    """The names of the relevant options of ``pids``, from command lines, environments and the files that these name."""
-    return sorted({name for pid in pids for name in _options_of(processes, pid) if _MATTERING.match(name)})
+def list_override_options(processes: Processes, pids: list[int]) -> list[str]:
+    """Return the names of the processes' Java -D options that may override AtlasDB's configuration or redirect it.
+
+    They are read from command lines, environments and the files that these name.
+    """
+    return sorted(
+        {name for pid in pids for name in _read_property_names(processes, pid) if _RELEVANT_OPTION.match(name)}
+    )
 
 
-def options_in(text: str) -> list[str]:
-    """The names of the relevant options in a command line, which may be a shell's."""
-    return sorted(set(filter(_MATTERING.match, re.findall(r"""(?<![\w-])-D([^\s="']+)""", text))))
+def parse_override_options(text: str) -> list[str]:
+    """Return the names of a command line's Java -D options that may override AtlasDB's configuration or redirect it.
+
+    The command line may be a shell's.
+    """
+    return sorted(set(filter(_RELEVANT_OPTION.match, re.findall(r"""(?<![\w-])-D([^\s="']+)""", text))))
 
 
-DETOUR = re.compile(r"(https?\.p|socksP)roxyHost|java\.net\.useSystemProxies|jdk\.net\.hosts\.file|sun\.net\.spi\.")
+ROUTING_OPTION = re.compile(
+    r"(https?\.p|socksP)roxyHost|java\.net\.useSystemProxies|jdk\.net\.hosts\.file|sun\.net\.spi\."
+)
 
 
-def routing_options(processes: Processes, pids: list[int]) -> list[str]:
-    """The names of the options by which ``pids`` may take another route to a server than other programs do."""
-    return sorted({name for pid in pids for name in _options_of(processes, pid) if DETOUR.match(name)})
+def list_routing_options(processes: Processes, pids: list[int]) -> list[str]:
+    """Return the names of the processes' Java options that set a proxy or change how host names are resolved."""
+    return sorted({name for pid in pids for name in _read_property_names(processes, pid) if ROUTING_OPTION.match(name)})
 
 
-def _options_of(processes: Processes, pid: int) -> set[str]:
+def _read_property_names(processes: Processes, pid: int) -> set[str]:
     environment = processes.environment(pid)
     words = processes.command_line(pid)
-    for variable in VARIABLES:
-        words += _split(environment.get(variable, ""))
+    for variable in OPTION_VARIABLES:
+        words += _split_options(environment.get(variable, ""))
     files = set()
     for word in words:  # the loop appends the options from each file
-        named = _FILE.match(word)
+        named = _OPTIONS_FILE.match(word)
         if named and named[2] not in files:
             files.add(named[2])
-            words += _split(processes.text_for(pid, named[2]), of_launcher=named[1] == "@")
+            words += _split_options(processes.text_for(pid, named[2]), is_argfile=named[1] == "@")
     return {word[2:].partition("=")[0] for word in words if word.startswith("-D")}
 
 
-def _split(text: str, of_launcher: bool = False) -> list[str]:
-    """The single options in ``text``. Only the files of Java's launcher have comments, and escapes within quotes."""
+def _split_options(text: str, is_argfile: bool = False) -> list[str]:
+    """Split ``text`` into single Java options. Only the launcher's @-files have comments, and escapes in quotes."""
     lexer = shlex.shlex(text, posix=True, punctuation_chars=False)
     lexer.whitespace_split = True
-    lexer.commenters = "#" if of_launcher else ""
-    lexer.escape = "\\" if of_launcher else ""
+    lexer.commenters = "#" if is_argfile else ""
+    lexer.escape = "\\" if is_argfile else ""
     lexer.escapedquotes = "\"'"
     try:
         return list(lexer)

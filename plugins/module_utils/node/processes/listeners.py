@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The processes that serve on a host's ports, and the connections that they have opened themselves."""
+"""Finds the processes that serve on a host's ports, and the outgoing connections that they have opened."""
 
 from __future__ import annotations
 
@@ -13,16 +13,18 @@ from ...refusal import Refusal
 from .procfs import Processes
 from .sockets import Sockets, Table, Waiting, look
 
-_POSTGRES = ("postgres:", "postmaster")
-"""How the names of a server's processes begin."""
+_POSTGRES_NAME_PREFIXES = ("postgres:", "postmaster")
+"""How the names of a PostgreSQL server's processes begin."""
 
-_INIT = 1
-"""With socket units, systemd holds the listeners of many servers, and serves none of them."""
+_INIT_PID = 1
+"""The pid of systemd, which with socket units holds the listeners of many servers, and serves none of them."""
 
 
-class Server(NamedTuple):
-    """One process. ``onward`` are the local ends of the connections that it has opened. Only one that runs
-    ``beside_postgres`` can have others, by a local socket.
+class ServerProcess(NamedTuple):
+    """A process that serves on TCP ports, such as a pooler or a proxy, with its outgoing connections.
+
+    ``onward`` are the local ends of those connections. Only a process that runs ``beside_postgres`` can have others, by
+    a local socket.
     """
 
     program: str
@@ -31,27 +33,34 @@ class Server(NamedTuple):
     beside_postgres: bool
 
 
-def probe_with_servers(sockets: Sockets, ports: list[int], waiting: Waiting) -> tuple[dict[str, object], float]:
-    """As sockets.look, with the ``servers`` on ``ports``, and with the sockets on all the ports that these serve."""
-    _seen, looked_at = look(sockets, ports, waiting)
-    found = servers(Processes(), sockets.table(), ports)
-    wider = sorted({*ports}.union(*(one.ports for one in found))) if ports else []
-    seen, _later = look(sockets, wider, Waiting(0.0, [], []))
-    return {**seen, "servers": [one._asdict() for one in found]}, looked_at
+def inspect_sockets_and_servers(
+    sockets: Sockets, ports: list[int], waiting: Waiting
+) -> tuple[dict[str, object], float]:
+    """Return the processes that serve on ``ports``, the sockets on all of their ports, and the time of the reading.
+
+    It waits and returns as ``sockets.look`` does, and adds the key ``servers``.
+    """
+    _first, read_at = look(sockets, ports, waiting)
+    found = find_server_processes(Processes(), sockets.table(), ports)
+    wider = sorted({*ports}.union(*(server.ports for server in found))) if ports else []
+    snapshot, _later = look(sockets, wider, Waiting(0.0, [], []))
+    return {**snapshot, "servers": [server._asdict() for server in found]}, read_at
 
 
-def servers(processes: Processes, table: Table, ports: list[int]) -> list[Server]:
-    """The processes that serve on one of ``ports``, or on any port if there are none, as far as the login sees them.
+def find_server_processes(processes: Processes, table: Table, ports: list[int]) -> list[ServerProcess]:
+    """Return the processes that serve on one of ``ports``, or on any if it is empty, as far as the login sees them.
 
     After a reload, a proxy's old process keeps its clients and listens no more. It still counts.
     """
-    served = {one.inode: one.port for one in table.listening}
+    served = {socket.inode: socket.port for socket in table.listening}
     listeners = set(served)
-    served.update({one.inode: one.port for one in table.incoming(list(set(served.values())))})
-    outgoing = {one.inode: one.local for one in table.outgoing()}
-    beside_postgres = any(os.path.basename(processes.program(pid)).startswith(_POSTGRES) for pid in processes.pids())
+    served.update({socket.inode: socket.port for socket in table.incoming(list(set(served.values())))})
+    outgoing = {socket.inode: socket.local for socket in table.outgoing()}
+    beside_postgres = any(
+        os.path.basename(processes.program(pid)).startswith(_POSTGRES_NAME_PREFIXES) for pid in processes.pids()
+    )
     found = []
-    for pid in sorted(set(processes.pids()) - {_INIT}):
+    for pid in sorted(set(processes.pids()) - {_INIT_PID}):
         try:
             inodes = processes.sockets(pid)
         except Refusal:
@@ -59,5 +68,5 @@ def servers(processes: Processes, table: Table, ports: list[int]) -> list[Server
         own = {served[inode] for inode in inodes if inode in served}
         onward = sorted(outgoing[inode] for inode in inodes if inode in outgoing)
         if own and (not ports or own & set(ports)) and (onward or inodes & listeners):
-            found.append(Server(os.path.basename(processes.program(pid)), sorted(own), onward, beside_postgres))
+            found.append(ServerProcess(os.path.basename(processes.program(pid)), sorted(own), onward, beside_postgres))
     return found

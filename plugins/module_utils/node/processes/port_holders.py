@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The processes that listen on a port of a service, and are not among its processes."""
+"""Describes, for messages, the foreign processes that listen on a port of a service."""
 
 from __future__ import annotations
 
@@ -11,29 +11,34 @@ import re
 from collections.abc import Iterable
 
 from ... import masking
-from ...look import PortHolder
 from ...printable import printable
 from ...refusal import Refusal
+from ...snapshot import PortHolder
 from .procfs import Processes
 
-_COMMAND_LENGTH = 100
-_BY_ITS_PLACE = re.compile(r"(?<!\S)(-[apPw] ?(?!\d{1,5}(?!\S))|[\w.-]+:(?!//|[\d.:]+(?!\S)))\S+")
-"""What may be a password in a command, although no word says so: ``-p VALUE`` and ``LOGIN:VALUE``, but not a port."""
+_MAX_COMMAND_LENGTH = 100
+_POSSIBLE_PASSWORD = re.compile(r"(?<!\S)(-[apPw] ?(?!\d{1,5}(?!\S))|[\w.-]+:(?!//|[\d.:]+(?!\S)))\S+")
+"""An argument that may be a password without being labelled so: ``-p VALUE`` or ``LOGIN:VALUE``, but not a port."""
 
 
-def command_of(processes: Processes, pid: int) -> str:
-    """The process's command for a message: short, and without secrets."""
+def describe_command(processes: Processes, pid: int) -> str:
+    """Return a process's command line for a message: shortened, and with secrets masked."""
     secrets: set[str] = set()
     with contextlib.suppress(Refusal):  # it is another user's
-        secrets = masking.secrets_in_environment(processes.environment(pid))
+        secrets = masking.find_environment_secrets(processes.environment(pid))
     program, *arguments = processes.command_line(pid) or [""]
     words = " ".join([program.rpartition("/")[2], *arguments]).split()
-    text = printable(_BY_ITS_PLACE.sub(rf"\1{masking.MASK}", masking.hide_secrets(" ".join(words), secrets)))
-    return text if len(text) <= _COMMAND_LENGTH else f"{text[: _COMMAND_LENGTH - 3]}..."
+    text = printable(_POSSIBLE_PASSWORD.sub(rf"\1{masking.MASK}", masking.hide_secrets(" ".join(words), secrets)))
+    return text if len(text) <= _MAX_COMMAND_LENGTH else f"{text[: _MAX_COMMAND_LENGTH - 3]}..."
 
 
-def describe_holders(holders: Iterable[PortHolder]) -> str:
-    """As in ``process 7 (nc -l 8080) has its port 8080``. The first holder of a port stands for its workers."""
-    first = {one["port"]: one for one in sorted(holders, key=lambda one: -one["pid"])}
-    said = (f"process {one['pid']} ({one['command']}) has its port {port}" for port, one in sorted(first.items()))
-    return ", and ".join(said)
+def describe_port_holders(holders: Iterable[PortHolder]) -> str:
+    """Describe which processes occupy the service's ports, as in ``process 7 (nc -l 8080) has its port 8080``.
+
+    The first holder of a port stands for its workers.
+    """
+    first = {holder["port"]: holder for holder in sorted(holders, key=lambda holder: -holder["pid"])}
+    phrases = (
+        f"process {holder['pid']} ({holder['command']}) has its port {port}" for port, holder in sorted(first.items())
+    )
+    return ", and ".join(phrases)

@@ -15,18 +15,18 @@ from urllib.parse import urlsplit
 
 from ...addresses import Endpoints
 from ...findings import FindingData
-from ...look import HealthAnswer, Pid, PortHolder, Sight
 from ...refusal import Refusal
-from ..files.config_in_use import why_unread
-from ..files.file_view import FileView
+from ...snapshot import HealthCheckResult, PortHolder, ProcessOrPod, ProcessSnapshot
+from ..files.config_in_use import check_hold_is_visible
+from ..files.file_view import ProcessFileView
 from ..managers.interface import Manager, State
 from ..service import Service
 from . import linux_namespaces
-from .ownership import Ownership, Verdict
-from .port_holders import command_of
+from .conntrack import read_nat_translations
+from .ownership import OwnershipJudge, OwnershipVerdict
+from .port_holders import describe_command
 from .procfs import GRAIN_SECONDS, Process, Processes, descendants
 from .sockets import Socket, Sockets, Table
-from .translation import translations
 
 _NAME_THE_SERVICE = (
     "Let atlasdb_pid_file name a file with the host's number of the service's own process, and set"
@@ -50,7 +50,7 @@ class Look:
     processes: list[Process]
     ports: list[int]
     read_table: Callable[[], Table]
-    ownership: Ownership
+    ownership: OwnershipJudge
     vouched: set[int]
 
     @property
@@ -58,9 +58,9 @@ class Look:
         return self.read_table()
 
     @functools.cached_property
-    def verdict(self) -> Verdict:
+    def verdict(self) -> OwnershipVerdict:
         """The verdict on the processes that only a pid file names."""
-        return self.ownership.judge(set(self.state.hints) - self.vouched)
+        return self.ownership.classify_pids(set(self.state.hints) - self.vouched)
 
     @property
     def main(self) -> int | None:
@@ -86,7 +86,7 @@ class Probe:
 
     def __init__(
         self, service: Service, paths: list[str], manager: Manager, processes: Processes, sockets: Sockets,
-        before: Sight,
+        before: ProcessSnapshot,
     ):  # fmt: skip
         """``paths``: the configuration file, and the runtime file if there is one. ``before``: what ``describe`` gave
         at the last hold; empty if there was none.
@@ -99,7 +99,7 @@ class Probe:
         self._processes = processes
         self._sockets = sockets
 
-    def look(self, remembered: Sight | None) -> Look:
+    def look(self, remembered: ProcessSnapshot | None) -> Look:
         """Find the manager's processes, the remembered ones, those just like them, and all their descendants.
 
         Raises Refusal probe-blind if it cannot look.
@@ -109,8 +109,8 @@ class Probe:
         everything = self._processes.all()
         read_table = functools.lru_cache(maxsize=None)(self._sockets.table)
         before = remembered or self._before
-        ownership = Ownership(self._service.ports, self._paths[0], self._processes, everything, read_table, before)
-        never = {pid for pid in state.hints if ownership.why_never(pid)}
+        ownership = OwnershipJudge(self._service.ports, self._paths[0], self._processes, everything, read_table, before)
+        never = {pid for pid in state.hints if ownership.find_exclusion_reason(pid)}
         if never:
             left = state.main - never
             state = replace(state, main=left, active=bool(left | state.others))
@@ -122,40 +122,48 @@ class Probe:
         if remembered is not None:
             roots |= self._recalled(remembered, everything, ownership)
             vouched |= self._remembered(remembered, everything) & set(remembered.get("proved", []))
-        found = descendants(roots - ownership.login, everything) - ownership.login
+        found = descendants(roots - ownership.self_and_ancestors, everything) - ownership.self_and_ancestors
         processes = [everything[pid] for pid in sorted(found)]
         ports = [] if self._has_own_network(state, found, remembered) else self._service.ports
         return Look(state, processes, ports, read_table, ownership, descendants(vouched, everything))
 
-    def _has_own_network(self, state: State, pids: set[int], remembered: Sight | None) -> bool:
+    def _has_own_network(self, state: State, pids: set[int], remembered: ProcessSnapshot | None) -> bool:
         if state.main & pids:
             return all(self._processes.is_apart(pid, "net") for pid in state.main & pids)
         return remembered.get("own_network", False) if remembered else state.published is not None
 
-    def _recalled(self, remembered: Sight, everything: dict[int, Process], ownership: Ownership) -> set[int]:
+    def _recalled(
+        self, remembered: ProcessSnapshot, everything: dict[int, Process], ownership: OwnershipJudge
+    ) -> set[int]:
         """The remembered processes, and those just like them.
 
         Releases up to 0.2.0 remembered whatever a pid file named, so each of theirs needs some evidence now.
         """
         found = self._remembered(remembered, everything) | self._alike(remembered, everything)
-        possible = {pid for pid in found if not ownership.why_never(pid)}
+        possible = {pid for pid in found if not ownership.find_exclusion_reason(pid)}
         if "proved" in remembered:
             return possible
         was_misled = possible != found
-        return {pid for pid in possible if ownership.bears(pid) or (not was_misled and ownership.may_bear(pid))}
+        return {
+            pid
+            for pid in possible
+            if ownership.has_port_or_config(pid) or (not was_misled and ownership.has_weak_evidence(pid))
+        }
 
-    def proved(self, look: Look, planned: list[Pid] | None = None) -> list[Process]:
+    def proved(self, look: Look, planned: list[ProcessOrPod] | None = None) -> list[Process]:
         """The processes that are proved to be the service's own. No other may get a signal.
 
         ``planned``: the ``pids`` that the plan has seen, and has compared with the sessions at the store.
         """
         ownership = look.ownership
-        unnamed = {pid for pid in set(look.pids) - look.vouched - set(look.state.hints) if ownership.bears(pid)}
+        unnamed = {
+            pid for pid in set(look.pids) - look.vouched - set(look.state.hints) if ownership.has_port_or_config(pid)
+        }
         confirmed = look.verdict.likely & _among(look.processes, planned or [])
-        own = look.vouched | look.verdict.proved | confirmed | ownership.judge(unnamed).proved
-        return [one for one in look.processes if one.pid in own and not ownership.why_never(one.pid)]
+        own = look.vouched | look.verdict.proved | confirmed | ownership.classify_pids(unnamed).proved
+        return [one for one in look.processes if one.pid in own and not ownership.find_exclusion_reason(one.pid)]
 
-    def doubt(self, look: Look, planned: list[Pid] | None = None) -> Refusal | None:
+    def doubt(self, look: Look, planned: list[ProcessOrPod] | None = None) -> Refusal | None:
         """Why the service must not be stopped: the stop could hit another process, or a start would miss the hold.
 
         ``planned`` as in ``proved``.
@@ -167,32 +175,32 @@ class Probe:
         if look.main is None:
             return None
         readers = [look.main]
-        if not FileView(self._processes, look.main).is_apart:
+        if not ProcessFileView(self._processes, look.main).is_isolated:
             # It may be a wrapper, which has given its child other mounts.
             connections = {found.inode for table in self._tables(look) for found in table.outgoing()}
             readers = [pid for pid in look.pids if self._processes.sockets(pid) & connections] or readers
         for path in self._paths:
-            refusals = [why_unread(self._processes, pid, set(look.pids), path) for pid in readers]
+            refusals = [check_hold_is_visible(self._processes, pid, set(look.pids), path) for pid in readers]
             # A process that has ended meanwhile, as a held one does, sees no file at all.
             if all(refusals) and all(map(self._processes.working_folder, readers)):
                 return refusals[0]
         return None
 
-    def stranger(self, look: Look, planned: list[Pid] | None = None) -> Refusal | None:
+    def stranger(self, look: Look, planned: list[ProcessOrPod] | None = None) -> Refusal | None:
         """Why the stop command could hit another process than the service's. ``planned`` as in ``proved``."""
-        if look.vouched & look.ownership.login:
+        if look.vouched & look.ownership.self_and_ancestors:
             found = (
                 "Stopping the service would also end Ansible's own login. The service manager says:"
                 f" {look.state.words}."
             )
             return Refusal("probe-blind", found, "Correct atlasdb_service_unit: it has to name the service alone.")
-        strangers = dict(look.verdict.strangers)
+        strangers = dict(look.verdict.foreign)
         # If what the plan has seen is gone, the service was restarted since.
         if planned and _among(filter(None, (self._processes.get(one["pid"]) for one in planned)), planned):
             new = (look.verdict.likely & set(look.state.hints)) - _among(look.processes, planned)
             strangers.update(dict.fromkeys(new, "the plan has not seen"))
         said = [
-            f"{look.state.hints[pid]} names {look.ownership.name(pid)}, which {why}."
+            f"{look.state.hints[pid]} names {look.ownership.describe_process(pid)}, which {why}."
             for pid, why in sorted(strangers.items())
             if self._processes.get(pid)
         ]
@@ -200,14 +208,14 @@ class Probe:
 
     def port_holders(self, look: Look) -> list[PortHolder]:
         """Who has those ports of the service that it does not listen on itself, as far as this login sees."""
-        own, is_stranger = self._own(look), look.ownership.is_stranger
+        own, is_stranger = self._own(look), look.ownership.is_foreign_process
         # The engine's own process has the published ports of a container that runs.
         ports = {*look.ports, *(() if look.running else look.state.published or ())}
         taken = ports - {found.port for found in look.table.listening if found.inode in own}
         return [
-            PortHolder(port=port, pid=pid, command=command_of(self._processes, pid), is_stranger=is_stranger(pid))
+            PortHolder(port=port, pid=pid, command=describe_command(self._processes, pid), is_stranger=is_stranger(pid))
             for port in sorted(taken)
-            for pid in look.ownership.listeners(port)
+            for pid in look.ownership.find_listener_pids(port)
             if pid not in look.pids
         ]
 
@@ -236,12 +244,12 @@ class Probe:
         """The pids that a signal has stopped. They exit only when resumed or killed."""
         return [pid for pid in look.pids if self._processes.is_suspended(pid)]
 
-    def of_before(self, processes: list[Process], remembered: Sight) -> list[Process]:
+    def of_before(self, processes: list[Process], remembered: ProcessSnapshot) -> list[Process]:
         """Those of ``processes`` that were there when ``remembered`` was seen."""
         known = self._remembered(remembered, {process.pid: process for process in processes})
         return [process for process in processes if process.pid in known]
 
-    def is_restarted(self, look: Look, remembered: Sight) -> bool:
+    def is_restarted(self, look: Look, remembered: ProcessSnapshot) -> bool:
         """Whether the service runs, and none of its processes was there when ``remembered`` was seen.
 
         What a unit runs to clean up after its main process is no restart, and nor is a stranger in a pid file.
@@ -249,18 +257,18 @@ class Probe:
         is_service = look.running and (look.main is not None or not look.state.others)
         if not is_service or self.of_before(look.processes, remembered):
             return False
-        return not any(map(self._processes.get, look.verdict.strangers))
+        return not any(map(self._processes.get, look.verdict.foreign))
 
-    def _remembered(self, remembered: Sight, everything: dict[int, Process]) -> set[int]:
+    def _remembered(self, remembered: ProcessSnapshot, everything: dict[int, Process]) -> set[int]:
         if remembered["boot_id"] != self._processes.boot_id():
             return set()
         return _among(everything.values(), remembered["pids"])
 
-    def _alike(self, remembered: Sight, everything: dict[int, Process]) -> set[int]:
+    def _alike(self, remembered: ProcessSnapshot, everything: dict[int, Process]) -> set[int]:
         likes = set(remembered["likes"])
         return {pid for pid in everything if self._processes.likeness(pid) in likes} if likes else set()
 
-    def sight(self, look: Look) -> Sight:
+    def sight(self, look: Look) -> ProcessSnapshot:
         """The processes and sockets of a look, as JSON data."""
         tables, own = self._tables(look), self._own(look)
         listening = self._listening_of(look, tables, own)
@@ -274,7 +282,7 @@ class Probe:
             "sockets": [{"local": found.local, "remote": found.remote} for found in _established(look, tables, own)],
         }
 
-    def describe(self, look: Look, planned: list[Pid] | None = None) -> Sight:
+    def describe(self, look: Look, planned: list[ProcessOrPod] | None = None) -> ProcessSnapshot:
         """The result of ``sight``, and all else that a hold remembers."""
         tables, own, main = self._tables(look), self._own(look), look.main
         proved = [process.pid for process in self.proved(look, planned)]
@@ -290,11 +298,13 @@ class Probe:
             "proved": proved,
             "commands": sorted({self._processes.command(pid) for pid in look.state.main & set(proved)} - {None}),
             "own_network": self._has_own_network(look.state, set(look.pids), None),
-            "own_root": FileView(self._processes, main).has_own_root if main else look.state.published is not None,
+            "own_root": ProcessFileView(self._processes, main).has_own_root
+            if main
+            else look.state.published is not None,
             "manager": look.state.facts,
         }
 
-    def health(self, look: Look, is_last: bool = False, was_accepted: bool = False) -> HealthAnswer | None:
+    def health(self, look: Look, is_last: bool = False, was_accepted: bool = False) -> HealthCheckResult | None:
         """The answer of the health URL; None without one. A port that only the service's network has is asked there.
 
         The other arguments are those of ``Health.ask``.
@@ -318,13 +328,13 @@ class Probe:
                 port = port_of(parts)
                 is_inner = port in {found.port for found in inside} - set(look.state.published or {})
                 if is_inner and parts.hostname in LOOPBACK:
-                    with linux_namespaces.network_of(look.main):
+                    with linux_namespaces.enter_network_temporarily(look.main):
                         return self._health.ask(is_last, was_accepted)
         return self._health.ask(is_last, was_accepted)
 
     def objections(self, look: Look) -> list[FindingData]:
         """What speaks against a stop and a start."""
-        return [finding.as_objection() for finding in (self.doubt(look), *self._manager.slips()) if finding]
+        return [finding.as_objection_entry() for finding in (self.doubt(look), *self._manager.slips()) if finding]
 
     def connected(self, endpoints: Endpoints) -> list[str]:
         """The remote end of each connection to ``endpoints`` in our network namespace, from any process."""
@@ -356,7 +366,9 @@ class Probe:
 
         Containers of other services may have the same arguments in the same folder.
         """
-        main = {pid for pid in look.state.main & set(look.pids) if not FileView(self._processes, pid).has_own_root}
+        main = {
+            pid for pid in look.state.main & set(look.pids) if not ProcessFileView(self._processes, pid).has_own_root
+        }
         folders = set(map(self._processes.working_folder, main))
         likes = {self._processes.likeness(pid) for pid in main} - {None}
         others = set(self._processes.pids()) - set(look.pids) if likes else set()
@@ -364,7 +376,7 @@ class Probe:
         return sorted(likes - set(map(self._processes.likeness, beside)))
 
 
-def _among(processes: Iterable[Process], seen: list[Pid]) -> set[int]:
+def _among(processes: Iterable[Process], seen: list[ProcessOrPod]) -> set[int]:
     """The pids of those ``processes`` that are among the ``pids`` of an earlier sight."""
     known = {(one["pid"], one["start"]) for one in seen}
     return {process.pid for process in processes if (process.pid, process.start) in known}
@@ -372,6 +384,6 @@ def _among(processes: Iterable[Process], seen: list[Pid]) -> set[int]:
 
 def _established(look: Look, tables: list[Table], inodes: set[int]) -> list[Socket]:
     found = {socket for table in tables for socket in table.established if socket.inode in inodes}
-    seen_as = translations() if found - set(look.table.established) else {}
+    seen_as = read_nat_translations() if found - set(look.table.established) else {}
     found = {replace(socket, local=seen_as.get((socket.local, socket.remote), socket.local)) for socket in found}
     return sorted(found, key=lambda socket: (socket.remote, socket.local))

@@ -15,8 +15,8 @@ import re
 import time
 from dataclasses import dataclass
 
-from ...look import User
 from ...refusal import Refusal
+from ...snapshot import ProcessUser
 from ..commands import logind
 from ..files import disk
 
@@ -50,7 +50,7 @@ class Processes:
         mounts = [line.split() for line in self._text("self/mounts").splitlines()]
         options = next((mount[3] for mount in reversed(mounts) if mount[1] == self._root), "")
         hides, group = (re.search(rf"\b{name}=(\w+)", options) for name in ("hidepid", "gid"))
-        user = logind.user_name(os.geteuid())
+        user = logind.get_user_name(os.geteuid())
         found = f"The task runs as {user}, who sees no process of other users: /proc is mounted with"
         spared = f"add {user} to the group {group[1]}" if group else f"mount /proc with gid= and a group of {user}"
         do = f"Run the task as root (ansible_become: true, and no other ansible_become_user), or {spared}."
@@ -156,7 +156,7 @@ class Processes:
         """The first argument; the others may hold secrets."""
         return (self.command_line(pid) or [""])[0]
 
-    def user(self, pid: int) -> User | None:
+    def user(self, pid: int) -> ProcessUser | None:
         """The numeric ``uid``, ``gid`` and ``groups`` of a process; None if it has ended."""
         found = dict(line.split(":", 1) for line in self._text(f"{pid}/status").splitlines())
         if not found:

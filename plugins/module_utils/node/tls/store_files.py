@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The files in which a client looks for its trust store and its key store."""
+"""Access to the files of a client's trust store and key store: the interface, and its implementation on a node."""
 
 from __future__ import annotations
 
@@ -12,23 +12,23 @@ from abc import ABC, abstractmethod
 from typing import ContextManager
 
 from ...refusal import Refusal
-from ..commands.as_service import Place
+from ..commands.as_service import ExecutionContext
 from ..files import disk
 
 
-class Unseen(Exception):
-    """Nobody has seen what a file holds. The text says what is therefore not checked."""
+class FileContentUnknown(Exception):
+    """The content of a trust store's or key store's file is not known. The text says what is therefore not checked."""
 
 
-class StoreFiles(ABC):
-    """As the service sees them."""
+class TlsStoreFiles(ABC):
+    """Read access to the files of a trust store and a key store, as the service sees them."""
 
-    where: str
-    """Where a person changes them, as words of an advice."""
-    largest: int
-    """No more bytes of a file are read."""
-    knows_folder = False
-    """Whether a relative path means what it means to the service."""
+    location_phrase: str
+    """The phrase for an advice that says where a person changes the files, such as "on the node"."""
+    max_file_bytes: int
+    """The most bytes that are read of a file."""
+    knows_working_folder = False
+    """Whether the service's working directory is known, so that a relative path resolves as it does there."""
     user: int | None = None
     """The service's user, if the files are read with its rights."""
 
@@ -39,26 +39,26 @@ class StoreFiles(ABC):
     def is_folder(self, path: str) -> bool: ...
 
     @abstractmethod
-    def names(self, folder: str) -> list[str]:
-        """Raises OSError."""
+    def list_folder(self, folder: str) -> list[str]:
+        """Return the names of the entries in ``folder``. Raises OSError."""
 
     @abstractmethod
-    def content(self, path: str) -> bytes | None:
-        """None if there is no such file. Raises OSError or Unseen."""
+    def read_file(self, path: str) -> bytes | None:
+        """Return a file's bytes; None if there is no such file. Raises OSError or FileContentUnknown."""
 
     @abstractmethod
-    def for_a_program(self, path: str) -> ContextManager[str]:
-        """A path at which another program can read that file during the block."""
+    def provide_real_path(self, path: str) -> ContextManager[str]:
+        """Provide, for the ``with`` block, a path at which another program such as openssl can read the file."""
 
 
-class OnDisk(StoreFiles):
-    """Those of a process that has entered the service's ``place``."""
+class LocalTlsStoreFiles(TlsStoreFiles):
+    """The trust store's and key store's files on a node's disk, read by a process that runs as the service."""
 
-    where, largest = "on the node", 16 << 20
+    location_phrase, max_file_bytes = "on the node", 16 << 20
 
-    def __init__(self, place: Place) -> None:
-        self.knows_folder = place.folder is not None
-        self.user = os.geteuid() if place.is_its_user() else None
+    def __init__(self, context: ExecutionContext) -> None:
+        self.knows_working_folder = context.folder is not None
+        self.user = os.geteuid() if context.runs_as_service_user() else None
 
     def exists(self, path: str) -> bool:
         return os.path.lexists(path)
@@ -66,14 +66,14 @@ class OnDisk(StoreFiles):
     def is_folder(self, path: str) -> bool:
         return os.path.isdir(path)
 
-    def names(self, folder: str) -> list[str]:
+    def list_folder(self, folder: str) -> list[str]:
         return os.listdir(folder)
 
-    def content(self, path: str) -> bytes | None:
+    def read_file(self, path: str) -> bytes | None:
         try:
-            return disk.read(path, self.largest)
+            return disk.read(path, self.max_file_bytes)
         except Refusal as refusal:
             raise (refusal.__cause__ if isinstance(refusal.__cause__, OSError) else OSError()) from None
 
-    def for_a_program(self, path: str) -> ContextManager[str]:
+    def provide_real_path(self, path: str) -> ContextManager[str]:
         return contextlib.nullcontext(os.path.abspath(path))

@@ -12,10 +12,10 @@ from __future__ import annotations
 
 from ...bound import ACTIVE
 from ...client_config.versions import parse_version
-from ...look import Config
 from ...refusal import Refusal
-from ..course import Course
-from ..facts import Service
+from ...snapshot import NodeConfigSummary
+from ..action_plan import ActionPlan
+from ..facts import ServiceFacts
 
 MANUAL, AUTOMATED = "manual", "automated"
 RELATIONAL_SINCE = (0, 253, 2)
@@ -30,15 +30,19 @@ _FORWARDED = "Now fast forwarding the timestamp"
 _BACKUP = "[BACKUP]"
 
 
-def suitable(service: Service, course: Course) -> list:
+def suitable(service: ServiceFacts, course: ActionPlan) -> list:
     """A refusal where the client is to migrate its service, and cannot."""
-    if not service.read or service.request.repair or (service.store_state is not None and not course.changes_store):
+    if (
+        not service.readable_nodes
+        or service.request.repair
+        or (service.store_state is not None and not course.changes_store)
+    ):
         return []
     found = unsuitable(service.request.migration, service.config)
     return [found] if found else []
 
 
-def unsuitable(migration: str, config: Config) -> Refusal | None:
+def unsuitable(migration: str, config: NodeConfigSummary) -> Refusal | None:
     """Why a service with ``config`` (of a look at a node) cannot be left to migrate itself, or None."""
     if migration not in (MANUAL, AUTOMATED):
         return Refusal("migration-unsuitable", f"timelock_migration is {migration!r}, neither manual nor automated.")

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Checks of a store that a rollback has closed to the client's own migration.
+"""Checks of a store that a rollback has closed, so that an AtlasDB client cannot migrate it to TimeLock by itself.
 
 Sources of the client's messages: AtlasDB InvalidationRunner.java and CassandraTimestampBackupRunner.java.
 """
@@ -12,78 +12,91 @@ from __future__ import annotations
 from ...findings import CLOSED_STORE, note
 from ...node.files.switching import SWITCHED
 from ...refusal import Refusal
-from ..course import MIGRATED, RENAMED, REVERSED, Course
-from ..facts import Findings, Service
+from ..action_plan import MIGRATED, RENAMED, ROLLED_BACK, ActionPlan
+from ..facts import Findings, ServiceFacts
 from ..nodes import HELD
 from ..service_state import ServiceState
 from ..starts import EMBEDDED
 from .client_migration import AUTOMATED, unsuitable
 
-_POSTGRES_ERROR = "last_allocated column still exists"
-_CASSANDRA_ERROR = "both backup and active timestamp bounds readable"
-_OPEN_IT = (
+_POSTGRES_START_ERROR = "last_allocated column still exists"
+_CASSANDRA_START_ERROR = "both backup and active timestamp bounds readable"
+_REMOVE_BACKUP_ADVICE = (
     "Somebody rolled the service back by hand, and left the backup. Its embedded timestamps go on from the live bound,"
     " but nothing migrates it. 'A number is to be written by hand' in the runbook says how to remove the backup."
 )
 
 
-def is_rolling_back(service: Service) -> bool:
-    """Return whether an unfinished rollback has made the bound live, and has not opened the store."""
+def is_closed_mid_rollback(service: ServiceFacts) -> bool:
+    """Return whether an unfinished rollback has reactivated the bound, and has not yet reopened the store."""
     return bool(service.store.get("guarded")) and service.state is ServiceState.ROLLING_BACK
 
 
-def _was_rolled_back(service: Service) -> bool:
-    """Return whether a rollback has ended, and no migration since.
+def _was_rolled_back(service: ServiceFacts) -> bool:
+    """Return whether a rollback of the service has finished, and no migration has finished since.
 
     A rehearsal or a failed migration replaces its outcome. The timestamp of TimeLock that it has recorded stays.
     """
     record, outcome = service.record, service.record.outcome
-    is_embedded = record.left_embedded or (service.state.is_migrating and outcome not in (MIGRATED, RENAMED))
-    return is_embedded and (outcome == REVERSED or "fresh" in record.numbers)
+    is_embedded = record.last_run_ended_embedded or (service.state.is_migrating and outcome not in (MIGRATED, RENAMED))
+    return is_embedded and (outcome == ROLLED_BACK or "fresh" in record.recorded_timestamps)
 
 
-def check_closed_by_rollback(service: Service) -> Refusal | None:
-    """Refuse a closed store that no rollback on record explains: its bound may be below TimeLock's timestamps."""
-    if not service.store.get("guarded") or is_rolling_back(service) or _was_rolled_back(service):
+def check_closed_by_rollback(service: ServiceFacts) -> Refusal | None:
+    """Refuse a store that is closed (a backup beside a live bound), unless a rollback on record explains that.
+
+    Its bound may be below TimeLock's timestamps.
+    """
+    if not service.store.get("guarded") or is_closed_mid_rollback(service) or _was_rolled_back(service):
         return None
     found = (
         f"The store has a backup, or its column, beside the live bound {service.store['bound']}, and no rollback on"
         " record has left it so."
     )
-    return Refusal("bound-ambiguous", found, None if service.record.began or service.on_timelock else _OPEN_IT)
+    return Refusal(
+        "bound-ambiguous",
+        found,
+        None if service.record.unfinished_direction or service.timelock_node_names else _REMOVE_BACKUP_ADVICE,
+    )
 
 
-def _is_left_closed(service: Service) -> bool:
-    is_at_rest = bool(service.read) and not service.record.unfinished
+def _is_closed_after_rollback(service: ServiceFacts) -> bool:
+    is_at_rest = bool(service.readable_nodes) and not service.record.has_unfinished_run
     return bool(service.store.get("guarded")) and is_at_rest and _was_rolled_back(service)
 
 
-def refuses_timelock_starts(service: Service) -> bool:
-    """Return whether a start on TimeLock fails."""
-    return _is_left_closed(service) and _clients_heed_closure(service)
+def blocks_starts_on_timelock(service: ServiceFacts) -> bool:
+    """Return whether a rollback has left the store closed, so that a node fails to start on TimeLock."""
+    return _is_closed_after_rollback(service) and _clients_detect_closure(service)
 
 
-def _clients_heed_closure(service: Service) -> bool:
-    """Return whether all clients read the store at a start on TimeLock. Only those with a migration of their own do."""
-    return not any(unsuitable(AUTOMATED, node.config) for node in service.read)
+def _clients_detect_closure(service: ServiceFacts) -> bool:
+    """Return whether every node's AtlasDB client reads the store when it starts on TimeLock.
+
+    Only the clients that can migrate by themselves do.
+    """
+    return not any(unsuitable(AUTOMATED, node.config) for node in service.readable_nodes)
 
 
-def has_kept_nodes_off_timelock(service: Service) -> bool:
-    """Return whether each start on TimeLock since the rollback has failed: no run has let a node start there."""
-    sides = service.noted_sides.get("nodes") if service.state.is_migrating else None
-    if not sides:
-        return refuses_timelock_starts(service)
-    was_switched = any(node.switched.get("how") == SWITCHED for node in service.read)
-    is_closed = bool(service.store.get("guarded")) and _was_rolled_back(service) and _clients_heed_closure(service)
-    return is_closed and not was_switched and set(sides.values()) <= {HELD, EMBEDDED}
+def has_kept_nodes_off_timelock(service: ServiceFacts) -> bool:
+    """Return whether the closed store has made every node's start on TimeLock fail since the rollback.
+
+    That holds only while no run has let a node start there.
+    """
+    sources = service.trusted_sources_entry.get("nodes") if service.state.is_migrating else None
+    if not sources:
+        return blocks_starts_on_timelock(service)
+    was_switched = any(node.switched.get("how") == SWITCHED for node in service.readable_nodes)
+    is_closed = bool(service.store.get("guarded")) and _was_rolled_back(service) and _clients_detect_closure(service)
+    return is_closed and not was_switched and set(sources.values()) <= {HELD, EMBEDDED}
 
 
-def note_closed(service: Service, _course: Course) -> Findings:
-    """Return a note on what a start with a file for TimeLock does after a rollback."""
-    if refuses_timelock_starts(service):
-        error = _CASSANDRA_ERROR if service.config["shared"]["store"] == "cassandra" else _POSTGRES_ERROR
+def note_closed_store(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
+    """Return a note on what happens if a node starts on TimeLock while a rollback has left the store closed."""
+    if blocks_starts_on_timelock(service):
+        error = _CASSANDRA_START_ERROR if service.config["shared"]["store"] == "cassandra" else _POSTGRES_START_ERROR
         found = f"its store is closed: until a run migrates it, a start with a file for TimeLock fails with '{error}'"
-    elif _is_left_closed(service):
+    elif _is_closed_after_rollback(service):
         found = (
             "its store is closed, but AtlasDB before 0.253.2 ignores that: a start with a file for TimeLock corrupts"
             " data"
@@ -93,12 +106,18 @@ def note_closed(service: Service, _course: Course) -> Findings:
     return [note(found, CLOSED_STORE)]
 
 
-def find_unrecorded_invalidation(service: Service) -> list[Refusal]:
-    """Return an alarm for an invalidation that follows a rollback. A run would have recorded its intent before.
+def find_unrecorded_invalidation(service: ServiceFacts) -> list[Refusal]:
+    """Return an alarm if the store was invalidated after a rollback, and no run on record did that.
 
-    One by hand that no client has followed to TimeLock is left to the repair.
+    A run would have recorded its intent before. An invalidation by hand that no client has followed to TimeLock is left
+    to the repair.
     """
-    if not service.invalidated or service.record.unfinished or not _was_rolled_back(service) or service.needed_repair:
+    if (
+        not service.is_bound_invalidated
+        or service.record.has_unfinished_run
+        or not _was_rolled_back(service)
+        or service.needed_repair
+    ):
         return []
     found = (
         f"{service.name} was rolled back, and its store has been invalidated since, by no run on record. If a node has"

@@ -13,193 +13,224 @@ from ...client_config.reading import LEADER
 from ...findings import Finding, note, note_unchecked
 from ...refusal import Refusal
 from ...timelock.servers import in_common, in_order
-from ..course import MIGRATE, REVERSE, Course
-from ..facts import Findings, Service
-from ..grouping import grouped
+from ..action_plan import MIGRATE, ROLL_BACK, ActionPlan
+from ..facts import Findings, ServiceFacts
+from ..grouping import group_by_key
 from ..nodes import HELD, TIMELOCK, Node
-from ..on_record import OnRecord
-from ..service_state import Handover, ServiceState
-from .first_start import corrected_nodes, has_served
+from ..service_record import ServiceRecord
+from ..service_state import HandoverEvidence, ServiceState
+from .first_start import find_nodes_to_reconfigure, has_served_on_timelock
 
-_OF_ALL = ("namespace", "store", "kvs")
-"""The keys that all nodes of a service share, even while some are on TimeLock already and others are held."""
+_KEYS_SHARED_BY_ALL = ("namespace", "store", "kvs")
+"""The configuration keys in which all nodes of a service must agree, even while only some are on TimeLock."""
 
-GIVE_IT_THEIRS = (
+COPY_PEER_CONFIG_ADVICE = (
     "Do not release it as its file says: the file that is kept may be out of date. Give it the file that the others "
     "have, and remove its hold: see 'A node is gone for good' in the runbook."
 )
 
 
-def check_nodes_agree(service: Service, _course: Course) -> list[Refusal]:
-    """Refusals if the nodes' configurations do not describe the same service."""
-    # other_timelock judges the lists of an unfinished run.
-    return differences(service.read, ("timelock_servers",) if _goes_on(service) else ())
+def check_nodes_agree(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
+    """Return refusals if the nodes' configurations do not describe the same service."""
+    # check_same_timelock judges the lists of an unfinished run.
+    return refuse_differing_keys(service.readable_nodes, ("timelock_servers",) if _is_mid_procedure(service) else ())
 
 
-def _goes_on(service: Service) -> bool:
-    """Return whether the run must come before server_list.yml, which takes no service that is in between."""
-    return service.record.unfinished or service.is_joined
+def _is_mid_procedure(service: ServiceFacts) -> bool:
+    """Return whether the service has an unfinished run, or is migrated and further nodes are to join it.
+
+    The run must then come before server_list.yml, which takes no service that is in between.
+    """
+    return service.record.has_unfinished_run or service.migrates_remaining_nodes
 
 
-def differences(nodes: Sequence[Node], but: tuple[str, ...] = ()) -> list[Refusal]:
-    """Refusals for the keys in which ``nodes`` differ, except the keys in ``but``."""
+def refuse_differing_keys(nodes: Sequence[Node], except_keys: tuple[str, ...] = ()) -> list[Refusal]:
+    """Return a refusal for each configuration key in which the ``nodes`` differ, apart from ``except_keys``."""
     shared = {node.name: node.config["shared"] for node in nodes}
     switched = [node.name for node in nodes if node.own_mode == TIMELOCK]
     others = [name for name in shared if name not in switched]
-    refusals = [_difference(shared, list(shared), key) for key in _OF_ALL if key not in but] if shared else []
+    refusals = (
+        [_check_key_agrees(shared, list(shared), key) for key in _KEYS_SHARED_BY_ALL if key not in except_keys]
+        if shared
+        else []
+    )
     for group in (switched, others):
-        keys = sorted(set(shared[group[0]]) - {*_OF_ALL, *but}) if group else []
-        refusals += [_difference(shared, group, key) for key in keys]
+        keys = sorted(set(shared[group[0]]) - {*_KEYS_SHARED_BY_ALL, *except_keys}) if group else []
+        refusals += [_check_key_agrees(shared, group, key) for key in keys]
     return [refusal for refusal in refusals if refusal]
 
 
-def _difference(shared: Mapping[str, Mapping[str, object]], names: list[str], key: str) -> Refusal | None:
+def _check_key_agrees(shared: Mapping[str, Mapping[str, object]], names: list[str], key: str) -> Refusal | None:
     values = {name: shared[name][key] for name in names}
     if all(value == values[names[0]] for value in values.values()):
         return None
     found = ", ".join(f"{name}: {value}" for name, value in values.items())
-    do = _OF_ONE_SERVICE if key in ("namespace", "kvs") else None
+    do = _SERVICE_MIXUP_ADVICE if key in ("namespace", "kvs") else None
     return Refusal("config-nodes-disagree", f"The nodes differ in {key} ({found}).", do)
 
 
-_OF_ONE_SERVICE = (
+_SERVICE_MIXUP_ADVICE = (
     "If these are nodes of two services, correct atlasdb_service_name, or the groups of the inventory. Only if"
     " they are one service, make their configuration files agree."
 )
 
 
-def note_harmless_keys(service: Service, _course: Course) -> list[Finding]:
-    """Notes on keys that pass only because atlasdb_config_harmless_keys names them, or that cannot matter."""
-    remarks = dict.fromkeys(remark.rstrip(".") for node in service.read for remark in node.config.get("remarks", []))
-    found = grouped((key, node.name) for node in service.read for key in node.config.get("harmless_keys", []))
+def note_harmless_keys(service: ServiceFacts, _action_plan: ActionPlan) -> list[Finding]:
+    """Return notes on the configuration keys that are tolerated because they are harmless.
+
+    Either atlasdb_config_harmless_keys names them, or they cannot matter.
+    """
+    remarks = dict.fromkeys(
+        remark.rstrip(".") for node in service.readable_nodes for remark in node.config.get("remarks", [])
+    )
+    names_by_key = group_by_key(
+        (key, node.name) for node in service.readable_nodes for key in node.config.get("harmless_keys", [])
+    )
     harmless = [
         f"{key} in the configuration of {', '.join(names)} changes neither store nor namespace, says"
         " atlasdb_config_harmless_keys"
-        for key, names in found.items()
+        for key, names in names_by_key.items()
     ]
     return [note(text) for text in (*harmless, *remarks)]
 
 
-def check_leaders_are_nodes(service: Service, course: Course) -> Findings:
-    """A refusal if a leader block names more nodes than the inventory: the block of now, or that of the rollback.
+def check_inventory_has_all_leaders(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
+    """Refuse a service whose configuration's leader block names more nodes than the inventory has.
 
-    If the list of leaders is a placeholder, only its quorum can be compared. The operator can accept with a reason.
+    That is the present block, or the one that a rollback would bring back. If the list of leaders is a placeholder,
+    only its quorum can be compared. The operator can accept with a reason.
     """
-    is_at_origin = (course.todo, service.store_state) in ((MIGRATE, ACTIVE), (REVERSE, INVALIDATED))
-    if service.record.unfinished or not is_at_origin:
+    is_at_origin = (action_plan.todo, service.store_state) in ((MIGRATE, ACTIVE), (ROLL_BACK, INVALIDATED))
+    if service.record.has_unfinished_run or not is_at_origin:
         return []
-    counts = [(_leaders(node, course), node.config["quorum"]) for node in service.read]
+    counts = [(_count_leaders(node, action_plan), node.config["quorum"]) for node in service.readable_nodes]
     named = max((count or 0 for count, _quorum in counts), default=0)
     quorums = [quorum for count, quorum in counts if count == 0]
-    accounted_for = service.replicas + len(service.gone)
+    accounted_for = service.replica_count + len(service.nodes_dropped_from_record)
     if named > accounted_for:
-        found = f"The leader block of {service.name} names {named} nodes, and the inventory {service.replicas}."
+        found = f"The leader block of {service.name} names {named} nodes, and the inventory {service.replica_count}."
     elif max(quorums, default=0) > accounted_for:
         found = f"The leader block of {service.name} needs {max(quorums)} nodes."
-        found += f" The inventory has {service.replicas}."
+        found += f" The inventory has {service.replica_count}."
     else:
-        return [_UNCOUNTED] if quorums else []
-    return [service.request.unless_accepted(Refusal("inventory-node-missing", found))]
+        return [_UNCOUNTED_NOTE] if quorums else []
+    return [service.request.refuse_unless_accepted(Refusal("inventory-node-missing", found))]
 
 
-_UNCOUNTED = note_unchecked("whether the inventory has every node. The list in the leader block is a placeholder")
+_UNCOUNTED_NOTE = note_unchecked("whether the inventory has every node. The list in the leader block is a placeholder")
 
 
-def _leaders(node: Node, course: Course) -> int | None:
-    """How many nodes the leader block of ``node`` names: 0 behind a placeholder, and None without a block."""
+def _count_leaders(node: Node, action_plan: ActionPlan) -> int | None:
+    """Return how many nodes the leader block of ``node`` names: 0 for a placeholder, and None without a block."""
     if node.own_mode == LEADER:
         return node.config["shared"].get("leader_count")
-    return node.config.get("leaders_back") if course.todo == REVERSE else None
+    return node.config.get("leaders_back") if action_plan.todo == ROLL_BACK else None
 
 
-def check_same_timelock(service: Service, _course: Course) -> Findings:
-    """Refusals for nodes whose TimeLock servers differ from the inventory's.
+def check_same_timelock(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
+    """Return refusals for nodes whose TimeLock servers differ from the inventory's.
 
     An unfinished run goes on with another list of the same cluster, since no other playbook takes the service until it
     has ended.
     """
     found: Findings = []
-    lost, rewritten = service.request.timelock_is_lost, [node.name for node in corrected_nodes(service)]
-    for node, used, named in lists_of_servers(service):
-        one_cluster = in_common(used, named)
-        if in_order(used) == in_order(named) or (node.name in rewritten and (one_cluster or not has_served(service))):
+    lost, rewritten = (
+        service.request.rolls_back_without_timelock,
+        [node.name for node in find_nodes_to_reconfigure(service)],
+    )
+    for node, used, named in list_used_and_wanted_servers(service):
+        same_cluster = in_common(used, named)
+        if in_order(used) == in_order(named) or (
+            node.name in rewritten and (same_cluster or not has_served_on_timelock(service))
+        ):
             continue
-        said = f"The node {node.name} uses {', '.join(in_order(used)) or 'no server'}."
-        said += f" The inventory names {', '.join(in_order(named)) or 'none'}."
-        if one_cluster and _goes_on(service) and not lost:
-            found.append(note(f"{said} If the service stays on TimeLock, run server_list.yml when this run has ended"))
+        message = f"The node {node.name} uses {', '.join(in_order(used)) or 'no server'}."
+        message += f" The inventory names {', '.join(in_order(named)) or 'none'}."
+        if same_cluster and _is_mid_procedure(service) and not lost:
+            found.append(
+                note(f"{message} If the service stays on TimeLock, run server_list.yml when this run has ended")
+            )
         else:
-            do = _ASK_THE_LOST_ONE if lost else _ONE_CLUSTER if one_cluster else None
-            found.append(Refusal("config-other-timelock", said, do))
+            do = _NAME_LOST_SERVERS_ADVICE if lost else _LISTS_OVERLAP_ADVICE if same_cluster else None
+            found.append(Refusal("config-other-timelock", message, do))
     return found
 
 
-_ONE_CLUSTER = (
+_LISTS_OVERLAP_ADVICE = (
     "A server is in both lists. If the inventory's is right, bring it to the nodes: see 'Another list of TimeLock' in"
     " the runbook. If not, correct timelock_server_urls."
 )
-_ASK_THE_LOST_ONE = (
+_NAME_LOST_SERVERS_ADVICE = (
     "Name these servers for this run (timelock_server_urls), even if there is a new TimeLock: so the run sees that "
     "they are lost. See 'TimeLock is lost' in the runbook."
 )
 
 
-def is_on_another_timelock(service: Service) -> bool:
-    """Whether a node takes timestamps from a counter that is not known to be the service's."""
-    strange = not service.record.unfinished and _on_other_namespace(service.read, service.record)
-    elsewhere = any(named and not in_common(used, named) for _node, used, named in lists_of_servers(service))
-    return bool(strange) or elsewhere
+def is_on_another_timelock(service: ServiceFacts) -> bool:
+    """Return whether a node uses a TimeLock cluster or namespace that is not known to be the service's."""
+    other_namespace = not service.record.has_unfinished_run and _refuse_unknown_namespace(
+        service.readable_nodes, service.record
+    )
+    other_cluster = any(
+        named and not in_common(used, named) for _node, used, named in list_used_and_wanted_servers(service)
+    )
+    return bool(other_namespace) or other_cluster
 
 
-def lists_of_servers(service: Service) -> list[tuple[Node, list[str], list[str]]]:
-    """(node, servers used, servers wanted) for each node on TimeLock. A held node is judged by its kept file."""
+def list_used_and_wanted_servers(service: ServiceFacts) -> list[tuple[Node, list[str], list[str]]]:
+    """Return (node, TimeLock servers it uses, servers the inventory wants) for each node on TimeLock.
+
+    A held node is judged by its saved original configuration.
+    """
     return [
         (
             node,
             timelock["servers"] if (timelock := node.config["timelock"]) else [],
             node.facts.get("servers") or list(service.request.servers),
         )
-        for node in service.read
+        for node in service.readable_nodes
         if node.own_mode == TIMELOCK
     ]
 
 
-def check_namespace_on_record(service: Service, _course: Course) -> list[Refusal]:
-    """Refusals for nodes whose namespace differs from the recorded one, unless a run is about to change that."""
+def check_namespace_on_record(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
+    """Return refusals for nodes whose namespace differs from the recorded one, unless a run is about to change it."""
     record = service.record
     # Once an unfinished migration has let nodes start, no other namespace of TimeLock tells what they were given.
-    may_have_served = service.noted_sides.get("open") and service.namespace in service.timelock.namespaces
-    has_let_start = service.invalidated and service.state.is_migrating and bool(may_have_served)
-    is_migrated = service.handover is Handover.FINISHED or has_let_start
-    if service.state is ServiceState.RENAMING or (record.unfinished and not is_migrated):
+    may_have_served = service.trusted_sources_entry.get("open") and service.namespace in service.timelock.namespaces
+    has_let_start = service.is_bound_invalidated and service.state.is_migrating and bool(may_have_served)
+    is_migrated = service.handover_evidence is HandoverEvidence.FINISHED or has_let_start
+    if service.state is ServiceState.RENAMING or (record.has_unfinished_run and not is_migrated):
         return []
-    return _on_left_namespace(service.read, record) + _on_other_namespace(service.read, record, is_migrated)
+    return _refuse_old_namespace(service.readable_nodes, record) + _refuse_unknown_namespace(
+        service.readable_nodes, record, is_migrated
+    )
 
 
-def _is_ahead(node: Node, record: OnRecord) -> bool:
-    """Whether ``node`` has obeyed a run that the ``record`` has forgotten."""
+def _is_ahead_of_record(node: Node, record: ServiceRecord) -> bool:
+    """Return whether ``node`` has obeyed a later run (a higher epoch) than the service's ``record`` knows."""
     return node.obeyed_epoch > record.epoch
 
 
-def is_of_later_run(node: Node, record: OnRecord) -> bool:
-    """Whether ``node`` got its file from a run that the ``record`` has forgotten."""
-    return _is_ahead(node, record) and bool(node.probe.get("as_switched"))
+def has_config_from_unrecorded_run(node: Node, record: ServiceRecord) -> bool:
+    """Return whether ``node`` got its configuration file from a later run than the service's ``record`` knows."""
+    return _is_ahead_of_record(node, record) and bool(node.probe.get("as_switched"))
 
 
-def _judged_by(record: OnRecord, nodes: Sequence[Node]) -> list[Node]:
-    """The nodes whose namespace the ``record`` can judge.
+def _drop_nodes_ahead_of_record(record: ServiceRecord, nodes: Sequence[Node]) -> list[Node]:
+    """Return the ``nodes`` without those whose configuration comes from a later run than the ``record`` knows.
 
     A record restored from an older copy of the store does not know the files that a later run has switched in.
     """
-    return [node for node in nodes if not is_of_later_run(node, record)]
+    return [node for node in nodes if not has_config_from_unrecorded_run(node, record)]
 
 
-def _on_left_namespace(nodes: Sequence[Node], record: OnRecord) -> list[Refusal]:
-    """Refusals for nodes that are back on the namespace from before a rename."""
+def _refuse_old_namespace(nodes: Sequence[Node], record: ServiceRecord) -> list[Refusal]:
+    """Return refusals for nodes that have the service's namespace from before a rename again."""
     left, now = record.document.get("renamed_from"), record.document.get("namespace")
-    back = [node for node in _judged_by(record, nodes) if left and node.namespace == left != now]
-    down = [node.name for node in back if node.mode == HELD and not node.running]
-    names = [node.name for node in back if node.name not in down]
+    reverted = [node for node in _drop_nodes_ahead_of_record(record, nodes) if left and node.namespace == left != now]
+    down = [node.name for node in reverted if node.mode == HELD and not node.running]
+    names = [node.name for node in reverted if node.name not in down]
     refusals = []
     if names:
         found = f"{', '.join(names)} has the old namespace {left} again. The service's namespace was renamed to {now}."
@@ -207,24 +238,24 @@ def _on_left_namespace(nodes: Sequence[Node], record: OnRecord) -> list[Refusal]
             f"Stop it now: timestamps of {left} are old ones. Find who put its old file back, and give the node the"
             " file with the namespace"
         )
-        refusals.append(Refusal("config-drifted", found, _unless_forgotten(f"{do} {now}.", back, record)))
+        refusals.append(Refusal("config-drifted", found, _choose_namespace_advice(f"{do} {now}.", reverted, record)))
     if down:
         found = (
             f"{', '.join(down)} is held, and down, with the old namespace {left}. The service's namespace was"
             f" renamed to {now}."
         )
-        refusals.append(Refusal("config-nodes-disagree", found, GIVE_IT_THEIRS))
+        refusals.append(Refusal("config-nodes-disagree", found, COPY_PEER_CONFIG_ADVICE))
     return refusals
 
 
-def _on_other_namespace(nodes: Sequence[Node], record: OnRecord, is_migrated: bool = False) -> list[Refusal]:
-    """Refusals for nodes on TimeLock with a namespace that the ``record`` knows nothing of.
+def _refuse_unknown_namespace(nodes: Sequence[Node], record: ServiceRecord, is_migrated: bool = False) -> list[Refusal]:
+    """Return a refusal for nodes on TimeLock whose namespace the service's ``record`` does not know.
 
-    That namespace's counter is unrelated to the timestamps that the service got before. If the service
-    ``is_migrated``, an embedded or held node counts too: a run would ask TimeLock for its namespace.
+    That namespace's counter is unrelated to the timestamps that the service got before. If the service ``is_migrated``,
+    an embedded or held node counts too: a run would ask TimeLock for its namespace.
     """
     now, own = record.document.get("namespace"), (record.document.get("namespace"), record.document.get("renamed_from"))
-    judged = [node for node in _judged_by(record, nodes) if is_migrated or node.mode == TIMELOCK]
+    judged = [node for node in _drop_nodes_ahead_of_record(record, nodes) if is_migrated or node.mode == TIMELOCK]
     others = [node for node in judged if node.namespace not in own]
     if not now or not others:
         return []
@@ -233,16 +264,19 @@ def _on_other_namespace(nodes: Sequence[Node], record: OnRecord, is_migrated: bo
         "Stop it now: timestamps of that namespace may be old ones. Find who changed its file, and give the node"
         f" the file with the namespace {now}."
     )
-    do = _unless_forgotten(do, others, record)
+    do = _choose_namespace_advice(do, others, record)
     return [Refusal("config-other-timelock", f"{found}, but the service's record has the namespace {now}.", do)]
 
 
-def _unless_forgotten(do: str, nodes: Sequence[Node], record: OnRecord) -> str:
-    """``do``, unless the record has forgotten a run that may have renamed the service."""
-    return _LEARN_WHICH if any(_is_ahead(node, record) for node in nodes) else do
+def _choose_namespace_advice(do: str, nodes: Sequence[Node], record: ServiceRecord) -> str:
+    """Return the advice ``do``, or a more cautious one if a node has obeyed a later run than the ``record`` knows.
+
+    That run may have renamed the service.
+    """
+    return _FIND_NAMESPACE_ADVICE if any(_is_ahead_of_record(node, record) for node in nodes) else do
 
 
-_LEARN_WHICH = (
+_FIND_NAMESPACE_ADVICE = (
     "Stop it now, and change no file yet: the record is older than a run that this node has obeyed, which may have "
     "renamed the service. Learn from the reports of its last runs which namespace it has, and give it that one."
 )

@@ -13,16 +13,16 @@ from ...bound import INVALIDATED
 from ...client_config.versions import parse_version
 from ...findings import Finding, note
 from ...refusal import Refusal
-from ..grouping import grouped
+from ..grouping import group_by_key
 from ..nodes import FleetNode, config_of
-from ..service_plan import Dependence
-from ..store_look import Stores
+from ..service_plan import TimestampDependency
+from ..store_snapshot import StoreSnapshots
 
 NO_ENDPOINTS_SINCE = (0, 903, 0)
 """From this version on, a service issues no timestamps to other services (release notes 0.903.0)."""
 
 
-def depends(services: dict[str, list[FleetNode]], servers: list, resolve: Callable) -> list[Dependence]:
+def depends(services: dict[str, list[FleetNode]], servers: list, resolve: Callable) -> list[TimestampDependency]:
     """The timestamp dependencies. ``services`` has the nodes by service.
 
     ``servers`` are TimeLock's URLs from the inventory: they never count as nodes, even behind a proxy on loopback.
@@ -44,7 +44,7 @@ def depends(services: dict[str, list[FleetNode]], servers: list, resolve: Callab
     return found
 
 
-def dependents(edges: list[Dependence], bounds: dict, stores: Stores, forward: bool) -> dict:
+def dependents(edges: list[TimestampDependency], bounds: dict, stores: StoreSnapshots, forward: bool) -> dict:
     """Refusals, by service, if a dependent would be or was left behind, or if one service would be split.
 
     ``bounds`` has the identifier of each service's bound, or None. ``stores`` has what could be read of each store.
@@ -92,9 +92,9 @@ def unseen(left_out: list, version: str) -> Finding | None:
     )
 
 
-def words(edges: list[Dependence]) -> list:
+def words(edges: list[TimestampDependency]) -> list:
     """The graph, a line for each dependent and provider."""
-    lines = grouped(((edge["dependent"], edge["provider"]), edge["server"]) for edge in edges)
+    lines = group_by_key(((edge["dependent"], edge["provider"]), edge["server"]) for edge in edges)
     return [
         f"{dependent} takes its timestamps from {provider or 'somebody who is not in the inventory'}"
         f" ({', '.join(servers)})"

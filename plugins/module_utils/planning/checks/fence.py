@@ -12,15 +12,15 @@ from typing import Mapping
 from ...findings import Finding, note, note_unchecked
 from ...identity import Identity, same_kvs
 from ...refusal import Refusal
-from ...stores.clients.messages import named_like_nodes
-from ...stores.record import Fence, FlatRecord
+from ...stores.clients.messages import select_node_like_sessions
+from ...stores.record import FenceLogins, FlatRecord
 from ...stores.session_names import describe_sessions
-from ..course import Course
-from ..facts import Findings, Service
+from ..action_plan import ActionPlan
+from ..facts import Findings, ServiceFacts
 from ..nodes import TIMELOCK, Node
-from ..service_state import Handover
-from ..sides import goal_of
-from ..store_look import FenceLook, StoreLook, Stores
+from ..service_state import HandoverEvidence
+from ..store_snapshot import FenceSnapshot, StoreSnapshot, StoreSnapshots
+from ..timestamp_sources import get_target_source
 
 _KNOWN = (
     "See that every node of the database cluster is up, and that the login works now, before the run disables it."
@@ -51,19 +51,19 @@ def old_login(nodes: list[Node], record: FlatRecord) -> str | None:
     return next((login for login in (*embedded, *switched) if login), None)
 
 
-def shuts_out_the_old_login(service: Service, course: Course) -> list:
+def shuts_out_the_old_login(service: ServiceFacts, course: ActionPlan) -> list:
     """Refusals and notes on the fence: its planned effect before a migration, or its state afterwards."""
     look, record = service.store.get("fence"), service.record
     if service.store_state is None or look is None:
         return []
-    if not service.whole:
+    if not service.all_nodes_readable:
         return _check_none_is_cut_off(service, look) if course.changes_store and look["new"] else []
     if not course.changes_store:
         return _weakened(look, record.document.get("fence"))
     return against_shutting_out(service, look) + _announced(service, look)
 
 
-def against_shutting_out(service: Service, look: FenceLook) -> list:
+def against_shutting_out(service: ServiceFacts, look: FenceSnapshot) -> list:
     """Refusals to shut out the service's old login, from a ``look`` at the fence."""
     record = service.record
     before = record.document.get("fence")
@@ -80,7 +80,7 @@ def against_shutting_out(service: Service, look: FenceLook) -> list:
         return [Refusal("fence-changed", f"{found} {before['new']}.")]
     if look.get("refusal"):
         return [look["refusal"]]
-    if changed := _changed(service, look, before if record.unfinished else None):
+    if changed := _changed(service, look, before if record.has_unfinished_run else None):
         return [changed]
     if cut_off := _check_none_is_cut_off(service, look):
         return cut_off
@@ -89,24 +89,30 @@ def against_shutting_out(service: Service, look: FenceLook) -> list:
     return _of_old(look, fenced) + (_of_new(look, service.store) or _from_the_nodes(service, look["new"]))
 
 
-def lets_the_old_login_in(service: Service, course: Course) -> list:
+def lets_the_old_login_in(service: ServiceFacts, course: ActionPlan) -> list:
     """Refusals to let the old login in again, for a service that is to go back."""
     look, fence = service.store.get("fence"), service.record.document.get("fence")
-    if service.store_state is None or not service.whole or look is None or not fence or not course.changes_store:
+    if (
+        service.store_state is None
+        or not service.all_nodes_readable
+        or look is None
+        or not fence
+        or not course.changes_store
+    ):
         return []
     return _against_letting_in(service, look, fence) + _check_fenced_service_ended(service, fence)
 
 
-def _check_fenced_service_ended(service: Service, fence: Fence) -> Findings:
+def _check_fenced_service_ended(service: ServiceFacts, fence: FenceLogins) -> Findings:
     """Refuse to let a second timestamp service in again. No run can see whether it has ended behind the fence."""
     if not (seen := service.record.document.get("fenced_service")):
         return []
     found = f"A second timestamp service would be let in again with the login {fence['old']}. A run found: {seen}"
     do = "Stop that client, see that its process is gone, and say so in timelock_accept_unproven."
-    return [service.request.unless_accepted(Refusal("proof-missing", found, do))]
+    return [service.request.refuse_unless_accepted(Refusal("proof-missing", found, do))]
 
 
-def _against_letting_in(service: Service, look: FenceLook, fence: Fence) -> list[Refusal]:
+def _against_letting_in(service: ServiceFacts, look: FenceSnapshot, fence: FenceLogins) -> list[Refusal]:
     if look["new"] != fence["new"]:
         found = f"The service {service.name} was given the login {fence['new']} in place of the login {fence['old']}"
         return [Refusal("fence-changed", f"{found}, and a rollback needs both logins.")]
@@ -117,7 +123,7 @@ def _against_letting_in(service: Service, look: FenceLook, fence: Fence) -> list
     return _rights(look)
 
 
-def _changed(service: Service, look: FenceLook, before: Fence | None) -> Refusal | None:
+def _changed(service: ServiceFacts, look: FenceSnapshot, before: FenceLogins | None) -> Refusal | None:
     """The nodes of one service never have more than two logins: one that is shut out, and one that is not."""
     if before and (before["old"], before["new"]) != (look["old"], look["new"]):
         found = f"An unfinished run of the service {service.name} replaces the login {before['old']} by {before['new']}"
@@ -125,16 +131,16 @@ def _changed(service: Service, look: FenceLook, before: Fence | None) -> Refusal
     return None
 
 
-def _check_none_is_cut_off(service: Service, look: FenceLook) -> list[Refusal]:
+def _check_none_is_cut_off(service: ServiceFacts, look: FenceSnapshot) -> list[Refusal]:
     """Refuse a fence that would shut out nodes on TimeLock, which the run does not give the new login."""
     left = [node.name for node in service.nodes if node.mode == TIMELOCK and node.config.get("login") == look["old"]]
-    if service.handover is Handover.FINISHED and not service.record.document.get("fence"):
-        left += [name for name in service.absent if service.sides_on_record.get(name) == goal_of(service)]
+    if service.handover_evidence is HandoverEvidence.FINISHED and not service.record.document.get("fence"):
+        left += [name for name in service.absent if service.recorded_sources.get(name) == get_target_source(service)]
     found = f"{', '.join(left)} is on TimeLock already, with the login {look['old']} that would be shut out."
     return [Refusal("fence-changed", found, f"For this service, {_NO_FENCE}.")] if left else []
 
 
-def _unknown(service: Service, look: FenceLook) -> Refusal | None:
+def _unknown(service: ServiceFacts, look: FenceSnapshot) -> Refusal | None:
     named = {node.name: node.config.get("login") for node in service.nodes if node.own_mode != TIMELOCK}
     if None in named.values():
         found = "The login in the configuration is encrypted or missing, so the run cannot tell whom to shut out."
@@ -160,7 +166,7 @@ def _no_such_login(login: str) -> Refusal:
     )
 
 
-def _of_old(look: FenceLook, fenced: bool) -> list:
+def _of_old(look: FenceSnapshot, fenced: bool) -> list:
     old, state = look["old"], look["state"]
     if state["own"]:
         return [Refusal("fence-denied", f"The collection itself uses the login {old}, which is to be shut out.")]
@@ -190,7 +196,7 @@ def _of_old(look: FenceLook, fenced: bool) -> list:
     return found
 
 
-def _rights(look: FenceLook) -> list:
+def _rights(look: FenceSnapshot) -> list:
     missing = look["state"]["missing_rights"]
     said = f"The collection's login may not shut out the login {look['old']} and its sessions, or let it in again."
     return (
@@ -198,7 +204,7 @@ def _rights(look: FenceLook) -> list:
     )
 
 
-def _of_new(look: FenceLook, store: StoreLook) -> list:
+def _of_new(look: FenceSnapshot, store: StoreSnapshot) -> list:
     new, trial = look["new"], look["trial"]
     if "refusal" in trial:
         return [Refusal("fence-login", f"The new login {new} cannot be used: {trial['refusal']}")]
@@ -212,7 +218,7 @@ def _of_new(look: FenceLook, store: StoreLook) -> list:
     return []
 
 
-def _from_the_nodes(service: Service, new: str) -> list:
+def _from_the_nodes(service: ServiceFacts, new: str) -> list:
     """A refusal unless the ``new`` login arrives in the service's database as itself, from each node that tried it."""
     place = {key: service.store["identity"].get(key) for key in ("system_identifier", "database_oid")}
     for node in service.nodes:
@@ -239,7 +245,7 @@ def _from_the_nodes(service: Service, new: str) -> list:
     return []
 
 
-def _untried(service: Service, new: str) -> list[Finding]:
+def _untried(service: ServiceFacts, new: str) -> list[Finding]:
     """Notes on the nodes that could not try the ``new`` login."""
     trials = {node.name: node.facts.get("login_tried") for node in service.nodes}
     return [
@@ -249,7 +255,7 @@ def _untried(service: Service, new: str) -> list[Finding]:
     ]
 
 
-def shared(services: Mapping[str, Sequence[Node]], stores: Stores) -> dict:
+def shared(services: Mapping[str, Sequence[Node]], stores: StoreSnapshots) -> dict:
     """A refusal for each service whose old login is also used by another service on the same server."""
     users: dict = {}
     for name, nodes in services.items():
@@ -273,7 +279,7 @@ def _server_of(identity: Identity):
     return identity.get("system_identifier") or identity.get("started") or tuple(identity.get("host_ids") or ())
 
 
-def _announced(service: Service, look: FenceLook) -> list[Finding]:
+def _announced(service: ServiceFacts, look: FenceSnapshot) -> list[Finding]:
     """Notes on what the fence will do, and on the sessions outside the known nodes that it will cut off."""
     if look["new"] is None or look.get("refusal"):
         return []
@@ -281,7 +287,7 @@ def _announced(service: Service, look: FenceLook) -> list[Finding]:
     sessions = [one for one in service.store.get("sessions") or [] if one["user"] == look["old"]]
     others = [one for one in sessions if f"{one['address']}:{one['port']}" not in own]
     if service.store.get("shown"):
-        theirs = named_like_nodes(others, service.store["view"]["names"])
+        theirs = select_node_like_sessions(others, service.store["view"]["names"])
         others = [one for one in others if one["application"] and one not in theirs]
     said = [note(f"fence: {look['old']} will be shut out, and {look['new']} stand in its place")]
     said += _untried(service, look["new"])
@@ -293,7 +299,7 @@ def _announced(service: Service, look: FenceLook) -> list[Finding]:
     )
 
 
-def _weakened(look: FenceLook, fence: Fence | None) -> list[Finding]:
+def _weakened(look: FenceSnapshot, fence: FenceLogins | None) -> list[Finding]:
     """A note if the fence has weakened since the handover, or cannot be checked."""
     if fence and look.get("refusal"):
         return [note(f"whether its old login {fence['old']} is still shut out is not seen: {look['refusal'].found}")]

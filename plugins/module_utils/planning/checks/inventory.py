@@ -18,11 +18,11 @@ from ...printable import limit_to
 from ...proofs import REASONS, require_reason
 from ...refusal import Refusal
 from ...timelock.servers import in_order
-from ..grouping import grouped
+from ..grouping import group_by_key
 from ..nodes import TIMELOCK, FleetNode, Node, config_of
 from ..procedure import Procedure
-from ..store_look import Stores
-from .version_checks import check_server_is_safe
+from ..store_snapshot import StoreSnapshots
+from .version_checks import check_server_version
 
 Members = Dict[str, List[FleetNode]]
 
@@ -31,14 +31,14 @@ _START_COMMAND, _STOP_COMMAND = "start command", "stop command"
 
 def services_of(nodes: list[FleetNode]) -> Members:
     """The nodes by service, services and nodes in the inventory's order."""
-    return grouped((node["service"], node) for node in nodes if node["service"])
+    return group_by_key((node["service"], node) for node in nodes if node["service"])
 
 
 def whole_fleet(nodes: list[FleetNode], servers: list, server_version: str | None = None) -> list:
     """Refusals that belong to no single service; ``server_version`` is TimeLock's, where it is declared."""
     refusals = []
     if server_version:
-        refusals += check_server_is_safe(server_version)
+        refusals += check_server_version(server_version)
     if not nodes:
         refusals.append(
             Refusal(
@@ -72,7 +72,7 @@ def _unusable_names(nodes: list[FleetNode]) -> list:
     ]
 
 
-def disputed_nodes(nodes: list[FleetNode], stores: Stores, procedure: Procedure) -> dict:
+def disputed_nodes(nodes: list[FleetNode], stores: StoreSnapshots, procedure: Procedure) -> dict:
     """A refusal or a note for each service with a node that the inventory also assigns to another service.
 
     A node's ``named`` maps each service that it is assigned to, to the place of that assignment. Only a service that
@@ -100,7 +100,7 @@ def disputed_nodes(nodes: list[FleetNode], stores: Stores, procedure: Procedure)
     return {**notes, **refusals}
 
 
-def _on_record(stores: Stores, service: str) -> list:
+def _on_record(stores: StoreSnapshots, service: str) -> list:
     """The nodes with which a run has moved ``service``, or has begun to."""
     return ((stores.get(service) or {}).get("record") or {}).get("nodes") or []
 
@@ -204,7 +204,7 @@ def _machine(node: FleetNode) -> tuple:
     return ("127.0.0.1", "") if node.get("is_local") else (node["host"], node["port"])
 
 
-def shared_runtimes(services: Members, stores: Stores) -> dict:
+def shared_runtimes(services: Members, stores: StoreSnapshots) -> dict:
     """A refusal for each service whose move would change a runtime file shared with a service that stays.
 
     The other service's node would read its timestamp source from that file at its next start.

@@ -12,8 +12,8 @@ from typing import Any
 from ...bound import MAX_LONG, parse_number
 from ...identity import later_identity
 from ...refusal import Refusal
-from ..course import MIGRATE, MOVES, NEW, NOTHING, REFUSED, REHEARSE
-from ..plan_file import KeptPlan, kept_service
+from ..action_plan import MIGRATE, NEW, NOTHING, REFUSED, REHEARSE, RUN_ACTIONS
+from ..plan_file import SavedPlan, get_saved_service_plan
 from ..service_plan import ServicePlan
 
 _NAMES = {
@@ -31,16 +31,16 @@ _OF_A_RUN = ("nodes", "namespace", "version", "migration")
 _NEEDED = {*_NAMES, "diffs", "todo", "identity", "bound"}
 
 
-def hold_to(kept: KeptPlan, name: str, plan: ServicePlan) -> ServicePlan:
+def hold_to(kept: SavedPlan, name: str, plan: ServicePlan) -> ServicePlan:
     """The current ``plan`` of the service ``name``, refused if it differs from the ``kept`` fleet plan.
 
     The bound may have grown, since the service is running. Changes by an unfinished run of that plan are allowed too,
     and a service that the run has finished is left alone. Refusals: ``plan-stale`` and ``inventory-service-split``.
     """
-    found = kept_service(kept, name)
+    found = get_saved_service_plan(kept, name)
     if not set(found) >= _NEEDED:
         return _refused(plan, f"The plan that is being applied has no service {name}.")
-    before = ServicePlan.of(found)
+    before = ServicePlan.from_result(found)
     held = _held(before, name, _without_passers_by(before, plan))
     return held._replace(refusals=[*held.refusals, *_sliced(before, name, plan)]) if held.todo == REFUSED else held
 
@@ -87,7 +87,7 @@ def _without(absent: Sequence[str], plan: ServicePlan) -> ServicePlan:
 
 def _difference(before: ServicePlan, now: ServicePlan) -> str | None:
     """The first difference between the two plans as text, or None."""
-    if before.todo not in MOVES or _way(before) != _way(now):
+    if before.todo not in RUN_ACTIONS or _way(before) != _way(now):
         return f"it was to do {before.todo}, and is to {now.todo}"
     for key, name in _NAMES.items():
         if (now.resuming and key not in _OF_A_RUN) or (key == "digests" and _differs_by_others(before, now)):
@@ -148,4 +148,4 @@ def _words(value: object) -> str:
 
 
 def _refused(plan: ServicePlan, found: str) -> ServicePlan:
-    return plan.refused_for([*plan.refusals, Refusal("plan-stale", found).result()])
+    return plan.copy_as_refused([*plan.refusals, Refusal("plan-stale", found).result()])

@@ -15,64 +15,66 @@ from ...bound import ACTIVE
 from ...findings import note
 from ...refusal import Refusal
 from ...stores.interface import MANUAL_BACKUP
-from ..course import Course
-from ..facts import Findings, Service
-from ..service_state import BACKUP, MISPLACED, REST
+from ..action_plan import ActionPlan
+from ..facts import Findings, ServiceFacts
+from ..service_state import MISPLACED_BACKUP_CODE, REPAIR_BACKUP, REPAIR_HANDOVER
 
-DO = (
+RUN_REPAIR_ADVICE = (
     "Start nothing. If no client ever ran on TimeLock, a repair does the rest: see 'A service was migrated by hand' in"
     " the runbook."
 )
 
 
-def requested_repair(service: Service) -> str | None:
-    """The repair needed, if the operator asked for a repair."""
+def get_requested_repair(service: ServiceFacts) -> str | None:
+    """Return the kind of repair that a manual migration needs, if the operator asked for a repair; else None."""
     return service.needed_repair if service.request.repair else None
 
 
-def check_manual_migration(service: Service, _course: Course) -> Findings:
-    """A note on what was done by hand, and refusals if a repair cannot prove that all nodes are gone.
+def check_manual_migration(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
+    """Return a note on what was migrated by hand, and a refusal if a repair cannot prove that all nodes stopped.
 
-    Only a probe that has seen a node can prove it gone, and no probe sees a node that cannot start.
+    Only a probe that has seen a node run can prove that it has stopped, and no probe sees a node that cannot start.
     """
-    if service.store_state is None or not service.whole:
+    if service.store_state is None or not service.all_nodes_readable:
         return []
     repair = service.needed_repair
-    explained = _explained(service, repair)
+    description = _describe_manual_steps(service, repair)
     # During a rollback or a rename, repair.yml repairs nothing, and the refusal says what to do instead.
-    found: Findings = [note(explained)] if explained and not service.state.is_leaving_namespace else []
-    anew = repair == REST and not service.record.unfinished
-    if anew or (requested_repair(service) == BACKUP and service.store["code"] == MISPLACED):
-        found += refuse_unseen_nodes(service, [node.name for node in service.nodes if not node.running])
-    return found
+    findings: Findings = [note(description)] if description and not service.state.is_leaving_namespace else []
+    is_new_repair = repair == REPAIR_HANDOVER and not service.record.has_unfinished_run
+    if is_new_repair or (
+        get_requested_repair(service) == REPAIR_BACKUP and service.store["code"] == MISPLACED_BACKUP_CODE
+    ):
+        findings += refuse_never_seen_running(service, [node.name for node in service.nodes if not node.running])
+    return findings
 
 
-def refuse_unseen_nodes(service: Service, names: list[str]) -> Findings:
-    """A refusal for the stopped nodes ``names``: no probe has seen them run, so none can prove them gone."""
+def refuse_never_seen_running(service: ServiceFacts, names: list[str]) -> Findings:
+    """Return a refusal for stopped nodes that no probe has seen running, so that none can prove them stopped."""
     names = [name for name in names if name not in service.confirmed_down]
     if not names:
         return []
     found = f"{', '.join(names)} do not run, so the run cannot test that its checks would notice them."
     do = "Make sure that no process of the service is left anywhere, and say so with timelock_accept_unproven."
-    return [service.request.unless_accepted(Refusal("proof-missing", found, do))]
+    return [service.request.refuse_unless_accepted(Refusal("proof-missing", found, do))]
 
 
-def _explained(service: Service, repair: str | None) -> str | None:
-    """What was done by hand, as a sentence, or None."""
+def _describe_manual_steps(service: ServiceFacts, repair: str | None) -> str | None:
+    """Return a sentence on which steps of a migration somebody has done by hand; None if there is no sign of any."""
     store, namespace = service.store, service.namespace
-    if repair == BACKUP and store["code"] == MISPLACED:
+    if repair == REPAIR_BACKUP and store["code"] == MISPLACED_BACKUP_CODE:
         return (
             f"migrated by hand, as AtlasDB's document says: that puts the backup, {store['backup']}, where AtlasDB does"
             " not look, and no node starts on TimeLock. repair.yml brings it there, and does the rest."
         )
-    if repair == REST:
+    if repair == REPAIR_HANDOVER:
         listed = namespace in service.timelock.namespaces
         known = f"has a namespace {namespace}" if listed else f"has no namespace {namespace}"
         return (
             f"invalidated by hand at {store['backup']}, no node is configured for TimeLock, and TimeLock {known}."
             " repair.yml does the rest."
         )
-    manual = [one["number"] for one in store["corroboration"] if one["source"] == MANUAL_BACKUP]
+    manual = [entry["number"] for entry in store["corroboration"] if entry["source"] == MANUAL_BACKUP]
     if store["state"] == ACTIVE and manual:
         return (
             f"a migration by hand was begun: a backup, {manual[0]}, stands in column 0x7472, and the store is active."

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Checks of each node by itself: whether it was read, runs, and is seen by the probes that are to prove it gone."""
+"""Checks of each node by itself: that it was read, runs, and is seen by the probes that must prove it stopped."""
 
 from __future__ import annotations
 
@@ -11,206 +11,248 @@ from typing import Callable
 
 from ...bound import ACTIVE
 from ...findings import DRY_RUN, Finding, note
-from ...look import NamedInstead
-from ...node.failed_start.kinds import ADVICE, HEALTH_TIMEOUT
+from ...node.failed_start.kinds import ADVICE_BY_KIND, HEALTH_TIMEOUT
 from ...node.files.hold import GIVE_BACK
 from ...refusal import Refusal
-from ..ansible_errors import unread_host
-from ..course import RENAME, REVERSE, Course
-from ..facts import Findings, Service
-from ..grouping import grouped
+from ...snapshot import ConfigPathMismatch
+from ..action_plan import RENAME, ROLL_BACK, ActionPlan
+from ..ansible_errors import refuse_unreadable_host
+from ..facts import Findings, ServiceFacts
+from ..grouping import group_by_key
 from ..nodes import EMBEDDED_MODES, HELD, TIMELOCK, Node
-from ..sessions.visibility import nodes_without_session, sessions_seen
-from .manual_migration import refuse_unseen_nodes
+from ..sessions.visibility import list_nodes_seen_with_session, list_nodes_without_session
+from .manual_migration import refuse_never_seen_running
 from .record_checks import check_no_other_procedure
 
-DOWN = "node-unhealthy-before"
-"""The code for a node that was not seen to serve."""
+UNHEALTHY_CODE = "node-unhealthy-before"
+"""The refusal code for a node that was not seen to serve before the run."""
 
-_OF_A_MIGRATION = {REVERSE: ("config-template", "config-tls-missing"), RENAME: ("config-template",)}
-"""The problems with a node's new file for TimeLock that do not matter to another procedure."""
+_MIGRATION_ONLY_PROBLEMS = {ROLL_BACK: ("config-template", "config-tls-missing"), RENAME: ("config-template",)}
+"""By procedure, the codes of problems that it ignores, since they concern only a migration's new file."""
 
 
-def check_nodes_ready(service: Service, course: Course, sound: bool) -> list[Refusal]:
-    """Refusals for nodes that cannot take part.
+def check_nodes_ready(service: ServiceFacts, action_plan: ActionPlan, store_ok: bool) -> list[Refusal]:
+    """Return refusals for the nodes that cannot take part in the run: unread, misconfigured or not serving.
 
-    ``sound`` says whether the store was read and is in order. If not, no refusal advises starting a node.
+    ``store_ok`` says whether the store was read and is in order. If not, no refusal advises starting a node.
     """
-    found = []
+    refusals = []
     for node in service.nodes:
         if not node.facts or node.facts.get("unreachable") or node.facts.get("failed"):
-            found.append(_unread(node))
+            refusals.append(_refuse_unread_node(node))
             continue
-        objected = _objected(node, course)
+        unsafe = _check_restart_is_safe(node, action_plan)
         # Why a file is not on the host says more than that it is not.
-        beside_the_point = ("config-missing",) * bool(objected) + _OF_A_MIGRATION.get(service.request.direction, ())
+        ignored_codes = ("config-missing",) * bool(unsafe) + _MIGRATION_ONLY_PROBLEMS.get(service.request.direction, ())
         # A node that stays held needs no new file.
-        beside_the_point += ("config-invalid",) * (node.name in course.left_out)
-        problems = [one for one in node.problems if one.code not in beside_the_point]
-        found += [node.refusal(one) for one in problems] + objected
+        ignored_codes += ("config-invalid",) * (node.name in action_plan.left_out)
+        problems = [problem for problem in node.problems if problem.code not in ignored_codes]
+        refusals += [node.refusal(problem) for problem in problems] + unsafe
         if node.config:
-            found += [] if objected else _unseen(service, node, course, sound)
-            backups = [one for one in node.probe.get("named_instead", []) if one["is_backup"]]
-            found += [Refusal("config-missing", f"{_runs_with(node, one)}.", _WHICH_FILE) for one in backups]
-    return found
+            refusals += [] if unsafe else _check_seen_running(service, node, action_plan, store_ok)
+            backups = [file for file in node.probe.get("named_instead", []) if file["is_backup"]]
+            refusals += [
+                Refusal("config-missing", f"{_describe_path_mismatch(node, file)}.", _CONFIG_PATH_ADVICE)
+                for file in backups
+            ]
+    return refusals
 
 
-def _objected(node: Node, course: Course) -> list[Refusal]:
-    """Refusals for what would go wrong when ``node`` is stopped and started."""
-    if node.config and node.name not in (*course.stop, *course.in_place) and node.mode != HELD:
+def _check_restart_is_safe(node: Node, action_plan: ActionPlan) -> list[Refusal]:
+    """Return refusals for what would go wrong when ``node`` is stopped and started."""
+    if node.config and node.name not in (*action_plan.stop, *action_plan.in_place) and node.mode != HELD:
         return []
-    grave = [one for one in node.objections if one.refuses]
+    blocking = [finding for finding in node.objections if finding.is_refusal]
     # A workload that gets its file back in place is not stopped.
-    return [node.refusal(one) for one in grave if not (one.concerns == DRY_RUN and node.name in course.in_place)]
-
-
-def note_inventory_slips(nodes: Sequence[Node]) -> list[Finding]:
-    """Notes on what looks wrong in the inventory of ``nodes``, and may work all the same."""
-    objections = [
-        note(f"{node.name}: {one.found} {(one.do or '').rstrip('.')}") for node in nodes for one in node.objections
+    return [
+        node.refusal(finding)
+        for finding in blocking
+        if not (finding.concerns == DRY_RUN and node.name in action_plan.in_place)
     ]
-    return objections + [
-        note(f"{_runs_with(node, one)}. Correct the inventory, unless each start makes the one file from the other")
+
+
+def note_inventory_mistakes(nodes: Sequence[Node]) -> list[Finding]:
+    """Return notes on what looks wrong in the inventory of ``nodes``, and may work all the same."""
+    notes = [
+        note(f"{node.name}: {finding.found} {(finding.do or '').rstrip('.')}")
         for node in nodes
-        for one in node.probe.get("named_instead", [])
+        for finding in node.objections
+    ]
+    return notes + [
+        note(
+            f"{_describe_path_mismatch(node, file)}."
+            " Correct the inventory, unless each start makes the one file from the other"
+        )
+        for node in nodes
+        for file in node.probe.get("named_instead", [])
     ]
 
 
-def _runs_with(node: Node, other: NamedInstead) -> str:
-    return f"{node.name} runs with {other['named']}, and the inventory names {other['path']}"
+def _describe_path_mismatch(node: Node, mismatch: ConfigPathMismatch) -> str:
+    return f"{node.name} runs with {mismatch['named']}, and the inventory names {mismatch['path']}"
 
 
-_WHICH_FILE = "Name the file that the service reads in atlasdb_config_path or atlasdb_runtime_config_path."
+_CONFIG_PATH_ADVICE = "Name the file that the service reads in atlasdb_config_path or atlasdb_runtime_config_path."
 
 
-def _unread(node: Node) -> Refusal:
-    """The refusal that explains why ``node`` was not inspected."""
+def _refuse_unread_node(node: Node) -> Refusal:
+    """Return the refusal that explains why ``node`` was not inspected."""
     if not node.facts:
-        return Refusal("node-unreachable", f"{node.name} was not looked at: this run leaves it out.", _LIMIT)
-    return unread_host(node.name, node.facts)
+        return Refusal("node-unreachable", f"{node.name} was not looked at: this run leaves it out.", _LIMIT_ADVICE)
+    return refuse_unreadable_host(node.name, node.facts)
 
 
-_LIMIT = "Run it with all nodes of the service: without --limit, or with the service's group there."
+_LIMIT_ADVICE = "Run it with all nodes of the service: without --limit, or with the service's group there."
 
 
-def _unseen(service: Service, node: Node, course: Course, sound: bool) -> list[Refusal]:
-    """Refusals where ``node`` does not run, or the probes that are to prove its absence do not see it run."""
+def _check_seen_running(service: ServiceFacts, node: Node, action_plan: ActionPlan, store_ok: bool) -> list[Refusal]:
+    """Return refusals if ``node`` does not serve, or the probes that must later prove it stopped do not see it run."""
     if node.mode == HELD:
-        rewritten = course.held and not node.probe["hold_intact"] and not node.probe["hold_undone"]
+        rewritten = action_plan.held and not node.probe["hold_intact"] and not node.probe["hold_undone"]
         found = f"{node.name} is held, and somebody has rewritten its configuration file."
         return [Refusal("hold-impossible", found, GIVE_BACK)] if rewritten else []
     stays = node.mode == TIMELOCK and not service.request.procedure.leaves_namespace
-    if stays or (course.down and not node.running):
+    if stays or (action_plan.down and not node.running):
         return []
-    if node.is_down and not service.must_be_healthy:
+    if node.is_down and not service.requires_healthy_nodes:
         # The stop of a suspended process would run into its timeout, which is an outage for nothing.
-        return [_suspended(node)] if node.process.suspended and not service.record.unfinished else []
+        return (
+            [_refuse_suspended_process(node)]
+            if node.process.suspended and not service.record.has_unfinished_run
+            else []
+        )
     if _is_starting(service, node):
         found = f"{node.name} is still starting: its process began {node.up_for:.0f} s ago, and does not serve yet."
-        return [Refusal(DOWN, found, "Wait until it serves.")]
+        return [Refusal(UNHEALTHY_CODE, found, "Wait until it serves.")]
     state, ports = node.probe["manager_state"], node.facts["ports"]
     silent = [str(port) for port in ports if port not in node.process.listening_own]
     if node.serves_unseen:
-        return [_serves_unseen(node)]
+        return [_refuse_unmanaged_process(node)]
     if not node.running:
-        return _down(service, node, f"{node.name} does not run: {state}.", sound, _START_IT)
+        return _refuse_not_serving(service, node, f"{node.name} does not run: {state}.", store_ok, _START_ADVICE)
     if node.process.suspended:
-        return [_suspended(node)]
+        return [_refuse_suspended_process(node)]
     if silent:
         found = f"{node.name} runs, and its processes do not listen on port {', '.join(silent)}."
-        return [Refusal("probe-blind", found, _WHICH_PORTS)]
+        return [Refusal("probe-blind", found, _SERVICE_PORTS_ADVICE)]
     if (health := node.probe.get("health")) and health["ok"] is False:
         found = f"{node.name} runs, and is not healthy: {health['detail']}."
-        return _down(service, node, found, sound, ADVICE[HEALTH_TIMEOUT] if health.get("timeout") else _HEAL_IT)
+        return _refuse_not_serving(
+            service,
+            node,
+            found,
+            store_ok,
+            ADVICE_BY_KIND[HEALTH_TIMEOUT] if health.get("timeout") else _UNHEALTHY_ADVICE,
+        )
     return []
 
 
-def check_down_nodes_were_seen(service: Service, course: Course) -> Findings:
-    """A refusal for nodes that are down, if no run has seen them before. The run could not prove them gone."""
-    if service.must_be_healthy or service.request.rehearsal or not service.whole or "sessions" not in service.store:
+def check_down_nodes_were_seen(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
+    """Refuse nodes that are down if no run has ever seen them running, since the run could not prove them stopped."""
+    if (
+        service.requires_healthy_nodes
+        or service.request.rehearsal
+        or not service.all_nodes_readable
+        or "sessions" not in service.store
+    ):
         return []
     if check_no_other_procedure(service):
         return []
     # Only the effect on the bound asks for these proofs.
-    if not (service.store_state == ACTIVE if service.request.procedure.starts_embedded else service.invalidated):
+    if not (
+        service.store_state == ACTIVE if service.request.procedure.starts_embedded else service.is_bound_invalidated
+    ):
         return []
     # A client's own migration has a stricter check of the nodes that are not held.
-    stopped = () if service.record.client_may_migrate and service.live else course.stop
-    seen = sessions_seen(service)
+    stopped = () if service.record.client_may_self_migrate and service.is_bound_live else action_plan.stop
+    seen = list_nodes_seen_with_session(service)
     down = [node for node in service.nodes if node.name in stopped and node.mode != HELD and node.is_down]
     unseen = [node.name for node in down if not (node.was_seen and node.name in seen)]
-    if not (service.request.puts_back or course.only_back):
+    if not (service.request.puts_back or action_plan.only_back):
         unseen += [node.name for node in service.nodes if node.mode == HELD and not node.was_seen]
-    return refuse_unseen_nodes(service, unseen)
+    return refuse_never_seen_running(service, unseen)
 
 
-def check_no_node_serves_unseen(service: Service, _course: Course) -> list[Refusal]:
-    """Refusals for nodes that would be taken for down, and be started a second time."""
-    return [_serves_unseen(node) for node in service.read if node.serves_unseen]
+def check_no_unmanaged_process(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
+    """Return refusals for nodes that serve although their service manager shows no process.
+
+    They would be taken for down, and be started a second time.
+    """
+    return [_refuse_unmanaged_process(node) for node in service.readable_nodes if node.serves_unseen]
 
 
-def _serves_unseen(node: Node) -> Refusal:
+def _refuse_unmanaged_process(node: Node) -> Refusal:
     found = f"{node.name} serves, and its service manager shows no process of it: {node.probe['manager_state']}."
-    return Refusal("probe-blind", found, _WHICH_SERVICE)
+    return Refusal("probe-blind", found, _SERVICE_MANAGER_ADVICE)
 
 
-def _is_starting(service: Service, node: Node) -> bool:
-    """Whether ``node`` started a moment ago, and is not yet seen to serve."""
+def _is_starting(service: ServiceFacts, node: Node) -> bool:
+    """Return whether ``node`` started a moment ago, and is not yet seen to serve."""
     if not node.may_be_starting:
         return False
     closed = set(node.facts["ports"]) - set(node.process.listening_own)
-    return bool(closed) or node.healthy is False or node.name in nodes_without_session(service)
+    return bool(closed) or node.healthy is False or node.name in list_nodes_without_session(service)
 
 
-def _suspended(node: Node) -> Refusal:
-    """The refusal for a suspended process, whose stop would run into the timeout."""
+def _refuse_suspended_process(node: Node) -> Refusal:
+    """Return the refusal for a node with a suspended process, whose stop would run into the timeout."""
     pids = " ".join(map(str, node.process.suspended))
     found = f"{node.name} runs, and is suspended: a signal or a debugger has stopped process {pids}."
     do = f"Find out who did that. On the node, kill -CONT {pids} lets it go on, and kill -KILL {pids} ends it."
-    return Refusal(DOWN, found, do)
+    return Refusal(UNHEALTHY_CODE, found, do)
 
 
-def _down(service: Service, node: Node, found: str, sound: bool, do: str) -> list[Refusal]:
-    """A refusal for a node that does not serve, with advice that depends on the store's state."""
+def _refuse_not_serving(service: ServiceFacts, node: Node, found: str, store_ok: bool, do: str) -> list[Refusal]:
+    """Return a refusal for a node that does not serve, with advice that depends on the store's state."""
     if service.request.is_new:
         return []
-    if not sound:
-        return [Refusal(DOWN, found, _NOT_YET)]
-    if service.has_rival_nodes and not node.running:
-        return [Refusal(DOWN, found, _NOT_BESIDE_ANOTHER)]
-    old, do = node.mode in EMBEDDED_MODES and service.invalidated, _READY_IT if node.workload else do
-    return [Refusal(DOWN, found, _TAKE_IT_TO_TIMELOCK if old else do)]
+    if not store_ok:
+        return [Refusal(UNHEALTHY_CODE, found, _DO_NOT_START_YET_ADVICE)]
+    if service.has_rival_embedded_nodes and not node.running:
+        return [Refusal(UNHEALTHY_CODE, found, _NO_LEADER_BLOCK_ADVICE)]
+    old, do = (
+        node.mode in EMBEDDED_MODES and service.is_bound_invalidated,
+        _UNREADY_PODS_ADVICE if node.workload else do,
+    )
+    return [Refusal(UNHEALTHY_CODE, found, _KEEP_STOPPED_ADVICE if old else do)]
 
 
-_WHICH_SERVICE = (
+_SERVICE_MANAGER_ADVICE = (
     "Correct atlasdb_service_manager and atlasdb_service_unit (atlasdb_pid_file, where there is one): they have to name"
     " what runs."
 )
-_START_IT = "Bring the node into service first. If it does run, correct atlasdb_service_unit or atlasdb_pid_file."
-_HEAL_IT = (
+_START_ADVICE = "Bring the node into service first. If it does run, correct atlasdb_service_unit or atlasdb_pid_file."
+_UNHEALTHY_ADVICE = (
     "Bring the node into service first. If it does serve, correct atlasdb_health_url, which must"
     " answer 200. atlasdb_health_login or atlasdb_health_headers give it a login."
 )
-_READY_IT = "See that the workload has its replicas, and that all are ready."
-_WHICH_PORTS = "Set atlasdb_service_ports to the ports on which the service listens, or leave it out."
-_NOT_BESIDE_ANOTHER = (
+_UNREADY_PODS_ADVICE = "See that the workload has its replicas, and that all are ready."
+_SERVICE_PORTS_ADVICE = "Set atlasdb_service_ports to the ports on which the service listens, or leave it out."
+_NO_LEADER_BLOCK_ADVICE = (
     "Do not start it beside another node: without a leader block each issues timestamps of its own. Keep one node in"
     " the service's group, or migrate with those that are down in timelock_confirmed_down."
 )
-_NOT_YET = "Do not start it yet. Fix the other refusals first: with a wrong store it could issue old timestamps again."
-_TAKE_IT_TO_TIMELOCK = (
+_DO_NOT_START_YET_ADVICE = (
+    "Do not start it yet. Fix the other refusals first: with a wrong store it could issue old timestamps again."
+)
+_KEEP_STOPPED_ADVICE = (
     "It has its old configuration, and the store is invalidated: stop it if it runs, and do not start it."
 )
 
 
-def note_left_out(course: Course) -> list[Finding]:
-    """Notes on the nodes that the run will not start."""
-    then = "It is not proved gone, so the others are put back" if course.only_back else "The run goes on without it"
-    return [note(f"{why.found} {then}. {why.do.rstrip('.')}") for why in course.left_out.values()]
+def note_left_out_nodes(action_plan: ActionPlan) -> list[Finding]:
+    """Return notes on the nodes that the run will not start."""
+    outcome = (
+        "It is not proved gone, so the others are put back" if action_plan.only_back else "The run goes on without it"
+    )
+    return [note(f"{reason.found} {outcome}. {reason.do.rstrip('.')}") for reason in action_plan.left_out.values()]
 
 
-def note_undone_holds(service: Service, _course: Course) -> list[Finding]:
-    """A note on held nodes that have their original file again. The next run holds them again, and stops them."""
+def note_undone_holds(service: ServiceFacts, _action_plan: ActionPlan) -> list[Finding]:
+    """Return a note on held nodes that have their original configuration again, so that nothing keeps them down.
+
+    The next run holds them again, and stops them.
+    """
     held = [node for node in service.nodes if node.mode == HELD]
     names = [node.name for node in held if not node.probe["hold_intact"] and node.probe["hold_undone"]]
     if not names:
@@ -219,48 +261,48 @@ def note_undone_holds(service: Service, _course: Course) -> list[Finding]:
     return [note(f"{found} holds it again, and stops it if it runs")]
 
 
-def note_held_but_running(service: Service) -> list[Finding]:
-    """Notes on held nodes whose process has not ended: nothing starts them again once it has."""
+def note_held_but_running(service: ServiceFacts) -> list[Finding]:
+    """Return notes on held nodes whose process still runs. Once it has exited, nothing starts them again."""
     notes = []
     for node in service.nodes:
         if node.mode != HELD or not node.running or not node.probe["hold_intact"]:
             continue
         pids = " ".join(str(process["pid"]) for process in node.probe["process"].get("pids", []))
-        then = "it is down as soon as that ends, and stays down"
+        outcome = "it is down as soon as that ends, and stays down"
         if node.process.suspended:
-            then = f"that is suspended, and ends only after kill -CONT {pids}, or kill -KILL {pids}"
-        notes.append(note(f"{node.name} is held, and its process {pids} still runs: {then}"))
+            outcome = f"that is suspended, and ends only after kill -CONT {pids}, or kill -KILL {pids}"
+        notes.append(note(f"{node.name} is held, and its process {pids} still runs: {outcome}"))
     return notes
 
 
-def note_stopped_along(nodes: Sequence[Node]) -> list[Finding]:
-    """Notes on the other services that stop with these ``nodes``, and stay down."""
+def note_units_stopped_too(nodes: Sequence[Node]) -> list[Finding]:
+    """Return notes on the other units that stop together with the service on the ``nodes``, and stay down."""
     return [
         note(
             f"{unit} stops with the service on {names}, and does not start again by itself: have"
             " atlasdb_after_start_tasks start it"
         )
-        for unit, names in _where(nodes, lambda node: node.probe.get("stops_along", []))
+        for unit, names in _group_nodes_by_finding(nodes, lambda node: node.probe.get("stops_along", []))
     ]
 
 
-def note_lost_settings(nodes: Sequence[Node]) -> list[Finding]:
-    """Notes on what the processes of these ``nodes`` have, and the next ones may lack."""
+def note_settings_lost_on_restart(nodes: Sequence[Node]) -> list[Finding]:
+    """Return notes on settings that the nodes' running processes have, and that a restart may lose."""
     return [
-        note(f"on {names} the service comes back without {what}, unless its start command sees to that")
-        for what, names in _where(nodes, lambda node: node.probe.get("not_carried", []))
+        note(f"on {names} the service comes back without {setting}, unless its start command sees to that")
+        for setting, names in _group_nodes_by_finding(nodes, lambda node: node.probe.get("not_carried", []))
     ]
 
 
 def note_unchecked_includes(nodes: Sequence[Node]) -> list[Finding]:
-    """Notes on includes in the task files of these ``nodes`` that could not be checked."""
+    """Return notes on the includes in the nodes' hook task files that could not be checked before the run."""
     return [
         note(f"{include}, which only the run can name on {names}: whether Ansible can load it was not looked at")
-        for include, names in _where(nodes, lambda node: node.facts.get("unseen_tasks", []))
+        for include, names in _group_nodes_by_finding(nodes, lambda node: node.facts.get("unseen_tasks", []))
     ]
 
 
-def _where(nodes: Sequence[Node], found_on: Callable[[Node], list[str]]) -> list[tuple[str, str]]:
-    """Pairs of a finding and the comma-separated names of the nodes that have it."""
-    found = grouped((one, node.name) for node in nodes for one in found_on(node))
-    return [(one, ", ".join(names)) for one, names in found.items()]
+def _group_nodes_by_finding(nodes: Sequence[Node], list_findings: Callable[[Node], list[str]]) -> list[tuple[str, str]]:
+    """Return pairs of a finding and the comma-separated names of the nodes that have it."""
+    by_finding = group_by_key((finding, node.name) for node in nodes for finding in list_findings(node))
+    return [(finding, ", ".join(names)) for finding, names in by_finding.items()]

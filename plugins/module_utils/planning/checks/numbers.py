@@ -10,14 +10,14 @@ from collections.abc import Sequence
 
 from ...bound import ACTIVE, INVALIDATED
 from ...refusal import Refusal
-from ...run.journal_line import Witness
+from ...run.journal_line import CorroboratingTimestamp
 from ...stores.interface import PUNCH_TABLE
 from ...stores.record import FlatRecord
-from ..on_record import OnRecord
-from ..store_look import StoreLook
+from ..service_record import ServiceRecord
+from ..store_snapshot import StoreSnapshot
 
 
-def issued(backup: int | None, corroboration: Sequence[Witness], record: FlatRecord | None) -> list:
+def issued(backup: int | None, corroboration: Sequence[CorroboratingTimestamp], record: FlatRecord | None) -> list:
     """(source, number) pairs for the timestamps known to be issued, from backup, corroboration and record.
 
     ``record`` is the record's document.
@@ -30,7 +30,9 @@ def issued(backup: int | None, corroboration: Sequence[Witness], record: FlatRec
     ]
 
 
-def of_left_namespace(corroboration: Sequence[Witness], renamed: Sequence[str]) -> list[Witness]:
+def of_left_namespace(
+    corroboration: Sequence[CorroboratingTimestamp], renamed: Sequence[str]
+) -> list[CorroboratingTimestamp]:
     """The entries of ``corroboration`` that show how far the old namespace has counted.
 
     Once any node is ``renamed``, the punch table gets timestamps from the new namespace.
@@ -46,7 +48,9 @@ def highest_of_rename(own: int, other: int, backup: int | None) -> int:
     return max(own, other) if own > (backup or 0) else own
 
 
-def witness_above(number: int, corroboration: Sequence[Witness], fresh: int | None = None) -> Refusal | None:
+def witness_above(
+    number: int, corroboration: Sequence[CorroboratingTimestamp], fresh: int | None = None
+) -> Refusal | None:
     """A refusal if a store's ``corroboration`` contradicts ``number`` as the largest timestamp issued, or None.
 
     ``fresh`` is a timestamp just issued by TimeLock, given if clients were on TimeLock already. The punch table must
@@ -63,7 +67,7 @@ def witness_above(number: int, corroboration: Sequence[Witness], fresh: int | No
 
 
 def contradiction(
-    state: StoreLook, record: FlatRecord | None, fresh: int | None = None, lost: bool = False
+    state: StoreSnapshot, record: FlatRecord | None, fresh: int | None = None, lost: bool = False
 ) -> Refusal | None:
     """Why the bound of ``state`` (a result of timestamp_info) cannot be the largest number issued, or None.
 
@@ -75,7 +79,7 @@ def contradiction(
     number = state["bound"] if state["state"] == ACTIVE else state["backup"]
     if number is None:
         return None
-    on_timelock, witnesses = lost or OnRecord(record or {}).client_may_migrate, state["corroboration"]
+    on_timelock, witnesses = lost or ServiceRecord(record or {}).client_may_self_migrate, state["corroboration"]
     if state["state"] != ACTIVE or (on_timelock and fresh is None):
         witnesses = [one for one in witnesses if one["source"] != PUNCH_TABLE]
     wrong = witness_above(number, witnesses, fresh if on_timelock else None)
@@ -92,7 +96,7 @@ def contradiction(
     return None
 
 
-def behind(state: StoreLook, record: FlatRecord | None, fresh: int, repairing: bool = False) -> Refusal | None:
+def behind(state: StoreSnapshot, record: FlatRecord | None, fresh: int, repairing: bool = False) -> Refusal | None:
     """Why a TimeLock that gave out ``fresh`` cannot serve the store of ``state``, or None.
 
     TimeLock must be above the backup, the timestamps that clients have recorded since, and its own earlier timestamps.

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Whether the nodes that a run would start on TimeLock get through to it, by what each node has tried."""
+"""Checks that the nodes which a run would start on TimeLock can connect to it, by each node's own connection test."""
 
 from __future__ import annotations
 
@@ -10,53 +10,53 @@ from collections.abc import Container, Mapping
 
 from ...client_config.versions import parse_version
 from ...findings import NAMED_NODE, NODE_REACH, NOTE, REFUSAL, UNCHECKED, Finding, FindingData, note, note_unchecked
-from ...node.tls.reach import ROUTE_CODE
+from ...node.tls.reach import ROUTE_FINDING_CODE
 from ...refusal import Refusal
-from ..course import LEFT_ALONE, NOTHING, Course
-from ..facts import Findings, Service
-from ..grouping import grouped
+from ..action_plan import LEFT_ALONE, NOTHING, ActionPlan
+from ..facts import Findings, ServiceFacts
+from ..grouping import group_by_key
 from ..nodes import Node
 
-_SAY_SO = "If a proxy or a hook opens the route, say so in timelock_reach_unchecked: it is then not checked."
+_SKIP_CHECK_ADVICE = "If a proxy or a hook opens the route, say so in timelock_reach_unchecked: it is then not checked."
 
 
-def check_nodes_reach_timelock(service: Service, course: Course) -> Findings:
-    """Refusals for nodes whose start is sure to fail. Notes on those whose start may fail, or was not checked."""
-    if course.todo in (NOTHING, LEFT_ALONE):
+def check_nodes_reach_timelock(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
+    """Return refusals for nodes that are sure not to reach TimeLock, and notes where that is unsure or unchecked."""
+    if action_plan.todo in (NOTHING, LEFT_ALONE):
         return []
-    started = [node for node in service.nodes if node.name in course.stop or not node.serves]
-    names = grouped((finding, node.name) for node in started for finding in _findings(node, service))
-    return [_name_nodes(finding, ", ".join(nodes)) for finding, nodes in names.items()]
+    started = [node for node in service.nodes if node.name in action_plan.stop or not node.serves]
+    names = group_by_key((finding, node.name) for node in started for finding in _collect_node_findings(node, service))
+    return [_attribute_to_nodes(finding, ", ".join(nodes)) for finding, nodes in names.items()]
 
 
-def _name_nodes(finding: Finding, nodes: str) -> Finding:
-    """Return what the plan says of a ``finding`` that these ``nodes`` have in common."""
+def _attribute_to_nodes(finding: Finding, nodes: str) -> Finding:
+    """Return a ``finding`` of the connection test, worded for the plan with the names of the ``nodes`` that have it."""
     if finding.kind is UNCHECKED:
         return note_unchecked(f"on {nodes}, {finding.found}", NODE_REACH)
-    if finding.refuses:
-        do = f"{finding.do} {_SAY_SO}" if finding.code == ROUTE_CODE else finding.do
+    if finding.is_refusal:
+        do = f"{finding.do} {_SKIP_CHECK_ADVICE}" if finding.code == ROUTE_FINDING_CODE else finding.do
         return Refusal(finding.code, f"{nodes} would not start: {finding.found}.", do, NAMED_NODE)
     return note(f"{nodes} may not get timestamps: {finding.found}. {finding.do}".rstrip("."), NODE_REACH)
 
 
-def _findings(node: Node, service: Service) -> list[Finding]:
+def _collect_node_findings(node: Node, service: ServiceFacts) -> list[Finding]:
     reach = node.facts.get("reach")
     if not reach:
         return []
-    of_stores = [_for_its_client(Finding.of(one), node) for one in reach["findings"]]
+    of_tls_stores = [_escalate_by_client_version(Finding.from_data(data), node) for data in reach["findings"]]
     if reach["unchecked"]:
-        said = f"the route to TimeLock and the handshake, by timelock_reach_unchecked ({reach['unchecked']})"
-        return [*map(_unsure, of_stores), Finding("", said, kind=UNCHECKED)]
+        skipped = f"the route to TimeLock and the handshake, by timelock_reach_unchecked ({reach['unchecked']})"
+        return [*map(_downgrade_to_note, of_tls_stores), Finding("", skipped, kind=UNCHECKED)]
     if service.timelock.refusals:  # the controller has met the cause, and names it
-        return of_stores
-    of_servers = _of_servers(reach["servers"], service.timelock.silent)
+        return of_tls_stores
+    of_servers = _summarize_server_failures(reach["servers"], service.timelock.silent)
     if not reach["detours"]:
-        return of_stores + of_servers
+        return of_tls_stores + of_servers
     detour = f"the route that the service takes to TimeLock with its {', '.join(reach['detours'])}"
-    return [*of_stores, *map(_unsure, of_servers), Finding("", detour, kind=UNCHECKED)]
+    return [*of_tls_stores, *map(_downgrade_to_note, of_servers), Finding("", detour, kind=UNCHECKED)]
 
 
-def _for_its_client(finding: Finding, node: Node) -> Finding:
+def _escalate_by_client_version(finding: Finding, node: Node) -> Finding:
     try:
         is_sure = parse_version(node.config.get("version", "")) >= parse_version(finding.sure_since)
     except Refusal:  # no version makes it sure, or the client's is not known
@@ -64,16 +64,19 @@ def _for_its_client(finding: Finding, node: Node) -> Finding:
     return finding.copy_with(kind=REFUSAL) if is_sure else finding
 
 
-def _unsure(finding: Finding) -> Finding:
-    return finding.copy_with(kind=NOTE) if finding.refuses else finding
+def _downgrade_to_note(finding: Finding) -> Finding:
+    return finding.copy_with(kind=NOTE) if finding.is_refusal else finding
 
 
-def _of_servers(tried: Mapping[str, FindingData | None], silent: Container[str]) -> list[Finding]:
-    """One finding for each cause. A client needs only the leader, so nothing is sure while one server may answer."""
-    failed = {url: Finding.of(finding) for url, finding in tried.items() if finding}
-    hopeless = len(failed) == len(tried) and all(one.refuses for one in failed.values())
+def _summarize_server_failures(results: Mapping[str, FindingData | None], silent: Container[str]) -> list[Finding]:
+    """Return one finding for each cause of a node's failed connections to TimeLock's servers.
+
+    A client needs only the leader, so nothing is sure while one server may answer.
+    """
+    failed = {url: Finding.from_data(finding) for url, finding in results.items() if finding}
+    all_refuse = len(failed) == len(results) and all(finding.is_refusal for finding in failed.values())
     # The plan has a note on a server that does not answer the controller either.
-    told = [url for url in failed if hopeless or url not in silent]
-    urls = grouped((failed[url], url) for url in told)
-    found = [one.copy_with(found=f"at {', '.join(where)}: {one.found}") for one, where in urls.items()]
-    return found if hopeless else [_unsure(one) for one in found]
+    reported = [url for url in failed if all_refuse or url not in silent]
+    urls = group_by_key((failed[url], url) for url in reported)
+    findings = [finding.copy_with(found=f"at {', '.join(where)}: {finding.found}") for finding, where in urls.items()]
+    return findings if all_refuse else [_downgrade_to_note(finding) for finding in findings]

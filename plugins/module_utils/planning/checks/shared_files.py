@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Services that have blocks of their own in one runtime file.
+"""Finds the services that share one runtime configuration file, each with a block of its own.
 
 Each stages the whole file, made from what it finds at its turn. So they move one after the other.
 """
@@ -16,25 +16,28 @@ from typing import TypedDict
 from ..nodes import FleetNode, Node, config_of
 
 
-class SharedFiles(TypedDict):
-    """These fields of a ServicePlan."""
+class SharedFileFields(TypedDict):
+    """The fields of a ServicePlan that say which other services share its runtime configuration file."""
 
     shares_with: list[str]
     own_digests: dict[str, str | None]
     from_template: bool
 
 
-def shared_file_facts(services: Mapping[str, list[FleetNode]]) -> dict[str, SharedFiles]:
-    """``services`` are their nodes by name."""
+def find_shared_runtime_files(services: Mapping[str, list[FleetNode]]) -> dict[str, SharedFileFields]:
+    """Return, for each service, which others have a block in its runtime configuration file, and its own digests.
+
+    ``services`` has the nodes of each service, by its name.
+    """
     readers = defaultdict(list)
     for name, nodes in services.items():
         for node in filter(config_of, nodes):
-            if same := Node.of(node).probe.get("same_runtime_file"):
-                readers[same].append((name, config_of(node).get("runtime_root")))
+            if file_id := Node.of(node).probe.get("same_runtime_file"):
+                readers[file_id].append((name, config_of(node).get("runtime_root")))
     others: dict[str, set[str]] = defaultdict(set)
-    for found in readers.values():
-        for name, block in found:
-            others[name] |= {other for other, its_block in found if other != name and its_block != block}
+    for file_readers in readers.values():
+        for name, block in file_readers:
+            others[name] |= {other for other, other_block in file_readers if other != name and other_block != block}
     return {
         name: {
             "shares_with": sorted(others[name]),

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Check that a run which goes on with an unfinished one has that run's hooks and clean-up.
+"""Checks that a run which continues an unfinished one has the same hook and clean-up task files.
 
 The record only names their files. No run takes them from there: whoever can write to a service's database could then
 have the controller run any task file.
@@ -20,85 +20,95 @@ from ...findings import FindingData, note
 from ...printable import printable
 from ...refusal import Refusal
 from ...stores.record import TaskFiles
-from ..course import MOVES
+from ..action_plan import RUN_ACTIONS
 from ..grouping import abbreviate_names
 from ..nodes import FleetNode, config_of
-from ..on_record import OnRecord
 from ..service_plan import ServicePlan
+from ..service_record import ServiceRecord
 
-_CLEAN_UP = "timelock_cleanup_tasks"
-OPTIONS = ("atlasdb_before_stop_tasks", "atlasdb_after_start_tasks", _CLEAN_UP)
+_CLEANUP_OPTION = "timelock_cleanup_tasks"
+TASK_FILE_OPTIONS = ("atlasdb_before_stop_tasks", "atlasdb_after_start_tasks", _CLEANUP_OPTION)
 
-_BARE = re.compile(r"[\w@%+:,./-]+")
+_PLAIN_PATH = re.compile(r"[\w@%+:,./-]+")
 
 
-def given_files(nodes: Sequence[FleetNode]) -> TaskFiles:
-    """Return the task files that this run has for the ``nodes``."""
-    found: TaskFiles = {}
+def collect_task_files(nodes: Sequence[FleetNode]) -> TaskFiles:
+    """Return the paths of this run's hook and clean-up task files, by option and node."""
+    files: TaskFiles = {}
     for node in nodes:
         for option, path in node.get("task_files", {}).items():
             if path:
-                found.setdefault(option, {})[node["name"]] = path
-    return found
+                files.setdefault(option, {})[node["name"]] = path
+    return files
 
 
-def options_for_files(nodes: Sequence[FleetNode], record: OnRecord) -> str:
-    """Return the -e that give the collection's playbooks the task files of this run, and of the unfinished one."""
-    given, lacking = given_files(nodes), _lacking_files(nodes, record)
+def format_task_file_options(nodes: Sequence[FleetNode], record: ServiceRecord) -> str:
+    """Return the -e options that pass this run's and the unfinished run's task files to a printed command."""
+    given, lacking = collect_task_files(nodes), _find_missing_task_files(nodes, record)
     of_playbook = {option for node in nodes for option in node.get("set_by_playbook", ())}
-    needed = [option for option in OPTIONS if option in lacking or option in of_playbook]
-    return "".join(_as_option(one, {**given.get(one, {}), **lacking.get(one, {})}, nodes) for one in needed)
+    needed = [option for option in TASK_FILE_OPTIONS if option in lacking or option in of_playbook]
+    return "".join(_format_extra_var(name, {**given.get(name, {}), **lacking.get(name, {})}, nodes) for name in needed)
 
 
-def check_nothing_is_lacking(plan: ServicePlan, nodes: Sequence[FleetNode], is_way_out: bool) -> ServicePlan:
-    """Return the ``plan``, refused if resume or abort lacks a task file, or what it needs. Others get a note."""
-    record = OnRecord(plan.record or {})
-    if plan.todo not in MOVES:
+def check_no_task_file_missing(plan: ServicePlan, nodes: Sequence[FleetNode], is_resume_or_abort: bool) -> ServicePlan:
+    """Return the ``plan``, refused if resume or abort lacks a task file that the unfinished run had.
+
+    The same goes for what a hook needs, such as a variable. Other playbooks get a note instead.
+    """
+    record = ServiceRecord(plan.record or {})
+    if plan.todo not in RUN_ACTIONS:
         return plan
-    if lacking := _lacking_files(nodes, record):
+    if lacking := _find_missing_task_files(nodes, record):
         named = (f"{option} ({abbreviate_names(sorted({*paths.values()}))})" for option, paths in lacking.items())
         found = f"unfinished run had task files that this one lacks: {'; '.join(named)}"
-        options = [_as_option(option, paths, nodes) for option, paths in lacking.items()]
+        options = [_format_extra_var(option, paths, nodes) for option, paths in lacking.items()]
         added = f", or add{''.join(options)}" if all(options) else ""
-    elif fault := _first_fault(nodes, record):
+    elif fault := _find_failing_hook_task(nodes, record):
         found, added = f"unfinished run had a hook that would fail in this one: {fault}", ", or give them with -e"
     else:
         return plan
-    if not is_way_out:
-        return plan.with_notes([*plan.noted, note(printable(f"its {found}"))])
-    without = " ".join(f"-e {option}=" for option in lacking or sorted({*_recorded_files(record)} - {_CLEAN_UP}))
+    if not is_resume_or_abort:
+        return plan.copy_with_notes([*plan.notes_as_findings, note(printable(f"its {found}"))])
+    without = " ".join(
+        f"-e {option}=" for option in lacking or sorted({*_get_recorded_files(record)} - {_CLEANUP_OPTION})
+    )
     do = f"Import this playbook with the variables of that run{added}. With {without} it goes on without them."
-    return plan.refused_for([cast(FindingData, Refusal("hook-missing", f"The {found}.", do).result())])
+    return plan.copy_as_refused([cast(FindingData, Refusal("hook-missing", f"The {found}.", do).result())])
 
 
-def _recorded_files(record: OnRecord) -> TaskFiles:
-    """Return the task files of the unfinished run, which may be one that brings a list of servers."""
-    is_unfinished = record.unfinished or record.document.get("new_list")
+def _get_recorded_files(record: ServiceRecord) -> TaskFiles:
+    """Return the task files on record for the unfinished run, which may be a change of TimeLock's server list."""
+    is_unfinished = record.has_unfinished_run or record.document.get("new_list")
     return (record.document.get("task_files") or {}) if is_unfinished else {}
 
 
-def _lacking_files(nodes: Sequence[FleetNode], record: OnRecord) -> TaskFiles:
-    """Return the files of the unfinished run for which the operator has named neither another one, nor none."""
-    recorded = _recorded_files(record)
-    found: TaskFiles = {}
-    for option in OPTIONS:
+def _find_missing_task_files(nodes: Sequence[FleetNode], record: ServiceRecord) -> TaskFiles:
+    """Return the unfinished run's task files whose option this run does not set, not even to nothing."""
+    recorded = _get_recorded_files(record)
+    missing: TaskFiles = {}
+    for option in TASK_FILE_OPTIONS:
         for node in nodes:
             if (path := recorded.get(option, {}).get(node["name"])) and option not in node.get("task_files", {}):
-                found.setdefault(option, {})[node["name"]] = path
-    return found
+                missing.setdefault(option, {})[node["name"]] = path
+    return missing
 
 
-def _first_fault(nodes: Sequence[FleetNode], record: OnRecord) -> str | None:
-    """Return a task that will fail, as for a missing variable, on a node that had a hook in the unfinished run."""
-    hooked = {name for option, paths in _recorded_files(record).items() if option != _CLEAN_UP for name in paths}
+def _find_failing_hook_task(nodes: Sequence[FleetNode], record: ServiceRecord) -> str | None:
+    """Return why a hook's task will fail, such as a missing variable, on a node that had a hook in the unfinished run."""
+    hooked = {
+        name for option, paths in _get_recorded_files(record).items() if option != _CLEANUP_OPTION for name in paths
+    }
     # A node that is lost has no facts, and runs no hook.
-    looks = (node["look"] for node in nodes if node["name"] in hooked and config_of(node))
-    return next((fault for look in looks if look for fault in look.get("hook_faults", ())), None)
+    snapshots = (node["look"] for node in nodes if node["name"] in hooked and config_of(node))
+    return next((fault for snapshot in snapshots if snapshot for fault in snapshot.get("hook_faults", ())), None)
 
 
-def _as_option(option: str, paths: Mapping[str, str], nodes: Sequence[FleetNode]) -> str:
-    """Return the -e for ``paths``; empty if the nodes differ in them, or Ansible would take the path for a template."""
+def _format_extra_var(option: str, paths: Mapping[str, str], nodes: Sequence[FleetNode]) -> str:
+    """Return the -e argument that sets ``option`` to the one path that all nodes have in ``paths``.
+
+    It is empty if the nodes differ in their paths, or Ansible would take the path for a template.
+    """
     path, *others = {paths.get(node["name"], "") for node in nodes}
     if others or not path.isprintable() or "{" in path:
         return ""
-    return f" -e {option}={path}" if _BARE.fullmatch(path) else f" -e {shlex.quote(json.dumps({option: path}))}"
+    return f" -e {option}={path}" if _PLAIN_PATH.fullmatch(path) else f" -e {shlex.quote(json.dumps({option: path}))}"

@@ -2,46 +2,52 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Checks that the template of a workload becomes the file that its service reads."""
+"""Checks that a workload's configuration template matches the file that an init container makes of it in the pod."""
 
 from __future__ import annotations
 
 from ...findings import note
 from ...refusal import Refusal
-from ..course import MOVES, Course
-from ..facts import Findings, Service
+from ..action_plan import RUN_ACTIONS, ActionPlan
+from ..facts import Findings, ServiceFacts
 
-_LET_IT_READ = (
+_ALLOW_POD_READ_ADVICE = (
     "Give the login the right to create pods/exec, and see that the image has cat. Or compare that file with its"
     " template, and say in timelock_accept_unproven that they have the same store, namespace and timestamp source."
 )
-_OVERRIDE = "Give the real value in atlasdb_kvs_overrides."
-_LEAVE_IT = (
+_OVERRIDE_ADVICE = "Give the real value in atlasdb_kvs_overrides."
+_TEMPLATE_ADVICE = (
     "Write the real value into the template, or ${NAME} for a variable of the container, and deploy that. If the pod is"
     " older than the template, restart it. If this is the wrong template, name another in atlasdb_kubernetes_templates."
 )
-_OF_THE_LOGIN = {"hosts", "port", "user", "service_user", "password"}
+_LOGIN_KEYS = {"hosts", "port", "user", "service_user", "password"}
 
 
-def check_templates(service: Service, course: Course) -> Findings:
-    """Refuse a workload unless the file in a pod that serves says what its template says.
+def check_pods_match_templates(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
+    """Refuse a workload unless the configuration file in a serving pod agrees with the template it is made from.
 
     A run that goes on with an unfinished one has had that proof. So has a workload that it does not stop.
     """
-    if course.todo not in MOVES or service.record.unfinished:
+    if action_plan.todo not in RUN_ACTIONS or service.record.has_unfinished_run:
         return []
-    found: Findings = []
-    for node in service.read:
+    findings: Findings = []
+    for node in service.readable_nodes:
         template = node.workload.get("template")
-        if not template or node.name not in course.stop:
+        if not template or node.name not in action_plan.stop:
             continue
         made = f"{node.name}: the init container {template['container']} is taken to make its file of {template['key']}"
         if template["why_unread"]:
-            refusal = Refusal("proof-missing", f"{made}. No pod has shown that: {template['why_unread']}", _LET_IT_READ)
-            found.append(service.request.unless_accepted(refusal))
+            refusal = Refusal(
+                "proof-missing", f"{made}. No pod has shown that: {template['why_unread']}", _ALLOW_POD_READ_ADVICE
+            )
+            findings.append(service.request.refuse_unless_accepted(refusal))
         elif differences := node.config.get("differs_in_pod"):
-            said = f"{made}, but the file in {template['pod']} differs from that in: {', '.join(differences)}."
-            found.append(Refusal("config-invalid", said, _OVERRIDE if {*differences} <= _OF_THE_LOGIN else _LEAVE_IT))
+            found = f"{made}, but the file in {template['pod']} differs from that in: {', '.join(differences)}."
+            findings.append(
+                Refusal(
+                    "config-invalid", found, _OVERRIDE_ADVICE if {*differences} <= _LOGIN_KEYS else _TEMPLATE_ADVICE
+                )
+            )
         else:
-            found.append(note(f"{made}. The run changes that template"))
-    return found
+            findings.append(note(f"{made}. The run changes that template"))
+    return findings

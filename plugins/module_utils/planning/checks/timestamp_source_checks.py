@@ -11,283 +11,310 @@ from typing import Iterable
 from ...addresses import Endpoints
 from ...bound import ACTIVE
 from ...findings import Finding, note
-from ...node.files.rewriting import SETTINGS, UNDONE
+from ...node.files.rewriting import REWRITE_ADJECTIVES, UNDONE
 from ...refusal import Refusal
-from ...route import current_route
+from ...route import get_current_route
 from ...timelock.servers import parse_server
-from ..course import Course
-from ..facts import Findings, Service
+from ..action_plan import ActionPlan
+from ..facts import Findings, ServiceFacts
 from ..nodes import EMBEDDED_MODES, TIMELOCK, Node
 from ..service_state import ServiceState
-from .closed_store import find_unrecorded_invalidation, has_kept_nodes_off_timelock, is_rolling_back
+from .closed_store import find_unrecorded_invalidation, has_kept_nodes_off_timelock, is_closed_mid_rollback
 from .configuration_checks import is_on_another_timelock
-from .manual_migration import refuse_unseen_nodes
-from .record_checks import check_record_knows_runs
+from .manual_migration import refuse_never_seen_running
+from .record_checks import check_no_node_ahead_of_record
 
 
-def check_nodes_restarted(service: Service, _course: Course) -> list[Refusal]:
-    """Refusals for nodes not restarted since their file was switched to TimeLock, while the store is invalidated.
+def check_nodes_restarted(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
+    """Return refusals for nodes not restarted since their switch to TimeLock, while the store is invalidated.
 
     A process reads the file at its start, and a TimeLock client has a connection to TimeLock. Until the service is
     done, a connection counts only if the file is the one that was switched in: a run proves each node before it starts
     the next, and the node could be connected for another reason.
     """
-    if not service.invalidated:
+    if not service.is_bound_invalidated:
         return []
-    found = []
-    for node in _older_than_file(service):
-        connected = _is_connected(service, node)
-        if not connected or not (service.has_arrived or node.probe.get("as_switched")):
-            why = "was last changed" if connected else "was written, and has no connection to TimeLock"
-            message = f"{node.name} started before its file for TimeLock {why}."
-            found.append(Refusal("node-on-old-service", message, RESTART))
-    return found
+    refusals = []
+    for node in _find_started_before_config(service):
+        connected = _is_connected_to_timelock(service, node)
+        if not connected or not (service.is_fully_on_timelock or node.probe.get("as_switched")):
+            detail = "was last changed" if connected else "was written, and has no connection to TimeLock"
+            message = f"{node.name} started before its file for TimeLock {detail}."
+            refusals.append(Refusal("node-on-old-service", message, RESTART_ADVICE))
+    return refusals
 
 
-RESTART = "Stop it now: it may issue timestamps from memory. When it is gone, start it: it reads its file then."
+RESTART_ADVICE = "Stop it now: it may issue timestamps from memory. When it is gone, start it: it reads its file then."
 
 
-def _older_than_file(service: Service) -> list[Node]:
-    """The nodes whose process started before their file for TimeLock was last changed."""
-    switched = [node for node in service.read if node.mode == TIMELOCK]
+def _find_started_before_config(service: ServiceFacts) -> list[Node]:
+    """Return the nodes whose process started before their configuration for TimeLock was last changed."""
+    switched = [node for node in service.readable_nodes if node.mode == TIMELOCK]
     return [node for node in switched if node.running and node.process.older_than_file]
 
 
-def _is_connected(service: Service, node: Node) -> bool:
-    """Whether ``node`` is connected to a TimeLock server. Only the port is compared if a name does not resolve here."""
+def _is_connected_to_timelock(service: ServiceFacts, node: Node) -> bool:
+    """Return whether ``node`` has a connection to a TimeLock server.
+
+    Only the port is compared if a name does not resolve here.
+    """
     for url in service.request.servers:
         try:
             server = parse_server(url)
         except ValueError:
             return True  # unknown; another check refuses the invalid URL
-        endpoints = Endpoints(current_route().addresses_of(server.host), [server.port])
+        endpoints = Endpoints(get_current_route().resolve_host(server.host), [server.port])
         if any(pair["remote"] in endpoints for pair in node.process.sockets):
             return True
     return False
 
 
-def check_own_migration(service: Service, _course: Course) -> Findings:
-    """A node that was started to migrate its service itself may do so at any time.
+def check_pending_self_migration(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
+    """Refuse nodes that may run with their old configuration while another node may migrate the store by itself.
 
-    No node may run with its old configuration meanwhile.
+    A node that was started to migrate its service itself may do so at any time.
     """
-    if service.store_state != ACTIVE or not service.record.client_may_migrate:
+    if service.store_state != ACTIVE or not service.record.client_may_self_migrate:
         return []
-    found: Findings = [note(_MAY_MIGRATE)]
+    findings: Findings = [note(_SELF_MIGRATION_NOTE)]
     running = [node.name for node in service.nodes if node.runs_old]
-    if running and not service.run_is_at_it:
+    if running and not service.is_locked_by_live_run:
         message = f"{', '.join(running)} runs with its old configuration, beside a node that may be on TimeLock."
-        found.append(Refusal("config-mixed-active", message, _STOP_IT))
-    down = [node.name for node in service.read if node.mode in EMBEDDED_MODES and node.name not in running]
-    return found + refuse_unseen_nodes(service, down)
+        findings.append(Refusal("config-mixed-active", message, _STOP_OLD_NODE_ADVICE))
+    down = [node.name for node in service.readable_nodes if node.mode in EMBEDDED_MODES and node.name not in running]
+    return findings + refuse_never_seen_running(service, down)
 
 
-_MAY_MIGRATE = (
+_SELF_MIGRATION_NOTE = (
     "a node was started to migrate itself, and may do so at any time: no other may have its old configuration, so"
     " release none by hand. resume.yml ends it."
 )
-_STOP_IT = (
+_STOP_OLD_NODE_ADVICE = (
     "Stop it now, and see that its process is gone. Then say so in timelock_accept_unproven: see 'Nodes on"
     " both sides' in the runbook."
 )
 
 
-def check_not_live_beside_timelock(service: Service, _course: Course) -> list[Refusal]:
-    """A refusal for a bound that a rollback has made live, beside nodes that are configured for TimeLock."""
-    if is_rolling_back(service) and service.on_timelock and not service.run_is_at_it:
-        return [refuse_live_bound(service)]
+def check_no_timelock_nodes_mid_rollback(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
+    """Return a refusal if an unfinished rollback has reactivated the bound while nodes are configured for TimeLock."""
+    if is_closed_mid_rollback(service) and service.timelock_node_names and not service.is_locked_by_live_run:
+        return [refuse_live_bound_with_timelock(service)]
     return []
 
 
-def refuse_live_bound(service: Service, do: str | None = None) -> Refusal:
-    """The refusal for a bound that is live while nodes are configured for TimeLock."""
+def refuse_live_bound_with_timelock(service: ServiceFacts, do: str | None = None) -> Refusal:
+    """Return the refusal for a store whose bound is live while nodes are configured for TimeLock."""
     found = (
         f"The bound of the service {service.name} is live, but these nodes are configured for TimeLock:"
-        f" {', '.join(service.on_timelock)}."
+        f" {', '.join(service.timelock_node_names)}."
     )
     return Refusal("config-mixed-active", found, do)
 
 
-def check_not_active_under_timelock(service: Service, _course: Course) -> Findings:
-    """Refusals for a store that is active although nodes are configured for TimeLock.
+def check_invalidated_if_on_timelock(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
+    """Return refusals if the store is still active, although nodes are configured for TimeLock.
 
     If the store has lost its invalidation, the operator can declare that no other client is left.
     """
-    if not _is_active_under_timelock(service):
+    if not _has_timelock_nodes_on_active_store(service):
         return []
-    unaware = _unaware(service)
-    may_serve = [node for node in service.read if node.mode == TIMELOCK and node.serves and node.name not in unaware]
-    if has_kept_nodes_off_timelock(service) and not (check_record_knows_runs(service) or may_serve):
-        return [refuse_live_bound(service, _KEPT_OUT)]
-    refusals: Findings = [_not_restarted_on_active(service, unaware)] if unaware else []
-    refusal = _active(service)
+    stale = _list_unrestarted_nodes(service)
+    may_serve = [
+        node for node in service.readable_nodes if node.mode == TIMELOCK and node.serves and node.name not in stale
+    ]
+    if has_kept_nodes_off_timelock(service) and not (check_no_node_ahead_of_record(service) or may_serve):
+        return [refuse_live_bound_with_timelock(service, _CLOSED_STORE_ADVICE)]
+    refusals: Findings = [_refuse_unrestarted_nodes(service, stale)] if stale else []
+    refusal = _refuse_active_store(service)
     if refusal is None:
         return refusals
-    return [*refusals, service.request.unless_accepted(refusal) if service.lost_its_invalidation else refusal]
+    return [*refusals, service.request.refuse_unless_accepted(refusal) if service.store_lost_invalidation else refusal]
 
 
-def accepted_as_active(service: Service) -> list[Refusal]:
-    """The refusal that the operator has accepted for a store that lost its invalidation. The state is still wrong."""
+def find_accepted_lost_invalidation(service: ServiceFacts) -> list[Refusal]:
+    """Return the refusal for a store that has lost its invalidation, if the operator has accepted that risk.
+
+    The state is still wrong.
+    """
     forward = service.request.procedure.starts_embedded
-    if not forward or not _is_active_under_timelock(service) or not service.lost_its_invalidation:
+    if not forward or not _has_timelock_nodes_on_active_store(service) or not service.store_lost_invalidation:
         return []
-    refusal = _active(service)
+    refusal = _refuse_active_store(service)
     return [refusal] if refusal and service.request.accept_unproven else []
 
 
-def _is_active_under_timelock(service: Service) -> bool:
-    has_own_check = service.record.client_may_migrate or is_rolling_back(service)
-    return service.store_state == ACTIVE and bool(service.on_timelock) and not has_own_check
+def _has_timelock_nodes_on_active_store(service: ServiceFacts) -> bool:
+    has_own_check = service.record.client_may_self_migrate or is_closed_mid_rollback(service)
+    return service.store_state == ACTIVE and bool(service.timelock_node_names) and not has_own_check
 
 
-def _unaware(service: Service) -> list[str]:
-    """The names of the nodes not restarted since their file was switched to TimeLock."""
-    return [node.name for node in _older_than_file(service) if not _is_connected(service, node)]
+def _list_unrestarted_nodes(service: ServiceFacts) -> list[str]:
+    """Return the names of the nodes that were not restarted since their configuration was switched to TimeLock."""
+    return [node.name for node in _find_started_before_config(service) if not _is_connected_to_timelock(service, node)]
 
 
-def _is_idle(service: Service) -> bool:
-    """Whether only unaware nodes run and no run has switched any node, so TimeLock may never have been used."""
-    return [node.name for node in service.read if node.running] == _unaware(service) and service.no_run_switched
+def _may_never_have_used_timelock(service: ServiceFacts) -> bool:
+    """Return whether the service may never have used TimeLock, although nodes are configured for it.
+
+    That is so if no run has switched any node, and the only nodes that run were not restarted since their file changed.
+    """
+    return [node.name for node in service.readable_nodes if node.running] == _list_unrestarted_nodes(
+        service
+    ) and service.was_not_migrated_by_run
 
 
-def _not_restarted_on_active(service: Service, names: list[str]) -> Refusal:
-    """The refusal for nodes not restarted since their file was switched to TimeLock, while the store is active.
+def _refuse_unrestarted_nodes(service: ServiceFacts, names: list[str]) -> Refusal:
+    """Return the refusal for nodes not restarted since their switch to TimeLock, while the store is active.
 
     Such a process may keep running if TimeLock has issued no timestamp to the service, and issues none now.
     """
     found = f"{', '.join(names)} started before its file for TimeLock was written, and has no connection to TimeLock"
-    if not service.no_run_switched:
-        return Refusal("node-on-old-service", f"{found}.", _DOWN_UNTIL_INVALIDATED)
+    if not service.was_not_migrated_by_run:
+        return Refusal("node-on-old-service", f"{found}.", _STOP_UNTIL_INVALIDATED_ADVICE)
     found += ": it still uses embedded timestamps."
-    unused = _is_idle(service) and _is_unknown_to_timelock(service)
-    return Refusal("node-on-old-service", found, _GIVE_BACK if unused else f"Stop it. {_WHETHER_IT_SERVED}")
+    unused = _may_never_have_used_timelock(service) and _is_unknown_to_timelock(service)
+    return Refusal(
+        "node-on-old-service", found, _RESTORE_CONFIG_ADVICE if unused else f"Stop it. {_CHECK_IF_SERVED_ADVICE}"
+    )
 
 
-def _active(service: Service) -> Refusal | None:
-    """The refusal for an active store whose nodes have files for TimeLock. It may have lost its invalidation.
+def _refuse_active_store(service: ServiceFacts) -> Refusal | None:
+    """Return the refusal for a store that is active while its nodes are configured for TimeLock.
 
-    Unaware nodes still use the store, and a stopped node may never have started with its current file. If no other node
-    runs and no run has switched them, nothing shows that the store was reactivated.
+    It may have lost its invalidation. Nodes that were not restarted still use the store, and a stopped node may never
+    have started with its current file. If no other node runs and no run has switched them, nothing shows that the store
+    was reactivated.
     """
-    idle, unaware = _is_idle(service), _unaware(service)
-    renamed = service.state is ServiceState.RENAMING and not service.embedded
-    everywhere = len(service.on_timelock) == len(service.nodes) or renamed
-    do = _WITHOUT_PROOF if service.lost_its_invalidation else None
-    if not everywhere or (unaware and service.no_run_switched and not idle):
-        found = f"{', '.join(service.on_timelock)} are configured for TimeLock, and the store is still active."
-        waiting = service.no_run_switched and not any(node.may_be_on_timelock for node in service.nodes)
-        return Refusal("config-mixed-active", found, _LET_THE_OTHERS_RUN if waiting else do)
-    if idle and unaware:
+    unused, stale = _may_never_have_used_timelock(service), _list_unrestarted_nodes(service)
+    renamed = service.state is ServiceState.RENAMING and not service.embedded_node_names
+    everywhere = len(service.timelock_node_names) == len(service.nodes) or renamed
+    do = _LOST_INVALIDATION_ADVICE if service.store_lost_invalidation else None
+    if not everywhere or (stale and service.was_not_migrated_by_run and not unused):
+        found = f"{', '.join(service.timelock_node_names)} are configured for TimeLock, and the store is still active."
+        waiting = service.was_not_migrated_by_run and not any(node.may_be_on_timelock for node in service.nodes)
+        return Refusal("config-mixed-active", found, _MIXED_CONFIGS_ADVICE if waiting else do)
+    if unused and stale:
         return None
-    if idle and not service.record.document.get("namespace") and _is_unknown_to_timelock(service):
+    if unused and not service.record.document.get("namespace") and _is_unknown_to_timelock(service):
         found = (
             f"All nodes of {service.name} are down and configured for TimeLock. TimeLock has no namespace"
             f" {service.namespace}, and"
         )
         return Refusal("migration-by-hand", f"{found} the store is active: a migration by hand was begun.")
     found = f"All nodes of {service.name} are on TimeLock, and its store is active."
-    return Refusal("store-reactivated", found, _WHETHER_IT_SERVED if idle else _given_out_twice(service) or do)
+    return Refusal(
+        "store-reactivated", found, _CHECK_IF_SERVED_ADVICE if unused else _advise_on_repeated_timestamps(service) or do
+    )
 
 
-def _is_unknown_to_timelock(service: Service) -> bool:
-    """Whether the TimeLock that the nodes name has no such namespace, so that it never gave them a timestamp."""
-    known = {node.namespace for node in service.read} & set(service.timelock.namespaces)
-    return service.whole and not (service.timelock.refusals or known or is_on_another_timelock(service))
+def _is_unknown_to_timelock(service: ServiceFacts) -> bool:
+    """Return whether the nodes' TimeLock lacks their namespace, so that it never gave them a timestamp."""
+    known = {node.namespace for node in service.readable_nodes} & set(service.timelock.namespaces)
+    return service.all_nodes_readable and not (service.timelock.refusals or known or is_on_another_timelock(service))
 
 
-def _given_out_twice(service: Service) -> str | None:
-    """The advice if TimeLock repeats, or may have repeated, timestamps that the store has issued.
+def _advise_on_repeated_timestamps(service: ServiceFacts) -> str | None:
+    """Return the advice if TimeLock repeats, or may have repeated, timestamps that the store has issued.
 
     That is possible if a run has left the bound live, and no later run is known. A reactivated store has an old bound.
     """
-    left_live = service.record.left_embedded and service.no_run_switched
+    left_live = service.record.last_run_ended_embedded and service.was_not_migrated_by_run
     if service.fresh_timestamp is None:
-        return _STOP_ALL if left_live else None
+        return _STOP_ALL_ADVICE if left_live else None
     if service.fresh_timestamp <= (service.store["bound"] or 0):
-        return _STOP_ALL
-    return _WHETHER_IT_WAS_AHEAD if left_live else None
+        return _STOP_ALL_ADVICE
+    return _CHECK_FIRST_TIMESTAMPS_ADVICE if left_live else None
 
 
-_KEPT_OUT = (
+_CLOSED_STORE_ADVICE = (
     "The store is closed since the rollback, so no start with that file succeeds. Processes from before it may go on."
     " Give these nodes their embedded file again, also in whatever deploys it, and start what is down."
 )
-_WITHOUT_PROOF = (
+_LOST_INVALIDATION_ADVICE = (
     "Start nothing. The bound is TS, the number that the run recorded after the stop, so nobody has used it since."
     " See on every host that no node runs but those on TimeLock. Then set timelock_accept_unproven to what you have"
     " checked."
 )
-_DOWN_UNTIL_INVALIDATED = (
+_STOP_UNTIL_INVALIDATED_ADVICE = (
     "Stop it now: it may issue timestamps from memory. Start it, with the file that it has, once the store is "
     "invalidated again."
 )
-_GIVE_BACK = (
+_RESTORE_CONFIG_ADVICE = (
     "Restart none of these nodes with this configuration: it would begin on TimeLock, while the store is active."
     " Give each the file that it had before; a process that runs goes on with it. Start what is down."
 )
-_LET_THE_OTHERS_RUN = (
+_MIXED_CONFIGS_ADVICE = (
     "Start none of these nodes with this configuration: they would use TimeLock, while the others use the store."
     " The others may go on. Read the service's log on these nodes. If none has served on TimeLock with this file,"
     " give each the configuration file of the others, and only then start it. Otherwise stop the service, and see"
     " 'Nodes on both sides' in the runbook."
 )
-_WHETHER_IT_SERVED = (
+_CHECK_IF_SERVED_ADVICE = (
     "The nodes' logs say whether one has served on TimeLock with this file. If none has, and none runs, give each the "
     "file that it had before, and start them. If one has, see 'Files for TimeLock, and an active store' in"
     " the runbook."
 )
-_STOP_ALL = (
+_STOP_ALL_ADVICE = (
     "Stop every node now, and start none: TimeLock may issue timestamps that the store has issued since. See 'TS was "
     "too small' in the runbook."
 )
-_WHETHER_IT_WAS_AHEAD = (
+_CHECK_FIRST_TIMESTAMPS_ADVICE = (
     "TimeLock is above that bound now, and may have been below it when the first node started there. The nodes' logs "
     "say which timestamps they had first. If one was not above the bound, stop every node, and see 'TS was too small' "
     "in the runbook. Otherwise see 'Files for TimeLock, and an active store' there."
 )
 
 
-def find_drift(service: Service) -> list[Refusal]:
-    """Refusals for states that must never occur, whatever the run is to do. ``status`` raises an alarm for them.
+def find_unsafe_drift(service: ServiceFacts) -> list[Refusal]:
+    """Return refusals for states that must never occur, such as nodes that run on different timestamp sources.
 
-    If the nodes are switched back and the store is active, the service was taken back by hand: the checks report that,
-    as for any live bound. If the store is unreadable or inconclusive, the nodes alone are judged.
+    They count whatever the run is to do, and ``status`` raises an alarm for them. If the nodes are switched back and
+    the store is active, the service was rolled back by hand: the checks report that, as for any live bound. If the
+    store is unreadable or inconclusive, the nodes alone are judged.
     """
-    undone = [Refusal("config-rewritten", f"{found}.") for found, alarms in _rewritten(service) if alarms]
-    return undone + _drifted(service) + find_unrecorded_invalidation(service)
+    undone = [Refusal("config-rewritten", f"{found}.") for found, alarms in _list_rewritten_files(service) if alarms]
+    return undone + _find_source_conflicts(service) + find_unrecorded_invalidation(service)
 
 
-def note_rewritten_at_start(service: Service) -> list[Finding]:
-    """Notes on nodes whose start writes their configuration anew. No refusal: only a start shows that it is mended."""
+def note_config_rewritten_at_start(service: ServiceFacts) -> list[Finding]:
+    """Return notes on nodes whose start overwrites their configuration file.
+
+    It is no refusal, since only a start shows that it is mended.
+    """
     do = "unless that is fixed, or gives the new configuration, the next start undoes what a run puts there"
-    return [note(f"{found}: {do}") for found, _alarms in _rewritten(service)]
+    return [note(f"{found}: {do}") for found, _alarms in _list_rewritten_files(service)]
 
 
-def _rewritten(service: Service) -> list[tuple[str, bool]]:
-    """For each file that a node's last start by a run has rewritten: a sentence, and whether that keeps it down."""
+def _list_rewritten_files(service: ServiceFacts) -> list[tuple[str, bool]]:
+    """Return (message, whether the node is down for it) for each file that a node's last start by a run overwrote."""
     return [
         (
-            f"The last start of {node.name} by a run has rewritten {one['path']}, with {SETTINGS[one['how']]} settings",
-            one["how"] == UNDONE and not node.up,
+            f"The last start of {node.name} by a run has rewritten {file['path']},"
+            f" with {REWRITE_ADJECTIVES[file['how']]} settings",
+            file["how"] == UNDONE and not node.up,
         )
         for node in service.nodes
-        for one in node.switched.get("rewritten", [])
+        for file in node.switched.get("rewritten", [])
     ]
 
 
-def _drifted(service: Service) -> list[Refusal]:
-    if service.live:
-        return accepted_as_active(service) + _on_a_copy_of_before(service)
-    if not service.invalidated or service.state is ServiceState.ROLLING_BACK:
-        return [] if service.run_is_at_it else _on_both_sides(service)
-    found = [] if service.run_is_at_it else _old_running(service) + _on_two_namespaces(service)
-    if not service.whole or service.record.unfinished:
-        return found
-    return found + _switched_back(node for node in service.nodes if node.name not in service.nodes_with_old_file)
+def _find_source_conflicts(service: ServiceFacts) -> list[Refusal]:
+    if service.is_bound_live:
+        return find_accepted_lost_invalidation(service) + _refuse_reverted_on_old_backup(service)
+    if not service.is_bound_invalidated or service.state is ServiceState.ROLLING_BACK:
+        return [] if service.is_locked_by_live_run else _refuse_mixed_sources(service)
+    refusals = (
+        [] if service.is_locked_by_live_run else _refuse_running_old_config(service) + _refuse_mixed_namespaces(service)
+    )
+    if not service.all_nodes_readable or service.record.has_unfinished_run:
+        return refusals
+    return refusals + _refuse_reverted_nodes(
+        node for node in service.nodes if node.name not in service.workloads_with_reverted_config
+    )
 
 
-def _switched_back(nodes: Iterable[Node], do: str | None = None) -> list[Refusal]:
-    """Refusals for nodes that were switched to TimeLock, and whose configuration leads elsewhere now.
+def _refuse_reverted_nodes(nodes: Iterable[Node], do: str | None = None) -> list[Refusal]:
+    """Return refusals for nodes that a run switched to TimeLock, and that have an embedded configuration again.
 
     A handover repairs them, unless ``do`` gives other advice.
     """
@@ -302,21 +329,21 @@ def _switched_back(nodes: Iterable[Node], do: str | None = None) -> list[Refusal
     ]
 
 
-def _on_a_copy_of_before(service: Service) -> list[Refusal]:
-    """Nodes that a run has brought to TimeLock, and that serve again on a store which has forgotten that run."""
-    if service.run_is_at_it or not check_record_knows_runs(service):
+def _refuse_reverted_on_old_backup(service: ServiceFacts) -> list[Refusal]:
+    """Return refusals for migrated nodes that run embedded again, on a store restored from before the migration."""
+    if service.is_locked_by_live_run or not check_no_node_ahead_of_record(service):
         return []
-    return _switched_back([node for node in service.read if node.runs_old], _COPY_OF_BEFORE)
+    return _refuse_reverted_nodes([node for node in service.readable_nodes if node.runs_old], _RESTORED_BACKUP_ADVICE)
 
 
-_COPY_OF_BEFORE = (
+_RESTORED_BACKUP_ADVICE = (
     "Stop it now: the store is a copy of before, and does not know what TimeLock has issued. See 'Somebody restored a "
     "backup' in the runbook."
 )
 
 
-def _old_running(service: Service) -> list[Refusal]:
-    """Refusals for nodes that run on an old configuration although the store is invalidated.
+def _refuse_running_old_config(service: ServiceFacts) -> list[Refusal]:
+    """Return refusals for nodes that run with their old configuration, although the store is invalidated.
 
     Such a node issues what is left of its block from memory, below what TimeLock issues. A handover stops it.
     """
@@ -326,12 +353,15 @@ def _old_running(service: Service) -> list[Refusal]:
             f"{node.name} runs with its old configuration ({node.mode}), and the store is invalidated.",
         )
         for node in service.nodes
-        if node.runs_old and node.name not in service.nodes_with_old_file
+        if node.runs_old and node.name not in service.workloads_with_reverted_config
     ]
 
 
-def _on_both_sides(service: Service) -> list[Refusal]:
-    """A refusal if one node runs on TimeLock and another on its old configuration. Held nodes count by kept file."""
+def _refuse_mixed_sources(service: ServiceFacts) -> list[Refusal]:
+    """Return a refusal if one node runs on TimeLock while another runs with its old, embedded configuration.
+
+    A held node is judged by its saved original configuration.
+    """
     old = [node.name for node in service.nodes if node.runs_old]
     new = [node.name for node in service.nodes if node.runs_on_timelock]
     if not old or not new:
@@ -340,8 +370,8 @@ def _on_both_sides(service: Service) -> list[Refusal]:
     return [Refusal("config-mixed-active", found)]
 
 
-def _on_two_namespaces(service: Service) -> list[Refusal]:
-    """A refusal if nodes run on TimeLock with different namespaces, which repeat each other's timestamps."""
+def _refuse_mixed_namespaces(service: ServiceFacts) -> list[Refusal]:
+    """Return a refusal if nodes run on different TimeLock namespaces, which repeat each other's timestamps."""
     running = {node.name: node.namespace for node in service.nodes if node.runs_on_timelock}
     if len(set(running.values())) < 2:
         return []

@@ -1,26 +1,33 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Checks of the nodes that are on record, and no longer in the service's group."""
+"""Checks of the nodes that the service's record still has, and its inventory group no longer has."""
 
 from __future__ import annotations
 
 from ...findings import note
 from ...refusal import Refusal
-from ..course import MOVES, Course
-from ..facts import Findings, Service
-from ..sides import accounted_for, goal_of, origin_of, unlisted_sides
+from ..action_plan import RUN_ACTIONS, ActionPlan
+from ..facts import Findings, ServiceFacts
 from ..starts import EMBEDDED, UNKNOWN
+from ..timestamp_sources import (
+    find_unlisted_node_sources,
+    get_original_source,
+    get_target_source,
+    list_nodes_needing_no_proof,
+)
 
 
-def check_unlisted_nodes(service: Service, course: Course) -> Findings:
+def check_unlisted_nodes(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
     """Refuse to start nodes while one that has left the inventory may take timestamps from another source."""
-    unlisted = [name for name in service.sides_on_record if name not in (*service.names, *service.absent)]
+    unlisted = [name for name in service.recorded_sources if name not in (*service.node_names, *service.absent)]
     if service.store_state is None or not unlisted:
         return []
-    elsewhere = _sides_in_the_way(service, course) if course.todo in MOVES else {}
+    elsewhere = _find_conflicting_sources(service, action_plan) if action_plan.todo in RUN_ACTIONS else {}
     if elsewhere:
-        found = "; ".join(f"{name} may take timestamps from {_source(side)}" for name, side in elsewhere.items())
+        found = "; ".join(
+            f"{name} may take timestamps from {_describe_source(source)}" for name, source in elsewhere.items()
+        )
         return [Refusal("inventory-changed", f"The record has nodes that the service's group lacks: {found}.")]
     return [
         note(
@@ -30,14 +37,14 @@ def check_unlisted_nodes(service: Service, course: Course) -> Findings:
     ]
 
 
-def _sides_in_the_way(service: Service, course: Course) -> dict[str, str]:
-    request, record, sides = service.request, service.record, unlisted_sides(service)
-    if request.puts_back or course.only_back:
-        return {name: side for name, side in sides.items() if side != origin_of(service)}
-    if record.unfinished and not request.rehearsal:
-        return {name: side for name, side in sides.items() if name not in accounted_for(service)}
-    return {name: side for name, side in sides.items() if side != goal_of(service)}
+def _find_conflicting_sources(service: ServiceFacts, action_plan: ActionPlan) -> dict[str, str]:
+    request, record, sources = service.request, service.record, find_unlisted_node_sources(service)
+    if request.puts_back or action_plan.only_back:
+        return {name: source for name, source in sources.items() if source != get_original_source(service)}
+    if record.has_unfinished_run and not request.rehearsal:
+        return {name: source for name, source in sources.items() if name not in list_nodes_needing_no_proof(service)}
+    return {name: source for name, source in sources.items() if source != get_target_source(service)}
 
 
-def _source(side: str) -> str:
-    return {EMBEDDED: "the store", UNKNOWN: "any source"}.get(side, f"the namespace {side.partition(':')[2]}")
+def _describe_source(source: str) -> str:
+    return {EMBEDDED: "the store", UNKNOWN: "any source"}.get(source, f"the namespace {source.partition(':')[2]}")

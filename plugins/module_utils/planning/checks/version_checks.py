@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Checks of TimeLock's declared version: whether it is safe, and whether a service's client can work with it.
+"""Checks of TimeLock's declared version: that it is safe, and that a service's AtlasDB client can work with it.
 
 TimeLock has two numberings. A bare version is a tag of AtlasDB, from which the server was built. Palantir's own
 packages count faster, and only a few of their numbers are known from AtlasDB's release notes.
@@ -16,17 +16,26 @@ from ...client_config.versions import parse_version
 from ...findings import note, note_unchecked
 from ...refusal import Refusal
 from ...server.versions import ISSUES_ONCE, PACKAGED
-from ..course import LEFT_ALONE, NOTHING, Course
-from ..facts import Findings, Service
+from ..action_plan import LEFT_ALONE, NOTHING, ActionPlan
+from ..facts import Findings, ServiceFacts
 
 _LAST_UNSAFE_PACKAGE = (0, 438, 0)
-"""AtlasDB 0.300.0 asks for it, so it is built from no later one."""
+"""The newest Palantir package of TimeLock that is known to be able to issue a timestamp twice.
+
+AtlasDB 0.300.0 asks for it, so it is built from no later one.
+"""
 _FIRST_SAFE_PACKAGE = (0, 1161, 0)
-"""AtlasDB 0.737.0 asks for it, and needs paths that are newer than the last race."""
+"""The oldest Palantir package of TimeLock that is known never to issue a timestamp twice.
+
+AtlasDB 0.737.0 asks for it, and needs paths that are newer than the last race.
+"""
 
 
-class _Need(NamedTuple):
-    """Clients from ``client`` on need a server of that ``tag`` or that ``package``: surely, or for some calls."""
+class _MinServerVersion(NamedTuple):
+    """The oldest TimeLock version that AtlasDB clients need from version ``client`` on.
+
+    It is given as an AtlasDB ``tag`` and as a Palantir ``package``. Unless it is ``sure``, only some calls need it.
+    """
 
     client: tuple[int, ...]
     tag: tuple[int, ...]
@@ -34,68 +43,70 @@ class _Need(NamedTuple):
     sure: bool
 
 
-_NEEDS = (
+_MIN_VERSIONS = (
     # /tl/ts1, /tl/t2, /tl/rl2 and /tl/ul2 (timelock-api.yml, RemoteTimelockServiceAdapter.java)
-    _Need((0, 737, 0), (0, 667, 0), _FIRST_SAFE_PACKAGE, sure=True),
+    _MinServerVersion((0, 737, 0), (0, 667, 0), _FIRST_SAFE_PACKAGE, sure=True),
     # /tl/multi/ul
-    _Need((0, 737, 0), (0, 677, 0), _FIRST_SAFE_PACKAGE, sure=False),
-    _Need((0, 754, 0), (0, 677, 0), (0, 1295, 0), sure=False),
+    _MinServerVersion((0, 737, 0), (0, 677, 0), _FIRST_SAFE_PACKAGE, sure=False),
+    _MinServerVersion((0, 754, 0), (0, 677, 0), (0, 1295, 0), sure=False),
     # It asks for this package. No newer tag is known to be needed.
-    _Need((0, 1140, 0), (0, 677, 0), (0, 1606, 0), sure=False),
+    _MinServerVersion((0, 1140, 0), (0, 677, 0), (0, 1606, 0), sure=False),
 )
 
-_NUMBERING = f"A bare version is a tag of AtlasDB; one of Palantir's own packages is written {PACKAGED}0.N.0"
+_NUMBERING_HINT = f"A bare version is a tag of AtlasDB; one of Palantir's own packages is written {PACKAGED}0.N.0"
 
 
-class _Declared(NamedTuple):
+class _ServerVersion(NamedTuple):
     numbers: tuple[int, ...]
     is_packaged: bool
 
     @classmethod
-    def of(cls, version: str) -> _Declared:
-        """Raises Refusal ``config-version-unknown``."""
+    def from_string(cls, version: str) -> _ServerVersion:
+        """Parse a declared TimeLock version, or raise the Refusal ``config-version-unknown``."""
         is_packaged = version.startswith(PACKAGED)
         number = version[len(PACKAGED) :] if is_packaged else version
         return cls(parse_version(number, "the TimeLock servers"), is_packaged)
 
 
-def check_server_is_safe(version: str) -> list[Refusal]:
-    """A refusal if ``version`` is none, or one that can issue a timestamp twice."""
+def check_server_version(version: str) -> list[Refusal]:
+    """Return a refusal if the TimeLock ``version`` cannot be parsed, or can issue a timestamp twice."""
     try:
-        server = _Declared.of(version)
+        server = _ServerVersion.from_string(version)
     except Refusal as refusal:
-        return [Refusal(refusal.code, refusal.found, f"Correct timelock_server_version. {_NUMBERING}.")]
+        return [Refusal(refusal.code, refusal.found, f"Correct timelock_server_version. {_NUMBERING_HINT}.")]
     found = f"TimeLock {version} can issue a timestamp twice."
     if server.is_packaged:
-        do = f"Upgrade TimeLock to {PACKAGED}{_dotted(_FIRST_SAFE_PACKAGE)} or later first."
+        do = f"Upgrade TimeLock to {PACKAGED}{_format_version(_FIRST_SAFE_PACKAGE)} or later first."
         return [Refusal("timelock-too-old", found, do)] if server.numbers <= _LAST_UNSAFE_PACKAGE else []
     return [Refusal("timelock-too-old", found)] if server.numbers < ISSUES_ONCE else []
 
 
-def check_client_fits_server(service: Service, course: Course) -> Findings:
-    """A refusal if the service's client asks TimeLock for what that does not have; a note if it may."""
+def check_client_fits_server(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
+    """Return a refusal if TimeLock is too old for the service's AtlasDB client, and a note if it may be."""
     version = service.request.server_version
-    if not version or course.todo in (NOTHING, LEFT_ALONE) or check_server_is_safe(version):
+    if not version or action_plan.todo in (NOTHING, LEFT_ALONE) or check_server_version(version):
         return []
     try:
-        client = max(parse_version(node.config["version"]) for node in service.read)
+        client = max(parse_version(node.config["version"]) for node in service.readable_nodes)
     except (Refusal, ValueError):  # the probe of the node has refused that
         return []
-    server = _Declared.of(version)
-    needs = [(need.package if server.is_packaged else need.tag, need.sure) for need in _NEEDS if client >= need.client]
+    server = _ServerVersion.from_string(version)
+    needs = [
+        (need.package if server.is_packaged else need.tag, need.sure) for need in _MIN_VERSIONS if client >= need.client
+    ]
     unmet = [(oldest, sure) for oldest, sure in needs if server.numbers < oldest]
     if not unmet:
         unknown = server.is_packaged and server.numbers < _FIRST_SAFE_PACKAGE
-        race = f"whether TimeLock {version} is built from AtlasDB {_dotted(ISSUES_ONCE)} or later"
+        race = f"whether TimeLock {version} is built from AtlasDB {_format_version(ISSUES_ONCE)} or later"
         return [note_unchecked(f"{race}. An earlier one can issue a timestamp twice")] if unknown else []
-    wanted = f"{PACKAGED if server.is_packaged else ''}{_dotted(max(unmet)[0])}"
-    said = f"The client of {service.name} is AtlasDB {_dotted(client)}"
+    wanted = f"{PACKAGED if server.is_packaged else ''}{_format_version(max(unmet)[0])}"
+    intro = f"The client of {service.name} is AtlasDB {_format_version(client)}"
     if any(sure for _oldest, sure in unmet):
-        found = f"{said}, and asks for timestamps and locks by paths that TimeLock {version} does not have."
-        return [Refusal("timelock-too-old", found, f"Upgrade TimeLock to {wanted} or later first. {_NUMBERING}.")]
-    found = f"{said}, and may use calls that TimeLock {version} does not have."
+        found = f"{intro}, and asks for timestamps and locks by paths that TimeLock {version} does not have."
+        return [Refusal("timelock-too-old", found, f"Upgrade TimeLock to {wanted} or later first. {_NUMBERING_HINT}.")]
+    found = f"{intro}, and may use calls that TimeLock {version} does not have."
     return [note(f"{found} Upgrade that to {wanted} or later")]
 
 
-def _dotted(numbers: tuple[int, ...]) -> str:
+def _format_version(numbers: tuple[int, ...]) -> str:
     return ".".join(map(str, numbers))

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The words for how long a run has kept a service, or its nodes, down."""
+"""Formats how long a run has kept a service, or its nodes, down."""
 
 from __future__ import annotations
 
@@ -12,38 +12,47 @@ from datetime import datetime
 from typing import Any
 
 from ..grouping import abbreviate_names
-from ..node_state import states_of
+from ..node_state import get_node_states
 from ..service_plan import ServicePlan
 
 
-def downtime(before: ServicePlan, end: Mapping[str, Any], now: ServicePlan | None) -> str | None:
-    """A phrase, from the times in a service's ``end``; None if the run has stopped and started no node.
+def describe_downtime(before: ServicePlan, end: Mapping[str, Any], now: ServicePlan | None) -> str | None:
+    """Return a phrase on how long the run kept a service down; None if it has stopped and started no node.
+
+    The times come from the service's ``end``.
 
     ``before`` is the service as the run found it, and ``now`` its last reading, if there is one.
     """
     times = end["node_times"]
     if end["outage_seconds"] is not None:
-        said = f"outage {end['outage_seconds']:.1f} s"
-        said += "" if end["expected_seconds"] is None else f" (expected {end['expected_seconds']} s)"
-        said += " on top of its time down before this run" if before.down and not before.resuming else ""
-        return said if end["window_seconds"] is None else f"{said}, window {end['window_seconds']:.1f} s"
+        text = f"outage {end['outage_seconds']:.1f} s"
+        text += "" if end["expected_seconds"] is None else f" (expected {end['expected_seconds']} s)"
+        text += " on top of its time down before this run" if before.down and not before.resuming else ""
+        return text if end["window_seconds"] is None else f"{text}, window {end['window_seconds']:.1f} s"
     if not times:
         return None
     if before.down and not end["down_since"]:
         return "the outage began before this run"
-    stops = {node: one["stopped_at"] for node, one in times.items() if one["stopped_at"] and not one["serving_at"]}
+    stops = {
+        node: timing["stopped_at"]
+        for node, timing in times.items()
+        if timing["stopped_at"] and not timing["serving_at"]
+    }
     if stops:
-        return _still_down(stops, now)
-    longest = max(one["seconds"] or 0 for one in times.values())
+        return _describe_ongoing_outage(stops, now)
+    longest = max(timing["seconds"] or 0 for timing in times.values())
     return f"no node down for more than {math.ceil(longest)} s" if longest else None
 
 
-def _still_down(stops: Mapping[str, str], now: ServicePlan | None) -> str:
-    """``stops`` has the nodes that are not known to have come back, and when each was told to stop."""
+def _describe_ongoing_outage(stops: Mapping[str, str], now: ServicePlan | None) -> str:
+    """Return a phrase on since when nodes have been down that are not known to have come back.
+
+    ``stops`` has these nodes, and when each was asked to stop.
+    """
     since = datetime.fromisoformat(min(stops.values()))
-    states = list(states_of(now).values()) if now else []
-    read_at = max((one.read_at for one in states if one.read_at), default=None)
-    if read_at is None or any(one.serves for one in states):
+    states = list(get_node_states(now).values()) if now else []
+    read_at = max((state.read_at for state in states if state.read_at), default=None)
+    if read_at is None or any(state.serves for state in states):
         return f"told to stop at {since:%H:%M:%S} UTC: {abbreviate_names(list(stops))}"
     return f"outage {max(0.0, read_at - since.timestamp()):.0f} s so far, since {since:%H:%M:%S} UTC"
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The last lines of a failed run: for each failed service its state, the cause, and what to type."""
+"""The summary at the end of a failed run: each failed service's state, the cause, and the command to run next."""
 
 from __future__ import annotations
 
@@ -11,173 +11,208 @@ from typing import Callable, List, NamedTuple
 
 from ...playbook_command import PlaybookCommand
 from ...printable import limit_to, printable
-from ..grouping import abbreviate_names, group_by_text, grouped
-from ..next_command import as_lost
-from ..node_state import SERVING, UNKNOWN, availability, states_of
+from ..grouping import abbreviate_names, group_by_key, group_by_text
+from ..next_command import format_lost_timelock_options
+from ..node_state import SERVING, UNKNOWN, describe_availability, get_node_states
+from ..resume_abort import ABORT, RESUME
 from ..service_plan import ServicePlan
-from ..ways_out import ABORT, RESUME
-from .conditions import describe_service, log_causes, shortened, summarize
+from .conditions import describe_service_nodes, format_log_causes, shorten_message, summarize_failure
 from .status import STATUS, TO_GIVE_UP, CommandFor, Instruction, instructions, status_of
 
-ToType = Callable[[str, str], List[str]]
-"""Gives two lines for a playbook and a purpose: one that begins with the purpose, and the command."""
+CommandHintFormatter = Callable[[str, str], List[str]]
+"""A function that formats a playbook call and its purpose as two lines: the purpose, and the command to type."""
 
-LINES = 21
-"""A terminal has 24 lines, of which the report's path and the prompt need some."""
+MAX_SCREEN_LINES = 21
+"""The most lines that the final summary may have: a terminal's 24, less the report's path and the prompt."""
 
-_REASONS = 2
-_TO_FINISH = "To finish the run after all"
-_TO_FINISH_THEN = "Or, when that is fixed, to finish the run after all"
+_MAX_REASONS = 2
+_FINISH_PURPOSE = "To finish the run after all"
+_FINISH_AFTER_FIX_PURPOSE = "Or, when that is fixed, to finish the run after all"
 
-_COMMANDS = 6
-"""Only nodes that are started by hand, each in its own way, have more. status.yml lists them all."""
+_MAX_COMMANDS = 6
+"""The most commands that are shown for one failed service.
+
+Only nodes that are started by hand, each with its own command, have more. status.yml lists them all.
+"""
 
 
-def plain_command_lines(do: str, purpose: str) -> list[str]:
-    """The default for callers that do not know how the playbook was invoked."""
+def format_plain_command_hint(do: str, purpose: str) -> list[str]:
+    """Return the ``purpose`` and the bare command as two lines, for callers that do not know the run's options."""
     return [f"{purpose}, type:", do]
 
 
-class Detail(NamedTuple):
-    """A ``line`` on a failed service, and the ``label`` that it begins with."""
+class DetailLine(NamedTuple):
+    """One line of detail in the summary of a failed service, and the ``label`` that it begins with."""
 
     label: str
     line: str
 
     @classmethod
-    def of(cls, label: str, text: str) -> Detail:
-        """Return the detail that has ``text`` after its ``label``."""
+    def from_text(cls, label: str, text: str) -> DetailLine:
+        """Build the detail line "label: text"."""
         return cls(label, f"{label}: {text}")
 
 
-class Failed(NamedTuple):
-    """A service that has not finished its procedure. ``details`` stand between its headline and its commands."""
+class FailedService(NamedTuple):
+    """The summary of a service that has not finished its procedure: a headline, details, and commands to run."""
 
     service: str
     headline: str
-    details: Sequence[Detail]
+    details: Sequence[DetailLine]
     instructions: Sequence[Instruction]
     urgency: int
-    """2 unless all its nodes are known to serve, 1 if they do, and 0 if nothing is wrong with it."""
+    """The service's rank in the summary: 2 unless all nodes are known to serve, 1 if they do, 0 if nothing is wrong."""
     is_unread: bool = False
-    """Whether all its nodes may serve, and some could not be read."""
+    """Whether some nodes of the service could not be read, and all the others serve."""
 
     @classmethod
-    def of(
+    def from_last_reading(
         cls, name: str, result: str, failures: Sequence[Mapping[str, str]], needs: Sequence[str],
         now: ServicePlan | None, own_playbook: str | None, missing: Mapping[str, str],
-    ) -> Failed:  # fmt: skip
-        """``result`` is a sentence on what the run did, and ``needs`` are what is left for an administrator.
+    ) -> FailedService:  # fmt: skip
+        """Build a failed service's summary from its ``failures`` and from its state at the end of the run.
+
+        ``result`` is a sentence on what the run did, and ``needs`` are what is left for an administrator.
 
         ``now`` is the last reading, if there is one. ``own_playbook`` is given if the store's record does not know what
         this run was to do, so that it can be tried again. ``missing`` says why each node does not serve.
         """
-        details = [Detail.of(f"Cause ({one['code']})", summarize(one)) for one in failures]
+        details = [
+            DetailLine.from_text(f"Cause ({failure['code']})", summarize_failure(failure)) for failure in failures
+        ]
         if now is None:
             unread = [Instruction("To see where it is", STATUS)]
             return cls(name, f"{name} could not be read at the end. {result}", details, unread, 2, is_unread=True)
-        states, status = states_of(now), status_of(now)
-        state, first = availability(states), status["first"]
-        is_up = all(one.state == SERVING for one in states.values())
-        details = [Detail.of("Nodes", f"{describe_service(now)}."), *details] if not is_up else details
+        states, status = get_node_states(now), status_of(now)
+        state, blocker = describe_availability(states), status["first"]
+        is_up = all(node_state.state == SERVING for node_state in states.values())
+        details = [DetailLine.from_text("Nodes", f"{describe_service_nodes(now)}."), *details] if not is_up else details
         # A node's own failure has its cause already.
-        said = " ".join(one["found"] for one in failures)
+        failure_text = " ".join(failure["found"] for failure in failures)
         # The run's own reason for a node says more than its log.
         reasons = {
-            node: why for node, why in missing.items() if why not in (states[node].cause, states[node].description)
+            node: reason
+            for node, reason in missing.items()
+            if reason not in (states[node].cause, states[node].description)
         }
-        others = [f"{nodes}: {shortened(why)}" for why, nodes in group_by_text(reasons) if why not in said]
-        untold = {node: one for node, one in states.items() if node not in reasons and (one.cause or "") not in said}
-        logs = [(nodes, line) for nodes, line in log_causes(untold).items() if nodes not in said]
-        details += [Detail.of("Not serving", text) for text in others[:_REASONS]]
-        details += [Detail(f"Log of {nodes}", f"Log of {line}") for nodes, line in logs[:1]]
+        others = [
+            f"{nodes}: {shorten_message(reason)}"
+            for reason, nodes in group_by_text(reasons)
+            if reason not in failure_text
+        ]
+        unexplained = {
+            node: node_state
+            for node, node_state in states.items()
+            if node not in reasons and (node_state.cause or "") not in failure_text
+        }
+        logs = [(nodes, line) for nodes, line in format_log_causes(unexplained).items() if nodes not in failure_text]
+        details += [DetailLine.from_text("Not serving", text) for text in others[:_MAX_REASONS]]
+        details += [DetailLine(f"Log of {nodes}", f"Log of {line}") for nodes, line in logs[:1]]
         if own_playbook and is_up and not (now.resuming or status["alarming"]):
-            first, typed = None, [Instruction("When that is fixed", own_playbook)]
+            blocker, commands = None, [Instruction("When that is fixed", own_playbook)]
         else:
-            typed = instructions(now, status, after_failure=bool(failures))
+            commands = instructions(now, status, after_failure=bool(failures))
         # The record does not know of an abort that has not begun, and would have the run finished.
-        called, advised = (PlaybookCommand.parse(command).playbook for command in (own_playbook, typed[0].do))
+        called, advised = (PlaybookCommand.parse(command).playbook for command in (own_playbook, commands[0].do))
         if own_playbook and (called, advised) == (f"{ABORT}.yml", f"{RESUME}.yml"):
-            to_finish = typed[0]._replace(purpose=_TO_FINISH_THEN if first else _TO_FINISH)
-            instead = [one for one in typed[1:] if one.do != own_playbook] or [to_finish]
-            first, typed = None, [Instruction("When that is fixed", own_playbook), *instead]
-        first = None if status["start"] else first
-        if first and first["code"] not in [one["code"] for one in failures] and first["found"] not in said:
-            details.append(Detail.of(f"In the way ({first['code']})", shortened(first["found"])))
-        advice = first["do"] if first else failures[0]["do"] if failures else ""
-        details += [*([Detail.of("To do", advice)] if advice else []), *(Detail.of("Also", need) for need in needs)]
+            to_finish = commands[0]._replace(purpose=_FINISH_AFTER_FIX_PURPOSE if blocker else _FINISH_PURPOSE)
+            instead = [instruction for instruction in commands[1:] if instruction.do != own_playbook] or [to_finish]
+            blocker, commands = None, [Instruction("When that is fixed", own_playbook), *instead]
+        blocker = None if status["start"] else blocker
+        if (
+            blocker
+            and blocker["code"] not in [failure["code"] for failure in failures]
+            and blocker["found"] not in failure_text
+        ):
+            details.append(DetailLine.from_text(f"In the way ({blocker['code']})", shorten_message(blocker["found"])))
+        advice = blocker["do"] if blocker else failures[0]["do"] if failures else ""
+        details += [
+            *([DetailLine.from_text("To do", advice)] if advice else []),
+            *(DetailLine.from_text("Also", need) for need in needs),
+        ]
         headline = f"{name} is {state}." if state else f"It is not known whether {name} is up."
-        is_unread = not is_up and all(one.state in (SERVING, UNKNOWN) for one in states.values())
-        return cls(name, f"{headline} {result}", details, typed, 2 if not is_up else 1 if failures else 0, is_unread)
+        is_unread = not is_up and all(node_state.state in (SERVING, UNKNOWN) for node_state in states.values())
+        return cls(name, f"{headline} {result}", details, commands, 2 if not is_up else 1 if failures else 0, is_unread)
 
 
-def after_interruption(services: Iterable[ServicePlan], playbook: str) -> list[Instruction]:
-    """What to type for the ``services`` that a run of ``playbook`` has left unfinished, without reading them.
+def list_commands_after_interruption(services: Iterable[ServicePlan], playbook: str) -> list[Instruction]:
+    """Return the commands that resume or abort the ``services`` that an interrupted ``playbook`` left unfinished.
+
+    The services are not read for that.
 
     Both commands ask the planner when they are typed. They need only the service's task files, and the number that a
     person has named for a lost TimeLock. Neither must reach another service. A rollback without TimeLock cannot be
-    given up.
+    aborted.
     """
-    way_on, typed = ABORT if playbook == f"{ABORT}.yml" else RESUME, []
-    by_options = grouped(
-        ((None if one.highest_proved or one.live else one.highest_issued, one.task_file_options), one)
-        for one in services
+    next_playbook, commands = ABORT if playbook == f"{ABORT}.yml" else RESUME, []
+    by_options = group_by_key(
+        (
+            (None if service.highest_proved or service.live else service.highest_issued, service.task_file_options),
+            service,
+        )
+        for service in services
     )
     for (number, files), alike in by_options.items():
-        options = limit_to(one.limit or ",".join(one.nodes) for one in alike) + files
-        typed.append(Instruction("To go on", f"{way_on}.yml {options}{as_lost(number)}"))
-        if way_on == RESUME and number is None:
-            typed.append(Instruction(TO_GIVE_UP, f"{ABORT}.yml {options}"))
-    return typed
+        options = limit_to(service.limit or ",".join(service.nodes) for service in alike) + files
+        commands.append(Instruction("To go on", f"{next_playbook}.yml {options}{format_lost_timelock_options(number)}"))
+        if next_playbook == RESUME and number is None:
+            commands.append(Instruction(TO_GIVE_UP, f"{ABORT}.yml {options}"))
+    return commands
 
 
-def commands_of(typed: Sequence[Instruction], command_for: CommandFor) -> dict[str, object]:
-    """What a report keeps of the instructions for one service."""
-    others = ({"purpose": purpose, "command": command} for purpose, do in typed[1:] if (command := command_for(do)))
-    return {"command": command_for(typed[0].do), "other_command": next(others, None)}
+def build_report_commands(commands: Sequence[Instruction], command_for: CommandFor) -> dict[str, object]:
+    """Return the next command for one service and its first alternative, in the form that the report stores."""
+    others = ({"purpose": purpose, "command": command} for purpose, do in commands[1:] if (command := command_for(do)))
+    return {"command": command_for(commands[0].do), "other_command": next(others, None)}
 
 
-def lines_of(failed: Failed, to_type: ToType) -> list[str]:
-    """The lines on one service. A command has a line of its own, so that it can be copied."""
+def format_failed_service(failed: FailedService, to_type: CommandHintFormatter) -> list[str]:
+    """Return the lines that show one failed service: its headline, its details, and the commands to run.
+
+    A command has a line of its own, so that it can be copied.
+    """
     lines = [failed.headline, *(f"  {detail.line}" for detail in failed.details)]
     # A service that only waits for another one has no command of its own.
-    for purpose, do in failed.instructions[:_COMMANDS] if failed.urgency else ():
+    for purpose, do in failed.instructions[:_MAX_COMMANDS] if failed.urgency else ():
         when, command = to_type(do, purpose)
         lines += [f"  {when}", f"    {command}"]
     return [printable(line) for line in lines]
 
 
-def _without_repetitions(failed: Sequence[Failed]) -> Iterator[Failed]:
-    """A cause, or advice, that several services share is spelt out for the first one."""
-    first_with: dict[Detail, str] = {}
-    for one in failed:
-        firsts = [first_with.setdefault(detail, one.service) for detail in one.details]
+def _abbreviate_repeated_details(failed: Sequence[FailedService]) -> Iterator[FailedService]:
+    """Yield the ``failed`` services, with each detail that an earlier one has shown replaced by a reference to it."""
+    first_with: dict[DetailLine, str] = {}
+    for summary in failed:
+        firsts = [first_with.setdefault(detail, summary.service) for detail in summary.details]
         details = [
-            detail if first == one.service else Detail.of(detail.label, f"as for {first}.")
-            for detail, first in zip(one.details, firsts)
+            detail if first == summary.service else DetailLine.from_text(detail.label, f"as for {first}.")
+            for detail, first in zip(summary.details, firsts)
         ]
-        yield one._replace(details=details)
+        yield summary._replace(details=details)
 
 
-def last_screen(failed: Sequence[Failed], to_type: ToType) -> list[str]:
-    """As many services as fit, those that are down first; and how many others there are."""
-    waiting = [one for one in failed if not one.urgency]
-    wrong = sorted((one for one in failed if one.urgency), key=lambda one: -one.urgency)
-    if not wrong:
-        wrong, waiting = waiting[:1], waiting[1:]
+def format_failure_summary(failed: Sequence[FailedService], to_type: CommandHintFormatter) -> list[str]:
+    """Return a failed run's final summary: as many failed services as fit on a screen, and a count of the rest.
+
+    Services that are down come first.
+    """
+    waiting = [summary for summary in failed if not summary.urgency]
+    ranked = sorted((summary for summary in failed if summary.urgency), key=lambda summary: -summary.urgency)
+    if not ranked:
+        ranked, waiting = waiting[:1], waiting[1:]
     lines: list[str] = []
     shown = 0
-    for block in (lines_of(one, to_type) for one in _without_repetitions(wrong)):
-        if shown and len(lines) + len(block) > LINES - 2:
+    for block in (format_failed_service(summary, to_type) for summary in _abbreviate_repeated_details(ranked)):
+        if shown and len(lines) + len(block) > MAX_SCREEN_LINES - 2:
             break
         lines, shown = lines + block, shown + 1
-    counts = [f"Not begun: {abbreviate_names([one.service for one in waiting])}."] if waiting else []
-    if shown < len(wrong):
-        unread = sum(one.is_unread for one in wrong)
-        down = sum(one.urgency == 2 for one in wrong) - unread
+    counts = [f"Not begun: {abbreviate_names([summary.service for summary in waiting])}."] if waiting else []
+    if shown < len(ranked):
+        unread = sum(summary.is_unread for summary in ranked)
+        down = sum(summary.urgency == 2 for summary in ranked) - unread
         unknown = f" The state of {unread} is not known." if unread else ""
         counts.append(
-            f"{len(wrong)} services have failed, and {down} of them are not wholly up.{unknown} Read on in the report,"
-            f" or in {STATUS}, for {abbreviate_names([one.service for one in wrong[shown:]])}."
+            f"{len(ranked)} services have failed, and {down} of them are not wholly up.{unknown} Read on in the report,"
+            f" or in {STATUS}, for {abbreviate_names([summary.service for summary in ranked[shown:]])}."
         )
     return [*map(printable, counts), *lines]

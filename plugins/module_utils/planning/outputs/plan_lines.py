@@ -2,40 +2,47 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The plan of a fleet as a run prints it."""
+"""Formats the plan of a fleet as the lines that a run prints."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 
 from ...printable import printable
-from ..course import MIGRATE, MOVES, REFUSED
-from ..grouping import grouped
+from ..action_plan import MIGRATE, REFUSED, RUN_ACTIONS
+from ..grouping import group_by_key
 from ..nodes import FleetNode
-from ..service_plan import FleetPlan, PlanResult, RunPlan, service_plans
+from ..service_plan import FleetPlan, PlanResult, RunPlan, parse_service_plans
 from .stops import describe_stops
-from .table import table
+from .table import format_plan_table
 
 
-def shown_table(plan: FleetPlan, is_way_out: bool = False) -> list[str]:
-    """The plan's table. If the fleet as a whole is refused, no service would move."""
+def format_displayed_table(plan: FleetPlan, is_resume_or_abort: bool = False) -> list[str]:
+    """Return the lines of the plan's table; if the whole fleet is refused, no service is shown as moving."""
     if not plan["refusals"]:
         return list(plan["table"])
-    services = service_plans(plan["services"])
-    services.update({name: one._replace(todo=REFUSED) for name, one in services.items() if one.todo in MOVES})
+    services = parse_service_plans(plan["services"])
+    services.update(
+        {name: service._replace(todo=REFUSED) for name, service in services.items() if service.todo in RUN_ACTIONS}
+    )
     rows = len(services) + 1
-    return [*map(printable, table(services, is_way_out)[:rows]), *plan["table"][rows:]]
+    return [*map(printable, format_plan_table(services, is_resume_or_abort)[:rows]), *plan["table"][rows:]]
 
 
-def hook_warnings(nodes: Sequence[FleetNode], services: Mapping[str, PlanResult]) -> list[str]:
-    """A line for each task of a hook that may fail, on the nodes of the ``services`` that would move."""
-    moving = {name for name, plan in service_plans(services).items() if plan.todo in MOVES}
-    looks = {node["name"]: node["look"] or {} for node in nodes if node["service"] in moving}
-    where = grouped((warning, name) for name, look in looks.items() for warning in look.get("hook_warnings", []))
-    return [printable(f"Warning: a hook may fail on {', '.join(names)}: {one}.") for one, names in where.items()]
+def format_hook_warnings(nodes: Sequence[FleetNode], services: Mapping[str, PlanResult]) -> list[str]:
+    """Return a warning for each hook task that may fail on nodes of the ``services`` that the run would change."""
+    moving = {name for name, plan in parse_service_plans(services).items() if plan.todo in RUN_ACTIONS}
+    snapshots = {node["name"]: node["look"] or {} for node in nodes if node["service"] in moving}
+    nodes_by_warning = group_by_key(
+        (warning, name) for name, snapshot in snapshots.items() for warning in snapshot.get("hook_warnings", [])
+    )
+    return [
+        printable(f"Warning: a hook may fail on {', '.join(names)}: {warning}.")
+        for warning, names in nodes_by_warning.items()
+    ]
 
 
-def plan_lines(
+def format_plan_lines(
     plan: RunPlan,
     *,
     at_once: int,
@@ -46,8 +53,12 @@ def plan_lines(
     with_diff: bool,
     to_type: Callable[[str, str], list[str]],
 ) -> list[str]:
-    """``at_once`` and ``widest`` are as in ``waves``. ``is_applied``: whether this run goes on to do what it shows."""
-    lines, services = list(plan["table"]), service_plans(plan["services"])
+    """Return all lines that a run prints for its plan: the table, the expected outages, warnings and diffs.
+
+    ``at_once`` is the number of services that move side by side, and ``widest`` the number of nodes in the largest
+    wave. ``is_applied`` is whether this run goes on to do what it shows.
+    """
+    lines, services = list(plan["table"]), parse_service_plans(plan["services"])
     if at_once > 1:
         lines.append(f"Each service goes through its steps by itself, {at_once} at a time.")
     if not plan["refused"]:

@@ -12,25 +12,25 @@ from ...bound import ACTIVE, INVALIDATED
 from ...playbook_command import PlaybookCommand
 from ...printable import printable
 from ...stores.record import FlatRecord
-from ..checks.node_checks import DOWN
-from ..course import NEW
+from ..action_plan import NEW
+from ..checks.node_checks import UNHEALTHY_CODE
 from ..grouping import group_by_text
-from ..next_command import CONFIRMED_DOWN, NUMBER, Next
-from ..node_state import DOWN as IS_DOWN, IN_PART, NOT_SERVING, availability, states_of
+from ..next_command import CONFIRMED_DOWN_OPTION, NUMBER_PLACEHOLDER, NextCommandAdvice
+from ..node_state import DOWN as IS_DOWN, NOT_SERVING, PARTLY_SERVING, describe_availability, get_node_states
 from ..nodes import EMBEDDED_MODES
-from ..service_plan import FleetPlan, ServicePlan, service_plans
-from ..service_state import Arrival, Handover, ServiceState
-from ..ways_out import ABORT
+from ..resume_abort import ABORT
+from ..service_plan import FleetPlan, ServicePlan, parse_service_plans
+from ..service_state import HandoverEvidence, ServiceState, TimelockArrival
 from .conditions import (
     RESTARTING,
     STARTING,
-    condition_lines,
-    conditions_of,
-    describe_service,
+    classify_nodes,
+    describe_service_nodes,
+    format_condition_lines,
+    format_log_causes,
     is_only_starting,
-    log_causes,
 )
-from .table import aligned, note_lines
+from .table import align_columns, format_note_lines
 
 MUST_NOT_BE = (
     "timestamps-went-back", "second-timestamp-service",
@@ -109,18 +109,18 @@ def fleet_status(plan: FleetPlan, command_for: CommandFor = no_command, lacking_
     ``conditions`` of those that do not simply serve; ``lock``; ``last_run``; the
     ``codes`` of its findings, and whether they are ``alarming``; and the keys of its way out, as status_of has them.
     """
-    plans, commands = service_plans(plan["services"]), ShownCommands(command_for, lacking_options)
+    plans, commands = parse_service_plans(plan["services"]), ShownCommands(command_for, lacking_options)
     services = {name: status_of(service) for name, service in plans.items()}
     for now in services.values():
         now["command"] = commands.command_for(now["do"])
     rows = [("SERVICE", *_COLUMNS)]
     shown = {name: _shown(plans[name], now) for name, now in services.items()}
     rows += [(name, *(now[key] for key in _COLUMNS.values())) for name, now in shown.items()]
-    lines = aligned(rows) + [refusal["msg"] for refusal in plan["refusals"]]
+    lines = align_columns(rows) + [refusal["msg"] for refusal in plan["refusals"]]
     for name, service in plans.items():
         lines += [f"{name}: {refusal['msg']}" for refusal in _findings(service, services[name]["do"] == WAIT)]
         lines += [f"{name}: {line}" for line in trouble(service, services[name], commands.command_for)]
-    lines += note_lines(plans) + commands.remind_of_options()
+    lines += format_note_lines(plans) + commands.remind_of_options()
     unseen = UNSEEN if not services else UNSEEN[:1]
     alarming = [code for code in unseen if code in [refusal["code"] for refusal in plan["refusals"]]]
     alarming += [name for name in services if services[name]["alarming"]]
@@ -130,19 +130,19 @@ def fleet_status(plan: FleetPlan, command_for: CommandFor = no_command, lacking_
 def _shown(service: ServicePlan, now: dict) -> dict:
     """A service's row. The JSON keeps the value that scripts know."""
     state = "rolling back" if now["state"] == _ROLLING_BACK else now["state"]
-    nodes, conditions = states_of(service), now["conditions"].values()
-    state += f", {IS_DOWN}" if service.down and availability(nodes) == IS_DOWN else ""
+    nodes, conditions = get_node_states(service), now["conditions"].values()
+    state += f", {IS_DOWN}" if service.down and describe_availability(nodes) == IS_DOWN else ""
     state += "".join(f", {one}" for one in (STARTING, RESTARTING) if one in conditions)
-    pods = ["{}/{} pods".format(*one.pods) for one in nodes.values() if one.pods and one.state == IN_PART]
+    pods = ["{}/{} pods".format(*one.pods) for one in nodes.values() if one.pods and one.state == PARTLY_SERVING]
     return {**now, "state": state, "up": ", ".join(pods) or now["up"], "do": now["command"] or now["do"]}
 
 
 _ROLLING_BACK = "on the way back"
 
 
-def _next(service: ServicePlan) -> Next:
+def _next(service: ServicePlan) -> NextCommandAdvice:
     """The plan in the journal of an earlier release has no next command."""
-    return Next(**(service.next or {"do": STATUS}))
+    return NextCommandAdvice(**(service.next or {"do": STATUS}))
 
 
 def _findings(service: ServicePlan, waits: bool) -> list:
@@ -159,19 +159,23 @@ def trouble(service: ServicePlan, now: dict, command_for: CommandFor) -> list:
 
     ``now`` is the result of status_of.
     """
-    states, held = states_of(service), service.held_since
-    is_amiss = service.resuming or any(one.state in (IS_DOWN, NOT_SERVING, IN_PART) for one in states.values())
+    states, held = get_node_states(service), service.held_since
+    is_amiss = service.resuming or any(one.state in (IS_DOWN, NOT_SERVING, PARTLY_SERVING) for one in states.values())
     if service.todo == NEW:
         return []
-    conditions = condition_lines(conditions_of(service))
+    conditions = format_condition_lines(classify_nodes(service))
     if service.in_place and (do := _next(service).do):
         when = "When the refusals are fixed, put" if _next(service).refusals else "Put"
         return [f"Stop no pod. {when} the file for TimeLock back. That costs no outage. Type: {command_for(do) or do}"]
     if now["do"] == WAIT:
-        return [f"{describe_service(service)}.", *conditions]
+        return [f"{describe_service_nodes(service)}.", *conditions]
     if not (is_amiss or now["again"]):
         return conditions
-    lines = [f"{describe_service(service)}.", *conditions, *log_causes(states).values()] if is_amiss else conditions
+    lines = (
+        [f"{describe_service_nodes(service)}.", *conditions, *format_log_causes(states).values()]
+        if is_amiss
+        else conditions
+    )
     lines += [f"down since {min(held.values())}."] if held and service.down else []
     typed = [(one.purpose, command_for(one.do) or one.do) for one in instructions(service, now, after_failure=False)]
     return lines + [f"{purpose}, type: {command}" for purpose, command in typed]
@@ -193,7 +197,7 @@ _TO_CONFIRM = (
 def instructions(service: ServicePlan, status: Mapping[str, Any], after_failure: bool) -> list[Instruction]:
     """What to type for a ``service`` with this ``status``. The first is the one to try first."""
     if status["start"]:
-        of_workloads = {command for node, command in status["start"].items() if states_of(service)[node].pods}
+        of_workloads = {command for node, command in status["start"].items() if get_node_states(service)[node].pods}
         return [
             Instruction(f"To start {nodes}" if command in of_workloads else f"On the host of {nodes}", command)
             for command, nodes in group_by_text(status["start"])
@@ -207,12 +211,12 @@ def instructions(service: ServicePlan, status: Mapping[str, Any], after_failure:
 
 def _purpose_of(fallback: str) -> str:
     command = PlaybookCommand.parse(fallback)
-    if command.variables.get("timelock_highest_issued") == NUMBER:
+    if command.extra_vars.get("timelock_highest_issued") == NUMBER_PLACEHOLDER:
         return (
-            f"If TimeLock is lost for good, find a {NUMBER} above every timestamp that it has issued (see 'TimeLock is"
+            f"If TimeLock is lost for good, find a {NUMBER_PLACEHOLDER} above every timestamp that it has issued (see 'TimeLock is"
             " lost' in the runbook). Nothing can check it, and one that is too low corrupts the data. Then"
         )
-    if CONFIRMED_DOWN in command.variables:
+    if CONFIRMED_DOWN_OPTION in command.extra_vars:
         return _TO_CONFIRM
     if command.playbook == f"{ABORT}.yml":
         return TO_GIVE_UP
@@ -225,7 +229,7 @@ def status_of(service: ServicePlan) -> dict:
     Its way out is ``first``, the refusal to fix, if any; ``then``, the playbook to run; ``otherwise``, the one for a
     cause that cannot be fixed; ``again``, what the last run has tried in vain; ``start``, the commands by hand.
     """
-    codes = [refusal["code"] for refusal in service.findings]
+    codes = [refusal["code"] for refusal in service.refusals_and_drift]
     wrong = [code for code in (*MUST_NOT_BE, *VANISHED) if code in codes and _must_not_be(code, service)]
     record: FlatRecord = service.record or {}
     holder = record.get("holder")
@@ -233,7 +237,7 @@ def status_of(service: ServicePlan) -> dict:
     state, way_out = _state(service, wrong, codes), _way_out(service, wrong)
     if waits:
         way_out = {**dict.fromkeys(way_out), "start": {}}
-    conditions = {node: one.name for node, one in conditions_of(service).items()}
+    conditions = {node: one.name for node, one in classify_nodes(service).items()}
     up = list(service.up.values())
     unread = service.store is None and not record
     no_lock = UNKNOWN if unread else "free"
@@ -241,7 +245,7 @@ def status_of(service: ServicePlan) -> dict:
         "state": state,
         "do": WAIT if waits else _do(service, way_out, RESTARTING in conditions.values()),
         **way_out,
-        "nodes": {node: one.state for node, one in states_of(service).items()},
+        "nodes": {node: one.state for node, one in get_node_states(service).items()},
         "conditions": conditions,
         "configuration": _configuration(service),
         "store": _store(service),
@@ -288,23 +292,23 @@ def _state(service: ServicePlan, wrong: list, codes: list) -> str:
         return "wrong"
     if state in _STATE_NAMES:
         return _STATE_NAMES[state]
-    if service.arrival is Arrival.COMPLETE and not codes:
+    if service.timelock_arrival is TimelockArrival.COMPLETE and not codes:
         return "migrated"
     if service.todo == NEW:
         return "new"
     if state is ServiceState.EMBEDDED:
         return "embedded"
-    return "unclear" if service.handover is Handover.NONE else "invalidated"
+    return "unclear" if service.handover_evidence is HandoverEvidence.NONE else "invalidated"
 
 
 def _way_out(service: ServicePlan, wrong: list) -> dict:
     """What must never be comes first. A node that is down comes last: the rest decides whether it may be started."""
     step = _next(service)
-    alarms = [one for code in wrong for one in service.findings if one["code"] == code]
+    alarms = [one for code in wrong for one in service.refusals_and_drift if one["code"] == code]
     # A command that the plan accepts outranks what refuses a migration, such as a list that only some nodes have.
     command = step.do or (step.again if service.refusals else None)
-    refusals = step.refusals if command else step.refusals or service.findings
-    first = next(iter([*alarms, *sorted(refusals, key=lambda refusal: refusal["code"] == DOWN)]), None)
+    refusals = step.refusals if command else step.refusals or service.refusals_and_drift
+    first = next(iter([*alarms, *sorted(refusals, key=lambda refusal: refusal["code"] == UNHEALTHY_CODE)]), None)
     # What follows such a state depends on how it is fixed.
     is_open = bool(alarms and step.refusals)
     # The way back from a TimeLock that has lost its data is the rollback without it. The other alarm is of the past.

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Whether the nodes that a run has started have stayed up for long enough (timelock_steady_seconds)."""
+"""Checks that the nodes which a run has started have stayed up for long enough (timelock_steady_seconds)."""
 
 from __future__ import annotations
 
@@ -10,70 +10,81 @@ from typing import Any, Mapping, NamedTuple
 
 from ...refusal import Refusal
 from ..grouping import abbreviate_names
-from ..node_state import SERVING, UNKNOWN, NodeState, describe_nodes, states_of
+from ..node_state import SERVING, UNKNOWN, NodeState, describe_nodes, get_node_states
 from ..service_plan import ServicePlan
-from .conditions import log_causes
+from .conditions import format_log_causes
 
-Recorded = Mapping[str, Any]
-"""What a service's coordinator has recorded; see verdict.recorded_results."""
+RegisteredResults = Mapping[str, Any]
+"""The step results that are registered on a service's coordinator, by variable; see verdict.recorded_results."""
 
 
-class Watch(NamedTuple):
-    """From when, by the controller's clock, and for how many ``seconds`` the nodes of a service must serve."""
+class SteadyPeriod(NamedTuple):
+    """The period for which a service's nodes must stay up: its start by the controller's clock, and its length."""
 
     since: float
     seconds: float
 
     @classmethod
-    def of(cls, recorded: Recorded) -> Watch | None:
-        """From the last step; None unless the steps have started all nodes, or put them back."""
-        left = recorded.get("timelock_recovery")
-        if left and (not left.get("as_it_was") or left.get("way") == "untouched"):
+    def from_results(cls, recorded: RegisteredResults) -> SteadyPeriod | None:
+        """Return the period that begins with the service's last step; None unless all nodes were started or restored."""
+        recovery = recorded.get("timelock_recovery")
+        if recovery and (not recovery.get("as_it_was") or recovery.get("way") == "untouched"):
             return None
-        last = left or recorded.get("timelock_released") or {}
+        last = recovery or recorded.get("timelock_released") or {}
         return cls(last["ended"], last["steady_seconds"]) if "ended" in last else None
 
-    def passed(self, states: Mapping[str, NodeState]) -> float:
-        """How much of it had passed when the nodes were read."""
-        read_at = min((one.read_at for one in states.values() if one.read_at), default=self.since)
+    def get_elapsed_seconds(self, states: Mapping[str, NodeState]) -> float:
+        """Return how many seconds of the period had passed when the nodes were read."""
+        read_at = min((state.read_at for state in states.values() if state.read_at), default=self.since)
         return min(self.seconds, max(0.0, read_at - self.since))
 
 
-def is_urgent(recorded_by_service: Mapping[str, Recorded]) -> bool:
-    """Whether a failed service was not put back, and so waits for the operator."""
+def has_unrestored_service(recorded_by_service: Mapping[str, RegisteredResults]) -> bool:
+    """Return whether any failed service was not restored, and so waits for the operator."""
     return any(
         (recorded.get("timelock_recovery") or {}).get("as_it_was") is False for recorded in recorded_by_service.values()
     )
 
 
-def seconds_to_wait(recorded_by_service: Mapping[str, Recorded], now: float) -> float:
-    """The time until the last service has served for long enough; none while a failed one waits for the operator."""
-    watches = [] if is_urgent(recorded_by_service) else filter(None, map(Watch.of, recorded_by_service.values()))
-    return max([now, *(watch.since + watch.seconds for watch in watches)]) - now
+def get_remaining_steady_seconds(recorded_by_service: Mapping[str, RegisteredResults], now: float) -> float:
+    """Return the seconds until every service has been up for long enough; 0 if a failed one needs the operator."""
+    periods = (
+        []
+        if has_unrestored_service(recorded_by_service)
+        else filter(None, map(SteadyPeriod.from_results, recorded_by_service.values()))
+    )
+    return max([now, *(period.since + period.seconds for period in periods)]) - now
 
 
-def seconds_watched(plan: ServicePlan, recorded: Recorded) -> int | None:
-    """For how many seconds the nodes had served when the ``plan`` read them, if that is less than they should."""
-    watch, states = Watch.of(recorded), states_of(plan)
-    return int(watch.passed(states)) if watch and watch.passed(states) < watch.seconds else None
+def get_uptime_if_too_short(plan: ServicePlan, recorded: RegisteredResults) -> int | None:
+    """Return for how many seconds the nodes had served when they were read, or None if that was long enough.
+
+    The ``plan`` has that reading. The result is also None if the service has no steady period.
+    """
+    period, states = SteadyPeriod.from_results(recorded), get_node_states(plan)
+    return (
+        int(period.get_elapsed_seconds(states))
+        if period and period.get_elapsed_seconds(states) < period.seconds
+        else None
+    )
 
 
-def check_stayed_up(plan: ServicePlan, recorded: Recorded) -> Refusal | None:
-    """Why the nodes, as the ``plan`` has read them, have not all served since the steps ended."""
-    watch, states = Watch.of(recorded), states_of(plan)
-    return check_all_serve(states, watch.passed(states) if watch else 0.0)
+def check_stayed_up(plan: ServicePlan, recorded: RegisteredResults) -> Refusal | None:
+    """Return a refusal unless all nodes, as the ``plan`` has read them, have served ever since the steps ended."""
+    period, states = SteadyPeriod.from_results(recorded), get_node_states(plan)
+    return check_nodes_serve_steadily(states, period.get_elapsed_seconds(states) if period else 0.0)
 
 
-def check_all_serve(states: Mapping[str, NodeState], seconds: float) -> Refusal | None:
-    """A refusal unless every node serves, with a process that has run for the last ``seconds``."""
-    if unread := [node for node, one in states.items() if one.state == UNKNOWN]:
+def check_nodes_serve_steadily(states: Mapping[str, NodeState], seconds: float) -> Refusal | None:
+    """Return a refusal unless every node serves, with a process that has run for the last ``seconds``."""
+    if unread := [node for node, state in states.items() if state.state == UNKNOWN]:
         return Refusal(
             "node-lost", f"It is not known whether {abbreviate_names(unread)} still serves: it could not be read."
         )
-    if down := {node: one for node, one in states.items() if one.state != SERVING}:
-        return Refusal("node-unhealthy", " ".join(log_causes(down).values()) or f"{describe_nodes(down)}.")
-    if young := [node for node, one in states.items() if one.has_restarted(seconds)]:
-        names = abbreviate_names(young)
+    if down := {node: state for node, state in states.items() if state.state != SERVING}:
+        return Refusal("node-unhealthy", " ".join(format_log_causes(down).values()) or f"{describe_nodes(down)}.")
+    if restarted := [node for node, state in states.items() if state.has_restarted_within(seconds)]:
+        names = abbreviate_names(restarted)
         found = f"The process of {names} has ended after it began to serve, and something has restarted it."
         return Refusal("node-unhealthy", found, "See in its log why it ends.")
     return None

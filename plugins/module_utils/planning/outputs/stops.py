@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The plan's sentence on which nodes a run will stop, and for about how long."""
+"""Formats the plan's sentences on which nodes a run will stop, and for about how long."""
 
 from __future__ import annotations
 
@@ -10,14 +10,14 @@ from collections.abc import Mapping, Sequence
 from enum import Enum, auto
 
 from ...printable import printable
-from ..course import MOVES
-from ..grouping import abbreviate_names, grouped
+from ..action_plan import RUN_ACTIONS
+from ..grouping import abbreviate_names, group_by_key
 from ..service_plan import ServicePlan
 from .downtime import format_duration
 
 
-class _Stop(Enum):
-    """What a run does to those nodes of a service that serve."""
+class _StopScope(Enum):
+    """Which of a service's serving nodes a run stops: all, some, one at a time, or none."""
 
     ALL = auto()
     SOME = auto()
@@ -26,47 +26,53 @@ class _Stop(Enum):
 
 
 def describe_stops(services: Mapping[str, ServicePlan], outage_seconds: Mapping[str, float]) -> list[str]:
-    """Return a sentence for each service that the run moves, longest outage first. Similar services share one."""
-    moving = [plan for plan in services.values() if plan.todo in MOVES]
+    """Return sentences on which nodes of each service the run will stop, and for how long.
+
+    The longest outage comes first. Similar services share a sentence.
+    """
+    moving = [plan for plan in services.values() if plan.todo in RUN_ACTIONS]
     moving.sort(key=lambda plan: -outage_seconds.get(plan.service, 0))
-    alike = grouped((_classify(plan, outage_seconds.get(plan.service)), plan) for plan in moving)
-    return [printable(_describe(stop, duration, plans)) for (stop, duration), plans in alike.items()]
+    alike = group_by_key((_classify_stop(plan, outage_seconds.get(plan.service)), plan) for plan in moving)
+    return [printable(_describe_stop(stop, duration, plans)) for (stop, duration), plans in alike.items()]
 
 
-def _serving_to_stop(plan: ServicePlan) -> list[str]:
+def _list_serving_nodes_to_stop(plan: ServicePlan) -> list[str]:
     """Return the nodes that serve now, and that the run stops."""
     nodes = [node for turn in plan.turns for node in turn] or plan.nodes_to_stop
     return [node for node in nodes if plan.up.get(node)]
 
 
-def _classify(plan: ServicePlan, seconds: float | None) -> tuple[_Stop, str | None]:
-    """Return the kind of the stop, and the length of the outage if there is one and that is known."""
-    stopping = _serving_to_stop(plan)
+def _classify_stop(plan: ServicePlan, seconds: float | None) -> tuple[_StopScope, str | None]:
+    """Return whether a run stops all, some or none of a service's nodes, or takes turns; and the outage, if known."""
+    stopping = _list_serving_nodes_to_stop(plan)
     if not stopping:
-        return _Stop.NONE, None
+        return _StopScope.NONE, None
     if plan.turns and len(plan.nodes) > 1:
-        return _Stop.IN_TURNS, None
+        return _StopScope.IN_TURNS, None
     if any(is_up and node not in stopping for node, is_up in plan.up.items()):
-        return _Stop.SOME, None
-    return _Stop.ALL, None if seconds is None else format_duration(seconds)
+        return _StopScope.SOME, None
+    return _StopScope.ALL, None if seconds is None else format_duration(seconds)
 
 
-def _describe(stop: _Stop, duration: str | None, plans: Sequence[ServicePlan]) -> str:
+def _describe_stop(stop: _StopScope, duration: str | None, plans: Sequence[ServicePlan]) -> str:
     names = ", ".join(plan.service for plan in plans)
-    if stop is _Stop.NONE:
+    if stop is _StopScope.NONE:
         return f"No node of {names} that serves will stop."
-    if stop is _Stop.IN_TURNS:
+    if stop is _StopScope.IN_TURNS:
         return f"Nodes of {names} will restart one at a time."
-    if stop is _Stop.SOME:
-        nodes = abbreviate_names([node for plan in plans for node in _serving_to_stop(plan)])
+    if stop is _StopScope.SOME:
+        nodes = abbreviate_names([node for plan in plans for node in _list_serving_nodes_to_stop(plan)])
         return f"Of the nodes of {names} that serve, only {nodes} will stop."
     down = f"will be down for {f'about {duration}' if duration else 'a time that is not known yet'}"
     if len(plans) > 1:
         return f"All nodes of {names} will stop, and each service {down}."
-    return f"{_name_all_nodes(plans[0])} will stop, and the service {down}."
+    return f"{_describe_all_nodes(plans[0])} will stop, and the service {down}."
 
 
-def _name_all_nodes(plan: ServicePlan) -> str:
-    """Return the subject of the sentence. A workload of Kubernetes counts as one node, so one is not counted."""
+def _describe_all_nodes(plan: ServicePlan) -> str:
+    """Return a phrase such as "All 3 nodes of orders", to begin a sentence.
+
+    A Kubernetes workload counts as one node, so a count of one is left out.
+    """
     count = len(plan.nodes)
     return f"All {count} nodes of {plan.service}" if count > 1 else f"All of {plan.service}"

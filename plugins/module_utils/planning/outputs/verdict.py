@@ -13,20 +13,28 @@ from ...findings import CLOSED_STORE
 from ...playbook_command import PlaybookCommand
 from ...printable import limit_to, printable
 from ...refusal import Refusal
-from ..confirmation import describe_confirmed
-from ..course import GO_BACK, LEFT_ALONE, MIGRATE, MIGRATED, MOVES, NEW, NOTHING, REFUSED, REVERSED
-from ..next_command import MIGRATE_ALL
-from ..node_state import UNKNOWN, availability, states_of
+from ..action_plan import LEFT_ALONE, MIGRATE, MIGRATED, NEW, NOTHING, REFUSED, RESTORE_NODES, ROLLED_BACK, RUN_ACTIONS
+from ..confirmation import describe_confirmed_down
+from ..next_command import MIGRATE_FLEET_COMMAND
+from ..node_state import UNKNOWN, describe_availability, get_node_states
 from ..procedure import CHECK_MODE_OUTCOMES, OUTCOMES, ROLLBACK
-from ..service_plan import PlanResult, RunPlan, ServicePlan, service_plans
-from ..service_state import Arrival, ServiceState
-from ..ways_out import ABORT
-from .conditions import describe_service, summarize
-from .downtime import downtime
-from .failed_services import Failed, ToType, after_interruption, commands_of, last_screen, lines_of, plain_command_lines
-from .in_part import arrived_in_part, missing_nodes
+from ..resume_abort import ABORT
+from ..service_plan import PlanResult, RunPlan, ServicePlan, parse_service_plans
+from ..service_state import ServiceState, TimelockArrival
+from .conditions import describe_service_nodes, summarize_failure
+from .downtime import describe_downtime
+from .failed_services import (
+    CommandHintFormatter,
+    FailedService,
+    build_report_commands,
+    format_failed_service,
+    format_failure_summary,
+    format_plain_command_hint,
+    list_commands_after_interruption,
+)
+from .partial_outcome import describe_partial_success, explain_missing_nodes
 from .status import STATUS, CommandFor, ShownCommands, no_command, status_of, trouble
-from .steadiness import check_stayed_up, seconds_watched
+from .steadiness import check_stayed_up, get_uptime_if_too_short
 
 NOT_BEGUN = "not begun"
 FAILED = "failed"
@@ -55,8 +63,8 @@ def recorded_results(service: ServicePlan, facts: Mapping) -> dict:
 def outcome(service: ServicePlan, voice: dict) -> str:
     """One word for how the service's steps ended. ``voice`` as in ``recorded_results``."""
     if service.todo == NOTHING:
-        return REVERSED if service.store == ACTIVE else MIGRATED
-    if service.todo not in MOVES:
+        return ROLLED_BACK if service.store == ACTIVE else MIGRATED
+    if service.todo not in RUN_ACTIONS:
         return service.todo
     if _has_ended_well(voice) and "timelock_first_attempt" not in voice:
         return service.procedure.outcome
@@ -77,15 +85,15 @@ class Terminal(NamedTuple):
 
     playbook: str = "migrate.yml"
     command_for: CommandFor = no_command
-    to_type: ToType = plain_command_lines
+    to_type: CommandHintFormatter = format_plain_command_hint
     lacking_options: str = ""
 
 
 def to_read_again(plan: RunPlan) -> list[str]:
     """The services whose state the verdict tells. It says nothing of the nodes of one that was up and left alone."""
-    services = {} if plan["refused"] else service_plans(plan["services"])
-    moving = [name for name, service in services.items() if service.todo in MOVES]
-    amiss = [name for name, service in services.items() if availability(states_of(service)) != "up"]
+    services = {} if plan["refused"] else parse_service_plans(plan["services"])
+    moving = [name for name, service in services.items() if service.todo in RUN_ACTIONS]
+    amiss = [name for name, service in services.items() if describe_availability(get_node_states(service)) != "up"]
     return list(dict.fromkeys([*moving, *amiss])) if moving else []
 
 
@@ -102,7 +110,7 @@ def verdict(
     """
     terminal, ends, lines, failed = terminal or Terminal(), {}, [], []
     commands = ShownCommands(terminal.command_for, terminal.lacking_options)
-    for name, service in service_plans(plan["services"]).items():
+    for name, service in parse_service_plans(plan["services"]).items():
         end = _end(service, voices[name], times.get(name, {}))
         end["expected_seconds"] = plan.get("expected", {}).get("outage_seconds", {}).get(name)
         if check_mode and end["outcome"] == NOT_BEGUN:
@@ -110,7 +118,7 @@ def verdict(
         if name in plan["left_out"]:
             end["outcome"] = LEFT_OUT
         if reading and name in reading:
-            now = ServicePlan.of(reading[name]) if reading[name] else None
+            now = ServicePlan.from_result(reading[name]) if reading[name] else None
             end.update(_confirmed(service, voices[name], end, now))
         else:
             now = None if outcome(service, voices[name]) in (FAILED, *_done(service)) else service
@@ -120,14 +128,14 @@ def verdict(
         if end["outcome"] not in _GOOD:
             failed.append(_failed(plan, service, ends[name], voices[name], now, terminal.playbook))
     for one in failed:
-        ends[one.service].update(commands_of(one.instructions, terminal.command_for))
+        ends[one.service].update(build_report_commands(one.instructions, terminal.command_for))
     return {
         "run_id": plan["run_id"],
         "services": ends,
         "lines": lines + commands.remind_of_options(),
         "not_migrated": [one.service for one in failed],
-        "failures": {one.service: lines_of(one, terminal.to_type) for one in failed},
-        "last_screen": last_screen(failed, terminal.to_type),
+        "failures": {one.service: format_failed_service(one, terminal.to_type) for one in failed},
+        "last_screen": format_failure_summary(failed, terminal.to_type),
     }
 
 
@@ -135,19 +143,19 @@ def _without_unasked_migration(service: ServicePlan, now: ServicePlan, playbook:
     """The planner's next step for an embedded service is to migrate the fleet. Only that ``playbook`` asks for it."""
     if _migrates(playbook) or now.resuming or not _migrates(now.next.get("do")):
         return now
-    do = f"{MIGRATE_ALL} {limit_to([now.limit])}" if service.todo == MIGRATE else STATUS
+    do = f"{MIGRATE_FLEET_COMMAND} {limit_to([now.limit])}" if service.todo == MIGRATE else STATUS
     otherwise = now.next["otherwise"]
     is_unasked = do == STATUS and _migrates(otherwise)
     return now._replace(next={**now.next, "do": do, "otherwise": None if is_unasked else otherwise})
 
 
 def _migrates(command: str | None) -> bool:
-    return PlaybookCommand.parse(command).playbook == MIGRATE_ALL
+    return PlaybookCommand.parse(command).playbook == MIGRATE_FLEET_COMMAND
 
 
 def _done(service: ServicePlan) -> tuple:
     """The outcome of a service that this run has moved; none if the plan does not move it."""
-    return (service.procedure.outcome,) if service.todo in MOVES else ()
+    return (service.procedure.outcome,) if service.todo in RUN_ACTIONS else ()
 
 
 def _confirmed(service: ServicePlan, voice: dict, end: dict, now: ServicePlan | None) -> dict:
@@ -160,7 +168,7 @@ def _confirmed(service: ServicePlan, voice: dict, end: dict, now: ServicePlan | 
     if was_moved and wrong:
         return {"outcome": FAILED, "failure": {"step": "verdict", **_told(wrong.result())}}
     if was_moved and now:
-        return {"watched_seconds": seconds_watched(now, voice)}
+        return {"watched_seconds": get_uptime_if_too_short(now, voice)}
     if not wrong and end["turned_back"]:
         return {"left": f"{end['left']}: the service serves as before"}
     if_serving = (voice.get("timelock_recovery") or {}).get("words_if_serving")
@@ -173,10 +181,10 @@ def _elsewhere(service: ServicePlan, now: ServicePlan, was_moved: bool) -> Refus
     """Why the service is not where its steps have left it. One whose store cannot be read is not known to be."""
     status = status_of(now)
     if status["alarming"] or now.store is None:
-        return Refusal.of(status["first"])
-    on_timelock = service.store != ACTIVE if service.todo == GO_BACK else not service.procedure.ends_embedded
+        return Refusal.from_data(status["first"])
+    on_timelock = service.store != ACTIVE if service.todo == RESTORE_NODES else not service.procedure.ends_embedded
     if on_timelock:
-        is_there = now.arrival is Arrival.COMPLETE and now.namespace == _namespace(service)
+        is_there = now.timelock_arrival is TimelockArrival.COMPLETE and now.namespace == _namespace(service)
     else:
         is_there = now.state in (ServiceState.EMBEDDED, ServiceState.LEFT_HELD)
     if is_there or not was_moved or None in now.modes.values():
@@ -187,18 +195,18 @@ def _elsewhere(service: ServicePlan, now: ServicePlan, was_moved: bool) -> Refus
 
 def _namespace(service: ServicePlan) -> str | None:
     """The namespace that the service is to have. A rename that is put back stays with the one that it was leaving."""
-    return service.renamed_from if service.todo == GO_BACK and service.renamed_from else service.namespace
+    return service.renamed_from if service.todo == RESTORE_NODES and service.renamed_from else service.namespace
 
 
 def _as_read(now: ServicePlan | None) -> dict:
     """The nodes that serve, and the status. Both are None if the service was not read after its steps."""
-    states = states_of(now) if now else {}
+    states = get_node_states(now) if now else {}
     serving = [node for node, one in states.items() if one.serves]
     is_known = bool(states) and bool(serving or UNKNOWN not in [one.state for one in states.values()])
     return {
         "serving": serving if is_known else None,
         "now": status_of(now) if now else None,
-        "nodes": describe_service(now) if now else None,
+        "nodes": describe_service_nodes(now) if now else None,
         "evidence": {node: one.evidence for node, one in states.items() if one.evidence},
     }
 
@@ -207,9 +215,9 @@ def _in_part(service: ServicePlan, voice: dict, end: dict, now: ServicePlan | No
     """The nodes that are ``missing`` from a service that has failed, and whether the others have arrived."""
     if not now or end["outcome"] != FAILED:
         return {"missing": {}, "in_part": None}
-    missing = missing_nodes(now, (voice.get("timelock_recovery") or {}).get("nodes_down") or {})
+    missing = explain_missing_nodes(now, (voice.get("timelock_recovery") or {}).get("nodes_down") or {})
     has_not_turned = "timelock_first_attempt" not in voice and not status_of(now)["alarming"]
-    return {"missing": missing, "in_part": arrived_in_part(service, now) if has_not_turned else None}
+    return {"missing": missing, "in_part": describe_partial_success(service, now) if has_not_turned else None}
 
 
 def _told(failure: Mapping) -> dict:
@@ -227,7 +235,7 @@ _NOT_FOR_THIS_SERVICE = (
 
 def _failed(
     plan: RunPlan, service: ServicePlan, end: dict, voice: dict, now: ServicePlan | None, playbook: str
-) -> Failed:
+) -> FailedService:
     """What the last screen says of a service that has not gone its way."""
     goal, refusals = service.procedure.participle, [*service.refusals, *plan["refusals"]]
     has_arrived = (end["failure"] or {}).get("step") in AFTER_THE_STEPS
@@ -242,13 +250,13 @@ def _failed(
         result = f"It was {goal}, but the last reading does not show it as the run left it."
     else:
         result = f"It is not {goal}{': the run has rolled it back' if end['turned_back'] else ''}."
-    if down := downtime(service, end, now):
+    if down := describe_downtime(service, end, now):
         result += f" {down[0].upper()}{down[1:]}."
     causes = [end["failure"]] if end["failure"] else [_told(one) for one in refusals[:1]]
     if "timelock_first_attempt" in voice and "timelock_failure" in voice:
         second = _told(voice["timelock_failure"])
-        is_the_same = summarize(second) == summarize(causes[0])
-        why = "for the same cause." if is_the_same else f"too: {summarize(second)}"
+        is_the_same = summarize_failure(second) == summarize_failure(causes[0])
+        why = "for the same cause." if is_the_same else f"too: {summarize_failure(second)}"
         causes.append({**second, "cause": f"Rolling it back has failed {why}"})
     elif not causes and end["left"]:
         causes.append(_told({"code": "node-lost", "msg": f"{end['left']}."}))
@@ -257,8 +265,10 @@ def _failed(
     needs = service.rollback_needs if (voice.get("timelock_restored") or {}).get("bound") else []
     needs = [*_describe_closed(end, now), *needs]
     if again == f"{ABORT}.yml":
-        again = after_interruption([service], again)[0].do
-    return Failed.of(service.service, result, causes, needs, now, None if was_touched else again, end["missing"])
+        again = list_commands_after_interruption([service], again)[0].do
+    return FailedService.from_last_reading(
+        service.service, result, causes, needs, now, None if was_touched else again, end["missing"]
+    )
 
 
 _LOST = (
@@ -279,7 +289,7 @@ def _end(service: ServicePlan, voice: dict, times: dict) -> dict:
         "already": service.todo == NOTHING,
         "refused_for": [refusal["code"] for refusal in service.refusals],
         "namespace": _namespace(service),
-        "renamed_from": None if service.todo == GO_BACK else service.renamed_from,
+        "renamed_from": None if service.todo == RESTORE_NODES else service.renamed_from,
         "ts": (voice.get("timelock_bound") or {}).get("ts") or as_text(service.backup),
         "restored_to": raised.get("bound"),
         "fresh_before_start": as_text((voice.get("timelock_read_back") or raised).get("fresh_timestamp")),
@@ -328,7 +338,7 @@ def _accepted(service: ServicePlan, voice: dict) -> str | None:
     given = [(attempt.get(name) or {}).get("accepted_unproven") for attempt in attempts for name in _MAY_ACCEPT]
     reasons = list(dict.fromkeys(given))
     if service.confirmed_down and (voice.get("timelock_lock") or {}).get("epoch"):
-        reasons.append(describe_confirmed(service.confirmed_down, service.nodes))
+        reasons.append(describe_confirmed_down(service.confirmed_down, service.nodes))
     named = service.highest_issued is not None and not service.highest_proved
     if named and restored and not restored.get("failed"):
         reasons.append(f"timelock_lost: TimeLock never gave out more than {service.highest_issued}")
@@ -341,7 +351,7 @@ def as_text(number: int | None) -> str | None:
 
 def _describe_closed(end: dict, now: ServicePlan | None) -> list[str]:
     """Return the sentences on a store that a rollback has left closed."""
-    notes = now.noted if now and (end["outcome"] == REVERSED or end["turned_back"]) else ()
+    notes = now.notes_as_findings if now and (end["outcome"] == ROLLED_BACK or end["turned_back"]) else ()
     lines = [f"{note.found}." for note in notes if note.concerns == CLOSED_STORE]
     return [*lines, _NOT_OPENED] if lines and end["already"] else lines
 
@@ -351,7 +361,7 @@ _NOT_OPENED = "timelock_reverse_opens_store does not open it afterwards: see 'A 
 
 def _lines(service: ServicePlan, end: dict, now: ServicePlan | None, command_for: CommandFor) -> list:
     name, lines = service.service, []
-    state = availability(states_of(now)) if now and service.todo != NEW else None
+    state = describe_availability(get_node_states(now)) if now and service.todo != NEW else None
     words = [f"{name}: {'would roll back' if end['outcome'] == ROLLBACK.check_mode_outcome else end['outcome']}"]
     if end["outcome"] == LEFT_OUT:
         words[0] += f" ({', '.join(end['refused_for'])})"
@@ -369,7 +379,7 @@ def _lines(service: ServicePlan, end: dict, now: ServicePlan | None, command_for
         words.append(f"bound {end['restored_to']}")
     if end["fresh_before_start"]:
         words.append(f"TimeLock's fresh timestamp {end['fresh_before_start']}")
-    if down := downtime(service, end, now):
+    if down := describe_downtime(service, end, now):
         words.append(down)
     lines.append(", ".join(words))
     if end["failure"]:

@@ -2,11 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The checks and the course of a migration to TimeLock."""
+"""The checks and the action plan of a migration to TimeLock."""
 
 from __future__ import annotations
 
 from ...bound import ACTIVE
+from ..action_plan import LEFT_ALONE, MIGRATE, NOTHING, ActionPlan
 from ..checks import (
     client_migration,
     configuration_checks,
@@ -24,10 +25,9 @@ from ..checks import (
     version_checks,
     wall_clock_checks,
 )
-from ..course import LEFT_ALONE, MIGRATE, NOTHING, Course
-from ..facts import Service
+from ..facts import ServiceFacts
 from ..nodes import EMBEDDED_MODES, TIMELOCK
-from ..service_state import MISPLACED
+from ..service_state import MISPLACED_BACKUP_CODE
 from ..sessions import visibility as session_visibility
 
 CHECKS = (
@@ -36,26 +36,26 @@ CHECKS = (
     node_checks.check_down_nodes_were_seen,
     configuration_checks.check_nodes_agree,
     configuration_checks.note_harmless_keys,
-    configuration_checks.check_leaders_are_nodes,
+    configuration_checks.check_inventory_has_all_leaders,
     configuration_checks.check_same_timelock,
     configuration_checks.check_namespace_on_record,
-    first_start.check_new_files,
+    first_start.check_regenerated_configs,
     client_migration.suitable,
     session_visibility.check_sessions_visible,
-    *store_checks.OF_A_HANDOVER,
+    *store_checks.COMMON_STORE_CHECKS,
     store_checks.check_bound_is_highest,
-    wall_clock_checks.check_uses_this_store,
-    wall_clock_checks.note_timelock_clocks,
+    wall_clock_checks.check_nodes_write_to_store,
+    wall_clock_checks.note_timelock_clock_skew,
     wall_clock_checks.check_timestamps_rose,
-    wall_clock_checks.note_history,
+    wall_clock_checks.note_timestamp_history,
     record_checks.check_same_store,
     unlisted_nodes.check_unlisted_nodes,
     record_checks.check_not_locked,
     manual_migration.check_manual_migration,
     timestamp_source_checks.check_nodes_restarted,
-    timestamp_source_checks.check_own_migration,
-    timestamp_source_checks.check_not_active_under_timelock,
-    timestamp_source_checks.check_not_live_beside_timelock,
+    timestamp_source_checks.check_pending_self_migration,
+    timestamp_source_checks.check_invalidated_if_on_timelock,
+    timestamp_source_checks.check_no_timelock_nodes_mid_rollback,
     timelock_checks.check_timelock_answers,
     timelock_checks.check_timelock_ready,
     reach_checks.check_nodes_reach_timelock,
@@ -64,33 +64,41 @@ CHECKS = (
 )
 
 
-def course(service: Service) -> Course:
-    """A service that is not on TimeLock is migrated. Every node is stopped unless a run has already moved it."""
-    unfinished = service.record.unfinished
-    return Course(
-        todo=_todo(service),
-        stop=tuple(_to_stop(service)),
-        watched=tuple(node.name for node in service.read if node.mode in EMBEDDED_MODES),
-        changes_store=not service.has_arrived,
-        held=unfinished or bool(service.request.accept_identity) or service.invalidated or "refusal" in service.store,
-        down=service.invalidated or service.record.client_may_migrate,
+def plan_actions(service: ServiceFacts) -> ActionPlan:
+    """Return the action plan of a migration to TimeLock.
+
+    A service that is not on TimeLock is migrated. Every node is stopped unless a run has already moved it.
+    """
+    unfinished = service.record.has_unfinished_run
+    return ActionPlan(
+        todo=_choose_action(service),
+        stop=tuple(_list_nodes_to_stop(service)),
+        watched=tuple(node.name for node in service.readable_nodes if node.mode in EMBEDDED_MODES),
+        changes_store=not service.is_fully_on_timelock,
+        held=unfinished
+        or bool(service.request.accept_identity)
+        or service.is_bound_invalidated
+        or "refusal" in service.store,
+        down=service.is_bound_invalidated or service.record.client_may_self_migrate,
     )
 
 
-def _todo(service: Service) -> str:
+def _choose_action(service: ServiceFacts) -> str:
     if service.request.repair:
         return MIGRATE if service.needed_repair else LEFT_ALONE
-    return NOTHING if service.has_arrived and not service.is_joined else MIGRATE
+    return NOTHING if service.is_fully_on_timelock and not service.migrates_remaining_nodes else MIGRATE
 
 
-def _to_stop(service: Service) -> list[str]:
-    """All nodes except those that an unfinished run, or the service's own client, has put on TimeLock.
+def _list_nodes_to_stop(service: ServiceFacts) -> list[str]:
+    """Return the nodes that a migration stops: all except those that are already on TimeLock.
+
+    An unfinished run, or the service's own client, may have put them there.
 
     While the backup is misplaced, nodes cannot be on TimeLock, and may be trying to start. A node whose automated
     migration has not happened is not on TimeLock either, nor is one that has not come to serve.
     """
-    misplaced = service.store.get("code") == MISPLACED
-    if misplaced or (service.record.client_may_migrate and service.store_state == ACTIVE):
-        return service.names
-    again = first_start.nodes_to_restart(service)
-    return [node.name for node in service.read if node.mode != TIMELOCK or node.name in again]
+    misplaced = service.store.get("code") == MISPLACED_BACKUP_CODE
+    if misplaced or (service.record.client_may_self_migrate and service.store_state == ACTIVE):
+        return service.node_names
+    to_restart = first_start.list_nodes_to_restart(service)
+    return [node.name for node in service.readable_nodes if node.mode != TIMELOCK or node.name in to_restart]

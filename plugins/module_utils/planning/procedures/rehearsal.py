@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The checks and the course of a rehearsal."""
+"""The checks and the action plan of a rehearsal, which takes a migration up to its point of no return and undoes it."""
 
 from __future__ import annotations
 
@@ -12,51 +12,57 @@ from ...bound import ACTIVE
 from ...client_config.reading import LEADER
 from ...findings import Finding, note
 from ...refusal import Refusal
+from ..action_plan import LEFT_ALONE, MIGRATE, ROLLING, ActionPlan, group_into_turns
 from ..checks import reach_checks, timelock_checks
-from ..checks.configuration_checks import GIVE_IT_THEIRS
-from ..course import LEFT_ALONE, MIGRATE, ROLLING, Course, in_turns
-from ..facts import Findings, Service
+from ..checks.configuration_checks import COPY_PEER_CONFIG_ADVICE
+from ..facts import Findings, ServiceFacts
 from . import migrate
 
 
-def course(service: Service) -> Course:
-    """The course of a migration, so that its checks refuse what they would refuse on the night."""
-    migration = migrate.course(service)
-    if migration.todo == MIGRATE and _is_beyond(service):
+def plan_actions(service: ServiceFacts) -> ActionPlan:
+    """Return the action plan of a rehearsal.
+
+    It is that of a migration, so that the checks refuse what they would refuse in the real one.
+    """
+    migration = migrate.plan_actions(service)
+    if migration.todo == MIGRATE and _has_run_gone_beyond_rehearsal(service):
         return replace(migration, todo=LEFT_ALONE)
-    if migration.todo == MIGRATE and (down := _left_down(service)):
+    if migration.todo == MIGRATE and (down := _list_nodes_left_down(service)):
         return replace(migration, stop=tuple(down), turns=(down,))
     if migration.todo != MIGRATE or service.request.rehearsal != ROLLING:
         return migration
     # Requests stall for an election whenever the leader stops. If it stops last, that happens once.
     names = [node.name for node in sorted(service.nodes, key=lambda node: bool(node.probe.get("leads")))]
-    return replace(migration, turns=in_turns([node.name for node in service.nodes if not node.serves], names))
+    return replace(migration, turns=group_into_turns([node.name for node in service.nodes if not node.serves], names))
 
 
-def _left_down(service: Service) -> list[str]:
-    """The nodes that a rehearsal could not put back, if it could the others. These are not restarted for them."""
+def _list_nodes_left_down(service: ServiceFacts) -> list[str]:
+    """Return the nodes that an earlier rehearsal could not bring back up, if it has restored the others.
+
+    The others are not restarted for them.
+    """
     record, down = service.record, [node.name for node in service.nodes if not node.serves]
-    has_ended = record.unfinished and record.rehearsal and record.was_put_back
+    has_ended = record.has_unfinished_run and record.incomplete_rehearsal_kind and record.was_restored
     return down if has_ended and len(down) < len(service.nodes) else []
 
 
-def _is_beyond(service: Service) -> bool:
-    """Whether an unfinished run has gone further than this rehearsal would put back."""
+def _has_run_gone_beyond_rehearsal(service: ServiceFacts) -> bool:
+    """Return whether an unfinished run has gone further than this rehearsal could undo."""
     record = service.record
-    all_stopped = record.unfinished and record.rehearsal != ROLLING
+    all_stopped = record.has_unfinished_run and record.incomplete_rehearsal_kind != ROLLING
     if service.request.rehearsal == ROLLING and all_stopped:
         return True
-    return service.store_state != ACTIVE or bool(service.on_timelock) or record.client_may_migrate
+    return service.store_state != ACTIVE or bool(service.timelock_node_names) or record.client_may_self_migrate
 
 
-def note_left_alone(_service: Service, planned: Course) -> list[Finding]:
-    """A note on a service that is in the middle of another run."""
-    return [note("another run has begun with it: run what status.yml names")] if planned.todo == LEFT_ALONE else []
+def note_skipped_service(_service: ServiceFacts, action_plan: ActionPlan) -> list[Finding]:
+    """Return a note if the rehearsal skips the service, because that is in the middle of another run."""
+    return [note("another run has begun with it: run what status.yml names")] if action_plan.todo == LEFT_ALONE else []
 
 
-def check_node_to_spare(service: Service, planned: Course) -> list[Refusal]:
-    """A refusal where one node at a time was asked for, and the others would not elect a leader."""
-    if not planned.turns or not service.whole or _left_down(service):
+def check_quorum_survives_restart(service: ServiceFacts, action_plan: ActionPlan) -> list[Refusal]:
+    """Refuse a rolling rehearsal if the other nodes could not elect a leader while one node restarts."""
+    if not action_plan.turns or not service.all_nodes_readable or _list_nodes_left_down(service):
         return []
     if any(node.own_mode != LEADER for node in service.nodes):
         return [
@@ -79,26 +85,31 @@ def check_node_to_spare(service: Service, planned: Course) -> list[Refusal]:
     ]
 
 
-def check_kept_files_are_embedded(service: Service, planned: Course) -> list[Refusal]:
-    """Refuse to resume a rehearsal that has held a node with a file for TimeLock. It could not put that node back."""
-    if planned.todo != MIGRATE or not (service.record.unfinished and service.record.rehearsal):
+def check_saved_configs_are_embedded(service: ServiceFacts, action_plan: ActionPlan) -> list[Refusal]:
+    """Refuse to resume a rehearsal that has held a node with a file for TimeLock: it could not restore that node."""
+    if action_plan.todo != MIGRATE or not (
+        service.record.has_unfinished_run and service.record.incomplete_rehearsal_kind
+    ):
         return []
     found = "{} was given a file for TimeLock before its hold, and the store is active."
-    switched = [node.name for node in service.read if node.name not in service.embedded]
-    return [Refusal("config-nodes-disagree", found.format(name), GIVE_IT_THEIRS) for name in switched]
+    switched = [node.name for node in service.readable_nodes if node.name not in service.embedded_node_names]
+    return [Refusal("config-nodes-disagree", found.format(name), COPY_PEER_CONFIG_ADVICE) for name in switched]
 
 
-OF_TIMELOCK = (
+TIMELOCK_CHECKS = (
     timelock_checks.check_timelock_answers,
     timelock_checks.check_timelock_ready,
     reach_checks.check_nodes_reach_timelock,
 )
 
 
-def check_as_migration(service: Service, planned: Course) -> Findings:
-    """What a migration would find. Nodes that an unfinished run has stopped start again whatever TimeLock does."""
-    checks = [check for check in migrate.CHECKS if not (service.record.unfinished and check in OF_TIMELOCK)]
-    return [finding for check in checks for finding in check(service, planned)]
+def run_migration_checks(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
+    """Return the findings of a real migration's checks, without TimeLock's checks if a run is unfinished.
+
+    Nodes that an unfinished run has stopped start again whatever TimeLock does.
+    """
+    checks = [check for check in migrate.CHECKS if not (service.record.has_unfinished_run and check in TIMELOCK_CHECKS)]
+    return [finding for check in checks for finding in check(service, action_plan)]
 
 
-CHECKS = (check_as_migration, note_left_alone, check_node_to_spare, check_kept_files_are_embedded)
+CHECKS = (run_migration_checks, note_skipped_service, check_quorum_survives_restart, check_saved_configs_are_embedded)

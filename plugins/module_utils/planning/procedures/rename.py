@@ -9,6 +9,7 @@ from __future__ import annotations
 from ...bound import ACTIVE
 from ...findings import note
 from ...refusal import Refusal
+from ..action_plan import NOTHING, RENAME, ActionPlan
 from ..checks import (
     configuration_checks,
     manual_migration,
@@ -19,13 +20,12 @@ from ..checks import (
     unlisted_nodes,
     wall_clock_checks,
 )
-from ..course import NOTHING, RENAME, Course
-from ..facts import Service
+from ..facts import ServiceFacts
 from ..nodes import TIMELOCK
 from ..service_plan import ServicePlan
 from ..service_state import ServiceState
 from ..sessions import visibility as session_visibility
-from ..sides import is_open
+from ..timestamp_sources import is_target_cleared_for_starts
 
 _OF_A_NAMESPACE = ("namespace", "timelock_client")
 """The keys in which nodes differ while only some are renamed."""
@@ -40,51 +40,62 @@ def wrong_request(target: str | None, playing: list) -> Refusal | None:
     return None
 
 
-def former(service: Service) -> str | None:
+def former(service: ServiceFacts) -> str | None:
     """The namespace that the service leaves; None where it has left it."""
     if service.state is ServiceState.RENAMING:
-        return service.renaming_to if service.is_to_be_renamed_back else service.record.document.get("renamed_from")
-    return next((node.namespace for node in service.read if node.namespace != service.request.rename_to), None)
+        return (
+            service.unfinished_rename_target
+            if service.requests_rename_back
+            else service.record.document.get("renamed_from")
+        )
+    return next(
+        (node.namespace for node in service.readable_nodes if node.namespace != service.request.rename_to), None
+    )
 
 
-def course(service: Service) -> Course:
+def plan_actions(service: ServiceFacts) -> ActionPlan:
     """All nodes are stopped, so that one look shows that no client is left; but see _serving_renamed."""
-    unfinished = service.record.unfinished
+    unfinished = service.record.has_unfinished_run
     todo = RENAME if former(service) or unfinished else NOTHING
-    return Course(
+    return ActionPlan(
         todo=todo,
-        stop=tuple(name for name in service.names if name not in _serving_renamed(service)),
-        watched=tuple(service.on_timelock),
+        stop=tuple(name for name in service.node_names if name not in _serving_renamed(service)),
+        watched=tuple(service.timelock_node_names),
         changes_store=todo == RENAME,
         held=unfinished,
         down=unfinished,
     )
 
 
-def complete_plan(plan: ServicePlan, service: Service) -> ServicePlan:
+def complete_plan(plan: ServicePlan, service: ServiceFacts) -> ServicePlan:
     """Return the ``plan`` with the fields that only a rename has."""
-    goes_on_back = bool(service.renaming_to and service.record.document.get("renames_back"))
+    goes_on_back = bool(service.unfinished_rename_target and service.record.document.get("renames_back"))
     return plan._replace(
         namespace=service.request.rename_to,
         renamed_from=former(service),
-        renames_back=service.is_to_be_renamed_back != goes_on_back,
+        renames_back=service.requests_rename_back != goes_on_back,
     )
 
 
-def _serving_renamed(service: Service) -> list[str]:
+def _serving_renamed(service: ServiceFacts) -> list[str]:
     """The nodes that go on serving with the new namespace, if no node can have been on the old one since its proof."""
-    renamed = [node for node in service.read if node.name in service.renamed and node.mode == TIMELOCK]
+    renamed = [
+        node for node in service.readable_nodes if node.name in service.renamed_node_names and node.mode == TIMELOCK
+    ]
     serving = [node.name for node in renamed if node.serves and not node.process.older_than_file]
-    return serving if is_open(service) else []
+    return serving if is_target_cleared_for_starts(service) else []
 
 
-def configurations(service: Service, course: Course) -> list:
+def configurations(service: ServiceFacts, course: ActionPlan) -> list:
     """Refusals if the nodes' configurations disagree. During a rename they may differ in the namespace."""
     if service.state is not ServiceState.RENAMING:
         return configuration_checks.check_nodes_agree(service, course)
-    found, leaving = configuration_checks.differences(service.read, _OF_A_NAMESPACE), former(service)
+    found, leaving = (
+        configuration_checks.refuse_differing_keys(service.readable_nodes, _OF_A_NAMESPACE),
+        former(service),
+    )
     target = service.request.rename_to
-    for node in service.read:
+    for node in service.readable_nodes:
         if node.namespace not in (leaving, target):
             words = (
                 f"The node {node.name} has the namespace {node.namespace}, but the rename is from {leaving} to"
@@ -94,26 +105,30 @@ def configurations(service: Service, course: Course) -> list:
     return found
 
 
-def timestamp_source(service: Service, _course: Course) -> list:
+def timestamp_source(service: ServiceFacts, _course: ActionPlan) -> list:
     """A refusal unless every node is on TimeLock. A held node is judged by its kept file."""
-    if service.store_state is None or (service.invalidated and not service.embedded):
+    if service.store_state is None or (service.is_bound_invalidated and not service.embedded_node_names):
         return []
     found = f"The store of {service.name} is {service.store_state}"
-    found += f", and {', '.join(service.embedded)} not configured for TimeLock." if service.embedded else "."
+    found += (
+        f", and {', '.join(service.embedded_node_names)} not configured for TimeLock."
+        if service.embedded_node_names
+        else "."
+    )
     return [Refusal("rename-not-migrated", found, _way_on(service))]
 
 
-def _way_on(service: Service) -> str | None:
+def _way_on(service: ServiceFacts) -> str | None:
     """Advice on resuming an unfinished rename. No other playbook accepts the service until the rename ends."""
     if service.state is not ServiceState.RENAMING:
         return None
     ways = []
-    if service.embedded:
+    if service.embedded_node_names:
         file = f"the file for TimeLock again, with the namespace {former(service)}"
-        ways.append(f"Give {', '.join(service.embedded)} {file}, and do not start it.")
+        ways.append(f"Give {', '.join(service.embedded_node_names)} {file}, and do not start it.")
     if service.store_state == ACTIVE:
         ways.append(_INVALIDATE_IT_AGAIN)
-    elif not service.invalidated:
+    elif not service.is_bound_invalidated:
         ways.append("Fix the store, as its own refusal says.")
     return " ".join(ways) or None
 
@@ -124,7 +139,7 @@ _INVALIDATE_IT_AGAIN = (
 )
 
 
-def new_namespace(service: Service, course: Course) -> list:
+def new_namespace(service: ServiceFacts, course: ActionPlan) -> list:
     """Refusals for a new namespace that is somebody else's, and a TimeLock that cannot tell about the old one."""
     if service.store_state is None:
         return list(service.timelock.refusals)
@@ -142,19 +157,23 @@ def new_namespace(service: Service, course: Course) -> list:
     if shared:
         said = f"The new name {target} is already the namespace of {', '.join(shared)}."
         found.append(Refusal("inventory-namespace-shared", said, _ANOTHER))
-    if service.timelock.refusals or course.todo == NOTHING or (service.live and not service.on_timelock):
+    if (
+        service.timelock.refusals
+        or course.todo == NOTHING
+        or (service.is_bound_live and not service.timelock_node_names)
+    ):
         return found
     wrong = _unusable(service)
     return [*found, wrong] if wrong else found
 
 
-def _unusable(service: Service) -> Refusal | None:
+def _unusable(service: ServiceFacts) -> Refusal | None:
     """A refusal based on TimeLock's state of the old or the new namespace."""
     target, leaving, listed = service.request.rename_to, former(service), service.timelock.namespaces
     if leaving and leaving not in listed:
         found = f"TimeLock has no namespace {leaving}, so it cannot tell the last timestamp that it issued there."
-        return Refusal("timelock-behind-backup", found, record_checks.advice_after_lost_rename(service))
-    own = target in service.record.namespaces and service.same_cluster
+        return Refusal("timelock-behind-backup", found, record_checks.advise_on_loss_mid_rename(service))
+    own = target in service.record.namespaces and service.uses_recorded_timelock_cluster
     wrong = timelock_checks.check_timelock_above_store(service)
     if wrong or target not in listed or own or service.request.adopt_namespace:
         return wrong
@@ -170,9 +189,9 @@ CHECKS = (
     configuration_checks.check_same_timelock,
     configuration_checks.check_namespace_on_record,
     session_visibility.check_sessions_visible,
-    *store_checks.OF_A_HANDOVER,
+    *store_checks.COMMON_STORE_CHECKS,
     store_checks.check_bound_is_highest,
-    wall_clock_checks.check_uses_this_store,
+    wall_clock_checks.check_nodes_write_to_store,
     record_checks.check_same_store,
     unlisted_nodes.check_unlisted_nodes,
     record_checks.check_not_locked,

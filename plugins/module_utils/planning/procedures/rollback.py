@@ -13,6 +13,7 @@ from ...client_config.reversal import refuse_new_login
 from ...client_config.versions import parse_version
 from ...findings import note, note_accepted
 from ...refusal import Refusal
+from ..action_plan import NOTHING, ROLL_BACK, ROLLED_BACK, ActionPlan
 from ..checks import (
     configuration_checks,
     fence,
@@ -27,15 +28,14 @@ from ..checks import (
     wall_clock_checks,
 )
 from ..checks.numbers import issued
-from ..checks.timelock_checks import highest_known
-from ..course import NOTHING, REVERSE, REVERSED, Course
-from ..facts import Service
+from ..checks.timelock_checks import prove_highest_timestamp
+from ..facts import ServiceFacts
 from ..nodes import HELD, TIMELOCK
 from ..service_plan import ServicePlan
 from ..service_state import ServiceState
 from ..sessions import visibility as session_visibility
-from ..sides import sides_now
 from ..starts import EMBEDDED
+from ..timestamp_sources import find_node_sources
 
 AWAY = (
     "timelock-unreachable", "timelock-no-leader", "timelock-many-leaders", "timelock-stuck", "timelock-client-limit",
@@ -47,22 +47,24 @@ ONE_NODE_ONLY = (0, 910, 0)
 """From this version on, a client refuses a leader block with more than one node (release notes 0.910.0)."""
 
 
-def course(service: Service) -> Course:
+def plan_actions(service: ServiceFacts) -> ActionPlan:
     """A service that is on TimeLock goes back. Only held nodes are stopped once one serves on the live bound.
 
     Until then all nodes are stopped: a configured node may have been started, and must be proved gone again. This also
     applies if the bound has to be raised before any node starts.
     """
     going_on, running = service.state is ServiceState.ROLLING_BACK, any(node.running for node in service.nodes)
-    all_stop = not service.live or (going_on and not running)
+    all_stop = not service.is_bound_live or (going_on and not running)
     held = [node.name for node in service.nodes if going_on and node.mode == HELD]
-    resuming, lost = service.record.unfinished, service.request.timelock_is_lost
+    resuming, lost = service.record.has_unfinished_run, service.request.rolls_back_without_timelock
     # The start of these nodes on TimeLock may hang. The probes saw them before the unfinished run stopped them.
     seen = service.record.document.get("sessions_seen", []) if resuming else []
-    return Course(
-        todo=NOTHING if is_back(service) else REVERSE,
-        stop=tuple(service.names if all_stop else held),
-        watched=() if service.live else tuple(name for name in service.on_timelock if name not in seen),
+    return ActionPlan(
+        todo=NOTHING if is_back(service) else ROLL_BACK,
+        stop=tuple(service.node_names if all_stop else held),
+        watched=()
+        if service.is_bound_live
+        else tuple(name for name in service.timelock_node_names if name not in seen),
         changes_store=not is_back(service),
         held=resuming or lost,
         down=resuming or lost,
@@ -70,60 +72,66 @@ def course(service: Service) -> Course:
     )
 
 
-def _awaited(service: Service) -> list[str]:
+def _awaited(service: ServiceFacts) -> list[str]:
     """Return the nodes that are confirmed to be down and are still in the group, so that they may come back."""
-    return [name for name in service.gone if name in service.request.hosts]
+    return [name for name in service.nodes_dropped_from_record if name in service.request.hosts]
 
 
-def _count_nodes(service: Service) -> int:
+def _count_nodes(service: ServiceFacts) -> int:
     """Return how many nodes may come to run with an embedded file, in the inventory or not."""
-    unlisted = [side for name, side in sides_now(service).items() if name not in (*service.names, *service.absent)]
-    return service.replicas + len(_awaited(service)) + unlisted.count(EMBEDDED)
+    unlisted = [
+        side for name, side in find_node_sources(service).items() if name not in (*service.node_names, *service.absent)
+    ]
+    return service.replica_count + len(_awaited(service)) + unlisted.count(EMBEDDED)
 
 
-def _without_former_file(service: Service) -> list[str]:
+def _without_former_file(service: ServiceFacts) -> list[str]:
     """Several nodes need a leader block, which only the file from before the migration has."""
-    several = service.read if _count_nodes(service) > 1 else []
+    several = service.readable_nodes if _count_nodes(service) > 1 else []
     return [node.name for node in several if node.own_mode == TIMELOCK and not node.config["former"]]
 
 
-def _to_stay_held(service: Service) -> dict[str, Refusal]:
+def _to_stay_held(service: ServiceFacts) -> dict[str, Refusal]:
     """The nodes without a former file, if the others can elect a leader or the bound is live already."""
     lacking = _without_former_file(service)
-    if not service.live and len(service.nodes) - len(lacking) < service.quorum:
+    if not service.is_bound_live and len(service.nodes) - len(lacking) < service.quorum:
         return {}
-    do = _TAKE_IT_OUT if service.leaderless else _GIVE_IT_ONE
+    do = _TAKE_IT_OUT if service.nodes_without_leader_block else _GIVE_IT_ONE
     return {name: Refusal("config-missing", _NO_COPY.format(name), do) for name in lacking}
 
 
-def check_one_timestamp_service(service: Service, course: Course) -> list[Refusal]:
+def check_one_timestamp_service(service: ServiceFacts, course: ActionPlan) -> list[Refusal]:
     """Refuse to give several nodes their embedded files if one of those has no leader block."""
     count = _count_nodes(service) - len(_without_former_file(service))
-    if course.todo != REVERSE or not service.leaderless or count <= max(node.replicas for node in service.nodes):
+    if (
+        course.todo != ROLL_BACK
+        or not service.nodes_without_leader_block
+        or count <= max(node.replicas for node in service.nodes)
+    ):
         return []
     found = (
-        f"The embedded file of {', '.join(service.leaderless)} has no leader block, so each of the {count} nodes of"
+        f"The embedded file of {', '.join(service.nodes_without_leader_block)} has no leader block, so each of the {count} nodes of"
         f" {service.name} would issue timestamps of its own."
     )
     return [Refusal("reverse-multi-node", found, _KEEP_ONE)]
 
 
-def is_back(service: Service) -> bool:
+def is_back(service: ServiceFacts) -> bool:
     """Whether an earlier run has taken the service back, and it still uses embedded timestamps."""
-    ended = service.record.outcome == REVERSED and not service.record.unfinished
-    return ended and service.store_state == ACTIVE and not service.on_timelock
+    ended = service.record.outcome == ROLLED_BACK and not service.record.has_unfinished_run
+    return ended and service.store_state == ACTIVE and not service.timelock_node_names
 
 
-def _on_record(service: Service) -> str | None:
+def _on_record(service: ServiceFacts) -> str | None:
     """The recorded ``highest_issued`` with which an unfinished way back resumes.
 
     It is valid only if no node is configured for TimeLock, since such a node could have got higher timestamps.
     """
-    embedded = service.state is ServiceState.ROLLING_BACK and len(service.embedded) == len(service.nodes)
+    embedded = service.state is ServiceState.ROLLING_BACK and len(service.embedded_node_names) == len(service.nodes)
     return service.record.document.get("highest_issued") if embedded else None
 
 
-def proved_highest(service: Service) -> str | None:
+def proved_highest(service: ServiceFacts) -> str | None:
     """A number above all issued timestamps, if no node was ever on TimeLock. The operator then need not give one.
 
     An unfinished way back may have proved the number already.
@@ -131,57 +139,57 @@ def proved_highest(service: Service) -> str | None:
     named, before = service.request.highest_issued, _on_record(service)
     if before and service.record.document.get("highest_proved") and named in ("", before):
         return before
-    highest = highest_known(service) if named == "" else None
+    highest = prove_highest_timestamp(service) if named == "" else None
     return None if highest is None else str(highest + 1)
 
 
-def highest_issued(service: Service) -> str | None:
+def highest_issued(service: ServiceFacts) -> str | None:
     """The number that substitutes for the highest timestamp of a lost TimeLock."""
     named = service.request.highest_issued
     return named if named != "" else proved_highest(service) or _on_record(service) or named
 
 
-def complete_plan(plan: ServicePlan, service: Service, present: Service) -> ServicePlan:
+def complete_plan(plan: ServicePlan, service: ServiceFacts, present: ServiceFacts) -> ServicePlan:
     """Return the ``plan`` with the fields that only a rollback has. ``present`` lacks the absent nodes."""
     return plan._replace(
         # This is the number that the checks have accepted, and they see only the nodes that are present.
         highest_issued=highest_issued(present),
         highest_proved=proved_highest(service) is not None,
         # The nodes elect a leader, and any of them may be the one that does not start.
-        start_first=service.names,
+        start_first=service.node_names,
     )
 
 
-def without_timelock(service: Service) -> Service:
+def without_timelock(service: ServiceFacts) -> ServiceFacts:
     """The service as an automatic rollback takes it: without TimeLock, if that fails and no node was on it."""
     timelock = service.timelock
-    refusals = [*timelock.refusals, timelock.asked(service.namespace)]
+    refusals = [*timelock.refusals, timelock.get_timestamp_or_refusal(service.namespace)]
     is_away = any(isinstance(one, Refusal) and one.code in AWAY for one in refusals)
     is_away = is_away or service.namespace not in timelock.namespaces
-    if not service.request.procedure.reactivates_bound or not is_away or highest_known(service) is None:
+    if not service.request.procedure.reactivates_bound or not is_away or prove_highest_timestamp(service) is None:
         return service
     return replace(service, request=replace(service.request, highest_issued=""))
 
 
-def timestamp_source(service: Service, course: Course) -> list:
+def timestamp_source(service: ServiceFacts, course: ActionPlan) -> list:
     """Refusals where the service is not on TimeLock, or some of its nodes are not."""
     if service.store_state is None:
         return []
     going_on = service.state is ServiceState.ROLLING_BACK
-    if service.invalidated:
+    if service.is_bound_invalidated:
         return _old_configuration(service, course) + _logins_that_would_stay(service, course)
-    if service.live and service.on_timelock:
-        return [timestamp_source_checks.refuse_live_bound(service, None if going_on else _AS_STATUS_SAYS)]
-    if service.store_state == ACTIVE and service.whole and not (is_back(service) or going_on):
+    if service.is_bound_live and service.timelock_node_names:
+        return [timestamp_source_checks.refuse_live_bound_with_timelock(service, None if going_on else _AS_STATUS_SAYS)]
+    if service.store_state == ACTIVE and service.all_nodes_readable and not (is_back(service) or going_on):
         found = f"The store of {service.name} is active, and no node is on TimeLock."
         do = _GIVE_UP if service.state.is_migrating else None
         return [Refusal("reverse-not-migrated", found, do)]
     return []
 
 
-def _old_configuration(service: Service, course: Course) -> list:
+def _old_configuration(service: ServiceFacts, course: ActionPlan) -> list:
     """Findings on whether the nodes will elect a leader."""
-    count, needed = service.replicas, service.quorum
+    count, needed = service.replica_count, service.quorum
     found: list = []
     awaited = _awaited(service)
     if awaited and count < max(needed, (count + len(awaited)) // 2 + 1):
@@ -194,21 +202,21 @@ def _old_configuration(service: Service, course: Course) -> list:
                 "its leader block is changed, see 'A node is gone for good' in the runbook"
             )
         )
-    for node in service.read if _count_nodes(service) > 1 else []:
+    for node in service.readable_nodes if _count_nodes(service) > 1 else []:
         version = node.config.get("version")
         if count > 1 and version and parse_version(version) >= ONE_NODE_ONLY:
             words = f"The node {node.name} has AtlasDB {version}, and the service {service.name} has {count} nodes."
             found.append(Refusal("reverse-multi-node", words))
         elif node.name in _without_former_file(service) and node.name not in course.left_out:
-            has_model = len(_without_former_file(service)) < len(service.read)
+            has_model = len(_without_former_file(service)) < len(service.readable_nodes)
             found.append(Refusal("config-missing", _NO_COPY.format(node.name), _COPY_ONE if has_model else _NO_FORMER))
     return found
 
 
-def _logins_that_would_stay(service: Service, course: Course) -> list[Refusal]:
+def _logins_that_would_stay(service: ServiceFacts, course: ActionPlan) -> list[Refusal]:
     """Return what a look for the rollback would refuse. The status weighs a rollback without such a look."""
     new = (service.store.get("fence") or {}).get("new")
-    nodes = [node for node in service.read if node.name not in course.left_out and not node.problems]
+    nodes = [node for node in service.readable_nodes if node.name not in course.left_out and not node.problems]
     return [
         node.refusal(refuse_new_login(new))
         for node in nodes
@@ -216,9 +224,9 @@ def _logins_that_would_stay(service: Service, course: Course) -> list[Refusal]:
     ]
 
 
-def timelock(service: Service, course: Course) -> list:
+def timelock(service: ServiceFacts, course: ActionPlan) -> list:
     """Refusals if TimeLock's last issued timestamp cannot be determined."""
-    if service.request.timelock_is_lost:
+    if service.request.rolls_back_without_timelock:
         return _lost(service) if service.store_state is not None and _asks_timelock(service) else []
     if service.store_state is None or _asks_timelock(service):
         unusable = timelock_checks.check_timelock_answers(service, course)
@@ -226,15 +234,15 @@ def timelock(service: Service, course: Course) -> list:
     return []
 
 
-def _asks_timelock(service: Service) -> bool:
+def _asks_timelock(service: ServiceFacts) -> bool:
     """Whether TimeLock's timestamps matter. They do not for a service that never left its store."""
     return service.store_state != ACTIVE or service.state is ServiceState.ROLLING_BACK
 
 
-def _can_tell(service: Service) -> list:
+def _can_tell(service: ServiceFacts) -> list:
     """A refusal if TimeLock cannot give the timestamp to continue from."""
     namespace = service.namespace
-    if service.record.unfinished and not service.same_cluster:
+    if service.record.has_unfinished_run and not service.uses_recorded_timelock_cluster:
         servers = ", ".join(service.record.document.get("servers") or ["no server"])
         return [
             Refusal(
@@ -251,7 +259,7 @@ def _can_tell(service: Service) -> list:
         named
         and fresh is not None
         and fresh <= int(named)
-        and not (service.live or service.record.document.get("highest_proved"))
+        and not (service.is_bound_live or service.record.document.get("highest_proved"))
     ):
         found = f"TimeLock is back with the timestamp {fresh}, but timelock_highest_issued was {named}."
         return [Refusal("reverse-timelock-lost", found, _BRING_IT_ABOVE)]
@@ -261,7 +269,7 @@ def _can_tell(service: Service) -> list:
     return [wrong] if wrong else []
 
 
-def _lost(service: Service) -> list:
+def _lost(service: ServiceFacts) -> list:
     """Check the operator's claim that TimeLock is lost, and the number given instead.
 
     The claim is refused if TimeLock still issues timestamps for the namespace, since it can then be asked and watched.
@@ -273,7 +281,7 @@ def _lost(service: Service) -> list:
     return found + _number(service)
 
 
-def _number(service: Service) -> list:
+def _number(service: ServiceFacts) -> list:
     """``highest_issued`` must be a number above every timestamp known to be issued."""
     try:
         number = parse_number(highest_issued(service) or "", "timelock_highest_issued")
@@ -286,7 +294,7 @@ def _number(service: Service) -> list:
     known = issued(store["backup"], store["corroboration"], service.record.document)
     known.append(("the bound", store["bound"] or 0))
     above = [f"{source} is {value}" for source, value in known if value >= number]
-    if above and not service.live:
+    if above and not service.is_bound_live:
         found = f"timelock_highest_issued is {number}, which is too low: {', '.join(above)}."
         return [Refusal("reverse-timelock-lost", found, _NAME_IT)]
     if proved_highest(service):
@@ -332,13 +340,13 @@ CHECKS = (
     node_checks.check_down_nodes_were_seen,
     configuration_checks.check_nodes_agree,
     configuration_checks.note_harmless_keys,
-    configuration_checks.check_leaders_are_nodes,
+    configuration_checks.check_inventory_has_all_leaders,
     configuration_checks.check_same_timelock,
     configuration_checks.check_namespace_on_record,
     session_visibility.check_sessions_visible,
-    *store_checks.OF_A_HANDOVER,
-    wall_clock_checks.check_uses_this_store,
-    wall_clock_checks.note_timelock_clocks,
+    *store_checks.COMMON_STORE_CHECKS,
+    wall_clock_checks.check_nodes_write_to_store,
+    wall_clock_checks.note_timelock_clock_skew,
     record_checks.check_same_store,
     unlisted_nodes.check_unlisted_nodes,
     record_checks.check_not_locked,

@@ -2,12 +2,13 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The checks and the course of giving a new server list to nodes that are on TimeLock."""
+"""The checks and the action plan for giving a new list of TimeLock's servers to nodes that are already on TimeLock."""
 
 from __future__ import annotations
 
 from ...refusal import Refusal
 from ...timelock.servers import in_common, in_order
+from ..action_plan import NEW_SERVER_LIST, NOTHING, ActionPlan, group_into_turns
 from ..checks import (
     configuration_checks,
     node_checks,
@@ -17,52 +18,62 @@ from ..checks import (
     timelock_checks,
     timestamp_source_checks,
 )
-from ..course import NEW_LIST, NOTHING, Course, in_turns
-from ..facts import Service
+from ..facts import ServiceFacts
 from ..nodes import HELD
 
 
-def course(service: Service) -> Course:
-    """Nodes take turns, since each continues with the same counter."""
-    old = [node.name for node, used, named in configuration_checks.lists_of_servers(service) if _differ(used, named)]
-    old = [] if service.request.starts_only else old
-    down = [node.name for node in service.read if not node.serves]
-    hanging = [node.name for node in service.read if node.name in down and node.is_stuck]
-    stop = [node.name for node in service.read if node.name in (*old, *hanging) or node.mode == HELD]
-    turns = in_turns(down, stop)
-    todo = NEW_LIST if turns else NOTHING
-    return Course(todo=todo, stop=tuple(stop), watched=(), changes_store=False, held=True, down=True, turns=turns)
+def plan_actions(service: ServiceFacts) -> ActionPlan:
+    """Return the action plan of a rolling restart that gives the nodes a new list of TimeLock's servers.
+
+    Nodes can take turns, since each continues with the same counter.
+    """
+    outdated = [
+        node.name
+        for node, used, listed in configuration_checks.list_used_and_wanted_servers(service)
+        if _server_lists_differ(used, listed)
+    ]
+    outdated = [] if service.request.starts_only else outdated
+    down = [node.name for node in service.readable_nodes if not node.serves]
+    hanging = [node.name for node in service.readable_nodes if node.name in down and node.is_stuck]
+    stop = [node.name for node in service.readable_nodes if node.name in (*outdated, *hanging) or node.mode == HELD]
+    turns = group_into_turns(down, stop)
+    todo = NEW_SERVER_LIST if turns else NOTHING
+    return ActionPlan(todo=todo, stop=tuple(stop), watched=(), changes_store=False, held=True, down=True, turns=turns)
 
 
-def _differ(used: list[str], named: list[str]) -> bool:
-    return in_order(used) != in_order(named)
+def _server_lists_differ(used: list[str], listed: list[str]) -> bool:
+    return in_order(used) != in_order(listed)
 
 
-def check_configurations(service: Service, _course: Course) -> list[Refusal]:
-    """Refusals where the nodes' configurations differ in more than their servers."""
-    return configuration_checks.differences(service.read, ("timelock_servers",))
+def check_configs_agree_except_servers(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
+    """Refuse nodes whose configurations differ in more than their list of TimeLock's servers."""
+    return configuration_checks.refuse_differing_keys(service.readable_nodes, ("timelock_servers",))
 
 
-def check_on_timelock(service: Service, _course: Course) -> list[Refusal]:
-    """A refusal unless the service and all its nodes are on TimeLock, and no run of another playbook is unfinished."""
-    if service.store_state is None or not service.whole:
+def check_fully_on_timelock(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
+    """Refuse a service unless it and all its nodes are on TimeLock, and no run of another playbook is unfinished."""
+    if service.store_state is None or not service.all_nodes_readable:
         return []
-    if service.record.unfinished:
+    if service.record.has_unfinished_run:
         found = f"A run of another playbook began with the service {service.name}, and did not end."
         return [Refusal("rename-not-migrated", found, "Finish that run first, or give it up.")]
-    if service.embedded or not (service.invalidated or service.never_had_a_table):
+    if service.embedded_node_names or not (service.is_bound_invalidated or service.never_had_timestamp_table):
         found = f"The service {service.name} is not on TimeLock: its store is {service.store_state}"
-        found += f", and {', '.join(service.embedded)} not configured for it." if service.embedded else "."
-        return [Refusal("rename-not-migrated", found, _MIGRATE)]
+        found += (
+            f", and {', '.join(service.embedded_node_names)} not configured for it."
+            if service.embedded_node_names
+            else "."
+        )
+        return [Refusal("rename-not-migrated", found, _MIGRATE_FIRST_ADVICE)]
     return []
 
 
-def check_same_cluster(service: Service, _course: Course) -> list[Refusal]:
-    """Refusals for nodes that share no server with the new list, so the cluster cannot be proved the same."""
-    strange = [
+def check_same_cluster(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
+    """Refuse nodes that share no TimeLock server with the new list, since it may then be another cluster."""
+    disjoint = [
         (node, used)
-        for node, used, named in configuration_checks.lists_of_servers(service)
-        if not in_common(used, named)
+        for node, used, listed in configuration_checks.list_used_and_wanted_servers(service)
+        if not in_common(used, listed)
     ]
     return [
         Refusal(
@@ -72,20 +83,20 @@ def check_same_cluster(service: Service, _course: Course) -> list[Refusal]:
             " asks the servers whether they are one cluster. If it is another cluster, a new list cannot move the"
             " service: roll it back with the old list, then migrate it with the new one.",
         )
-        for node, used in strange
+        for node, used in disjoint
     ]
 
 
-_MIGRATE = "Migrate it: that writes the list into its nodes."
+_MIGRATE_FIRST_ADVICE = "Migrate it: that writes the list into its nodes."
 
 CHECKS = (
-    node_checks.check_no_node_serves_unseen,
-    check_configurations,
+    node_checks.check_no_unmanaged_process,
+    check_configs_agree_except_servers,
     configuration_checks.check_namespace_on_record,
     check_same_cluster,
     store_checks.check_store_was_read,
     store_checks.check_replication,
-    check_on_timelock,
+    check_fully_on_timelock,
     timestamp_source_checks.check_nodes_restarted,
     record_checks.check_same_store,
     record_checks.check_not_locked,

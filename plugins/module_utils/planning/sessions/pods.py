@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Which sessions at a store are those of a workload of Kubernetes, whose sockets nobody can list.
+"""Finds the database sessions that belong to the pods of a Kubernetes workload, whose sockets nobody can list.
 
 A session that is taken for a pod's, and is not, outlasts the pods. The check after the stop then finds it.
 """
@@ -13,60 +13,69 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from ...addresses import joined, spelled
-from ...look import Ends
-from ...route import current_route
-from ...stores.clients.messages import named_like_nodes
+from ...route import get_current_route
+from ...snapshot import SocketEndpoints
+from ...stores.clients.messages import select_node_like_sessions
 from ...stores.clients.poolers import is_loopback
-from ...stores.session_names import Session
+from ...stores.session_names import StoreSession
 from ..nodes import Node
-from ..store_look import StoreLook
+from ..store_snapshot import StoreSnapshot
 
-_UNKNOWN_END = "0.0.0.0:0"
+_UNKNOWN_ENDPOINT = "0.0.0.0:0"
 
 
-def sockets_of_pods(store: StoreLook, nodes: Sequence[Node]) -> dict[str, list[Ends]]:
-    """For each workload its connections to a ``store`` on PostgreSQL; none unless that shows every pod."""
+def infer_pod_sockets(store: StoreSnapshot, nodes: Sequence[Node]) -> dict[str, list[SocketEndpoints]]:
+    """Return each workload's connections to PostgreSQL, inferred from the sessions of the ``store``.
+
+    A workload gets none unless the store shows every pod.
+    """
     return {
-        node.name: [_connection(session) for session in _of(node, store)]
+        node.name: [_convert_to_socket(session) for session in _find_pod_sessions(node, store)]
         for node in nodes
         if node.workload
     }
 
 
-def _connection(session: Session) -> Ends:
-    return {"local": joined(session["address"], session["port"] or 0), "remote": _UNKNOWN_END}
+def _convert_to_socket(session: StoreSession) -> SocketEndpoints:
+    return {"local": joined(session["address"], session["port"] or 0), "remote": _UNKNOWN_ENDPOINT}
 
 
-def with_sockets(node: Node, store: StoreLook) -> Node:
-    """The ``node`` with the connections that the plan has found for it at its ``store``."""
-    found = store.get("pod_sockets", {}).get(node.name)
-    return replace(node, process=node.process._replace(sockets=found)) if found else node
+def attach_pod_sockets(node: Node, store: StoreSnapshot) -> Node:
+    """Return the workload ``node`` with its pods' connections, as the plan has inferred them from the ``store``."""
+    sockets = store.get("pod_sockets", {}).get(node.name)
+    return replace(node, process=node.process._replace(sockets=sockets)) if sockets else node
 
 
-def addresses_of_pods(node: Node) -> list[set[str]]:
-    """Those of each pod that runs; none for a host."""
+def list_pod_addresses(node: Node) -> list[set[str]]:
+    """Return the set of IP addresses of each running pod of a workload; nothing for a host."""
     return [set(map(spelled, addresses)) for addresses in node.workload.get("addresses", [])]
 
 
-def shows_each_pod(node: Node, sessions: Sequence[Session]) -> bool:
-    """Whether each pod of the workload has one of the ``sessions``, from an address of its own."""
-    pods, shown = addresses_of_pods(node), {one["address"] for one in sessions}
+def has_session_per_pod(node: Node, sessions: Sequence[StoreSession]) -> bool:
+    """Return whether each pod of the workload has one of the ``sessions``, from an address of its own."""
+    pods, shown = list_pod_addresses(node), {session["address"] for session in sessions}
     return bool(pods) and all(addresses & shown for addresses in pods)
 
 
-def _of(node: Node, store: StoreLook) -> list[Session]:
-    """By the pods' addresses. Where those are translated, by name, if no pooler can lie between."""
-    pods = addresses_of_pods(node)
-    sessions = [one for one in store["sessions"] if one["address"] and one["port"] is not None]
-    if not pods or shows_each_pod(node, sessions):
-        return [one for one in sessions if any(one["address"] in addresses for addresses in pods)]
-    named: list[Session] = list(named_like_nodes(sessions, store["view"]["names"]))
-    return named if len(named) >= len(pods) and _goes_straight(node, store) else []
+def _find_pod_sessions(node: Node, store: StoreSnapshot) -> list[StoreSession]:
+    """Return the store's sessions that belong to a workload's pods, matched by the pods' addresses.
+
+    Where those are translated, sessions are matched by login and application name, if no pooler can lie between.
+    """
+    pods = list_pod_addresses(node)
+    sessions = [session for session in store["sessions"] if session["address"] and session["port"] is not None]
+    if not pods or has_session_per_pod(node, sessions):
+        return [session for session in sessions if any(session["address"] in addresses for addresses in pods)]
+    named: list[StoreSession] = list(select_node_like_sessions(sessions, store["view"]["names"]))
+    return named if len(named) >= len(pods) and _connects_directly(node, store) else []
 
 
-def _goes_straight(node: Node, store: StoreLook) -> bool:
-    """Whether its configuration names addresses at which the collection has met the server itself."""
-    found = [(current_route().addresses_of(host) if host else [], port) for host, port in node.store_servers]
-    ends = [(address, port) for addresses, port in found for address in addresses]
-    is_straight = all(joined(*end) in store["server"]["straight"] and not is_loopback(end[0]) for end in ends)
-    return bool(found) and all(addresses for addresses, _port in found) and is_straight
+def _connects_directly(node: Node, store: StoreSnapshot) -> bool:
+    """Return whether the workload's configuration names only addresses of the PostgreSQL server itself.
+
+    These are the addresses at which the collection has met the server with no pooler between.
+    """
+    resolved = [(get_current_route().resolve_host(host) if host else [], port) for host, port in node.store_servers]
+    endpoints = [(address, port) for addresses, port in resolved for address in addresses]
+    is_direct = all(joined(*end) in store["server"]["straight"] and not is_loopback(end[0]) for end in endpoints)
+    return bool(resolved) and all(addresses for addresses, _port in resolved) and is_direct

@@ -18,312 +18,404 @@ from typing import NamedTuple, Optional, Tuple
 
 from ...addresses import joined, split
 from ...arguments import Kvs
-from ...client_config.service_route import DRIVERS_NAME
-from ...look import Ends
+from ...client_config.service_route import DEFAULT_APPLICATION_NAME
 from ...refusal import Refusal
-from ...stores.clients.messages import named_like_nodes
-from ...stores.clients.pgbouncer import Console
+from ...snapshot import SocketEndpoints
+from ...stores.clients.messages import select_node_like_sessions
+from ...stores.clients.pgbouncer import PgBouncerConnections
 from ...stores.clients.poolers import (
     PGBOUNCER,
-    HostProbe,
-    Listener,
+    HostSocketSnapshot,
+    ListenerProcessInfo,
     Pooler,
     PoolerHost,
-    is_held_by,
+    drop_spare_poolers,
     is_loopback,
-    without_spare_poolers,
+    is_opened_by,
 )
 from ...stores.clients.sessions import SeenSessions, behind, listed
-from ...stores.session_names import Session, SessionName
+from ...stores.session_names import SessionName, StoreSession
 from ..nodes import Node
-from ..on_record import OnRecord
 from ..procedure import Procedure
-from ..store_look import StoreLook, asks_for_fence, will_be_fenced
-from .pods import sockets_of_pods, with_sockets
+from ..service_record import ServiceRecord
+from ..store_snapshot import StoreSnapshot, is_fence_requested, will_fence_old_login
+from .pods import attach_pod_sockets, infer_pod_sockets
 
-End = Tuple[str, Optional[int]]
+ClientEndpoint = Tuple[str, Optional[int]]
 """The address and port of a client."""
 
-_PROGRAMS = (PGBOUNCER, "haproxy")
-"""These count as poolers on any port. Another program counts on a port that the nodes' configuration names."""
+_POOLER_PROGRAMS = (PGBOUNCER, "haproxy")
+"""The programs that count as connection poolers on any port.
 
-_UNKNOWN_AGE = 60.0
-_SHARE = 0.75
-"""A list has more than this share of the nodes' connections. Not all: a pool may have closed some since the probe."""
-
-_BEYOND_CHANCE = 4
-"""Linux gives one source port to connections with different destinations, so a pooler's session may have that of a
-node's socket. Sockets that do not lead to the server's port must match this often, or for half of the node's pool.
+Another program counts on a port that the nodes' configuration names.
 """
 
-_NO_POOLER_SEEN = "The unfinished run left the clients behind a pooler to its fence, and there is no fence any more."
+_DEFAULT_AGE_SECONDS = 60.0
+_MIN_LISTED_SHARE = 0.75
+"""The share of the nodes' connections that a PgBouncer's list of clients must exceed to count as complete.
+
+Not all are required: a pool may have closed some since the probe.
+"""
+
+_MIN_PORT_MATCHES = 4
+"""How many of a node's sockets must match database sessions by source port before that is no coincidence.
+
+Linux gives one source port to connections with different destinations, so a pooler's session may have that of a node's
+socket. Sockets that do not lead to the server's port must match this often, or for half of the node's pool.
+"""
+
+_FENCE_REMOVED_MESSAGE = (
+    "The unfinished run left the clients behind a pooler to its fence, and there is no fence any more."
+)
 
 
-class Asked(NamedTuple):
-    """The run's ``procedure``, whether TimeLock ``is_lost``, the collection's ``kvs``, and the ``local`` nodes.
+class RouteQuery(NamedTuple):
+    """The run's inputs for tracing how a service's nodes connect to PostgreSQL.
 
-    These run where the collection's connections begin, so their loopback network is the collection's too. ``console``
-    is as pgbouncer.read_console.
+    ``kvs`` has the collection's own connection settings. The ``local_nodes`` run where the collection's connections
+    begin, so their loopback network is the collection's too. ``read_console`` is as pgbouncer.read_console.
     """
 
     procedure: Procedure
-    is_lost: bool
+    timelock_is_lost: bool
     kvs: Kvs
-    local: Sequence[str]
-    console: Callable[[Kvs, str, str], Console]
+    local_nodes: Sequence[str]
+    read_console: Callable[[Kvs, str, str], PgBouncerConnections]
 
 
-def follow_nodes_to_store(
-    store: StoreLook, nodes: Sequence[Node], probes: Sequence[HostProbe], asked: Asked
-) -> StoreLook:
-    """The ``sessions`` and the ``view`` of a ``store`` as the ``nodes`` reach it; nothing unless it is PostgreSQL."""
+def trace_route_to_store(
+    store: StoreSnapshot, nodes: Sequence[Node], probes: Sequence[HostSocketSnapshot], query: RouteQuery
+) -> StoreSnapshot:
+    """Find out whether the ``nodes`` reach PostgreSQL directly or by a pooler, and where their sessions can be seen.
+
+    Returns the ``sessions`` and the ``view`` of the ``store`` by that route; nothing unless it is PostgreSQL.
+    """
     if "server" not in store:
         return {}
-    names = _names(nodes, asked.kvs)
+    names = _list_session_names(nodes, query.kvs)
     store = {**store, "view": {**store["view"], "names": names}}
-    of_pods: StoreLook = {"pod_sockets": sockets_of_pods(store, nodes)}
-    nodes = [with_sockets(node, of_pods) for node in nodes]
-    hidden = not_among(store["sessions"], [node for node in nodes if node.running and node.config], store)
+    of_pods: StoreSnapshot = {"pod_sockets": infer_pod_sockets(store, nodes)}
+    nodes = [attach_pod_sockets(node, of_pods) for node in nodes]
+    hidden = find_hidden_nodes(store["sessions"], [node for node in nodes if node.running and node.config], store)
     probes = [probe for probe in probes if probe.get("pooler")]
-    record = OnRecord(store.get("record") or {})
-    shows_no_route = record.unfinished and not all(map(connections, nodes))
-    pooler = without_spare_poolers(record.document.get("pooler")) if shows_no_route else None
-    found: StoreLook = {"sessions": store["sessions"], "view": store["view"], "shown": [], "astray": False}
+    record = ServiceRecord(store.get("record") or {})
+    shows_no_route = record.has_unfinished_run and not all(map(list_db_connections, nodes))
+    pooler = drop_spare_poolers(record.document.get("pooler")) if shows_no_route else None
+    found: StoreSnapshot = {"sessions": store["sessions"], "view": store["view"], "shown": [], "astray": False}
     if pooler:
-        found = {**found, **_resumed(store, pooler, probes, asked), "shown": [node.name for node in hidden]}
+        found = {
+            **found,
+            **_rebuild_view_from_record(store, pooler, probes, query),
+            "shown": [node.name for node in hidden],
+        }
     elif hidden:
-        found.update(_found(store, hidden, probes, asked, _is_relayed(store, nodes, hidden, asked)))
-    others = [node for node in hidden if node.name not in found["shown"] and not _goes_straight(store, node, asked)]
-    return {**found, **of_pods, "through": {node.name: _entries(node) for node in others if _entries(node)}}
+        found.update(
+            _locate_hidden_sessions(store, hidden, probes, query, _is_behind_nat_or_proxy(store, nodes, hidden, query))
+        )
+    others = [node for node in hidden if node.name not in found["shown"] and not _connects_directly(store, node, query)]
+    return {
+        **found,
+        **of_pods,
+        "through": {node.name: _list_db_endpoints(node) for node in others if _list_db_endpoints(node)},
+    }
 
 
-def _found(
-    store: StoreLook, hidden: Sequence[Node], probes: Sequence[HostProbe], asked: Asked, relayed: bool
-) -> StoreLook:
-    """The best view of nodes that the database does not show by their own sockets."""
+def _locate_hidden_sessions(
+    store: StoreSnapshot, hidden: Sequence[Node], probes: Sequence[HostSocketSnapshot], query: RouteQuery, relayed: bool
+) -> StoreSnapshot:
+    """Return the best way to see the sessions of nodes that PostgreSQL does not show by their own sockets."""
     names = [node.name for node in hidden]
-    if not relayed and _is_left_to_the_fence(store, hidden, asked):
-        return {**store, **_fenced(store, store["fence"]["new"] or "", asked), "shown": names}
+    if not relayed and _can_rely_on_fence(store, hidden, query):
+        return {**store, **_build_fenced_view(store, store["fence"]["new"] or "", query), "shown": names}
     closed = None
     try:
-        by_lists = None if relayed else _by_their_lists(store, hidden, asked)
+        by_lists = None if relayed else _read_pgbouncer_view(store, hidden, query)
         if by_lists:
             return {**store, **by_lists, "shown": names}
     except Refusal as refusal:
         closed = refusal if refusal.code == "kvs-denied" else None
-    poolers = _poolers(store, hidden, probes)
-    shown = [node for node in hidden if any(_shows(host, node) for host in poolers)]
-    leads_here = any(_takes_our_route(store, node, asked) for node in shown) or _has_their_session(store, poolers)
+    poolers = _find_pooler_hosts(store, hidden, probes)
+    shown = [node for node in hidden if any(_is_pooler_of_node(host, node) for host in poolers)]
+    leads_here = any(_uses_controllers_route(store, node, query) for node in shown) or _has_pooled_node_session(
+        store, poolers
+    )
     # A fence cuts off what a probe of the hosts would only find.
-    if shown and (leads_here or any(host.is_closed for host in poolers)) and not (relayed and store.get("fence")):
-        ports = {host.probe["host"]: host.ports for host in poolers}
-        lost = [probe["host"] for probe in probes if probe["failed"] and _are_shared(hidden)]
-        ports.update(dict.fromkeys(lost, configured_ports(hidden)))
-        seen = behind({"ports": ports, "idle": []}, store, probes, [end for node in shown for end in _entries(node)])
+    if (
+        shown
+        and (leads_here or any(host.has_hidden_listener for host in poolers))
+        and not (relayed and store.get("fence"))
+    ):
+        ports = {host.snapshot["host"]: host.ports for host in poolers}
+        lost = [probe["host"] for probe in probes if probe["failed"] and _use_remote_pooler(hidden)]
+        ports.update(dict.fromkeys(lost, list_database_ports(hidden)))
+        seen = behind(
+            {"ports": ports, "idle": []}, store, probes, [end for node in shown for end in _list_db_endpoints(node)]
+        )
         return {**store, **seen, "shown": [node.name for node in shown]}
     if relayed:
         return {"shown": names}
     fence = (store.get("record") or {}).get("fence")
-    if fence and not asked.procedure.may_fence and not asked.is_lost and _are_pooled(store, hidden, asked):
-        return {**store, **_fenced(store, fence["new"], asked), "shown": names}
+    if (
+        fence
+        and not query.procedure.may_fence
+        and not query.timelock_is_lost
+        and _appear_to_use_pooler(store, hidden, query)
+    ):
+        return {**store, **_build_fenced_view(store, fence["new"], query), "shown": names}
     failed = [f"{probe['host']} could not be looked at: {probe['failed']}." for probe in probes if probe["failed"]]
     return {"astray": bool(shown), "closed": closed, "view": {**store["view"], "unseen": failed}}
 
 
-def _resumed(store: StoreLook, pooler: Pooler, probes: Sequence[HostProbe], asked: Asked) -> SeenSessions:
-    """The view of an unfinished run. Its nodes may be down, and show their route no more."""
+def _rebuild_view_from_record(
+    store: StoreSnapshot, pooler: Pooler, probes: Sequence[HostSocketSnapshot], query: RouteQuery
+) -> SeenSessions:
+    """Return the sessions behind the ``pooler`` that an unfinished run has recorded.
+
+    Its nodes may be down, and show their route no more.
+    """
     seen = behind(pooler, store, probes, [])
-    if pooler["idle"] and not asks_for_fence(store):
-        seen["view"]["unseen"] = [_NO_POOLER_SEEN]
+    if pooler["idle"] and not is_fence_requested(store):
+        seen["view"]["unseen"] = [_FENCE_REMOVED_MESSAGE]
     try:
-        return {**seen, **listed(_read(store, pooler["consoles"], asked), store)} if "consoles" in pooler else seen
+        return (
+            {**seen, **listed(_read_consoles(store, pooler["consoles"], query), store)}
+            if "consoles" in pooler
+            else seen
+        )
     except Refusal as refusal:
         return {**seen, "view": {**seen["view"], "unseen": [refusal.found]}}
 
 
-def _by_their_lists(store: StoreLook, hidden: Sequence[Node], asked: Asked) -> SeenSessions | None:
-    """The view by the consoles at the nodes' servers, if these list the nodes, and lead to this database.
+def _read_pgbouncer_view(store: StoreSnapshot, hidden: Sequence[Node], query: RouteQuery) -> SeenSessions | None:
+    """Return the sessions as PgBouncer's admin console lists them, at the servers that the nodes connect to.
 
-    Of several poolers behind one address only one answers, and lists only its share of the nodes' connections.
+    None unless these list the nodes, and lead to this database. Of several poolers behind one address only one answers,
+    and lists only its share of the nodes' connections.
     """
     servers = sorted({(host, port) for node in hidden for host, port in node.store_servers if host})
-    if not servers or not all(_is_reached_alike(node, asked) for node in hidden):
+    if not servers or not all(_has_comparable_endpoints(node, query) for node in hidden):
         return None
     named = [joined(host, port) for host, port in servers]
-    consoles = _read(store, named, asked)
-    theirs = named_like_nodes([one for console in consoles for one in console.clients], store["view"]["names"])
-    pids = {one["pid"] for one in (*store["sessions"], *store["ignored"])}
-    leads_here = any(one.pids & pids for one in consoles) or all(
-        _takes_our_route(store, node, asked) for node in hidden
+    consoles = _read_consoles(store, named, query)
+    own = select_node_like_sessions(
+        [client for console in consoles for client in console.clients], store["view"]["names"]
     )
-    if not leads_here or len(theirs) <= _SHARE * sum(len(connections(node)) for node in hidden):
+    pids = {session["pid"] for session in (*store["sessions"], *store["ignored"])}
+    leads_here = any(console.pids & pids for console in consoles) or all(
+        _uses_controllers_route(store, node, query) for node in hidden
+    )
+    if not leads_here or len(own) <= _MIN_LISTED_SHARE * sum(len(list_db_connections(node)) for node in hidden):
         return None
     pooler: Pooler = {"ports": {}, "idle": [], "consoles": named}
     return {**behind(pooler, store, [], []), **listed(consoles, store)}
 
 
-def _read(store: StoreLook, servers: Sequence[str], asked: Asked) -> list[Console]:
-    return [asked.console(asked.kvs, server, store["identity"]["database"]) for server in servers]
+def _read_consoles(store: StoreSnapshot, servers: Sequence[str], query: RouteQuery) -> list[PgBouncerConnections]:
+    return [query.read_console(query.kvs, server, store["identity"]["database"]) for server in servers]
 
 
-def _fenced(store: StoreLook, new: str, asked: Asked) -> SeenSessions:
-    """The view behind a fence. Whoever has the ``new`` login has a configuration for TimeLock."""
-    return behind({"ports": {}, "idle": [{"user": new}, {"user": asked.kvs["user"], "application": ""}]}, store, [], [])
+def _build_fenced_view(store: StoreSnapshot, new: str, query: RouteQuery) -> SeenSessions:
+    """Return the view of the sessions for a pooler whose clients need not be seen, since a fence shuts them out.
+
+    Whoever has the ``new`` login has a configuration for TimeLock.
+    """
+    return behind({"ports": {}, "idle": [{"user": new}, {"user": query.kvs["user"], "application": ""}]}, store, [], [])
 
 
-def _names(nodes: Sequence[Node], kvs: Kvs) -> list[SessionName]:
-    """The ``user`` of the nodes' sessions, and how their ``application`` begins. A forgotten one may set no name."""
+def _list_session_names(nodes: Sequence[Node], kvs: Kvs) -> list[SessionName]:
+    """Return the logins and application-name prefixes that the nodes' sessions may have.
+
+    A forgotten node may set no name.
+    """
     users = {node.config.get("login") or kvs.get("service_user") or kvs["user"] for node in nodes if node.config}
-    applications = {DRIVERS_NAME, *map(application_of, nodes)}
+    applications = {DEFAULT_APPLICATION_NAME, *map(get_application_name, nodes)}
     return [{"user": user, "application": name} for user in sorted(users) for name in sorted(applications)]
 
 
-def end_of(session: Session) -> End:
+def get_endpoint(session: StoreSession) -> ClientEndpoint:
     return session["address"], session["port"]
 
 
-def local_ends_of(*nodes: Node) -> set[End]:
-    """The local ends of the connections of these nodes."""
+def get_local_endpoints(*nodes: Node) -> set[ClientEndpoint]:
+    """Return the source address and port of each connection of the ``nodes``."""
     return {split(pair["local"]) for node in nodes for pair in node.process.sockets}
 
 
-def not_among(sessions: Iterable[Session], nodes: Iterable[Node], store: StoreLook) -> list[Node]:
-    """The ``nodes`` that the ``sessions`` of ``store`` do not show by their own sockets."""
-    told = set(map(end_of, sessions))
+def find_hidden_nodes(sessions: Iterable[StoreSession], nodes: Iterable[Node], store: StoreSnapshot) -> list[Node]:
+    """Return the ``nodes`` whose own sockets match none of the ``sessions`` of the ``store``, except by chance."""
+    listed_ends = set(map(get_endpoint, sessions))
     ports = {split(end)[1] for end in store.get("server", {}).get("straight", ())}
 
     def is_shown(node: Node) -> bool:
-        leading_to = [split(pair["remote"])[1] for pair in node.process.sockets if split(pair["local"]) in told]
-        is_no_chance = len(leading_to) >= min(_BEYOND_CHANCE, len(connections(node)) / 2)
-        return any(port in ports or is_no_chance for port in leading_to)
+        leading_to = [split(pair["remote"])[1] for pair in node.process.sockets if split(pair["local"]) in listed_ends]
+        is_significant = len(leading_to) >= min(_MIN_PORT_MATCHES, len(list_db_connections(node)) / 2)
+        return any(port in ports or is_significant for port in leading_to)
 
     return [node for node in nodes if not is_shown(node)]
 
 
-def is_newer(session: Session, node: Node, store: StoreLook) -> bool:
-    """Whether ``session`` may have begun after the probe at ``node``: a pool opens connections at any time."""
-    looked, told = node.facts.get("taken"), store.get("server", {}).get("taken")
-    age = told["boot"] - looked["boot"] if looked and told and looked["boot_id"] == told["boot_id"] else _UNKNOWN_AGE
+def is_newer_than_snapshot(session: StoreSession, node: Node, store: StoreSnapshot) -> bool:
+    """Return whether ``session`` may have begun after ``node`` was inspected: a pool opens connections at any time."""
+    at_node, at_store = node.facts.get("taken"), store.get("server", {}).get("taken")
+    age = (
+        at_store["boot"] - at_node["boot"]
+        if at_node and at_store and at_node["boot_id"] == at_store["boot_id"]
+        else _DEFAULT_AGE_SECONDS
+    )
     return (session.get("seconds") or 0.0) < age
 
 
-def application_of(node: Node) -> str:
-    """How the application name of its sessions begins."""
-    way = node.config.get("way")
-    return way.get("application", DRIVERS_NAME) if way else DRIVERS_NAME
+def get_application_name(node: Node) -> str:
+    """Return the prefix of the application name that the node's PostgreSQL sessions have."""
+    route = node.config.get("way")
+    return route.get("application", DEFAULT_APPLICATION_NAME) if route else DEFAULT_APPLICATION_NAME
 
 
-def configured_ports(nodes: Sequence[Node]) -> list[int]:
-    """The database's ports, as the configuration of the ``nodes`` has them."""
+def list_database_ports(nodes: Sequence[Node]) -> list[int]:
+    """Return the database ports in the configuration of the ``nodes``."""
     return sorted({port for node in nodes for _host, port in node.store_servers})
 
 
-def connections(node: Node) -> list[Ends]:
-    """The node's connections to a port of its configuration."""
-    ports = configured_ports([node])
+def list_db_connections(node: Node) -> list[SocketEndpoints]:
+    """Return the node's TCP connections to a database port of its configuration."""
+    ports = list_database_ports([node])
     return [pair for pair in node.process.sockets if split(pair["remote"])[1] in ports]
 
 
-def _entries(node: Node) -> list[str]:
-    return sorted({pair["remote"] for pair in connections(node)})
+def _list_db_endpoints(node: Node) -> list[str]:
+    return sorted({pair["remote"] for pair in list_db_connections(node)})
 
 
-def _leads_to(endpoints: Sequence[str], node: Node, asked: Asked) -> bool:
-    """Whether the node has connections, all to ``endpoints`` as the collection knows them, and to the same database."""
-    way = node.config.get("way")
-    same = not way or way.get("database") in (None, asked.kvs["database"])
-    return same and _connects_only_to(endpoints, node, asked)
+def _uses_same_database_via(endpoints: Sequence[str], node: Node, query: RouteQuery) -> bool:
+    """Return whether ``node`` uses the same database as the collection, and connects to it only at ``endpoints``.
+
+    The endpoints are as the collection knows them. A node without connections does not count.
+    """
+    route = node.config.get("way")
+    same = not route or route.get("database") in (None, query.kvs["database"])
+    return same and _connects_only_to(endpoints, node, query)
 
 
-def _connects_only_to(endpoints: Sequence[str], node: Node, asked: Asked) -> bool:
-    return _is_reached_alike(node, asked) and set(_entries(node)) <= set(endpoints)
+def _connects_only_to(endpoints: Sequence[str], node: Node, query: RouteQuery) -> bool:
+    return _has_comparable_endpoints(node, query) and set(_list_db_endpoints(node)) <= set(endpoints)
 
 
-def _is_reached_alike(node: Node, asked: Asked) -> bool:
-    """Whether the node has connections, and to addresses that mean the same to the collection."""
-    entries = _entries(node)
-    return bool(entries) and (node.name in asked.local or not any(is_loopback(split(end)[0]) for end in entries))
+def _has_comparable_endpoints(node: Node, query: RouteQuery) -> bool:
+    """Return whether ``node`` has database connections, and none to the loopback of a host other than the collection's.
+
+    Their addresses then mean the same to the collection.
+    """
+    endpoints = _list_db_endpoints(node)
+    return bool(endpoints) and (
+        node.name in query.local_nodes or not any(is_loopback(split(end)[0]) for end in endpoints)
+    )
 
 
-def _takes_our_route(store: StoreLook, node: Node, asked: Asked) -> bool:
-    return _leads_to(store["server"]["entries"], node, asked)
+def _uses_controllers_route(store: StoreSnapshot, node: Node, query: RouteQuery) -> bool:
+    return _uses_same_database_via(store["server"]["entries"], node, query)
 
 
-def _goes_straight(store: StoreLook, node: Node, asked: Asked) -> bool:
-    """Whether each connection of the node is a session of its own at the server, in whichever database."""
-    return _connects_only_to(store["server"]["straight"], node, asked)
+def _connects_directly(store: StoreSnapshot, node: Node, query: RouteQuery) -> bool:
+    """Return whether ``node`` connects to the PostgreSQL server with no pooler between, in whichever database.
+
+    Each of its connections is then a session of its own at the server.
+    """
+    return _connects_only_to(store["server"]["straight"], node, query)
 
 
-def _is_relayed(store: StoreLook, nodes: Sequence[Node], hidden: Sequence[Node], asked: Asked) -> bool:
-    """Whether the database shows the sessions of the ``hidden`` ones among ``nodes`` under other addresses.
+def _is_behind_nat_or_proxy(
+    store: StoreSnapshot, nodes: Sequence[Node], hidden: Sequence[Node], query: RouteQuery
+) -> bool:
+    """Return whether the database shows the sessions of the ``hidden`` nodes under other addresses than their own.
 
     If these were somebody else's, they would outlast the nodes, and the probe after the stop would find them.
     """
-    ends = local_ends_of(*nodes)
-    named = named_like_nodes(store["sessions"], store["view"]["names"])
-    theirs = [one for one in named if one["port"] is not None and end_of(one) not in ends]
-    return len(theirs) >= len(hidden) and all(_leads_to(store["server"]["straight"], node, asked) for node in hidden)
+    ends = get_local_endpoints(*nodes)
+    named = select_node_like_sessions(store["sessions"], store["view"]["names"])
+    unmatched = [session for session in named if session["port"] is not None and get_endpoint(session) not in ends]
+    return len(unmatched) >= len(hidden) and all(
+        _uses_same_database_via(store["server"]["straight"], node, query) for node in hidden
+    )
 
 
-def _are_pooled(store: StoreLook, hidden: Sequence[Node], asked: Asked) -> bool:
-    has_sessions = bool(named_like_nodes(store["sessions"], store["view"]["names"]))
-    return has_sessions or all(_takes_our_route(store, node, asked) for node in hidden)
+def _appear_to_use_pooler(store: StoreSnapshot, hidden: Sequence[Node], query: RouteQuery) -> bool:
+    has_sessions = bool(select_node_like_sessions(store["sessions"], store["view"]["names"]))
+    return has_sessions or all(_uses_controllers_route(store, node, query) for node in hidden)
 
 
-def _is_left_to_the_fence(store: StoreLook, hidden: Sequence[Node], asked: Asked) -> bool:
-    """Whether a fence is asked for, and each node has tried its new login.
+def _can_rely_on_fence(store: StoreSnapshot, hidden: Sequence[Node], query: RouteQuery) -> bool:
+    """Return whether the run will fence out the old database login, and each node has tested its new login.
 
     The fence's own checks refuse unless that login arrives in this database as itself. Then the old one does so too,
     and is shut out behind the pooler as anywhere. No pod can try a login: there the old one must have a session.
     """
-    trials = [node.facts.get("login_tried") for node in hidden if not node.workload]
-    wanted = will_be_fenced(store, asked.procedure)
-    if wanted and len(trials) < len(hidden):
-        wanted = any(one["user"] == store["fence"]["old"] for one in store["sessions"])
-    return wanted and all(one and (one.get("sessions") or one.get("denied")) for one in trials)
+    login_tests = [node.facts.get("login_tried") for node in hidden if not node.workload]
+    wanted = will_fence_old_login(store, query.procedure)
+    if wanted and len(login_tests) < len(hidden):
+        wanted = any(session["user"] == store["fence"]["old"] for session in store["sessions"])
+    return wanted and all(test and (test.get("sessions") or test.get("denied")) for test in login_tests)
 
 
-def _poolers(store: StoreLook, hidden: Sequence[Node], probes: Sequence[HostProbe]) -> list[PoolerHost]:
-    """The hosts of the nodes' poolers.
+def _find_pooler_hosts(
+    store: StoreSnapshot, hidden: Sequence[Node], probes: Sequence[HostSocketSnapshot]
+) -> list[PoolerHost]:
+    """Return the hosts, with their ports, on which the connection poolers of the nodes run.
 
     A pooler counts if it shows a node, or has a session in the database. Its twin on another host counts too: a
     forgotten node may have got that one, and be idle.
     """
-    named = set(configured_ports(hidden))
-    found = []
+    named = set(list_database_ports(hidden))
+    hosts = []
     for probe in (probe for probe in probes if not probe["failed"]):
-        candidates = [one for one in probe["servers"] if one["program"] in _PROGRAMS or set(one["ports"]) & named]
-        holding = [one for one in candidates if _holds_any(one, probe, store["sessions"], store)]
-        ports = {port for one in holding for port in one["ports"]}
+        candidates = [
+            process
+            for process in probe["servers"]
+            if process["program"] in _POOLER_PROGRAMS or set(process["ports"]) & named
+        ]
+        holding = [process for process in candidates if _owns_any_session(process, probe, store["sessions"], store)]
+        ports = {port for process in holding for port in process["ports"]}
         listening = {port for _address, port in map(split, probe["listening"])}
-        for port in listening & named.union(*(one["ports"] for one in candidates)):
-            is_twin = port in named and _are_shared(hidden)
-            if is_twin or any(_shows(PoolerHost(probe, [port]), node) for node in hidden):
+        for port in listening & named.union(*(process["ports"] for process in candidates)):
+            is_twin = port in named and _use_remote_pooler(hidden)
+            if is_twin or any(_is_pooler_of_node(PoolerHost(probe, [port]), node) for node in hidden):
                 ports.add(port)
-        found += [PoolerHost(probe, sorted(ports))] if ports else []
-    return found
+        hosts += [PoolerHost(probe, sorted(ports))] if ports else []
+    return hosts
 
 
-def _are_shared(hidden: Sequence[Node]) -> bool:
-    """Whether the nodes' pooler is on another host than their own."""
-    return any(not is_loopback(split(end)[0]) for node in hidden for end in _entries(node))
+def _use_remote_pooler(hidden: Sequence[Node]) -> bool:
+    """Return whether any of the nodes connects to a pooler on another host than its own."""
+    return any(not is_loopback(split(end)[0]) for node in hidden for end in _list_db_endpoints(node))
 
 
-def _holds_any(process: Listener, probe: HostProbe, sessions: Sequence[Session], store: StoreLook) -> bool:
-    return any(is_held_by(process, probe, one, store["server"]) for one in sessions)
+def _owns_any_session(
+    process: ListenerProcessInfo, probe: HostSocketSnapshot, sessions: Sequence[StoreSession], store: StoreSnapshot
+) -> bool:
+    return any(is_opened_by(process, probe, session, store["server"]) for session in sessions)
 
 
-def _has_their_session(store: StoreLook, poolers: Sequence[PoolerHost]) -> bool:
-    """Whether one of the ``poolers`` has a session with the nodes' login or application name: it may change either."""
+def _has_pooled_node_session(store: StoreSnapshot, poolers: Sequence[PoolerHost]) -> bool:
+    """Return whether one of the ``poolers`` has a database session with the nodes' login or application name.
+
+    One of the two is enough, since a pooler may change either.
+    """
     names = store["view"]["names"]
-    theirs = [one for one in store["sessions"] if any(one.items() & name.items() for name in names)]
-    return any(_holds_any(one, host.probe, theirs, store) for host in poolers for one in host.processes)
+    alike = [session for session in store["sessions"] if any(session.items() & name.items() for name in names)]
+    return any(
+        _owns_any_session(process, host.snapshot, alike, store) for host in poolers for process in host.pooler_processes
+    )
 
 
-def _shows(host: PoolerHost, node: Node) -> bool:
-    """Whether the node is among the pooler's clients. In the loopback network, one equal port may be chance."""
-    clients = set(map(end_of, host.clients))
-    own = [split(pair["local"]) for pair in (connections(node) if configured_ports([node]) else node.process.sockets)]
+def _is_pooler_of_node(host: PoolerHost, node: Node) -> bool:
+    """Return whether ``node`` is among the clients of the pooler on ``host``.
+
+    In the loopback network, one equal port may be chance.
+    """
+    clients = set(map(get_endpoint, host.client_sessions))
+    own = [
+        split(pair["local"])
+        for pair in (list_db_connections(node) if list_database_ports([node]) else node.process.sockets)
+    ]
     shown = [end for end in own if end in clients]
     looped = [end for end in own if is_loopback(end[0])]
     return any(end not in looped for end in shown) or (bool(shown) and 2 * len(shown) >= len(looped))

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The poolers that the inventory names, and that no node of a service is seen to use. A forgotten node may use one.
+"""Looks for forgotten nodes behind spare poolers: those in the inventory that no known node is seen to use.
 
 Such a pooler closes its idle sessions, and then the database shows nothing of its clients. So each is asked: by its
 list if it gives one, else by the sockets of its host. Sockets do not tell which database a client uses. So a pooler
@@ -18,191 +18,223 @@ from typing import NamedTuple
 from ...addresses import joined, split
 from ...findings import NO_ANSWER, WHOLE_FLEET, Finding, note, note_unchecked
 from ...refusal import Refusal
-from ...route import current_route
-from ...stores.clients.pgbouncer import Console
-from ...stores.clients.poolers import GROUP, PGBOUNCER, HostProbe, Pooler, PoolerHost, is_loopback
+from ...route import get_current_route
+from ...stores.clients.pgbouncer import PgBouncerConnections
+from ...stores.clients.poolers import PGBOUNCER, POOLER_GROUP, HostSocketSnapshot, Pooler, PoolerHost, is_loopback
 from ...stores.clients.sessions import HOSTS, View, behind, with_spare_lists
-from ...stores.postgres.parameters import hosts_of
-from ...stores.session_names import Session
-from ..course import MIGRATE, MOVES, Course
-from ..facts import Service
+from ...stores.postgres.parameters import parse_kvs_hosts
+from ...stores.session_names import StoreSession
+from ..action_plan import MIGRATE, RUN_ACTIONS, ActionPlan
+from ..facts import ServiceFacts
 from ..grouping import abbreviate_names
 from ..nodes import Node
-from ..plan_file import KeptPlan, kept_service
+from ..plan_file import SavedPlan, get_saved_service_plan
 from ..service_plan import ServicePlan
-from ..store_look import StoreLook, will_be_fenced
-from .route import Asked, End, configured_ports, connections, end_of, local_ends_of
+from ..store_snapshot import StoreSnapshot, will_fence_old_login
+from .route import (
+    ClientEndpoint,
+    RouteQuery,
+    get_endpoint,
+    get_local_endpoints,
+    list_database_ports,
+    list_db_connections,
+)
 
-VARIABLE = "timelock_kvs_poolers"
-UNNAMED = note_unchecked(
+POOLERS_OPTION = "timelock_kvs_poolers"
+UNLISTED_POOLER_NOTE = note_unchecked(
     "whether a forgotten node idles behind a pooler that the inventory does not name. A fence"
-    f" (atlasdb_kvs_new_login) shuts out every such node; a pooler in {VARIABLE} is asked",
+    f" (atlasdb_kvs_new_login) shuts out every such node; a pooler in {POOLERS_OPTION} is asked",
     WHOLE_FLEET,
 )
 
-_POOLING = (PGBOUNCER, "pgpool", "odyssey", "pgcat")
-"""These have clients without a session. A proxy has none."""
-_EVERYWHERE = ("0.0.0.0", "::")
-_USUAL_PORT = 6432
+_POOLER_PROGRAMS = (PGBOUNCER, "pgpool", "odyssey", "pgcat")
+"""The programs that pool connections, and so can have clients without a database session. A proxy has none."""
+_WILDCARD_ADDRESSES = ("0.0.0.0", "::")
+_DEFAULT_POOLER_PORT = 6432
 
 
 @dataclass
-class Fleet:
-    """What the services of a plan share: all ``nodes``, the ``probes`` at hosts, and the ``kept`` plan, if any.
+class FleetPoolerContext:
+    """The data that all services of a plan share while their spare connection poolers are checked.
 
-    ``silent`` has the refusal of each pooler that has let its time run out, so that no other service waits for it.
+    These are all ``nodes``, the ``probes`` at hosts, and the ``saved_plan``, if any. ``timed_out`` has the refusal of
+    each pooler that has let its time run out, so that no other service waits for it.
     """
 
     nodes: Sequence[Node]
-    probes: Sequence[HostProbe]
-    kept: KeptPlan | None
-    silent: dict[str, Refusal] = field(default_factory=dict)
+    probes: Sequence[HostSocketSnapshot]
+    saved_plan: SavedPlan | None
+    timed_out: dict[str, Refusal] = field(default_factory=dict)
 
 
-class _Found(NamedTuple):
-    """A pooler on a host of the group. ``server`` is where the collection can reach it, if anywhere."""
+class _DiscoveredPooler(NamedTuple):
+    """A connection pooler that was found running on one of the inventory's pooler hosts.
+
+    ``server`` is where the collection can reach it, if anywhere.
+    """
 
     host: PoolerHost
     server: str | None
 
     @property
-    def name(self) -> str:
-        return f"{self.host.probe['host']}:{self.host.ports[0]}"
+    def host_and_port(self) -> str:
+        return f"{self.host.snapshot['host']}:{self.host.ports[0]}"
 
     @property
-    def clients(self) -> set[End]:
-        return _ends(self.host.clients)
+    def client_endpoints(self) -> set[ClientEndpoint]:
+        return _get_endpoints(self.host.client_sessions)
 
     @property
-    def onward(self) -> set[End]:
-        return {split(end) for one in self.host.processes for end in one["onward"]}
+    def outgoing_endpoints(self) -> set[ClientEndpoint]:
+        return {split(end) for process in self.host.pooler_processes for end in process["onward"]}
 
 
-class SparePoolers:
-    """Those of one service, whose ``store`` is as route.follow_nodes_to_store has left it."""
+class SparePoolerScanner:
+    """A search for one service's clients behind the connection poolers that its nodes are not seen to use.
 
-    def __init__(self, service: str, store: StoreLook, nodes: Sequence[Node], fleet: Fleet, asked: Asked):
-        self._service, self._store, self._nodes, self._fleet, self._asked = service, store, nodes, fleet, asked
+    ``store`` is as route.trace_route_to_store has left it.
+    """
+
+    def __init__(
+        self, service: str, store: StoreSnapshot, nodes: Sequence[Node], fleet: FleetPoolerContext, query: RouteQuery
+    ):
+        self._service, self._store, self._nodes, self._fleet, self._query = service, store, nodes, fleet, query
         self._probes = [probe for probe in fleet.probes if probe.get("pooler")]
-        self._answers: dict[str, Console | Refusal] = {}
+        self._answers: dict[str, PgBouncerConnections | Refusal] = {}
         self._consoles: list[str] = []
         self._ports: dict[str, list[int]] = {}
         self._unasked: list[str] = []
 
-    def seen(self, named: Sequence[str]) -> StoreLook:
-        """What changes in the store's view and sessions by them. ``named`` are those of the variable, as host:port.
+    def scan(self, named: Sequence[str]) -> StoreSnapshot:
+        """Query the spare poolers, and return the store's snapshot with their clients among its sessions.
 
-        The view gets the ``unasked`` ones. ``unanswered`` is the Refusal of one that gives no list.
+        ``named`` are the poolers of timelock_kvs_poolers, as host:port. The view gets the ``unasked`` ones.
+        ``unanswered`` is the Refusal of one that gives no list. The result is empty unless the store is PostgreSQL and
+        gets no fence.
         """
-        if "server" not in self._store or will_be_fenced(self._store, self._asked.procedure):
+        if "server" not in self._store or will_fence_old_login(self._store, self._query.procedure):
             return {}
-        self._keep()
-        for host, port in hosts_of({"hosts": [one.strip() for one in named], "port": _USUAL_PORT}):
-            self._take_named(host, port)
-        for found in (one for probe in self._probes if not probe["failed"] for one in _poolers_on(probe)):
-            self._take_found(found)
+        self._load_from_saved_plan()
+        for host, port in parse_kvs_hosts({"hosts": [entry.strip() for entry in named], "port": _DEFAULT_POOLER_PORT}):
+            self._add_configured_pooler(host, port)
+        for pooler in (pooler for probe in self._probes if not probe["failed"] for pooler in _discover_poolers(probe)):
+            self._classify_discovered_pooler(pooler)
         # A login that is not root sees no process behind the ports.
         unseen = [probe for probe in self._probes if probe["failed"] or (probe["listening"] and not probe["servers"])]
         self._unasked += [probe["host"] for probe in unseen]
         unasked: View = {"unasked": sorted(set(self._unasked))} if self._unasked else {}
-        store: StoreLook = {**self._store, "view": {**self._store["view"], **unasked}}
-        return self._with_clients(store) if self._consoles or self._ports else store
+        store: StoreSnapshot = {**self._store, "view": {**self._store["view"], **unasked}}
+        return self._add_pooler_clients(store) if self._consoles or self._ports else store
 
-    def _keep(self) -> None:
-        """The plan at a service's turn sees only that service and the hosts of its view, so the first one decides."""
+    def _load_from_saved_plan(self) -> None:
+        """Take from the fleet's first plan which spare poolers are queried, and which are not.
+
+        The plan at a service's turn sees only that service and the hosts of its view, so the first one decides.
+        """
         try:
-            view = ServicePlan.of(kept_service(self._fleet.kept, self._service)).view
+            view = ServicePlan.from_result(get_saved_service_plan(self._fleet.saved_plan, self._service)).view
             spare = view.get("pooler", {}).get("spare", {})
-            self._unasked = [str(one) for one in view.get("unasked", [])]
-            self._consoles = [str(one) for one in spare.get("consoles", [])]
-            self._ports = {str(host): [int(one) for one in ports] for host, ports in spare.get("ports", {}).items()}
+            self._unasked = [str(name) for name in view.get("unasked", [])]
+            self._consoles = [str(server) for server in spare.get("consoles", [])]
+            self._ports = {str(host): [int(port) for port in ports] for host, ports in spare.get("ports", {}).items()}
         except (AttributeError, TypeError, ValueError):
             return  # kept_plan refuses such a plan.
 
-    def _take_named(self, host: str, port: int) -> None:
+    def _add_configured_pooler(self, host: str, port: int) -> None:
         server = joined(host, port)
         if server in self._consoles or server in self._store["view"].get("pooler", {}).get("consoles", []):
             return
-        there = [one for one in self._probes if host in (one["host"], one["address"], *one.get("addresses", []))]
-        if there and isinstance(self._answer(server), Refusal):
-            self._watch(there[0]["host"], [port])
+        probes = [
+            probe for probe in self._probes if host in (probe["host"], probe["address"], *probe.get("addresses", []))
+        ]
+        if probes and isinstance(self._query_console(server), Refusal):
+            self._watch_host_ports(probes[0]["host"], [port])
         else:
             self._consoles.append(server)
 
-    def _take_found(self, found: _Found) -> None:
-        name, ports = found.host.probe["host"], found.host.ports
+    def _classify_discovered_pooler(self, pooler: _DiscoveredPooler) -> None:
+        name, ports = pooler.host.snapshot["host"], pooler.host.ports
         watched = {*self._store["view"].get("pooler", {}).get("ports", {}).get(name, []), *self._ports.get(name, [])}
         sessions = [*self._store["sessions"], *self._store["ignored"]]
-        listed = [one for server in self._consoles for one in getattr(self._answer(server), "clients", [])]
-        shown = _ends([*sessions, *listed]) | local_ends_of(*self._nodes)
-        if watched & set(ports) or found.server in self._consoles or found.clients & shown:
+        listed = [client for server in self._consoles for client in getattr(self._query_console(server), "clients", [])]
+        shown = _get_endpoints([*sessions, *listed]) | get_local_endpoints(*self._nodes)
+        if watched & set(ports) or pooler.server in self._consoles or pooler.client_endpoints & shown:
             return
-        answer = self._answer(found.server) if found.server else None
-        if found.server and isinstance(answer, Console):
-            elsewhere = bool(answer.pids) and not answer.pids & {one.get("pid") for one in sessions}
+        answer = self._query_console(pooler.server) if pooler.server else None
+        if pooler.server and isinstance(answer, PgBouncerConnections):
+            elsewhere = bool(answer.pids) and not answer.pids & {session.get("pid") for session in sessions}
             # Another service's database, on another server, may have the same name.
-            if not (self._has_other_nodes(_ends(answer.clients)) or (elsewhere and self._some_are_unread())):
-                self._consoles.append(found.server)
+            if not (
+                self._serves_other_service(_get_endpoints(answer.clients)) or (elsewhere and self._has_unread_nodes())
+            ):
+                self._consoles.append(pooler.server)
                 return
         else:
             # A session may have closed since the probe of the host. That is no excuse if the pooler knows the login.
-            knows_us = isinstance(answer, Refusal) and answer.code == "kvs-denied"
-            elsewhere = bool(found.onward - _ends(sessions)) and (self._some_are_unread() or not knows_us)
-            will_come = set(ports) & set(configured_ports([one for one in self._others() if not connections(one)]))
-            if not (elsewhere or will_come or self._has_other_nodes(found.clients)):
-                self._watch(name, ports)
+            knows_login = isinstance(answer, Refusal) and answer.code == "kvs-denied"
+            elsewhere = bool(pooler.outgoing_endpoints - _get_endpoints(sessions)) and (
+                self._has_unread_nodes() or not knows_login
+            )
+            reserved = set(ports) & set(
+                list_database_ports([node for node in self._list_other_nodes() if not list_db_connections(node)])
+            )
+            if not (elsewhere or reserved or self._serves_other_service(pooler.client_endpoints)):
+                self._watch_host_ports(name, ports)
                 return
-        self._unasked.append(found.name)
+        self._unasked.append(pooler.host_and_port)
 
-    def _watch(self, host: str, ports: Sequence[int]) -> None:
+    def _watch_host_ports(self, host: str, ports: Sequence[int]) -> None:
         self._ports[host] = sorted({*self._ports.get(host, []), *ports})
 
-    def _others(self) -> list[Node]:
+    def _list_other_nodes(self) -> list[Node]:
         own = {node.name for node in self._nodes}
         return [node for node in self._fleet.nodes if node.name not in own]
 
-    def _has_other_nodes(self, clients: set[End]) -> bool:
-        return bool(clients and clients & local_ends_of(*self._others()))
+    def _serves_other_service(self, clients: set[ClientEndpoint]) -> bool:
+        return bool(clients and clients & get_local_endpoints(*self._list_other_nodes()))
 
-    def _some_are_unread(self) -> bool:
-        return not all(node.config for node in self._others())
+    def _has_unread_nodes(self) -> bool:
+        return not all(node.config for node in self._list_other_nodes())
 
-    def _answer(self, server: str) -> Console | Refusal:
+    def _query_console(self, server: str) -> PgBouncerConnections | Refusal:
         if server not in self._answers:
             try:
                 database = self._store["identity"]["database"]
-                self._answers[server] = self._fleet.silent.get(server) or self._asked.console(
-                    self._asked.kvs, server, database
+                self._answers[server] = self._fleet.timed_out.get(server) or self._query.read_console(
+                    self._query.kvs, server, database
                 )
             except Refusal as refusal:
                 self._answers[server] = refusal
                 if refusal.concerns == NO_ANSWER:
-                    self._fleet.silent[server] = refusal
+                    self._fleet.timed_out[server] = refusal
         return self._answers[server]
 
-    def _read(self, server: str) -> Console:
-        """Its list without the nodes, and without a proxy's connections: the nodes' own route must show these."""
-        answer = self._answer(server)
+    def _read_foreign_clients(self, server: str) -> PgBouncerConnections:
+        """Return a PgBouncer's list of clients, without the nodes' own connections and those of their proxy.
+
+        The nodes' own route must show these.
+        """
+        answer = self._query_console(server)
         if isinstance(answer, Refusal):
             raise answer
         proxies = [probe for probe in self._probes if probe["host"] in self._store["view"]["hosts"]]
-        relayed = {split(end) for probe in proxies for one in probe["servers"] for end in one["onward"]}
-        theirs = relayed | local_ends_of(*self._nodes)
-        return answer._replace(clients=[one for one in answer.clients if end_of(one) not in theirs])
+        relayed = {split(end) for probe in proxies for process in probe["servers"] for end in process["onward"]}
+        known = relayed | get_local_endpoints(*self._nodes)
+        return answer._replace(clients=[client for client in answer.clients if get_endpoint(client) not in known])
 
-    def _with_clients(self, store: StoreLook) -> StoreLook:
+    def _add_pooler_clients(self, store: StoreSnapshot) -> StoreSnapshot:
         view = store["view"]
         if self._ports:
-            there = behind({"ports": self._ports, "idle": []}, store, self._probes, [])
-            store, view = {**store, "sessions": there["sessions"]}, _both(view, there["view"])
+            on_hosts = behind({"ports": self._ports, "idle": []}, store, self._probes, [])
+            store, view = {**store, "sessions": on_hosts["sessions"]}, _merge_views(view, on_hosts["view"])
         spare: Pooler = {"ports": self._ports, "consoles": self._consoles}
         pooler: Pooler = {"ports": {}, "idle": [], **view.get("pooler", {}), "spare": spare}
-        refusals = (one for one in map(self._answer, self._consoles) if isinstance(one, Refusal))
+        refusals = (answer for answer in map(self._query_console, self._consoles) if isinstance(answer, Refusal))
         store = {**store, "view": {**view, "pooler": pooler}, "unanswered": next(refusals, None)}
-        return {**store, **with_spare_lists(store, self._read)}
+        return {**store, **with_spare_lists(store, self._read_foreign_clients)}
 
 
-def _both(view: View, of_hosts: View) -> View:
+def _merge_views(view: View, of_hosts: View) -> View:
     return {
         **view,
         "kind": HOSTS,
@@ -213,43 +245,52 @@ def _both(view: View, of_hosts: View) -> View:
     }
 
 
-def _ends(sessions: Sequence[Session]) -> set[End]:
-    return set(map(end_of, sessions))
+def _get_endpoints(sessions: Sequence[StoreSession]) -> set[ClientEndpoint]:
+    return set(map(get_endpoint, sessions))
 
 
-def _poolers_on(probe: HostProbe) -> Iterator[_Found]:
-    programs = {tuple(one["ports"]): one["program"] for one in probe["servers"] if one["program"] in _POOLING}
+def _discover_poolers(probe: HostSocketSnapshot) -> Iterator[_DiscoveredPooler]:
+    programs = {
+        tuple(process["ports"]): process["program"]
+        for process in probe["servers"]
+        if process["program"] in _POOLER_PROGRAMS
+    }
     for ports, program in programs.items():
-        yield _Found(PoolerHost(probe, list(ports)), _console_of(probe, ports) if program == PGBOUNCER else None)
+        yield _DiscoveredPooler(
+            PoolerHost(probe, list(ports)), _find_console_address(probe, ports) if program == PGBOUNCER else None
+        )
 
 
-def _console_of(probe: HostProbe, ports: Sequence[int]) -> str | None:
-    """Where the collection reaches the pooler that listens on ``ports``. The loopback of another host it does not."""
-    is_here = probe.get("is_local") and current_route().is_straight
+def _find_console_address(probe: HostSocketSnapshot, ports: Sequence[int]) -> str | None:
+    """Return the host:port at which the collection can reach the pooler that listens on ``ports``, or None.
+
+    It cannot reach the loopback of another host.
+    """
+    is_here = probe.get("is_local") and get_current_route().keeps_source_port
     for address, port in map(split, probe["listening"]):
-        host = address if address not in _EVERYWHERE else "127.0.0.1" if is_here else probe["address"]
+        host = address if address not in _WILDCARD_ADDRESSES else "127.0.0.1" if is_here else probe["address"]
         if port in ports and (is_here or not is_loopback(address)):
             return joined(host, port)
     return None
 
 
-def note_spare_poolers(service: Service, course: Course) -> list[Finding]:
-    """Notes on the spare poolers that are asked, and on those that nobody asks."""
-    is_fenced = will_be_fenced(service.store, service.request.procedure)
-    if "server" not in service.store or is_fenced or not course.stop or course.todo not in MOVES:
+def note_spare_poolers(service: ServiceFacts, action_plan: ActionPlan) -> list[Finding]:
+    """Return notes on which of the poolers that no node uses are checked for forgotten clients, and which are not."""
+    is_fenced = will_fence_old_login(service.store, service.request.procedure)
+    if "server" not in service.store or is_fenced or not action_plan.stop or action_plan.todo not in RUN_ACTIONS:
         return []
     view = service.store["view"]
     spare, unasked = view.get("pooler", {}).get("spare", {}), view.get("unasked", [])
     asked = [f"{host}:{port}" for host, ports in spare.get("ports", {}).items() for port in ports]
     asked += spare.get("consoles", [])
-    found = [note(f"its clients are also looked for at the pooler {abbreviate_names(asked)}")] if asked else []
+    notes = [note(f"its clients are also looked for at the pooler {abbreviate_names(asked)}")] if asked else []
     if unasked:
         fence = ", or put up a fence (atlasdb_kvs_new_login)" if service.request.procedure.may_fence else ""
-        found.append(
+        notes.append(
             note_unchecked(
                 f"whether a forgotten node idles behind the pooler at {abbreviate_names(unasked)}"
-                f" ({GROUP}), which serves others too, or could not be seen. If it leads to this database, name it in"
-                f" {VARIABLE}{fence}"
+                f" ({POOLER_GROUP}), which serves others too, or could not be seen. If it leads to this database, name it in"
+                f" {POOLERS_OPTION}{fence}"
             )
         )
-    return found + ([UNNAMED] if course.todo == MIGRATE else [])
+    return notes + ([UNLISTED_POOLER_NOTE] if action_plan.todo == MIGRATE else [])

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The checks between the steps of a migration. Each reads results of modules, and refuses or goes on."""
+"""The safety checks between the steps of a migration. Each reads results of modules, and refuses or passes."""
 
 from __future__ import annotations
 
@@ -12,62 +12,68 @@ from typing import cast
 from ...bound import ACTIVE, INVALIDATED
 from ...findings import NAMED_NODE
 from ...identity import later_identity
-from ...planning.ansible_errors import advice_for, become_silence
+from ...planning.action_plan import REFUSED, RESTORE_NODES
+from ...planning.ansible_errors import describe_become_timeout, find_advice_for_error
 from ...planning.checks import manual_migration
 from ...planning.checks.client_migration import require_done, require_told, said_since
 from ...planning.checks.numbers import behind, contradiction, of_left_namespace
-from ...planning.course import GO_BACK, REFUSED
 from ...planning.service_plan import ServicePlan
-from ...planning.service_state import MISPLACED
-from ...planning.store_look import StoreLook, never_held_a_bound
+from ...planning.service_state import MISPLACED_BACKUP_CODE
+from ...planning.store_snapshot import StoreSnapshot, has_never_held_bound
 from ...proofs import age
 from ...refusal import CODES, FailedStart, Refusal
 from ...run.operation import Result
 from ...stores.bound_changes import another_number, require_in_time
 from ...stores.lock import describe
-from ...stores.record import record_in
+from ...stores.record import get_flat_record
 from ...timelock.servers import in_common
 from .rollback import require_answer
 from .start_proofs import Evidence, Start, proved
 
 
-def require_planned(plan: ServicePlan) -> None:
-    """Refuse unless the plan of a service, made anew, still holds."""
+def require_plan_not_refused(plan: ServicePlan) -> None:
+    """Raise the plan's refusals, if it has any. The service was planned again just before its steps."""
     if plan.todo == REFUSED:
         first, *others = plan.refusals
         more = "".join(f" Also {refusal['msg']}" for refusal in others)
         raise Refusal(first["code"], first["found"], first["do"] + more)
 
 
-def number_of(store: Result, repairing: str | None = None) -> int:
-    """The bound or backup of a store that is usable or being repaired. Raises a Refusal for any other state."""
-    if store.get("code") and not (repairing and store["code"] == MISPLACED):
+def get_bound_or_backup(store: Result, repairing: str | None = None) -> int:
+    """Return the store's timestamp bound if the store is active, or else the backup of the bound.
+
+    Raises a Refusal unless the store is usable or being repaired.
+    """
+    if store.get("code") and not (repairing and store["code"] == MISPLACED_BACKUP_CODE):
         raise Refusal(store["code"], store["reason"])
     return int(store["bound"] if store["state"] == ACTIVE else store["backup"])
 
 
-def _number_read_back(store: Result, repairing: str | None = None) -> int:
-    """Like number_of, for a store that is read back; 0 if the service began on TimeLock, as occurs only in a rename."""
-    return 0 if never_held_a_bound(cast(StoreLook, store)) else number_of(store, repairing)
+def _get_bound_or_zero(store: Result, repairing: str | None = None) -> int:
+    """Return the store's bound or backup, or 0 if the store has never held a bound.
+
+    That is so if the service began on TimeLock, which a read-back meets only in a rename.
+    """
+    return 0 if has_never_held_bound(cast(StoreSnapshot, store)) else get_bound_or_backup(store, repairing)
 
 
-def require_timelock_above(plan: ServicePlan, fresh: int) -> None:
-    """Refuse unless TimeLock is above the backup of an invalidated store, and above what it gave out before."""
+def require_timelock_above_issued(plan: ServicePlan, fresh: int) -> None:
+    """Refuse unless TimeLock's ``fresh`` timestamp is above the store's backup and all timestamps known as issued."""
     witnesses = of_left_namespace(plan.corroboration, plan.renamed)
-    store: StoreLook = {"state": plan.store, "backup": plan.backup, "corroboration": witnesses}
-    wrong = behind(store, plan.record, fresh, bool(plan.repairing))
-    if wrong:
-        raise Refusal(wrong.code, wrong.found, manual_migration.DO if plan.repair else None)
+    store: StoreSnapshot = {"state": plan.store, "backup": plan.backup, "corroboration": witnesses}
+    refusal = behind(store, plan.record, fresh, bool(plan.repairing))
+    if refusal:
+        raise Refusal(refusal.code, refusal.found, manual_migration.RUN_REPAIR_ADVICE if plan.repair else None)
 
 
-def proofs_of_nodes(nodes: Sequence[str], results: Sequence[Result]) -> list[Result]:
-    """Require that a task and its hook have succeeded on every node, and return the proofs that it took."""
-    require_succeeded(nodes, results)
-    require_hooks_done(hooks_undone(nodes, results))
+def require_node_proofs(nodes: Sequence[str], results: Sequence[Result]) -> list[Result]:
+    """Refuse unless a task and its after-start hook have succeeded on every node; return the nodes' proofs."""
+    require_nodes_succeeded(nodes, results)
+    require_no_failed_hooks(list_failed_start_hooks(nodes, results))
     return [proof for result in results for proof in result.get("proofs") or []]
 
 
-def require_succeeded(nodes: Sequence[str], results: Sequence[Result]) -> None:
+def require_nodes_succeeded(nodes: Sequence[str], results: Sequence[Result]) -> None:
     """Refuse unless a task has succeeded on every node."""
     if len(results) != len(nodes):
         raise Refusal(
@@ -76,95 +82,103 @@ def require_succeeded(nodes: Sequence[str], results: Sequence[Result]) -> None:
             "Find the missing node in Ansible's output above, and make it reachable.",
         )
     for node, result in zip(nodes, results):
-        if failure := why_failed(node, result):
+        if failure := check_node_result(node, result):
             raise failure
 
 
-def why_failed(node: str, result: Result) -> Refusal | None:
-    """Why a task has not succeeded on ``node``, in words that name it; None if it has."""
+def check_node_result(node: str, result: Result) -> Refusal | None:
+    """Return a refusal that explains why a task has not succeeded on ``node``, or None if it has succeeded."""
     if not result or result.get("skipped"):
         return Refusal("node-lost", f"The node {node} was left out of this step.")
-    said = result.get("msg", "no reason given")
+    message = result.get("msg", "no reason given")
     if result.get("unreachable"):
-        found = f"{node} does not answer: {become_silence(result) or said}."
-        return Refusal("node-lost", found, advice_for(result))
+        found = f"{node} does not answer: {describe_become_timeout(result) or message}."
+        return Refusal("node-lost", found, find_advice_for_error(result))
     if not result.get("failed"):
         return None
     if result.get("code") not in CODES:
-        return Refusal("node-lost", f"{node} failed: {said}.", advice_for(result))
+        return Refusal("node-lost", f"{node} failed: {message}.", find_advice_for_error(result))
     if result.get("cause_kind"):
         found, cause = (f"{node}: {result[key]}" for key in ("found", "cause"))
         return FailedStart(result["code"], found, result["do"], result["cause_kind"], cause)
-    return Refusal.of(result, before="" if result.get("concerns") == NAMED_NODE else f"{node}: ")
+    return Refusal.from_data(result, before="" if result.get("concerns") == NAMED_NODE else f"{node}: ")
 
 
-def hooks_undone(nodes: Sequence[str], starts: Sequence[Result]) -> list[str]:
-    """The nodes whose tasks after the start have failed, each with the reason."""
-    return [undone for undone in map(hook_undone, nodes, starts) if undone]
+def list_failed_start_hooks(nodes: Sequence[str], starts: Sequence[Result]) -> list[str]:
+    """Return "node: reason" for each node whose atlasdb_after_start_tasks have failed."""
+    return [failure for failure in map(describe_failed_start_hook, nodes, starts) if failure]
 
 
-def hook_undone(node: str, result: Result) -> str | None:
-    """``node`` and why its after-start tasks failed, from its start's ``result``; None if they passed or none exist."""
-    why = result.get("after_start")
-    return f"{node}: {why.rstrip('.')}" if why else None
+def describe_failed_start_hook(node: str, result: Result) -> str | None:
+    """Return "node: reason" if the start's ``result`` shows that the after-start tasks have failed, or else None."""
+    reason = result.get("after_start")
+    return f"{node}: {reason.rstrip('.')}" if reason else None
 
 
-def require_hooks_done(undone: Sequence[str]) -> None:
-    """Refuse if there are nodes whose tasks after the start are ``undone``."""
-    if undone:
-        raise Refusal("hook-failed", f"atlasdb_after_start_tasks failed on {'; '.join(undone)}.")
+def require_no_failed_hooks(failures: Sequence[str]) -> None:
+    """Refuse if atlasdb_after_start_tasks have failed on any node, as listed in ``failures``."""
+    if failures:
+        raise Refusal("hook-failed", f"atlasdb_after_start_tasks failed on {'; '.join(failures)}.")
 
 
-def require_moved(node: str, moved: bool, timelock: Result) -> None:
-    """Refuse unless the namespace has ``moved`` since ``node`` serves. ``timelock`` is the check that waited for it."""
+def require_namespace_used(node: str, moved: bool, timelock: Result) -> None:
+    """Refuse unless the TimeLock namespace has issued timestamps (``moved``) since ``node`` began to serve.
+
+    ``timelock`` is the result of the check that waited for that.
+    """
     if not moved:
         require_answer(timelock, "fresh_timestamp", "timelock-unreachable")
         found = f"{node} serves, but it takes no timestamps from its namespace on TimeLock."
         raise Refusal("node-not-on-timelock", found)
 
 
-def require_within_limit(plan: ServicePlan, elapsed: float, limit: float) -> None:
-    """Refuse if a service that can still be put back has been down for longer than its ``limit``.
+def require_outage_within_limit(plan: ServicePlan, elapsed: float, limit: float) -> None:
+    """Refuse if a service that can still be restored has been down for longer than ``limit`` seconds.
 
-    A service cannot be put back once a node was started to migrate itself: giving up would only prolong its outage.
+    A service cannot be restored once a node was started to migrate itself: a refusal would only prolong its outage.
     """
     if plan.store == ACTIVE and not plan.own_begun:
         require_in_time(elapsed, limit)
 
 
-def ts_of(plan: ServicePlan, store: Result, fresh: int | None = None) -> int:
-    """TS. No other known number may exceed it.
+def verify_handover_bound(plan: ServicePlan, store: Result, fresh: int | None = None) -> int:
+    """Return the handover bound (TS) from the store, and refuse if any other known timestamp exceeds it.
 
     TimeLock's ``fresh`` timestamp, if given, must exceed the punches of nodes that are on TimeLock already. The store
     must be the one that the run wrote its intent into.
     """
-    lost = store["state"] == ACTIVE and was_on_timelock(plan)
-    later_identity(record_in(store).get("identity") or {}, store["identity"])
-    ts = number_of(store, plan.repairing)
-    wrong = contradiction(cast(StoreLook, store), store["record"], fresh, lost)
-    if wrong:
-        raise wrong
+    lost = store["state"] == ACTIVE and was_any_node_on_timelock(plan)
+    later_identity(get_flat_record(store).get("identity") or {}, store["identity"])
+    ts = get_bound_or_backup(store, plan.repairing)
+    refusal = contradiction(cast(StoreSnapshot, store), store["record"], fresh, lost)
+    if refusal:
+        raise refusal
     return ts
 
 
-_MARGIN_SECONDS = 30.0
-"""The validity that a proof must have left to count as young."""
+_PROOF_MARGIN_SECONDS = 30.0
+"""The seconds of validity that a proof must have left to count as recent."""
 
 
-def are_young(proofs: Sequence[Result], max_age: float) -> bool:
-    """Whether the proofs will still count in a moment. In a large wave the first are old when the last are taken."""
-    limit = max(max_age - _MARGIN_SECONDS, max_age / 2)
+def are_proofs_recent(proofs: Sequence[Result], max_age: float) -> bool:
+    """Return whether all ``proofs`` are recent enough to stay valid for a little longer.
+
+    In a large wave the first proofs are near expiry when the last are taken.
+    """
+    limit = max(max_age - _PROOF_MARGIN_SECONDS, max_age / 2)
     return all(0 <= age(proof["taken"]) <= limit for proof in proofs)
 
 
 def prove_handover(plan: ServicePlan, store: Result, expected: Result, fresh: int) -> Result:
-    """The handover with which clients may start: the store is invalidated at TS, and TimeLock above it.
+    """Verify that the store is invalidated and TimeLock is above its bound; return the proof that lets nodes start.
+
+    The store must be invalidated at exactly the handover bound (TS), which ``expected`` has.
 
     The lock must still belong to the run that read TS, since the handover is that run's. A store without transactions
     can apply an invalidation after the lock was lost, and the new holder may have found the store active.
     """
     later_identity(expected["identity"], store["identity"])
-    number, ts = _number_read_back(store), _number_read_back(expected, plan.repairing)
+    number, ts = _get_bound_or_zero(store), _get_bound_or_zero(expected, plan.repairing)
     if store["state"] != INVALIDATED:
         raise Refusal("store-reactivated", f"The store is {store['state']} again, with the bound {number}.")
     if number != ts:
@@ -177,58 +191,66 @@ def prove_handover(plan: ServicePlan, store: Result, expected: Result, fresh: in
             "timelock-behind",
             f"TimeLock's fresh timestamp {fresh} is not above TS, the store's bound after the stop, which is {ts}.",
         )
-    wrong = behind(cast(StoreLook, store), None, fresh)
-    if wrong:
-        raise wrong
-    record, (run_id, epoch) = record_in(store), _lock(store)
-    if (run_id, epoch) != _lock(expected):
+    refusal = behind(cast(StoreSnapshot, store), None, fresh)
+    if refusal:
+        raise refusal
+    record, (run_id, epoch) = get_flat_record(store), _get_lock_holder(store)
+    if (run_id, epoch) != _get_lock_holder(expected):
         found = f"The service is held by {describe(record.get('holder'))} since TS was read."
         raise Refusal("operator-lock-lost", found)
     return {"run_id": run_id, "epoch": epoch, "namespace": record.get("namespace"), "ts": str(ts)}
 
 
-def prove_may_migrate_itself(plan: ServicePlan, evidence: Evidence, expected: Result) -> Start:
-    """The handover that lets a client start and invalidate its store itself. The store must still be at TS.
+def prove_client_may_migrate(plan: ServicePlan, evidence: Evidence, expected: Result) -> Start:
+    """Return the proof that lets an AtlasDB client start and invalidate the store itself, or refuse.
+
+    The store must still be at the handover bound (TS).
 
     The client's invalidation takes no arguments from us, so this check requires every proof that an invalidation does.
     """
-    number, ts = number_of(evidence.store), number_of(expected)
+    number, ts = get_bound_or_backup(evidence.store), get_bound_or_backup(expected)
     if number != ts:
         raise another_number(number, ts)
     return proved(plan, evidence, plan.nodes if evidence.store["state"] == ACTIVE else None, ts)
 
 
-def prove_migrated_itself(plan: ServicePlan, store: Result, expected: Result, fresh: int) -> Result:
-    """Verify that a started client has done the handover as the collection would have. Nothing is taken on trust."""
-    ts = number_of(expected)
+def prove_client_migrated(plan: ServicePlan, store: Result, expected: Result, fresh: int) -> Result:
+    """Verify that the AtlasDB client has invalidated the store and fast-forwarded TimeLock; return the proof.
+
+    It must have done so as the collection would have. Nothing is taken on trust.
+    """
+    ts = get_bound_or_backup(expected)
     require_answer(store, "state", "kvs-unreachable")
     require_done(store, ts)
     return prove_handover(plan, store, expected, fresh)
 
 
-def require_logged(plan: ServicePlan, log: list[str], log_before: list[str], ts: int) -> None:
-    """Refuse unless the new lines of the client's ``log`` tell of its migration at ``ts``."""
+def require_migration_logged(plan: ServicePlan, log: list[str], log_before: list[str], ts: int) -> None:
+    """Refuse unless the new lines of the AtlasDB client's ``log`` report its migration at the bound ``ts``."""
     require_told(said_since(log, log_before), plan.version or "", plan.identity["type"], ts)
 
 
-def _lock(store: Result) -> tuple[str | None, int | None]:
-    """Who had the lock when the store was read: the run, and its epoch."""
-    record = record_in(store)
+def _get_lock_holder(store: Result) -> tuple[str | None, int | None]:
+    """Return the id and epoch of the run that held the service's lock when the ``store`` was read."""
+    record = get_flat_record(store)
     return (record.get("holder") or {}).get("run_id"), record.get("epoch")
 
 
-def was_on_timelock(plan: ServicePlan) -> bool:
-    """Whether an earlier run has put a node on TimeLock, of those that the plan has read."""
-    read = len(plan.nodes) - len(plan.absent)
+def was_any_node_on_timelock(plan: ServicePlan) -> bool:
+    """Return whether an earlier run has switched to TimeLock any of the nodes that the plan has read."""
+    read_count = len(plan.nodes) - len(plan.absent)
     embedded = plan.nodes if plan.embedded is None else plan.embedded
-    spares_embedded_nodes = plan.todo == GO_BACK or plan.only_back or plan.turns
-    return (len(plan.nodes_to_stop) < read and not spares_embedded_nodes) or len(embedded) < read
+    spares_embedded_nodes = plan.todo == RESTORE_NODES or plan.only_back or plan.turns
+    return (len(plan.nodes_to_stop) < read_count and not spares_embedded_nodes) or len(embedded) < read_count
 
 
-def require_one_cluster(node: str, used: Sequence[str], timelock: Result) -> None:
-    """Refuse unless a server that the node uses names the leader that issued a timestamp through the new list."""
+def require_same_cluster(node: str, used: Sequence[str], timelock: Result) -> None:
+    """Refuse unless a node's current TimeLock servers and the new server list belong to the same cluster.
+
+    A server that the node uses must be in the new list, and name the leader that issued a timestamp through that list.
+    """
     leader = timelock["leader"]
-    if not in_common(list(used), [one["url"] for one in timelock["nodes"] if one["leader_seen"] == leader]):
+    if not in_common(list(used), [server["url"] for server in timelock["nodes"] if server["leader_seen"] == leader]):
         found = f"The new list may be another cluster: of the servers that {node} uses ({', '.join(used)}), none is in"
         found += f" that list and names {leader} as the leader of its namespace."
         raise Refusal("config-other-timelock", found, "Bring one of them into service.")

@@ -7,14 +7,14 @@
 from __future__ import annotations
 
 from ...bound import ACTIVE, parse_number
+from ...planning.action_plan import MIGRATE
 from ...planning.checks.numbers import issued, of_left_namespace
 from ...planning.checks.record_checks import refuse_other_procedure
-from ...planning.course import MIGRATE
 from ...planning.service_plan import ServicePlan
 from ...refusal import Refusal
 from ...run.operation import Result
 from ...stores.lock import describe
-from ...stores.record import Document, record_in
+from ...stores.record import RecordDocument, get_flat_record
 
 
 def require_answer(result: Result, key: str, code: str) -> None:
@@ -24,7 +24,7 @@ def require_answer(result: Result, key: str, code: str) -> None:
         raise Refusal(result.get("code") or code, found, result.get("do"))
 
 
-def require_same_procedure(document: Document, direction: str) -> None:
+def require_same_procedure(document: RecordDocument, direction: str) -> None:
     """With the lock taken, refuse if the record's ``document`` has an unfinished run in another direction.
 
     The plan checks this too, but another run may have held the service between the plan and the lock.
@@ -55,7 +55,7 @@ def require_above_known(plan: ServicePlan, fresh: int, code: str) -> None:
 
 def require_given_back(plan: ServicePlan, store: Result, restored: int | str, guard: tuple[str, int]) -> None:
     """Refuse unless the bound is live, guarded and not below the ``restored`` one, and ``guard`` has the lock still."""
-    record = record_in(store)
+    record = get_flat_record(store)
     if not store["guarded"] and not (store["state"] == ACTIVE and plan.store == ACTIVE):
         raise Refusal("bound-moved", f"The store is {store['state']}, with bound {store['bound']}: it is not live.")
     if int(store["bound"]) < int(restored):

@@ -13,8 +13,8 @@ from ...planning.service_plan import ServicePlan
 from ...proofs import TAKE_AGAIN, Guard, guard_of, require_offline, require_timelock
 from ...refusal import Refusal
 from ...run.operation import Result
-from ...timelock.cluster import require_idle
-from ..results import ReadBack
+from ...timelock.cluster import require_namespace_idle
+from ..results import ReadBackResult
 from ..step_input import ServiceContext
 from .rollback import require_above_known
 
@@ -31,7 +31,7 @@ class Evidence(NamedTuple):
     accept_unproven: str | None
 
     @classmethod
-    def of(cls, known: ServiceContext, found: ReadBack, timelock_proof: Result | None) -> Evidence:
+    def of(cls, known: ServiceContext, found: ReadBackResult, timelock_proof: Result | None) -> Evidence:
         """From what a step has ``found`` under the lock of this run."""
         lock = known.run_id, known.epoch
         return cls(found.store, found.proofs, timelock_proof, *lock, known.max_proof_age, known.accept_unproven)
@@ -90,5 +90,5 @@ def renamed(
             "timelock-behind",
             f"TimeLock's fresh timestamp {fresh} is not above TS, the store's bound after the stop, which is {ts}.",
         )
-    require_idle(earlier, later)
+    require_namespace_idle(earlier, later)
     return start

@@ -9,24 +9,24 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from itertools import zip_longest
 
-from ...planning.course import WAS_PUT_BACK
+from ...planning.action_plan import WAS_RESTORED
 from ...printable import printable
 from ...run.operation import Result, went_wrong
-from ..checks.migration import hook_undone
-from ..results import Recovery
+from ..checks.migration import describe_failed_start_hook
+from ..results import RecoveryOutcome
 from . import decision
 
 _WHY_HELD = {
     decision.FORWARD_ONLY: "the store is invalidated",
     decision.MAY_MIGRATE_ITSELF: "one was started to migrate itself, and may still do so",
     decision.NEEDS_REPAIR: "the backup stands where AtlasDB does not look",
-    decision.IS_OLDER: "the store is older than it was when this run read it",
-    decision.IS_ACTIVE_AGAIN: "the store is active again, and a node may run on TimeLock",
-    decision.IS_SHUT_OUT: "the old login could not be let in again",
+    decision.STORE_IS_OLDER: "the store is older than it was when this run read it",
+    decision.STORE_ACTIVE_AGAIN: "the store is active again, and a node may run on TimeLock",
+    decision.OLD_LOGIN_DISABLED: "the old login could not be let in again",
     decision.HALF_ROLLED_BACK: "the rollback has begun",
     decision.HALF_RENAMED: "nodes may have the new namespace",
-    decision.MAY_BE_ELSEWHERE: "a node that cannot be reached may take timestamps from another source",
-    decision.IS_NOT_ON_RECORD: "the record says that they are held, and could not be written",
+    decision.NODE_MAY_USE_OTHER_SOURCE: "a node that cannot be reached may take timestamps from another source",
+    decision.RECORD_NOT_WRITTEN: "the record says that they are held, and could not be written",
     decision.HAS_SECOND_SERVICE: "another timestamp service uses the store, and the two would corrupt its data",
     decision.UNKNOWN: "nobody knows what the store holds",
 }
@@ -35,22 +35,24 @@ _LOST = {"after_start": "it was lost to the run in atlasdb_before_stop_tasks"}
 """The result for a node that Ansible has dropped. Before the stop, that happens only in atlasdb_before_stop_tasks."""
 
 
-def describe_left(state: str, nodes: Sequence[str], stops: Sequence[Result], results: Sequence[Result]) -> Recovery:
+def describe_left(
+    state: str, nodes: Sequence[str], stops: Sequence[Result], results: Sequence[Result]
+) -> RecoveryOutcome:
     """How a failed service was left. ``results`` are of putting each node back."""
     if state == decision.UNTOUCHED:
-        return Recovery(way=state, as_it_was=True, words="nothing was touched")
+        return RecoveryOutcome(way=state, as_it_was=True, words="nothing was touched")
     if state != decision.RESTORE:
-        return Recovery(way=state, words=f"no node was put back, since {_WHY_HELD[state]}")
+        return RecoveryOutcome(way=state, words=f"no node was put back, since {_WHY_HELD[state]}")
     returns: Iterable[tuple] = zip_longest(nodes, results, stops, fillvalue={})
     failed = [f"{node}: {why}" for node, result, stop in returns if (why := _not_put_back(result, stop))]
-    undone = [one for one in map(hook_undone, nodes, (result or _LOST for result in results)) if one]
+    undone = [one for one in map(describe_failed_start_hook, nodes, (result or _LOST for result in results)) if one]
     remark = f", except {'; '.join(failed)}" if failed else ""
     if undone:
         remark += f"{'. And' if failed else ', but'} atlasdb_after_start_tasks failed on {'; '.join(undone)}"
         remark += ": do by hand what they do"
-    if_serving = None if failed else printable(f"{WAS_PUT_BACK}: the service runs as before{remark}")
-    words = printable(WAS_PUT_BACK + remark)
-    return Recovery(way=state, as_it_was=not failed, words=words, words_if_serving=if_serving)
+    if_serving = None if failed else printable(f"{WAS_RESTORED}: the service runs as before{remark}")
+    words = printable(WAS_RESTORED + remark)
+    return RecoveryOutcome(way=state, as_it_was=not failed, words=words, words_if_serving=if_serving)
 
 
 def _not_put_back(result: Result, stop: Result) -> str | None:

@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The coordinator's tasks after a failed step, in the order of failure/recover.yml. decision.py has the rules."""
+"""The coordinator's tasks that recover a service after a failed step, in the order of failure/recover.yml.
+
+decision.py has the rules.
+"""
 
 from __future__ import annotations
 
@@ -12,45 +15,62 @@ from typing import cast
 from ...bound import ACTIVE
 from ...operations.timestamp_info import timestamp_info
 from ...operations.timestamp_restore import timestamp_restore
-from ...planning.checks.second_service import has_moved_since_stop, refuse_second_service
-from ...planning.course import WAS_LEFT_HELD, WAS_PUT_BACK
-from ...planning.node_state import DOWN, states_of
+from ...planning.action_plan import WAS_LEFT_HELD, WAS_RESTORED
+from ...planning.checks.second_service import has_bound_moved_since_stop, refuse_second_service
+from ...planning.node_state import DOWN, get_node_states
 from ...planning.nodes import HELD
 from ...planning.starts import UNKNOWN
-from ...planning.store_look import StoreLook
+from ...planning.store_snapshot import StoreSnapshot
 from ...refusal import Refusal
 from ...run.operation import Failed, Result, went_wrong
-from ...stores.record import Document, record_in
-from ..checks.migration import why_failed
-from ..coordinator import Coordinator, ask_timelock, lock_arguments, read_sessions, release, update_record
-from ..migrate import invalidate, record_end
-from ..results import Decision, Forwarded, Invalidated, Recovery, Released
-from ..standing import outcomes, sides_to_record, starts_at_goal, taking_part, was_told
+from ...stores.record import RecordDocument, get_flat_record
+from ..checks.migration import check_node_result
+from ..coordinator import (
+    StepCaller,
+    get_lock_arguments,
+    query_timelock,
+    read_store_sessions,
+    release_service_lock,
+    update_record,
+)
+from ..migrate import invalidate, record_completion
+from ..node_progress import (
+    build_sources_update,
+    choose_nodes_to_start,
+    exclude_dropped_nodes,
+    fill_in_earlier_failures,
+    was_task_sent,
+)
+from ..results import FastForwardResult, InvalidationResult, LockReleaseResult, RecoveryDecision, RecoveryOutcome
 from ..step_input import StepInput
 from . import messages
 from .decision import (
-    FIRST_STARTS,
+    FIRST_START_STEPS,
     FORWARD_ONLY,
     HALF_RENAMED,
     HAS_SECOND_SERVICE,
-    IS_NOT_ON_RECORD,
-    IS_SHUT_OUT,
+    OLD_LOGIN_DISABLED,
+    RECORD_NOT_WRITTEN,
     RESTORE,
     UNTOUCHED,
     choose_recovery,
 )
 
 
-def decide(caller: Coordinator, inputs: StepInput) -> Decision:
-    """Decide whether a failed service is restored, rolled back or stays held. A migration's store is read for that."""
+def decide(caller: StepCaller, inputs: StepInput) -> RecoveryDecision:
+    """Decide whether a service whose step has failed is restored, is rolled back, or stays held.
+
+    A migration's store is read for that. If an invalidation's outcome is unknown and the store is still active, the
+    bound is raised first.
+    """
     store: Result = {}
     raised: Result = {}
     if inputs.context.procedure.starts_embedded and inputs.lock.succeeded:
         try:
             store = timestamp_info(caller, kvs=inputs.context.kvs)
-            is_one_fenced = store["state"] == ACTIVE and record_in(store).get("fenced_service")
-            if is_one_fenced or check_second_service(caller, inputs, store):
-                return Decision(way=HAS_SECOND_SERVICE)
+            has_fenced_service = store["state"] == ACTIVE and get_flat_record(store).get("fenced_service")
+            if has_fenced_service or check_second_service(caller, inputs, store):
+                return RecoveryDecision(way=HAS_SECOND_SERVICE)
             if inputs.failure.step == "invalidate" and inputs.failure.fate_unknown and store["state"] == ACTIVE:
                 raised = _raise_bound(caller, inputs)
         except Failed as failed:
@@ -58,126 +78,148 @@ def decide(caller: Coordinator, inputs: StepInput) -> Decision:
     return choose_recovery(inputs, store, raised)
 
 
-def check_second_service(caller: Coordinator, inputs: StepInput, store: Result) -> Refusal | None:
-    """Return a refusal if a client that is still connected has taken a block of the ``store`` with no node serving."""
-    stops = inputs.by_node(inputs.offline)
-    may_run = [node for node in inputs.context.nodes if not stops[node].get("proofs") and _was_running(inputs, node)]
+def check_second_service(caller: StepCaller, inputs: StepInput, store: Result) -> Refusal | None:
+    """Return a refusal if another timestamp service uses the store: the bound moved while no node could serve.
+
+    It takes a client that is still connected, and a block of timestamps that was taken since the stop.
+    """
+    stops = inputs.map_to_nodes(inputs.offline)
+    may_run = [
+        node for node in inputs.context.nodes if not stops[node].get("proofs") and _may_node_be_running(inputs, node)
+    ]
     # A minority elects no leader, and so takes no block.
-    may_serve = 2 * len(may_run) >= len(stops) or any(map(was_told, inputs.put_back))
-    if may_serve or not has_moved_since_stop(cast(StoreLook, store)):
+    may_serve = 2 * len(may_run) >= len(stops) or any(map(was_task_sent, inputs.put_back))
+    if may_serve or not has_bound_moved_since_stop(cast(StoreSnapshot, store)):
         return None
-    sessions = read_sessions(caller, inputs, refuse=False)["sessions"]
+    sessions = read_store_sessions(caller, inputs, refuse=False)["sessions"]
     return refuse_second_service(store["bound"], sessions, may_run) if sessions else None
 
 
-def _was_running(inputs: StepInput, node: str) -> bool:
-    """Return whether the plan has left it open that ``node`` runs."""
-    return inputs.plan.sides.get(node) != HELD and states_of(inputs.plan)[node].state != DOWN
+def _may_node_be_running(inputs: StepInput, node: str) -> bool:
+    """Return whether ``node`` may be running according to the plan: it was found neither held nor down."""
+    return inputs.plan.sides.get(node) != HELD and get_node_states(inputs.plan)[node].state != DOWN
 
 
-def _raise_bound(caller: Coordinator, inputs: StepInput) -> Result:
-    """Raise the bound, so that an invalidation that is still under way can never apply."""
+def _raise_bound(caller: StepCaller, inputs: StepInput) -> Result:
+    """Raise the store's timestamp bound, so that an invalidation that is still in flight can never apply."""
     context = inputs.context
     return timestamp_restore(
         caller, kvs=context.kvs, at_least=inputs.bound.ts_above, raise_only=True,
-        nodes=taking_part(inputs, context.nodes),
+        nodes=exclude_dropped_nodes(inputs, context.nodes),
         offline_proofs=inputs.invalidated.proofs or inputs.bound.proofs, timelock_proof=inputs.forwarded.timelock_proof,
         accept_unproven=context.accept_unproven, max_proof_age=context.max_proof_age,
     )  # fmt: skip
 
 
-def allow_restore(caller: Coordinator, inputs: StepInput) -> Decision:
-    """Record that the nodes may live where they were. If the record says otherwise and stays so, they stay held."""
+def allow_restore(caller: StepCaller, inputs: StepInput) -> RecoveryDecision:
+    """Write into the record that the nodes to restore may start on their original timestamp source.
+
+    If the record says otherwise and cannot be written, they stay held.
+    """
     context, decision = inputs.context, inputs.decision
     if decision.way != RESTORE or context.procedure.keeps_namespace:
         return decision
     try:
-        update_record(caller, context, sides_to_record(inputs, decision.nodes, context.origin))
+        update_record(caller, context, build_sources_update(inputs, decision.nodes, context.original_source))
     except Failed:
         as_planned = {inputs.plan.sides.get(node, UNKNOWN) for node in decision.nodes}
-        if inputs.bound.ts or inputs.idle.nodes or not as_planned <= {context.origin, UNKNOWN}:
-            return Decision(way=IS_NOT_ON_RECORD, accepted_unproven=decision.accepted_unproven)
+        if inputs.bound.ts or inputs.idle.nodes or not as_planned <= {context.original_source, UNKNOWN}:
+            return RecoveryDecision(way=RECORD_NOT_WRITTEN, accepted_unproven=decision.accepted_unproven)
     return decision
 
 
-def record_recovery(caller: Coordinator, inputs: StepInput) -> Recovery:
-    """Say how the service was left, and record it; release the lock if the service is as it was."""
+def record_recovery(caller: StepCaller, inputs: StepInput) -> RecoveryOutcome:
+    """Describe and record the state in which a failed service is left, and unlock it if it is as it was before."""
     context, decision = inputs.context, inputs.decision
-    state = IS_SHUT_OUT if decision.way == RESTORE and inputs.let_in.failed else decision.way
-    left = messages.describe_left(state, context.nodes, inputs.offline, _put_back_results(inputs))
-    left.turns_back, left.nodes_down = decision.turns_back, _nodes_down(inputs, state)
+    state = OLD_LOGIN_DISABLED if decision.way == RESTORE and inputs.let_in.failed else decision.way
+    outcome = messages.describe_left(state, context.nodes, inputs.offline, _list_restore_results(inputs))
+    outcome.turns_back, outcome.nodes_down = decision.turns_back, _describe_down_nodes(inputs, state)
     try:
         if context.procedure.keeps_namespace:
             if inputs.plan.absent and state == RESTORE:
-                left.words = f"no node that served was stopped, since {', '.join(inputs.plan.absent)} is missing"
-                left.words_if_serving = None
+                outcome.words = f"no node that served was stopped, since {', '.join(inputs.plan.absent)} is missing"
+                outcome.words_if_serving = None
             if state == RESTORE:
-                release(caller, context, {})
-        elif state == HALF_RENAMED and not decision.turns_back and _all_are_switched(inputs):
-            left.words = f"every node has the namespace {context.namespace}"
-            record_end(caller, inputs, inputs.read_back)
-        elif decision.way in _RECORDED or (not context.procedure.starts_embedded and decision.way != UNTOUCHED):
-            changes: Document = {"unfinished": not left.as_it_was, "outcome": left.words}
-            changes["outcome_kind"] = WAS_PUT_BACK if state == RESTORE else WAS_LEFT_HELD
-            changes["outcome_kind_of"] = left.words
+                release_service_lock(caller, context, {})
+        elif state == HALF_RENAMED and not decision.turns_back and _are_all_nodes_switched(inputs):
+            outcome.words = f"every node has the namespace {context.namespace}"
+            record_completion(caller, inputs, inputs.read_back)
+        elif decision.way in _DECISIONS_TO_RECORD or (
+            not context.procedure.starts_embedded and decision.way != UNTOUCHED
+        ):
+            changes: RecordDocument = {"unfinished": not outcome.as_it_was, "outcome": outcome.words}
+            changes["outcome_kind"] = WAS_RESTORED if state == RESTORE else WAS_LEFT_HELD
+            changes["outcome_kind_of"] = outcome.words
             # The run tells no further node to start, so those that it has not told are still held and gone.
-            has_tried = inputs.failure.step in FIRST_STARTS and decision.way != RESTORE
-            changes.update(sides_to_record(inputs) if has_tried else {})
-            update_record(caller, context, changes, "released" if left.as_it_was else "noted")
+            has_tried = inputs.failure.step in FIRST_START_STEPS and decision.way != RESTORE
+            changes.update(build_sources_update(inputs) if has_tried else {})
+            update_record(caller, context, changes, "released" if outcome.as_it_was else "noted")
     except Failed as failed:
         # A record that cannot be written changes nothing about the nodes, unless another run has taken them over.
-        if state == FORWARD_ONLY and failed.result.get("code") == _LOCK_LOST:
-            left.code, left.words, left.turns_back = _LOCK_LOST, f"{_LOCK_LOST}: {_TAKEN_OVER}", False
-    return left
+        if state == FORWARD_ONLY and failed.result.get("code") == _LOCK_LOST_CODE:
+            outcome.code, outcome.words, outcome.turns_back = (
+                _LOCK_LOST_CODE,
+                f"{_LOCK_LOST_CODE}: {_TAKEOVER_MESSAGE}",
+                False,
+            )
+    return outcome
 
 
-def _put_back_results(inputs: StepInput) -> list[Result]:
+def _list_restore_results(inputs: StepInput) -> list[Result]:
     absent = {node: inputs.plan.nodes_left_out[node] for node in inputs.plan.absent}
-    return [absent.get(node, result) for node, result in inputs.by_node(inputs.put_back).items()]
+    return [absent.get(node, result) for node, result in inputs.map_to_nodes(inputs.put_back).items()]
 
 
-def _nodes_down(inputs: StepInput, state: str) -> dict[str, str]:
-    """For each node that the run has not brought to serve, its own failure, or why it had to wait."""
-    if state != RESTORE and any(map(was_told, (*inputs.configured, *inputs.online))):
-        return starts_at_goal(inputs).waiting
-    results = _put_back_results(inputs) if state == RESTORE else outcomes(inputs, inputs.offline)
-    failures = {node: why_failed(node, one) for node, one in zip(inputs.context.nodes, results) if went_wrong(one)}
+def _describe_down_nodes(inputs: StepInput, state: str) -> dict[str, str]:
+    """Return, for each node that the run has not brought back into service, its failure or why it had to wait."""
+    if state != RESTORE and any(map(was_task_sent, (*inputs.configured, *inputs.online))):
+        return choose_nodes_to_start(inputs).waiting
+    results = _list_restore_results(inputs) if state == RESTORE else fill_in_earlier_failures(inputs, inputs.offline)
+    failures = {
+        node: check_node_result(node, result)
+        for node, result in zip(inputs.context.nodes, results)
+        if went_wrong(result)
+    }
     return {node: failure.summary for node, failure in failures.items() if failure}
 
 
-def _all_are_switched(inputs: StepInput) -> bool:
-    """Whether every node of a rename has its new file, and lacks at most its health.
+def _are_all_nodes_switched(inputs: StepInput) -> bool:
+    """Return whether a failed rename has given every node its new configuration, and only health checks failed.
 
     Such a rename is over. That lets a node be started, or the service be rolled back, without another rename.
     """
     # If no start has failed, the new namespace does not move: the nodes may still use the old one.
-    lacks_health = inputs.failure.code in _NOT_SERVING and any(start.get("failed") for start in inputs.online)
+    lacks_health = inputs.failure.code in _NOT_SERVING_CODES and any(start.get("failed") for start in inputs.online)
     return lacks_health and all(
-        start.get("code") in _NOT_SERVING if start.get("failed") else start.get("proof") for start in inputs.online
+        start.get("code") in _NOT_SERVING_CODES if start.get("failed") else start.get("proof")
+        for start in inputs.online
     )
 
 
-def invalidate_instead(caller: Coordinator, inputs: StepInput) -> Invalidated:
-    """Invalidate the store in the place of a client that was to do so, and is held again.
+def invalidate_instead(caller: StepCaller, inputs: StepInput) -> InvalidationResult:
+    """Invalidate the store on behalf of an AtlasDB client that was started to do so, and is now held again.
 
     Its own invalidation may still be under way, so the rollback begins only on an invalidated store.
     """
     context = inputs.context._replace(window_limit=0)
-    fresh = ask_timelock(caller, context, kvs_identity=inputs.bound.store["identity"], **lock_arguments(context))
-    return invalidate(caller, replace(inputs, context=context, forwarded=Forwarded.of(fresh)))
+    fresh = query_timelock(caller, context, kvs_identity=inputs.bound.store["identity"], **get_lock_arguments(context))
+    return invalidate(caller, replace(inputs, context=context, forwarded=FastForwardResult.from_registered(fresh)))
 
 
-def unlock(caller: Coordinator, inputs: StepInput) -> Released:
-    """Release the lock of the failed run. The rollback takes it with a new epoch, which ends any late start."""
-    return release(caller, inputs.context, sides_to_record(inputs))
+def unlock(caller: StepCaller, inputs: StepInput) -> LockReleaseResult:
+    """Release the failed run's lock on the service, before the automatic rollback begins.
+
+    The rollback takes it with a new epoch, which ends any late start.
+    """
+    return release_service_lock(caller, inputs.context, build_sources_update(inputs))
 
 
-_NOT_SERVING = ("node-unhealthy", "node-not-on-timelock")
+_NOT_SERVING_CODES = ("node-unhealthy", "node-not-on-timelock")
 
-_LOCK_LOST = "operator-lock-lost"
-_TAKEN_OVER = (
+_LOCK_LOST_CODE = "operator-lock-lost"
+_TAKEOVER_MESSAGE = (
     "the store is invalidated, and this run has lost its lock. Another run may have started the nodes, so stop nothing"
 )
 
-_RECORDED = (RESTORE, FORWARD_ONLY)
-"""The decisions for which the store has answered, and is in the state that the run assumes."""
+_DECISIONS_TO_RECORD = (RESTORE, FORWARD_ONLY)
+"""The recovery decisions that are always recorded: the store has answered, and is in the expected state."""

@@ -16,10 +16,10 @@ from collections.abc import Callable
 
 from ...printable import brief
 from ...refusal import Refusal
-from ...route import Route, current_route, with_route_obstacle
-from ...tls.context import client_context
+from ...route import Route, add_route_obstacle, get_current_route
+from ...tls.context import create_client_context
 from ..interface import REJECTED, stray_space
-from ..session_names import Session
+from ..session_names import StoreSession
 
 _LACKING = "is missing.", "Run: pip install cassandra-driver."
 try:
@@ -84,7 +84,7 @@ else:
             self._route = route  # The driver connects in threads of its own.
 
         def resolve(self):
-            return self._route.end_of(self.address, self.port)
+            return self._route.get_connect_address(self.address, self.port)
 
     class _EndPoints(DefaultEndPointFactory):
         """Creates an _EndPoint for each node that the driver discovers through other nodes."""
@@ -150,11 +150,11 @@ class CassandraConnection:
         AtlasDB accepts both too, if it verifies names at all (CassandraClientFactory.java).
         """
         tls = _tls(self._kvs)
-        hosts, route = self._kvs["hosts"], current_route()
-        called = [(address, self.port, host) for host in hosts for address in route.addresses_of(host)]
+        hosts, route = self._kvs["hosts"], get_current_route()
+        called = [(address, self.port, host) for host in hosts for address in route.resolve_host(host)]
         if not called:
             nameless = Refusal("kvs-unreachable", f"None of {', '.join(hosts)} has an address.")
-            raise with_route_obstacle(nameless, [(host, self.port) for host in hosts])
+            raise add_route_obstacle(nameless, [(host, self.port) for host in hosts])
         by_address = [_EndPoint(route, address, port) for address, port, _name in called]
         by_name = [_Named(route, *one) for one in called]
         for endpoints in (by_name, by_address) if tls and tls.check_hostname else (by_address,):
@@ -194,7 +194,7 @@ class CassandraConnection:
         return Cluster(
             endpoints,
             port=self.port,
-            endpoint_factory=_EndPoints(current_route(), self.port),
+            endpoint_factory=_EndPoints(get_current_route(), self.port),
             auth_provider=login,
             ssl_context=tls,
             execution_profiles={EXEC_PROFILE_DEFAULT: profile},
@@ -230,13 +230,13 @@ class CassandraConnection:
                 continue  # closed meanwhile
         return ends
 
-    def tells_own(self) -> Callable[[Session], bool]:
+    def tells_own(self) -> Callable[[StoreSession], bool]:
         """A predicate that recognises our own connections among the clients that the cluster lists.
 
         Forwarded connections come from unknown ports of another host. They are recognised by our login and this driver,
         which AtlasDB does not use.
         """
-        if current_route().is_straight:
+        if get_current_route().keeps_source_port:
             own = self.own_addresses()
             return lambda client: (client["address"], client["port"]) in own
         return lambda client: client["application"] == DRIVER_NAME and self.user in (None, client["user"])
@@ -377,7 +377,7 @@ class CassandraConnection:
             stray = stray_space(self._kvs.get("password"))
             return Refusal("kvs-denied", f"{found} {stray[0]}", stray[1]) if stray else Refusal("kvs-denied", found)
         lost = Refusal("kvs-unreachable", f"No connection to {self.where}: {reason}.", self._way_out(reason))
-        return with_route_obstacle(lost, [(host, self.port) for host in self._kvs["hosts"]])
+        return add_route_obstacle(lost, [(host, self.port) for host in self._kvs["hosts"]])
 
     def _way_out(self, reason: str) -> str | None:
         """Advice that is more specific than the default of the refusal's code, or None."""
@@ -435,7 +435,7 @@ def _tls(kvs: dict):
         return None
     try:
         validate = bool(kvs.get("validate_certs", True))
-        context = client_context(kvs.get("ca_path"), kvs.get("client_cert"), kvs.get("client_key"), validate)
+        context = create_client_context(kvs.get("ca_path"), kvs.get("client_cert"), kvs.get("client_key"), validate)
     except (OSError, ValueError) as error:
         found = f"The TLS files of the store cannot be used: {error}."
         do = "Correct ca_path, client_cert and client_key in atlasdb_kvs_overrides: PEM files on the controller."

@@ -20,7 +20,7 @@ from ...proofs import Guard
 from ...refusal import Refusal
 from .. import lock
 from ..interface import LoginState
-from ..record import Grants
+from ..record import CassandraGrants
 from . import cluster as cassandra_cluster
 from .connection import CassandraConnection, NotUnderstood
 from .record import CassandraRecord
@@ -173,7 +173,7 @@ class CassandraLogins:
                 names += role.member_of
         return found
 
-    def _held(self, role: _Role) -> Grants:
+    def _held(self, role: _Role) -> CassandraGrants:
         """The rights of a role that reach the keyspace. Every membership in another role counts."""
         own = f"data/{self._keyspace}"
         rights = {
@@ -188,14 +188,14 @@ class CassandraLogins:
         keyspaces = {resource.split("/")[1] for resource in resources} - {self._keyspace, RECORD_KEYSPACE}
         return sorted(name for name in keyspaces if name != "system" and not name.startswith("system_"))
 
-    def _taken(self, login: str) -> Grants | None:
+    def _taken(self, login: str) -> CassandraGrants | None:
         return self._all_taken().get(login)
 
-    def _all_taken(self) -> dict[str, Grants]:
+    def _all_taken(self) -> dict[str, CassandraGrants]:
         record = self._record.read()
         return (record and record.document.get("taken")) or {}
 
-    def _note(self, login: str, taken: Grants | None, guard: Guard) -> None:
+    def _note(self, login: str, taken: CassandraGrants | None, guard: Guard) -> None:
         others = {name: one for name, one in self._all_taken().items() if name != login}
         self._record.note(guard, {"taken": {**others, **({login: taken} if taken else {})}}, release=False)
 
@@ -206,7 +206,7 @@ class CassandraLogins:
             *(f"REVOKE {quoted(name)} FROM {quoted(login)}" for name in held["roles"]),
         ]
 
-    def _givings(self, login: str, taken: Grants | None) -> list:
+    def _givings(self, login: str, taken: CassandraGrants | None) -> list:
         """The GRANTs still needed to restore ``taken``. Tables and roles that no longer exist are skipped."""
         if not taken:
             return []
@@ -292,11 +292,11 @@ class CassandraLogins:
             time.sleep(PAUSE_SECONDS)
 
 
-def _is_shut_out(role: _Role, held: Grants) -> bool:
+def _is_shut_out(role: _Role, held: CassandraGrants) -> bool:
     return not (role.may_log_in or held["roles"] or held["rights"])
 
 
-def _both(held: Grants, taken: Grants | None) -> Grants:
+def _both(held: CassandraGrants, taken: CassandraGrants | None) -> CassandraGrants:
     taken = taken or {"roles": [], "rights": {}}
     rights = {
         resource: sorted({*held["rights"].get(resource, ()), *taken["rights"].get(resource, ())})

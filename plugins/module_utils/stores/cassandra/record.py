@@ -20,10 +20,10 @@ import uuid
 from ...proofs import Guard
 from ...refusal import Refusal
 from .. import lock
-from ..record import Document, Holder, Record
+from ..record import HandoverRecord, RecordDocument, RunLockHolder
 from . import cluster as cassandra_cluster
 from .connection import CassandraConnection
-from .replication import as_cql, covers, together
+from .replication import format_replication, is_at_least_as_durable, merge_replications
 from .rights import RECORD_KEYSPACE, missing_rights
 from .row import TABLE
 
@@ -53,29 +53,29 @@ class CassandraRecord:
         if there is None or own is None:
             return None
         nodes = cassandra_cluster.nodes_by_datacentre(self._connection)
-        if covers(there, own, nodes):
+        if is_at_least_as_durable(there, own, nodes):
             return None
         return Refusal(
             "kvs-record-at-risk",
             f"The keyspace {RECORD_KEYSPACE}, which holds the records of runs, has fewer copies than {self._keyspace}: "
-            f"{as_cql(there)} against {as_cql(own)}.",
+            f"{format_replication(there)} against {format_replication(own)}.",
             "While no playbook works on a service of this cluster, run: "
-            f"ALTER KEYSPACE {RECORD_KEYSPACE} WITH replication = {as_cql(together([there, own], nodes))}; "
+            f"ALTER KEYSPACE {RECORD_KEYSPACE} WITH replication = {format_replication(merge_replications([there, own], nodes))}; "
             f"then, on each of its nodes, since the new copies are empty: nodetool repair --full {RECORD_KEYSPACE}",
         )
 
-    def read(self) -> Record | None:
+    def read(self) -> HandoverRecord | None:
         """See Store.record."""
         return self._find() if self._exists() else None
 
     def take_lock(
-        self, holder: Holder, service: str, take_over: str | None, above: int, planned: int | None,
+        self, holder: RunLockHolder, service: str, take_over: str | None, above: int, planned: int | None,
         claim: lock.Claim | None,
-    ) -> Record:  # fmt: skip
+    ) -> HandoverRecord:  # fmt: skip
         """See Store.take_lock."""
         self._prepare()
 
-        def attempt(before: Record | None) -> Record | None:
+        def attempt(before: HandoverRecord | None) -> HandoverRecord | None:
             if not lock.must_take(before, service, holder["run_id"], take_over, planned):
                 return before
             after = lock.taken(before, holder, above, claim)
@@ -83,10 +83,10 @@ class CassandraRecord:
 
         return self._settled(attempt)
 
-    def note(self, guard: Guard | None, changes: Document, release: bool) -> Record:
+    def note(self, guard: Guard | None, changes: RecordDocument, release: bool) -> HandoverRecord:
         """See Store.note."""
 
-        def attempt(before: Record | None) -> Record | None:
+        def attempt(before: HandoverRecord | None) -> HandoverRecord | None:
             if release and lock.is_released_by(before, guard):
                 return before
             lock.require_guard(before, guard)
@@ -149,10 +149,12 @@ class CassandraRecord:
             for keyspace in cassandra_cluster.keyspaces(self._connection)
             if cassandra_cluster.table_id(self._connection, keyspace, TABLE)
         ]
-        enough = together([replication, *others], cassandra_cluster.nodes_by_datacentre(self._connection))
-        self._connection.define(f"CREATE KEYSPACE IF NOT EXISTS {RECORD_KEYSPACE} WITH replication = {as_cql(enough)}")
+        enough = merge_replications([replication, *others], cassandra_cluster.nodes_by_datacentre(self._connection))
+        self._connection.define(
+            f"CREATE KEYSPACE IF NOT EXISTS {RECORD_KEYSPACE} WITH replication = {format_replication(enough)}"
+        )
 
-    def _find(self) -> Record | None:
+    def _find(self) -> HandoverRecord | None:
         """The record. If a quorum has none, a read at ALL fills any empty replicas.
 
         Replicas are empty if somebody raised the keyspace's replication without a repair.
@@ -163,16 +165,18 @@ class CassandraRecord:
             record = self._read()
         return record
 
-    def _read(self) -> Record | None:
+    def _read(self) -> HandoverRecord | None:
         rows = self._connection.look(
             f"SELECT epoch, holder, document FROM {self._table} WHERE bound = %s", (self._key,), serial=True
         )
         if not rows:
             return None
         row = rows[0]
-        return Record(row["epoch"], json.loads(row["holder"]) if row["holder"] else None, json.loads(row["document"]))
+        return HandoverRecord(
+            row["epoch"], json.loads(row["holder"]) if row["holder"] else None, json.loads(row["document"])
+        )
 
-    def _replace(self, before: Record | None, after: Record) -> bool:
+    def _replace(self, before: HandoverRecord | None, after: HandoverRecord) -> bool:
         """Replace ``before`` with ``after`` by compare-and-set, and return whether that was applied."""
         written = (after.epoch, _text(after.holder), _text(after.document))
         if before is None:
@@ -186,7 +190,7 @@ class CassandraRecord:
             (*written, self._key, before.epoch, _text(before.holder), _text(before.document)),
         )
 
-    def _settled(self, attempt) -> Record:
+    def _settled(self, attempt) -> HandoverRecord:
         """Call ``attempt(current record)`` until it returns the new record.
 
         A failed condition or a lost answer is retried until a read shows that the change is done or not allowed.
@@ -207,5 +211,5 @@ class CassandraRecord:
             time.sleep(_PAUSE_SECONDS)
 
 
-def _text(value: Holder | Document | None) -> str | None:
+def _text(value: RunLockHolder | RecordDocument | None) -> str | None:
     return None if value is None else json.dumps(value, sort_keys=True)

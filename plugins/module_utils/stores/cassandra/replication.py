@@ -2,57 +2,60 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Compares and combines the replications of keyspaces. ``nodes`` is how many nodes each data centre has."""
+"""Compares and merges the replication settings of keyspaces. ``nodes`` is the node count of each data centre."""
 
 from __future__ import annotations
 
 from typing import Dict
 
 Replication = Dict[str, str]
-"""As CREATE KEYSPACE takes it."""
+"""A keyspace's replication settings, as CREATE KEYSPACE takes them."""
 
-BY_DATACENTRE = "org.apache.cassandra.locator.NetworkTopologyStrategy"
-ANYWHERE = "SimpleStrategy"
+NETWORK_TOPOLOGY_STRATEGY = "org.apache.cassandra.locator.NetworkTopologyStrategy"
+SIMPLE_STRATEGY = "SimpleStrategy"
 
 
-def covers(replication: Replication, other: Replication, nodes: dict[str, int]) -> bool:
-    """Whether ``replication`` protects rows against loss at least as well as ``other``."""
+def is_at_least_as_durable(replication: Replication, other: Replication, nodes: dict[str, int]) -> bool:
+    """Return whether ``replication`` protects rows against loss at least as well as ``other``."""
     if replication == other:
         return True
-    if len(nodes) > 1 and _is_anywhere(replication):
+    if len(nodes) > 1 and _is_simple_strategy(replication):
         return False
-    copies = _copies(replication, nodes)
-    return all(copies[datacentre] >= number for datacentre, number in _copies(other, nodes).items())
+    copies = _count_replicas(replication, nodes)
+    return all(copies[datacentre] >= number for datacentre, number in _count_replicas(other, nodes).items())
 
 
-def together(replications: list[Replication], nodes: dict[str, int]) -> Replication:
-    """A replication that covers all of ``replications``, which must not be empty."""
-    if all(one == replications[0] for one in replications):
+def merge_replications(replications: list[Replication], nodes: dict[str, int]) -> Replication:
+    """Return a replication setting that is at least as durable as each of ``replications``, which must not be empty."""
+    if all(replication == replications[0] for replication in replications):
         return replications[0]
-    copies = [_copies(one, nodes) for one in replications]
-    most = {datacentre: max(one[datacentre] for one in copies) for datacentre in sorted(nodes)}
-    return {"class": BY_DATACENTRE, **{datacentre: str(number) for datacentre, number in most.items() if number}}
-
-
-def _is_anywhere(replication: Replication) -> bool:
-    return str(replication.get("class")).endswith(ANYWHERE)
-
-
-def _copies(replication: Replication, nodes: dict[str, int]) -> dict[str, int]:
-    """The number of replicas per data centre; with SimpleStrategy, the most that each could hold."""
-    anywhere = replication.get("replication_factor") if _is_anywhere(replication) else None
+    copies = [_count_replicas(replication, nodes) for replication in replications]
+    most = {datacentre: max(counts[datacentre] for counts in copies) for datacentre in sorted(nodes)}
     return {
-        datacentre: min(number, _number(anywhere or replication.get(datacentre, 0)))
+        "class": NETWORK_TOPOLOGY_STRATEGY,
+        **{datacentre: str(number) for datacentre, number in most.items() if number},
+    }
+
+
+def _is_simple_strategy(replication: Replication) -> bool:
+    return str(replication.get("class")).endswith(SIMPLE_STRATEGY)
+
+
+def _count_replicas(replication: Replication, nodes: dict[str, int]) -> dict[str, int]:
+    """Return the number of replicas per data centre; with SimpleStrategy, the most that each could hold."""
+    simple_factor = replication.get("replication_factor") if _is_simple_strategy(replication) else None
+    return {
+        datacentre: min(number, _parse_replication_factor(simple_factor or replication.get(datacentre, 0)))
         for datacentre, number in nodes.items()
     }
 
 
-def _number(factor: object) -> int:
-    """The number of full replicas. Since 4.0, ``3/1`` means that one of three is transient."""
-    whole, _slash, passing = str(factor).partition("/")
-    return int(whole) - int(passing or 0)
+def _parse_replication_factor(factor: object) -> int:
+    """Return the number of full replicas in a replication ``factor``. Since 4.0, ``3/1`` has one transient replica."""
+    total, _slash, transient = str(factor).partition("/")
+    return int(total) - int(transient or 0)
 
 
-def as_cql(replication: Replication) -> str:
-    """``replication`` in the syntax of CREATE KEYSPACE."""
+def format_replication(replication: Replication) -> str:
+    """Return ``replication`` as the CQL map that CREATE KEYSPACE takes."""
     return "{" + ", ".join(f"'{name}': '{value}'" for name, value in replication.items()) + "}"

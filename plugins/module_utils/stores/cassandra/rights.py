@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from ...refusal import Refusal
 from .connection import CassandraConnection, NotUnderstood
 from .row import TABLE
-from .sessions import CLIENTS
+from .sessions import CLIENTS_TABLE
 
 RECORD_KEYSPACE = "atlasdb_timelock"
 _WRITING = ("SELECT", "MODIFY")
@@ -48,7 +48,9 @@ def missing_rights(connection: CassandraConnection, keyspace: str, has_keyspace:
         f'TABLE "{keyspace}"."{TABLE}"',
     )
     if _tells_clients(connection):
-        missing += lacking(("SELECT",), [_EVERY, *_tables("system_views"), f"<table {CLIENTS}>"], f"TABLE {CLIENTS}")
+        missing += lacking(
+            ("SELECT",), [_EVERY, *_tables("system_views"), f"<table {CLIENTS_TABLE}>"], f"TABLE {CLIENTS_TABLE}"
+        )
     if not has_keyspace:
         return missing + lacking(("CREATE",), [_EVERY], "ALL KEYSPACES")
     if not has_table:

@@ -2,35 +2,35 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The sessions of others at a Cassandra cluster, as far as it lists them."""
+"""Lists other clients' sessions at a Cassandra cluster, as far as the cluster reports them."""
 
 from __future__ import annotations
 
 from ...refusal import Refusal
-from ..session_names import Session
+from ..session_names import StoreSession
 from .connection import CassandraConnection, NotUnderstood
 
-CLIENTS = "system_views.clients"
+CLIENTS_TABLE = "system_views.clients"
 
 
-def sessions(connection: CassandraConnection) -> list[Session]:
-    """The other clients with a CQL connection to any node.
+def list_other_sessions(connection: CassandraConnection) -> list[StoreSession]:
+    """Return the sessions of all other clients that have a CQL connection to any node of the cluster.
 
     Every node is asked, because each lists only its own clients (since 4.0). A node that does not answer is skipped:
     Store.session_view already reports this view as incomplete.
     """
     is_own = connection.tells_own()
-    found: list[Session] = []
+    clients: list[StoreSession] = []
     for host in connection.hosts():
         try:
-            rows = connection.look(f"SELECT address, port, username, driver_name FROM {CLIENTS}", host=host)
+            rows = connection.look(f"SELECT address, port, username, driver_name FROM {CLIENTS_TABLE}", host=host)
         except NotUnderstood:
             continue
         except Refusal as refusal:
             if refusal.code != "kvs-unreachable":
                 raise
             continue
-        found += [
+        clients += [
             {
                 "user": row["username"] or "",
                 "application": row["driver_name"] or "",
@@ -39,4 +39,4 @@ def sessions(connection: CassandraConnection) -> list[Session]:
             }
             for row in rows
         ]
-    return [client for client in found if not is_own(client)]
+    return [client for client in clients if not is_own(client)]

@@ -39,15 +39,15 @@ from ..interface import (
     Untried,
     unseen,
 )
-from ..record import Document, Holder, Record
-from ..session_names import Session, SessionView
+from ..record import HandoverRecord, RecordDocument, RunLockHolder
+from ..session_names import SessionView, StoreSession
 from . import cluster as cassandra_cluster, punch as cassandra_punch, row as cassandra_row, thrift as cassandra_thrift
 from .connection import THRIFT_PORT, CassandraConnection, NotUnderstood, Unsettled
 from .login import CassandraLogins
 from .record import CassandraRecord
 from .rights import missing_use
 from .row import TABLE, Cell, Cells
-from .sessions import sessions
+from .sessions import list_other_sessions
 
 SETTLE_SECONDS = 45
 _PAUSE_SECONDS = 0.3
@@ -133,8 +133,8 @@ class CassandraStore(Store):
     def filled_table(self) -> str | None:
         return cassandra_cluster.filled_table(self._connection, self._keyspace)
 
-    def sessions(self) -> list[Session]:
-        return sessions(self._connection)
+    def sessions(self) -> list[StoreSession]:
+        return list_other_sessions(self._connection)
 
     def session_view(self) -> SessionView:
         return {
@@ -229,16 +229,16 @@ class CassandraStore(Store):
     def _table_id(self) -> str | None:
         return cassandra_cluster.table_id(self._connection, self._keyspace, TABLE)
 
-    def record(self) -> Record | None:
+    def record(self) -> HandoverRecord | None:
         return self._record.read()
 
     def take_lock(
-        self, holder: Holder, service: str, take_over: str | None, above: int = 0, planned: int | None = None,
+        self, holder: RunLockHolder, service: str, take_over: str | None, above: int = 0, planned: int | None = None,
         claim: lock.Claim | None = None,
-    ) -> Record:  # fmt: skip
+    ) -> HandoverRecord:  # fmt: skip
         return self._record.take_lock(holder, service, take_over, above, planned, claim)
 
-    def note(self, guard: Guard | None, changes: Document, release: bool) -> Record:
+    def note(self, guard: Guard | None, changes: RecordDocument, release: bool) -> HandoverRecord:
         return self._record.note(guard, changes, release)
 
     def login(self, login: str) -> LoginState | None:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What to tell an operator about sessions and locks at PostgreSQL that are in the way of a run."""
+"""Builds the messages and the advice about PostgreSQL sessions and locks that block a run."""
 
 from __future__ import annotations
 
@@ -10,73 +10,90 @@ import json
 from collections.abc import Sequence
 from typing import TypeVar
 
-from ..session_names import LockHolder, Session, SessionName, own_name
-from .poolers import GROUP
+from ..session_names import SessionName, StoreSession, TableLockHolder, strip_pgbouncer_suffix
+from .poolers import POOLER_GROUP
 
-_FIND_IT = "As root on the machine with that address, ss -tnp shows which process has that port. Stop it."
-_LIKE_A_NODE = (
+_FIND_PROCESS_ADVICE = "As root on the machine with that address, ss -tnp shows which process has that port. Stop it."
+_UNLISTED_NODE_ADVICE = (
     "Sessions with the nodes' own login and application name are a node that the inventory lacks: stop it, or add it to"
-    f" the service's group. If a pooler holds them, put its host into the group {GROUP}."
+    f" the service's group. If a pooler holds them, put its host into the group {POOLER_GROUP}."
 )
-_AT_THE_POOLER = (
+_POOLER_CLIENT_ADVICE = (
     "A pooler's sockets do not tell which database a client uses. A node of this service, or of another, belongs into"
     " the inventory. Any other client can be named by its address in timelock_kvs_known_clients; then no node is looked"
     " for at that address. If it shares its address with a node, add the collection's login to PgBouncer's stats_users,"
     " or put up a fence (atlasdb_kvs_new_login)."
 )
-_IGNORE_IT = (
+_IGNORE_SESSION_ADVICE = (
     "If it is no client of AtlasDB, set this for the service; then no node is looked for under that name:"
     " timelock_ignore_sessions: {0}"
 )
-AWAIT_THE_LOCK = (
+TABLE_LOCK_ADVICE = (
     "Let it finish, or end it. No entry of timelock_ignore_sessions helps: the change of the table"
     " would wait for that lock."
 )
 
-_Named = TypeVar("_Named", bound=SessionName)
+_SessionT = TypeVar("_SessionT", bound=SessionName)
 
 
-def named_like_nodes(sessions: Sequence[_Named], names: Sequence[SessionName]) -> list[_Named]:
-    """The ``sessions`` that have one of the nodes' ``names``: a ``user``, and how the ``application`` begins."""
+def select_node_like_sessions(sessions: Sequence[_SessionT], names: Sequence[SessionName]) -> list[_SessionT]:
+    """Return the ``sessions`` that match one of the nodes' ``names``: by ``user``, and by the start of ``application``."""
     return [
-        one
-        for one in sessions
-        if any(one["user"] == name["user"] and one["application"].startswith(name["application"]) for name in names)
+        session
+        for session in sessions
+        if any(
+            session["user"] == name["user"] and session["application"].startswith(name["application"]) for name in names
+        )
     ]
 
 
-def advice(sessions: Sequence[Session], names: Sequence[SessionName], ignored: Sequence[SessionName]) -> str:
-    """What to do about ``sessions``. The line to paste keeps what is ``ignored`` already, and never hides a node."""
-    named = [one for one in sessions if one["user"]]
-    nodes = named_like_nodes(named, names)
-    others: list[Session] = [{**one, "application": own_name(one["application"])} for one in named if one not in nodes]
-    said = [
-        _FIND_IT,
-        _LIKE_A_NODE if nodes else "",
-        _AT_THE_POOLER if len(named) < len(sessions) else "",
-        _IGNORE_IT.format(ignore_entries([*ignored, *others])) if others else "",
+def build_session_advice(
+    sessions: Sequence[StoreSession], names: Sequence[SessionName], ignored: Sequence[SessionName]
+) -> str:
+    """Return the operator's advice on how to stop or ignore unexpected database ``sessions``.
+
+    The line to paste keeps what is ``ignored`` already, and never hides a node.
+    """
+    named = [session for session in sessions if session["user"]]
+    nodes = select_node_like_sessions(named, names)
+    others: list[StoreSession] = [
+        {**session, "application": strip_pgbouncer_suffix(session["application"])}
+        for session in named
+        if session not in nodes
     ]
-    return " ".join(filter(None, said))
+    sentences = [
+        _FIND_PROCESS_ADVICE,
+        _UNLISTED_NODE_ADVICE if nodes else "",
+        _POOLER_CLIENT_ADVICE if len(named) < len(sessions) else "",
+        _IGNORE_SESSION_ADVICE.format(format_ignore_entries([*ignored, *others])) if others else "",
+    ]
+    return " ".join(filter(None, sentences))
 
 
-def ignore_entries(sessions: Sequence[SessionName]) -> str:
-    """The value of timelock_ignore_sessions that names ``sessions``, as YAML on one line."""
-    each = (f"{{user: {_quoted(one['user'])}, application: {_quoted(one['application'])}}}" for one in sessions)
-    return f"[{', '.join(dict.fromkeys(each))}]"
+def format_ignore_entries(sessions: Sequence[SessionName]) -> str:
+    """Return the value of timelock_ignore_sessions that would ignore ``sessions``, as YAML on one line."""
+    entries = (
+        f"{{user: {_quote_for_yaml(name['user'])}, application: {_quote_for_yaml(name['application'])}}}"
+        for name in sessions
+    )
+    return f"[{', '.join(dict.fromkeys(entries))}]"
 
 
-def _quoted(text: str) -> str:
-    """A client chooses its own name, and Ansible would evaluate a template in it."""
+def _quote_for_yaml(text: str) -> str:
+    """Quote ``text`` for YAML, with the tag !unsafe if Ansible would take it for a template.
+
+    A client chooses its own name, so that must not be evaluated.
+    """
     tag = "!unsafe " if any(mark in text for mark in ("{{", "{%", "{#", "#jinja2:")) else ""
     return tag + ("'" + text.replace("'", "''") + "'" if text.isprintable() else json.dumps(text))
 
 
-def describe_lock_holders(locks: Sequence[LockHolder]) -> str:
-    """Who holds ``locks``, as text."""
+def describe_lock_holders(locks: Sequence[TableLockHolder]) -> str:
+    """Return a description of the processes and prepared transactions that hold ``locks``."""
     return "; ".join(
-        f"process {one['pid']} of {one['user']} ({one['application'] or 'no name'})"
-        f" from {one['address'] or 'an unknown address'}"
-        if one["pid"]
+        f"process {lock['pid']} of {lock['user']} ({lock['application'] or 'no name'})"
+        f" from {lock['address'] or 'an unknown address'}"
+        if lock["pid"]
         else "a prepared transaction (see pg_prepared_xacts)"
-        for one in locks
+        for lock in locks
     )

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""PgBouncer's own lists of its clients and of its connections to the server, from its console."""
+"""Reads PgBouncer's lists of clients and of server connections from its admin console."""
 
 from __future__ import annotations
 
@@ -15,8 +15,8 @@ from ...findings import NO_ANSWER
 from ...printable import brief
 from ...refusal import Refusal
 from ..postgres.connection import patience
-from ..postgres.parameters import APPLICATION_NAME, environment, parameters_of
-from ..session_names import Session, SessionName, is_named
+from ..postgres.parameters import APPLICATION_NAME, build_connection_parameters, pg_variable_hider
+from ..session_names import SessionName, StoreSession, is_session_listed
 
 try:
     import psycopg
@@ -24,69 +24,76 @@ try:
 except ImportError:
     pass  # The store was opened before, which refuses without the library.
 
-_CONSOLE = "pgbouncer"
+_CONSOLE_DATABASE = "pgbouncer"
 
 
-class Console(NamedTuple):
-    """What one PgBouncer has of one database.
+class PgBouncerConnections(NamedTuple):
+    """The clients and the server connections that one PgBouncer has for one database.
 
     ``clients`` are without our own. ``pids`` are the server's processes that it is connected to.
     """
 
-    clients: list[Session]
+    clients: list[StoreSession]
     pids: set[int]
 
 
-def read_console(kvs: Kvs, server: str, database: str) -> Console:
-    """The lists of the PgBouncer at ``server`` (host:port), under each name that it has for ``database``.
+def read_pgbouncer_connections(kvs: Kvs, server: str, database: str) -> PgBouncerConnections:
+    """Return the connections of the PgBouncer at ``server`` (host:port) for ``database``, under any of its aliases.
 
     Raises Refusal: ``kvs-denied`` if it lacks the login among its stats_users, else ``kvs-unreachable``.
     """
-    databases, clients, servers, settings = _shown(kvs, server, "DATABASES", "CLIENTS", "SERVERS", "CONFIG")
-    if any(one["key"] == "so_reuseport" and one["value"] != "0" for one in settings):
-        raise _useless(server, "several processes may share its port, and each lists only its own clients")
-    if not all("application_name" in one for one in clients):
-        raise _useless(server, "it lists application names only from version 1.18 on")
-    names = {one["name"] for one in databases if one["database"] == database}
+    databases, clients, servers, settings = _run_show_commands(kvs, server, "DATABASES", "CLIENTS", "SERVERS", "CONFIG")
+    if any(row["key"] == "so_reuseport" and row["value"] != "0" for row in settings):
+        raise _build_no_list_refusal(
+            server, "several processes may share its port, and each lists only its own clients"
+        )
+    if not all("application_name" in row for row in clients):
+        raise _build_no_list_refusal(server, "it lists application names only from version 1.18 on")
+    names = {row["name"] for row in databases if row["database"] == database}
     # A database of the fallback (*) leaves that list if it looks idle while a client is logging in.
-    names |= {database} - {one["name"] for one in databases}
-    now = max(map(_since, clients))
-    ours = [SessionName(user=kvs["user"], application=APPLICATION_NAME)]
-    sessions = [_session(one, now) for one in clients if one["database"] in names]
-    return Console(
-        [one for one in sessions if not is_named(one, ours)],
-        {one["remote_pid"] for one in servers if one["database"] in names},
+    names |= {database} - {row["name"] for row in databases}
+    now = max(map(_parse_connect_time, clients))
+    own_names = [SessionName(user=kvs["user"], application=APPLICATION_NAME)]
+    sessions = [_convert_to_session(row, now) for row in clients if row["database"] in names]
+    return PgBouncerConnections(
+        [session for session in sessions if not is_session_listed(session, own_names)],
+        {row["remote_pid"] for row in servers if row["database"] in names},
     )
 
 
-def _shown(kvs: Kvs, server: str, *lists: str) -> list[list[DictRow]]:
-    parameters = parameters_of({**kvs, "hosts": [server], "database": _CONSOLE})
+def _run_show_commands(kvs: Kvs, server: str, *lists: str) -> list[list[DictRow]]:
+    parameters = build_connection_parameters({**kvs, "hosts": [server], "database": _CONSOLE_DATABASE})
     try:
-        with environment.unheard():
+        with pg_variable_hider.hide_variables():
             connection = psycopg.connect(psycopg.conninfo.make_conninfo("", **parameters), autocommit=True)
         with connection, patience(connection):
             cursor = psycopg.ClientCursor(connection, row_factory=dict_row)
             return [cursor.execute(f"SHOW {name}").fetchall() for name in lists]
     except (psycopg.Error, UnicodeError) as error:
-        said = str(error).strip().partition("\n")[0]
-        if "not allowed" in said:
+        message = str(error).strip().partition("\n")[0]
+        if "not allowed" in message:
             found = f"The PgBouncer at {server} does not let the login {kvs['user']} read its lists."
             do = f"Add {kvs['user']} to stats_users in the settings of that PgBouncer, and reload it."
             raise Refusal("kvs-denied", found, do) from None
-        why = brief(said.replace(kvs["password"], "***") if kvs.get("password") else said)
-        raise _useless(server, why, NO_ANSWER if "timeout expired" in said else "") from None
+        reason = brief(message.replace(kvs["password"], "***") if kvs.get("password") else message)
+        raise _build_no_list_refusal(server, reason, NO_ANSWER if "timeout expired" in message else "") from None
 
 
-def _useless(server: str, why: str, concerns: str = "") -> Refusal:
-    return Refusal("kvs-unreachable", f"The pooler at {server} gives no list of its clients: {why}.", concerns=concerns)
+def _build_no_list_refusal(server: str, reason: str, concerns: str = "") -> Refusal:
+    return Refusal(
+        "kvs-unreachable", f"The pooler at {server} gives no list of its clients: {reason}.", concerns=concerns
+    )
 
 
-def _since(client: DictRow) -> datetime:
-    """By the pooler's clock, in whole seconds. Our own connection is the newest, and so tells the time there."""
+def _parse_connect_time(client: DictRow) -> datetime:
+    """Return the time at which ``client`` connected, by the pooler's clock, in whole seconds.
+
+    Our own connection is the newest, and so gives the current time there.
+    """
     return datetime.fromisoformat(client["connect_time"][:19])
 
 
-def _session(client: DictRow, now: datetime) -> Session:
+def _convert_to_session(client: DictRow, now: datetime) -> StoreSession:
     is_local = client["addr"] == "unix"
     return {
         "user": client["user"],
@@ -94,5 +101,5 @@ def _session(client: DictRow, now: datetime) -> Session:
         "address": "" if is_local else spelled(client["addr"]),
         "port": -1 if is_local else client["port"],
         "since": client["connect_time"],
-        "seconds": max(0.0, (now - _since(client)).total_seconds() - 1),
+        "seconds": max(0.0, (now - _parse_connect_time(client)).total_seconds() - 1),
     }

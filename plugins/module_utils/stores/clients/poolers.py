@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The clients of a PostgreSQL database behind a pooler: the pooler's clients, and whoever goes past it."""
+"""Finds the clients of a PostgreSQL database that has a connection pooler: the pooler's, and those that bypass it."""
 
 from __future__ import annotations
 
@@ -11,30 +11,33 @@ from collections.abc import Sequence
 from typing import NamedTuple, TypedDict
 
 from ...addresses import split
-from ...look import Ends
 from ...proofs import Stamp
-from ..session_names import DatabaseServer, Session
+from ...snapshot import SocketEndpoints
+from ..session_names import DatabaseServer, StoreSession
 
-GROUP = "postgres_poolers"
+POOLER_GROUP = "postgres_poolers"
 PGBOUNCER = "pgbouncer"
-_LOCAL_SOCKET = -1
+_UNIX_SOCKET_PORT = -1
 
 
 class Pooler(TypedDict, total=False):
-    """Where a pooler's clients are seen. The record holds one, so each field names the release that brought it."""
+    """A database's connection pooler, by the hosts, ports and consoles at which its clients can be listed.
+
+    The record holds one, so each field names the release that brought it.
+    """
 
     ports: dict[str, list[int]]
-    """The ports that it serves on each of its hosts. Since 0.3.0."""
+    """The ports that the pooler serves on each of its hosts. Since 0.3.0."""
     idle: list[dict[str, str]]
-    """The sessions, by ``user`` and perhaps ``application``, that it may keep though nobody looks. Since 0.3.0."""
+    """The sessions, by ``user`` and perhaps ``application``, that the pooler may keep open unchecked. Since 0.3.0."""
     consoles: list[str]
-    """The endpoints at which it lists its clients itself, if it does. Since 0.3.0."""
+    """The endpoints of the pooler's admin consoles, which list its clients, if it has any. Since 0.3.0."""
     spare: Pooler
     """The ``ports`` and ``consoles`` of the database's other poolers, which no node is seen to use. Since 0.4.0."""
 
 
-class Listener(TypedDict):
-    """A process that serves on a host's ports, as kvs_sockets_info describes it among its ``servers``."""
+class ListenerProcessInfo(TypedDict):
+    """A process that listens on a host's ports, as kvs_sockets_info describes it among its ``servers``."""
 
     program: str
     ports: list[int]
@@ -42,120 +45,134 @@ class Listener(TypedDict):
     beside_postgres: bool
 
 
-class HostProbe(TypedDict, total=False):
-    """What kvs_sockets_info has seen on a ``host`` of the inventory, or why it has ``failed``."""
+class HostSocketSnapshot(TypedDict, total=False):
+    """The sockets that kvs_sockets_info has read on a ``host`` of the inventory, or the reason why it has ``failed``."""
 
     host: str
     address: str
-    """That in the inventory."""
+    """The host's address in the inventory."""
     failed: str | None
-    sockets: list[Ends]
+    sockets: list[SocketEndpoints]
     listening: list[str]
     addresses: list[str]
     taken: Stamp
     pooler: bool
     """Whether the host is one of PostgreSQL's poolers. Only such a one has ``servers``."""
-    servers: list[Listener]
+    servers: list[ListenerProcessInfo]
     is_local: bool
-    """Whether such a host is the controller itself."""
+    """Whether this pooler host is the controller itself."""
 
 
 class PoolerHost(NamedTuple):
-    """The probe of a host, and the ports that a pooler serves there."""
+    """A host of a connection pooler: the snapshot of its sockets, and the ports that the pooler serves there."""
 
-    probe: HostProbe
+    snapshot: HostSocketSnapshot
     ports: list[int]
 
     @property
-    def processes(self) -> list[Listener]:
-        return [one for one in self.probe["servers"] if set(one["ports"]) & set(self.ports)]
+    def pooler_processes(self) -> list[ListenerProcessInfo]:
+        return [process for process in self.snapshot["servers"] if set(process["ports"]) & set(self.ports)]
 
     @property
-    def is_closed(self) -> bool:
-        """Whether something listens on the ports, and the login does not see which process."""
-        return not self.processes and any(split(end)[1] in self.ports for end in self.probe["listening"])
+    def has_hidden_listener(self) -> bool:
+        """Whether a process listens on the pooler's ports, but the login on that host cannot see which one."""
+        return not self.pooler_processes and any(split(end)[1] in self.ports for end in self.snapshot["listening"])
 
     @property
-    def clients(self) -> list[Session]:
-        """The connections to the pooler, as sessions. Any port of its processes may lead to the database."""
-        ports = {*self.ports}.union(*(one["ports"] for one in self.processes))
+    def client_sessions(self) -> list[StoreSession]:
+        """The client connections to the pooler, as sessions. Any port of its processes may lead to the database."""
+        ports = {*self.ports}.union(*(process["ports"] for process in self.pooler_processes))
         ends = [
-            (split(one["remote"]), one["local"]) for one in self.probe["sockets"] if split(one["local"])[1] in ports
+            (split(socket["remote"]), socket["local"])
+            for socket in self.snapshot["sockets"]
+            if split(socket["local"])[1] in ports
         ]
-        return [{"user": "", "application": "", "address": end[0], "port": end[1], "at": at} for end, at in ends]
+        return [
+            {"user": "", "application": "", "address": end[0], "port": end[1], "at": local_end}
+            for end, local_end in ends
+        ]
 
-    def owns(self, session: Session, server: DatabaseServer) -> bool:
-        """Whether ``session`` is the pooler's. It opens sessions at any time, and a probe shows no younger one."""
-        if any(is_held_by(one, self.probe, session, server) for one in self.processes):
+    def owns_session(self, session: StoreSession, server: DatabaseServer) -> bool:
+        """Return whether a database ``session`` belongs to the pooler on this host.
+
+        A pooler opens sessions at any time, so one from this host that is newer than the snapshot counts too.
+        """
+        if any(is_opened_by(process, self.snapshot, session, server) for process in self.pooler_processes):
             return True
         address, seconds = session["address"], session.get("seconds")
-        from_there = bool(address) and (address in self.probe["addresses"] or is_loopback(address))
-        return from_there and seconds is not None and seconds < server["taken"]["boot"] - self.probe["taken"]["boot"]
+        is_from_host = bool(address) and (address in self.snapshot["addresses"] or is_loopback(address))
+        return (
+            is_from_host and seconds is not None and seconds < server["taken"]["boot"] - self.snapshot["taken"]["boot"]
+        )
 
 
-class Clients(NamedTuple):
-    """The ``sessions``, the ``hosts`` that were looked at, and sentences on those ``unseen``."""
+class DatabaseClients(NamedTuple):
+    """A pooled database's client ``sessions``, the pooler ``hosts`` that were read, and messages on those ``unseen``."""
 
-    sessions: list[Session]
+    sessions: list[StoreSession]
     hosts: list[PoolerHost]
     unseen: list[str]
 
 
-def ports_of(pooler: Pooler) -> dict[str, list[int]]:
-    """The ports of ``pooler`` and of its spare ones, by their hosts."""
+def collect_pooler_ports(pooler: Pooler) -> dict[str, list[int]]:
+    """Return the ports of ``pooler`` and of the database's spare poolers, by host."""
     own, spare = pooler["ports"], pooler.get("spare", {}).get("ports", {})
     return {host: sorted({*own.get(host, []), *spare.get(host, [])}) for host in {**own, **spare}}
 
 
-def without_spare_poolers(pooler: Pooler | None) -> Pooler | None:
-    """``pooler`` without its spare ones; None if the nodes use none."""
+def drop_spare_poolers(pooler: Pooler | None) -> Pooler | None:
+    """Return ``pooler`` without the spare poolers, which no node uses; None if the nodes use no pooler at all."""
     own = (pooler or Pooler()).copy()
     own.pop("spare", None)
     return own if any(own.values()) else None
 
 
-def clients_behind(
-    pooler: Pooler, told: Sequence[Session], probes: Sequence[HostProbe], server: DatabaseServer
-) -> Clients:
-    """The sessions among ``told`` that are not the pooler's own, and the connections to the pooler."""
-    by_name = {probe["host"]: probe for probe in probes if probe.get("pooler")}
+def resolve_pooled_clients(
+    pooler: Pooler, sessions: Sequence[StoreSession], snapshots: Sequence[HostSocketSnapshot], server: DatabaseServer
+) -> DatabaseClients:
+    """Return a database's real clients: its ``sessions``, with the pooler's own replaced by the pooler's clients."""
+    by_name = {snapshot["host"]: snapshot for snapshot in snapshots if snapshot.get("pooler")}
     hosts, unseen = [], []
-    for name, ports in ports_of(pooler).items():
+    for name, ports in collect_pooler_ports(pooler).items():
         if name not in by_name:
             unseen.append(f"Nobody has looked at the sockets of {name}, where the database has a pooler.")
         elif by_name[name]["failed"]:
-            unseen.append(f"{name}, in {GROUP}, could not be looked at: {by_name[name]['failed']}.")
+            unseen.append(f"{name}, in {POOLER_GROUP}, could not be looked at: {by_name[name]['failed']}.")
         else:
             hosts.append(PoolerHost(by_name[name], ports))
     unseen += [
-        f"The login on {host.probe['host']} is not root, and does not see which process serves port {host.ports[0]}."
+        f"The login on {host.snapshot['host']} is not root, and does not see which process serves port {host.ports[0]}."
         for host in hosts
-        if host.is_closed
+        if host.has_hidden_listener
     ]
     direct = [
-        one
-        for one in told
-        if not any(entry.items() <= one.items() for entry in pooler["idle"])
-        and not any(host.owns(one, server) for host in hosts)
+        session
+        for session in sessions
+        if not any(entry.items() <= session.items() for entry in pooler["idle"])
+        and not any(host.owns_session(session, server) for host in hosts)
     ]
     # One pooler may be the client of the next.
-    onward = {split(end) for host in hosts for one in host.processes for end in one["onward"]}
-    pooled = [one for host in hosts for one in host.clients if (one["address"], one["port"]) not in onward]
-    return Clients(direct + pooled, hosts, unseen)
+    onward = {split(end) for host in hosts for process in host.pooler_processes for end in process["onward"]}
+    pooled = [
+        client for host in hosts for client in host.client_sessions if (client["address"], client["port"]) not in onward
+    ]
+    return DatabaseClients(direct + pooled, hosts, unseen)
 
 
-def is_held_by(process: Listener, probe: HostProbe, session: Session, server: DatabaseServer) -> bool:
-    """Whether ``session`` is one that the ``process`` on the host of ``probe`` has opened.
+def is_opened_by(
+    process: ListenerProcessInfo, snapshot: HostSocketSnapshot, session: StoreSession, server: DatabaseServer
+) -> bool:
+    """Return whether a database ``session`` was opened by ``process``, on the host of ``snapshot``.
 
     A local socket has no address to compare. AtlasDB's driver cannot use one, and PgBouncer on the database's host can.
     """
-    if session["port"] == _LOCAL_SOCKET:
+    if session["port"] == _UNIX_SOCKET_PORT:
         may_be_anywhere = not server["address"] or is_loopback(server["address"])
-        is_here = process["beside_postgres"] if may_be_anywhere else server["address"] in probe["addresses"]
+        is_here = process["beside_postgres"] if may_be_anywhere else server["address"] in snapshot["addresses"]
         return is_here and process["program"] == PGBOUNCER
     return (session["address"], session["port"]) in map(split, process["onward"])
 
 
 def is_loopback(address: str) -> bool:
-    """Whether every host has this address, so that it names none."""
+    """Return whether ``address`` is a loopback address, which every host has and which so identifies none."""
     return ipaddress.ip_address(address).is_loopback

@@ -13,11 +13,11 @@ from ...addresses import AddressSet, spelled, split
 from ...proofs import stamp_now
 from ...refusal import Refusal
 from ..interface import Store
-from ..session_names import DatabaseServer, Session, SessionName, is_named
-from .poolers import HostProbe, Pooler, clients_behind, ports_of
+from ..session_names import DatabaseServer, SessionName, StoreSession, is_session_listed
+from .poolers import HostSocketSnapshot, Pooler, collect_pooler_ports, resolve_pooled_clients
 
 if TYPE_CHECKING:
-    from .pgbouncer import Console
+    from .pgbouncer import PgBouncerConnections
 
 STORE = "store"
 HOSTS = "hosts"
@@ -49,15 +49,17 @@ class View(TypedDict, total=False):
 class SeenSessions(TypedDict, total=False):
     """The ``sessions`` of others, apart from those ``ignored`` since ``ignore`` names them."""
 
-    sessions: list[Session]
+    sessions: list[StoreSession]
     view: View
     ignore: list[SessionName]
-    ignored: list[Session]
+    ignored: list[StoreSession]
     server: DatabaseServer
     """Only of PostgreSQL."""
 
 
-def sessions_of(store: Store, ignore: list, looks: Sequence[HostProbe], pooler: Pooler | None = None) -> SeenSessions:
+def sessions_of(
+    store: Store, ignore: list, looks: Sequence[HostSocketSnapshot], pooler: Pooler | None = None
+) -> SeenSessions:
     """The sessions at ``store``, with those that only the ``looks`` at its hosts, or at its ``pooler``, show."""
     view = store.session_view()
     if view["complete"]:
@@ -81,28 +83,30 @@ def sessions_of(store: Store, ignore: list, looks: Sequence[HostProbe], pooler: 
 
 
 def _sorted_out(told: list, ignore: list) -> SeenSessions:
-    ignored = [one for one in told if is_named(one, ignore)]
+    ignored = [one for one in told if is_session_listed(one, ignore)]
     return {"sessions": [one for one in told if one not in ignored], "ignore": ignore, "ignored": ignored}
 
 
-def behind(pooler: Pooler, seen: SeenSessions, looks: Sequence[HostProbe], entries: Sequence[str]) -> SeenSessions:
+def behind(
+    pooler: Pooler, seen: SeenSessions, looks: Sequence[HostSocketSnapshot], entries: Sequence[str]
+) -> SeenSessions:
     """The ``sessions`` and the ``view`` of what was ``seen`` at PostgreSQL, if it is behind ``pooler``.
 
     ``entries`` are the endpoints by which nodes reach it, which may be those of a load balancer.
     """
-    clients = clients_behind(pooler, seen["sessions"], looks, seen["server"])
+    clients = resolve_pooled_clients(pooler, seen["sessions"], looks, seen["server"])
     ends = [*map(split, entries), *(split(one["at"]) for one in clients.sessions if "at" in one)]
-    addresses = {address for address, _port in ends}.union(*(host.probe["addresses"] for host in clients.hosts))
+    addresses = {address for address, _port in ends}.union(*(host.snapshot["addresses"] for host in clients.hosts))
     place: View = {
-        "kind": HOSTS if ports_of(pooler) else STORE,
+        "kind": HOSTS if collect_pooler_ports(pooler) else STORE,
         "addresses": sorted(addresses),
-        "ports": sorted({port for _address, port in ends}.union(*ports_of(pooler).values())),
-        "hosts": sorted(host.probe["host"] for host in clients.hosts),
+        "ports": sorted({port for _address, port in ends}.union(*collect_pooler_ports(pooler).values())),
+        "hosts": sorted(host.snapshot["host"] for host in clients.hosts),
     }
     return {"sessions": clients.sessions, "view": {**seen["view"], **place, "unseen": clients.unseen, "pooler": pooler}}
 
 
-def listed(consoles: Sequence[Console], seen: SeenSessions) -> SeenSessions:
+def listed(consoles: Sequence[PgBouncerConnections], seen: SeenSessions) -> SeenSessions:
     """What was ``seen`` at PostgreSQL, with the clients of the ``consoles`` in place of their poolers' sessions."""
     pids = set().union(*(console.pids for console in consoles))
     direct = [one for one in (*seen["sessions"], *seen["ignored"]) if one.get("pid") not in pids]
@@ -113,7 +117,7 @@ def listed(consoles: Sequence[Console], seen: SeenSessions) -> SeenSessions:
     return {**_sorted_out(direct, seen["ignore"]), "server": {**seen["server"], "taken": stamp_now()}}
 
 
-def with_spare_lists(seen: SeenSessions, read: Callable[[str], Console]) -> SeenSessions:
+def with_spare_lists(seen: SeenSessions, read: Callable[[str], PgBouncerConnections]) -> SeenSessions:
     """What was ``seen``, with the clients that the spare poolers of its view list. One that lists none is unseen."""
     consoles, unseen = [], list(seen["view"]["unseen"])
     for server in seen["view"].get("pooler", {}).get("spare", {}).get("consoles", []):
@@ -124,7 +128,7 @@ def with_spare_lists(seen: SeenSessions, read: Callable[[str], Console]) -> Seen
     return {**seen, **(listed(consoles, seen) if consoles else {}), "view": {**seen["view"], "unseen": unseen}}
 
 
-def strangers(sessions: list[Session], known: AddressSet, view: View) -> list[Session]:
+def strangers(sessions: list[StoreSession], known: AddressSet, view: View) -> list[StoreSession]:
     """The sessions that do not come from ``known``. What PostgreSQL lists is in this database, wherever it is from."""
     by_address = view["kind"] != STORE and "pooler" not in view
     return [one for one in sessions if not (by_address or "at" in one) or one["address"] not in known]
@@ -134,7 +138,7 @@ def _key(session: dict) -> tuple:
     return (session["address"], session["port"])
 
 
-def _covered(look: HostProbe, place: View) -> set:
+def _covered(look: HostSocketSnapshot, place: View) -> set:
     """The addresses of the cluster whose sockets a look shows.
 
     The host's listening addresses, its own addresses and its inventory address all count, since nothing listens while
@@ -146,7 +150,7 @@ def _covered(look: HostProbe, place: View) -> set:
     return set(place["addresses"]) & (listening | set(look["addresses"]) | {look["address"]})
 
 
-def _sessions(look: HostProbe, place: View) -> list:
+def _sessions(look: HostSocketSnapshot, place: View) -> list:
     """The connections to the cluster that a look shows.
 
     A server that listens on all addresses is reachable at every address of its host, not only the advertised one.
@@ -164,7 +168,7 @@ def _sessions(look: HostProbe, place: View) -> list:
     return found
 
 
-def _unseen(looks: Sequence[HostProbe], place: View) -> list:
+def _unseen(looks: Sequence[HostSocketSnapshot], place: View) -> list:
     covered = set().union(*(_covered(look, place) for look in looks))
     missing = [address for address in place["addresses"] if address not in covered]
     if not missing:

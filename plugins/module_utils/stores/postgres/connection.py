@@ -17,11 +17,11 @@ from functools import partial
 from ...identity import Identity
 from ...printable import brief
 from ...refusal import Refusal
-from ...route import with_route_obstacle
+from ...route import add_route_obstacle
 from ..interface import REJECTED, FateUnknown, Untried, stray_space
 from . import standbys as postgres_standbys
-from .parameters import environment, hosts_of, parameters_of
-from .withheld import STARTED, SYSTEM, TIMELINE, rows_of, value_of
+from .parameters import build_connection_parameters, parse_kvs_hosts, pg_variable_hider
+from .withheld import START_TIME_SQL, SYSTEM_IDENTIFIER_SQL, TIMELINE_SQL, query_optional_rows, query_optional_value
 
 try:
     import psycopg
@@ -126,7 +126,7 @@ class PostgresConnection:
         self._kvs = kvs
         self._watched = (watched, record_schema)
         self.user = kvs["user"]
-        self.where = f"{', '.join(f'{host}:{port}' for host, port in hosts_of(kvs))}/{kvs['database']}"
+        self.where = f"{', '.join(f'{host}:{port}' for host, port in parse_kvs_hosts(kvs))}/{kvs['database']}"
         self._notices: list = []
         self._connection = self._connect()
 
@@ -200,10 +200,10 @@ class PostgresConnection:
             raise psycopg.Rollback
         return rows
 
-    def standbys(self) -> postgres_standbys.Standbys:
+    def standbys(self) -> postgres_standbys.ReplicationStatus:
         """The standbys, as the login itself sees them."""
 
-        def look(cursor) -> postgres_standbys.Standbys:
+        def look(cursor) -> postgres_standbys.ReplicationStatus:
             as_itself(cursor)
             return postgres_standbys.read_standbys(cursor)
 
@@ -215,8 +215,8 @@ class PostgresConnection:
             with self.transaction(read_only=False) as cursor:
                 session = _own_session(cursor)
                 standbys = postgres_standbys.read_standbys(cursor)
-                if standbys.away():
-                    raise _StandbyAway(postgres_standbys.AWAY, standbys.away())
+                if standbys.describe_missing_standbys():
+                    raise _StandbyAway(postgres_standbys.STANDBY_UNAVAILABLE_CODE, standbys.describe_missing_standbys())
                 cursor.execute("RESET ROLE")
                 result = work(cursor)
                 self._notices.clear()
@@ -229,16 +229,19 @@ class PostgresConnection:
             if waited and unanswered:
                 raise self._on_the_primary_alone() from None
             raise
-        if "WARNING" in self._notices and standbys.any_synchronous:
+        if "WARNING" in self._notices and standbys.has_synchronous_commits:
             raise self._on_the_primary_alone()
         return result
 
     def _on_the_primary_alone(self) -> FateUnknown:
         try:
-            found = self.standbys().unconfirmed()
+            found = self.standbys().describe_unconfirmed_commit()
         except Refusal as refusal:
             found = refusal.found
-        return FateUnknown(postgres_standbys.AWAY, f"{found} A change is made on {self.where}, and maybe there alone.")
+        return FateUnknown(
+            postgres_standbys.STANDBY_UNAVAILABLE_CODE,
+            f"{found} A change is made on {self.where}, and maybe there alone.",
+        )
 
     def _settle(self, session: dict) -> bool:
         """End our ``session``, whose commit may still be under way, and wait until it is gone.
@@ -259,7 +262,7 @@ class PostgresConnection:
                     row = cursor.execute(f"SELECT wait_event {ours}", session).fetchone()
                     if row is None:
                         return waited
-                    rows_of(cursor, f"SELECT pg_terminate_backend(pid) {ours}", session)
+                    query_optional_rows(cursor, f"SELECT pg_terminate_backend(pid) {ours}", session)
                     waited = waited or row[0] == "SyncRep"
             except Refusal as refusal:
                 if refusal.code != "kvs-unreachable":
@@ -275,7 +278,7 @@ class PostgresConnection:
 
     def _connect(self):
         parameters = {
-            **parameters_of(self._kvs),
+            **build_connection_parameters(self._kvs),
             # A lost connection must be noticed within the window, not after the system's two hours.
             "keepalives_idle": 5,
             "keepalives_interval": 2,
@@ -283,7 +286,7 @@ class PostgresConnection:
             "tcp_user_timeout": 15000,
         }
         try:
-            with environment.unheard():
+            with pg_variable_hider.hide_variables():
                 connection = _connected(parameters)
         except psycopg.Error as error:
             raise self._cannot_connect(error) from None
@@ -326,7 +329,7 @@ class PostgresConnection:
             return Refusal("kvs-identity", f"None of {self.where} is a primary: {reason}.")
         do = self._of_certificate(said) or _to_get_in(said)
         lost = Refusal("kvs-unreachable", f"No connection to {self.where}: {reason}.", do)
-        return with_route_obstacle(lost, hosts_of(self._kvs))
+        return add_route_obstacle(lost, parse_kvs_hosts(self._kvs))
 
     def _of_certificate(self, reason: str) -> str | None:
         """What to do about a certificate that was not accepted, without verifying less than the service does."""
@@ -367,7 +370,7 @@ class PostgresConnection:
         """A refusal that names who holds the lock on the timestamp table or the record."""
         table, record_schema = self._watched
         with self.transaction(read_only=True) as cursor:
-            rows = rows_of(
+            rows = query_optional_rows(
                 cursor,
                 "SELECT DISTINCT a.pid, a.usename, coalesce(nullif(a.application_name, ''), 'no name'),"
                 " coalesce(host(a.client_addr), 'an address that the login may not see'),"
@@ -443,9 +446,12 @@ def as_itself(cursor) -> None:
 
 def server_of(cursor) -> Identity:
     """The server's ``system_identifier`` and ``timeline``. If one is withheld, when the server has ``started``."""
-    told = {"system_identifier": value_of(cursor, SYSTEM), "timeline": value_of(cursor, TIMELINE)}
+    told = {
+        "system_identifier": query_optional_value(cursor, SYSTEM_IDENTIFIER_SQL),
+        "timeline": query_optional_value(cursor, TIMELINE_SQL),
+    }
     if None in told.values():
-        (told["started"],) = cursor.execute(STARTED).fetchone()
+        (told["started"],) = cursor.execute(START_TIME_SQL).fetchone()
     return {key: value for key, value in told.items() if value is not None}
 
 

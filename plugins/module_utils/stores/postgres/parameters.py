@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The connection parameters for PostgreSQL's client library.
+"""Builds the connection parameters for PostgreSQL's client library.
 
 They come from ``kvs`` alone, never from the user's environment or home folder.
 """
@@ -17,24 +17,24 @@ from typing import Literal
 
 from ...arguments import Kvs
 from ...refusal import Refusal
-from ...route import current_route
+from ...route import get_current_route
 
 APPLICATION_NAME = "atlasdb.timelock"
 CONNECT_TIMEOUT_SECONDS = 5
 DEFAULT_PORT = 5432
-VERIFYING = ("verify-ca", "verify-full")
-_NO_FILE = "/dev/null/none"
+VERIFYING_SSLMODES = ("verify-ca", "verify-full")
+_NONEXISTENT_PATH = "/dev/null/none"
 """A path that cannot exist. Without any path, the library would search the home folder."""
 
-_COPY_IT = "Copy it to the controller, and name it there with {} in atlasdb_kvs_overrides."
+_COPY_FILE_ADVICE = "Copy it to the controller, and name it there with {} in atlasdb_kvs_overrides."
 
 
-def hosts_of(kvs: Kvs) -> list[tuple[str, int]]:
-    """Host and port of each of ``kvs.hosts``: ``host``, ``host:port``, ``[v6]:port``, or an IPv6 address alone.
+def parse_kvs_hosts(kvs: Kvs) -> list[tuple[str, int]]:
+    """Return host and port for each of ``kvs.hosts``: ``host``, ``host:port``, ``[v6]:port``, or a bare IPv6 address.
 
     Raises Refusal ``config-invalid`` for an invalid port.
     """
-    found = []
+    endpoints = []
     for given in kvs["hosts"]:
         host, colon, port = given.rpartition(":")
         if not colon or given.endswith("]") or (":" in host and not host.endswith("]")):
@@ -46,24 +46,24 @@ def hosts_of(kvs: Kvs) -> list[tuple[str, int]]:
                 "Correct it where it is set: hosts and port in atlasdb_kvs_overrides, or else the connection"
                 " under keyValueService in the file that atlasdb_config_path names.",
             )
-        found.append((host.strip("[]"), int(port)))
-    return found
+        endpoints.append((host.strip("[]"), int(port)))
+    return endpoints
 
 
-def sslmode_of(kvs: Kvs) -> str:
-    """The sslmode of the connection: as strict as the service's, unless the operator has relaxed it."""
+def choose_sslmode(kvs: Kvs) -> str:
+    """Return the sslmode for our connection: as strict as the service's, unless the operator has relaxed it."""
     mode = kvs.get("sslmode") or ("verify-full" if kvs.get("ca_path") else "prefer")
-    return "require" if mode in VERIFYING and not kvs.get("validate_certs", True) else mode
+    return "require" if mode in VERIFYING_SSLMODES and not kvs.get("validate_certs", True) else mode
 
 
-def parameters_of(kvs: Kvs) -> dict[str, str | int]:
-    """Where to connect to, as whom, and how, for psycopg.connect.
+def build_connection_parameters(kvs: Kvs) -> dict[str, str | int]:
+    """Return the keyword arguments for psycopg.connect: the servers, the login and the TLS settings of ``kvs``.
 
     Raises Refusal: ``config-invalid`` for an invalid host, ``kvs-unreachable`` for a file missing on this machine.
     """
-    hosts, mode = hosts_of(kvs), sslmode_of(kvs)
-    ends = [current_route().end_of(host, port) for host, port in hosts]
-    verifying = mode in VERIFYING
+    hosts, mode = parse_kvs_hosts(kvs), choose_sslmode(kvs)
+    targets = [get_current_route().get_connect_address(host, port) for host, port in hosts]
+    verifying = mode in VERIFYING_SSLMODES
     if verifying and not kvs.get("ca_path"):
         raise Refusal(
             "kvs-unreachable",
@@ -73,16 +73,18 @@ def parameters_of(kvs: Kvs) -> dict[str, str | int]:
         )
     certificate = kvs.get("client_cert")
     files = {
-        "sslrootcert": _file(kvs, "ca_path") if verifying else _NO_FILE,
-        "sslcert": _file(kvs, "client_cert") if certificate else _NO_FILE,
-        "sslkey": _file(kvs, "client_key" if kvs.get("client_key") else "client_cert") if certificate else _NO_FILE,
+        "sslrootcert": _require_readable_file(kvs, "ca_path") if verifying else _NONEXISTENT_PATH,
+        "sslcert": _require_readable_file(kvs, "client_cert") if certificate else _NONEXISTENT_PATH,
+        "sslkey": _require_readable_file(kvs, "client_key" if kvs.get("client_key") else "client_cert")
+        if certificate
+        else _NONEXISTENT_PATH,
     }
     return {
         "host": ",".join(host for host, _port in hosts),
-        "port": ",".join(str(port) for _host, port in ends),
+        "port": ",".join(str(port) for _host, port in targets),
         # A forwarded connection still verifies the certificate against the host's name. If hostaddr were left out,
         # psycopg would take it from the environment.
-        "hostaddr": "" if ends == hosts else ",".join(address for address, _port in ends),
+        "hostaddr": "" if targets == hosts else ",".join(address for address, _port in targets),
         "user": kvs["user"],
         "password": kvs.get("password") or "",
         "dbname": kvs["database"],
@@ -90,8 +92,8 @@ def parameters_of(kvs: Kvs) -> dict[str, str | int]:
         "target_session_attrs": "primary" if len(hosts) > 1 else "any",
         "sslmode": mode,
         **files,
-        "sslcrl": _NO_FILE,
-        "passfile": _NO_FILE,
+        "sslcrl": _NONEXISTENT_PATH,
+        "passfile": _NONEXISTENT_PATH,
         "application_name": APPLICATION_NAME,
         # A database without an encoding (SQL_ASCII) would otherwise return every name as bytes.
         "client_encoding": "UTF8",
@@ -101,19 +103,22 @@ def parameters_of(kvs: Kvs) -> dict[str, str | int]:
     }
 
 
-def _file(kvs: Kvs, option: Literal["ca_path", "client_cert", "client_key"]) -> str:
-    """The path in ``option``, checked to be readable here: a service's configuration names paths on its node."""
+def _require_readable_file(kvs: Kvs, option: Literal["ca_path", "client_cert", "client_key"]) -> str:
+    """Return the path in the ``option`` of ``kvs``, or raise Refusal if the file is not readable on the controller.
+
+    A service's configuration names paths on its node.
+    """
     path = kvs[option]
     try:
         with open(path, "rb"):
             return path
     except OSError as error:
         found = f"The database connection needs {path}, which cannot be read on the controller: {error.strerror}."
-        raise Refusal("kvs-unreachable", found, _COPY_IT.format(option)) from None
+        raise Refusal("kvs-unreachable", found, _COPY_FILE_ADVICE.format(option)) from None
 
 
-class _Environment:
-    """Hides the PG* environment variables from the library while a connection is being made.
+class _PgVariableHider:
+    """Hides the PG* environment variables from libpq while a connection is being made.
 
     They are unset only in the process environment. ``os.environ`` is a copy and keeps them, so other Python code in
     this process still sees them. Several threads may connect at once.
@@ -124,10 +129,10 @@ class _Environment:
         self._connecting = 0
 
     @contextmanager
-    def unheard(self) -> Iterator[None]:
+    def hide_variables(self) -> Iterator[None]:
         with self._lock:
             if not self._connecting:
-                for name in self._names():
+                for name in self._list_pg_variables():
                     os.unsetenv(name)
             self._connecting += 1
         try:
@@ -136,12 +141,12 @@ class _Environment:
             with self._lock:
                 self._connecting -= 1
                 if not self._connecting:
-                    for name in self._names():
+                    for name in self._list_pg_variables():
                         os.putenv(name, os.environ[name])
 
     @staticmethod
-    def _names() -> list[str]:
+    def _list_pg_variables() -> list[str]:
         return [name for name in os.environ if name.startswith("PG")]
 
 
-environment = _Environment()
+pg_variable_hider = _PgVariableHider()

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What logical replication needs, so that no change of the record or the timestamp table fails or stops a subscriber.
+"""Checks logical replication, so that no change of the record or the timestamp table fails or stops a subscriber.
 
 A subscriber stops at a row of a table, or with a column, that it lacks. No statement that makes or renames one is
 replicated. The publisher cannot see a subscriber's tables, so whoever has prepared them names their slots in a comment
@@ -18,21 +18,21 @@ from ...findings import NOTE, Finding
 from ..interface import ANY_RUN, THE_STORE, WAY_BACK
 from . import record as postgres_record
 from .table import LEGACY, LIVE
-from .withheld import rows_of
+from .withheld import query_optional_rows
 
 if TYPE_CHECKING:
     from psycopg import Cursor
 
-PUBLISHED = "kvs-published"
+PUBLISHED_CODE = "kvs-published"
 
-_PREPARED = "atlasdb.timelock: prepared are the subscribers of "
-_RECORD = f"{postgres_record.SCHEMA}.record"
-_SCHEMAS_SINCE = 150000
+_PREPARED_COMMENT_PREFIX = "atlasdb.timelock: prepared are the subscribers of "
+_RECORD_TABLE = f"{postgres_record.SCHEMA}.record"
+_SCHEMA_PUBLICATIONS_SINCE = 150000
 
 
 @dataclass(frozen=True)
 class _Publication:
-    """A publication of a table. ``name`` is quoted for a statement."""
+    """A logical replication publication that includes a table. ``name`` is quoted for use in SQL."""
 
     name: str
     inserts: bool
@@ -41,8 +41,8 @@ class _Publication:
 
 
 @dataclass(frozen=True)
-class _Table:
-    """The timestamp table. ``name`` is quoted for a statement, and ``column`` is the one with the bound."""
+class _PublishedTable:
+    """The timestamp table with its publications. ``name`` is quoted for SQL, and ``column`` holds the bound."""
 
     name: str
     column: str
@@ -52,38 +52,42 @@ class _Table:
 
     @property
     def refuses_updates(self) -> bool:
-        return not self.has_identity and any(one.updates for one in self.publications)
+        return not self.has_identity and any(publication.updates for publication in self.publications)
 
     @property
-    def identify(self) -> str:
+    def replica_identity_sql(self) -> str:
         return f"ALTER TABLE {self.name} REPLICA IDENTITY FULL"
 
     @property
-    def unlist_columns(self) -> list[str]:
-        """The statements that must come with ``identify``, since that identity allows no list of columns."""
-        listing = [one.name for one in self.publications if one.updates and one.lists_columns and self.refuses_updates]
+    def drop_column_lists_sql(self) -> list[str]:
+        """The statements that drop the publications' column lists, since REPLICA IDENTITY FULL allows none."""
+        listing = [
+            publication.name
+            for publication in self.publications
+            if publication.updates and publication.lists_columns and self.refuses_updates
+        ]
         return [f"ALTER PUBLICATION {name} {verb} TABLE {self.name}" for name in listing for verb in ("DROP", "ADD")]
 
 
-def _publications(cursor: Cursor, schema: str, oid: int | None) -> list[_Publication]:
-    """Those that have the table ``oid``; if that is None, those that would have a new table in ``schema``."""
-    of_schema = (
+def _read_publications(cursor: Cursor, schema: str, oid: int | None) -> list[_Publication]:
+    """Return the publications that include the table ``oid``, or with None would include a new table in ``schema``."""
+    schema_condition = (
         " OR p.oid IN (SELECT pnpubid FROM pg_publication_namespace JOIN pg_namespace n ON n.oid = pnnspid"
         " WHERE n.nspname = %(schema)s)"
     )
-    rows = rows_of(
+    rows = query_optional_rows(
         cursor,
         # Lists of columns came with version 15, and so did prattrs.
         "SELECT quote_ident(p.pubname), p.pubinsert, p.pubupdate, to_jsonb(r)->>'prattrs' IS NOT NULL"
         " FROM pg_publication p LEFT JOIN pg_publication_rel r ON r.prpubid = p.oid AND r.prrelid = %(oid)s::oid"
         " WHERE p.puballtables OR r.prrelid IS NOT NULL"
-        f"{of_schema if cursor.connection.info.server_version >= _SCHEMAS_SINCE else ''} ORDER BY 1",
+        f"{schema_condition if cursor.connection.info.server_version >= _SCHEMA_PUBLICATIONS_SINCE else ''} ORDER BY 1",
         {"schema": schema, "oid": oid},
     )
     return [_Publication(*row) for row in rows or []]
 
 
-def _table(cursor: Cursor, oid: int | None) -> _Table | None:
+def _read_timestamp_table(cursor: Cursor, oid: int | None) -> _PublishedTable | None:
     cursor.execute(
         "SELECT n.nspname, format('%%I.%%I', n.nspname, c.relname), a.attname,"
         " coalesce(col_description(c.oid, a.attnum), ''),"
@@ -94,73 +98,99 @@ def _table(cursor: Cursor, oid: int | None) -> _Table | None:
         (oid, LIVE, LEGACY),
     )
     for schema, name, column, comment, has_identity in cursor.fetchall():
-        return _Table(name, column, comment, has_identity, _publications(cursor, schema, oid))
+        return _PublishedTable(name, column, comment, has_identity, _read_publications(cursor, schema, oid))
     return None
 
 
-def allow_updates(cursor: Cursor, oid: int | None) -> None:
-    """Give the table of a live bound a replica identity if it is published without one, and so refuses updates."""
-    table = _table(cursor, oid)
-    if table and table.column == LIVE and table.refuses_updates and not table.unlist_columns:
-        cursor.execute(table.identify)
+def ensure_replica_identity(cursor: Cursor, oid: int | None) -> None:
+    """Give the timestamp table a replica identity if its bound is live and a publication blocks updates without one."""
+    table = _read_timestamp_table(cursor, oid)
+    if table and table.column == LIVE and table.refuses_updates and not table.drop_column_lists_sql:
+        cursor.execute(table.replica_identity_sql)
 
 
-def before_update(cursor: Cursor, oid: int | None) -> list[str]:
-    """The statement that ``allow_updates`` would run once the bound is live, if any. Writes nothing."""
-    table = _table(cursor, oid)
-    return [table.identify] if table and table.refuses_updates and not table.unlist_columns else []
+def plan_replica_identity(cursor: Cursor, oid: int | None) -> list[str]:
+    """Return the statement that would give the timestamp table a needed replica identity, if any. Writes nothing.
+
+    ``ensure_replica_identity`` runs it once the bound is live.
+    """
+    table = _read_timestamp_table(cursor, oid)
+    return [table.replica_identity_sql] if table and table.refuses_updates and not table.drop_column_lists_sql else []
 
 
-def findings(cursor: Cursor, oid: int | None, is_empty: bool = False) -> list[Finding]:
-    """What a plan must say of the publications; ``oid`` is the timestamp table's. Writes nothing."""
-    table, record = _table(cursor, oid), postgres_record.oid(cursor)
-    of_record = [one for one in _publications(cursor, postgres_record.SCHEMA, record) if one.inserts or one.updates]
-    of_table = [one for one in table.publications if one.updates or (one.inserts and is_empty)] if table else []
-    if not of_record and not of_table:
+def check_publications(cursor: Cursor, oid: int | None, is_empty: bool = False) -> list[Finding]:
+    """Return the plan's findings about publications of the record or of the timestamp table ``oid``. Writes nothing."""
+    table, record = _read_timestamp_table(cursor, oid), postgres_record.oid(cursor)
+    record_publications = [
+        publication
+        for publication in _read_publications(cursor, postgres_record.SCHEMA, record)
+        if publication.inserts or publication.updates
+    ]
+    table_publications = (
+        [publication for publication in table.publications if publication.updates or (publication.inserts and is_empty)]
+        if table
+        else []
+    )
+    if not record_publications and not table_publications:
         return []
-    slots = _slots(cursor)
-    prepared = table.comment[len(_PREPARED) :].split(", ") if table and table.comment.startswith(_PREPARED) else []
+    slots = _read_subscriber_slots(cursor)
+    prepared = (
+        table.comment[len(_PREPARED_COMMENT_PREFIX) :].split(", ")
+        if table and table.comment.startswith(_PREPARED_COMMENT_PREFIX)
+        else []
+    )
     unprepared = [slot for slot in slots if slot not in prepared]
-    on_subscribers = list(postgres_record.MAKE) if of_record else []
-    on_publisher = postgres_record.making(cursor) if of_record and not record else []
-    if table and of_table:
-        on_subscribers += _both_columns(table.name)
-        on_publisher += [*table.unlist_columns, table.identify] if table.refuses_updates else []
+    on_subscribers = list(postgres_record.MAKE) if record_publications else []
+    on_publisher = postgres_record.making(cursor) if record_publications and not record else []
+    if table and table_publications:
+        on_subscribers += _build_subscriber_statements(table.name)
+        on_publisher += [*table.drop_column_lists_sql, table.replica_identity_sql] if table.refuses_updates else []
     if table and slots:
-        on_publisher.append(f"COMMENT ON COLUMN {table.name}.{table.column} IS '{_PREPARED}{', '.join(slots)}'")
+        on_publisher.append(
+            f"COMMENT ON COLUMN {table.name}.{table.column} IS '{_PREPARED_COMMENT_PREFIX}{', '.join(slots)}'"
+        )
     do = f"On each subscriber run: {'; '.join(on_subscribers)}."
     do += f" Then on the publisher run: {'; '.join(on_publisher)}." if on_publisher else ""
-    if of_record and not record and slots:
-        found = f"The publication {_names(of_record)} would send the new table {_RECORD}"
-        found += f" to {_subscribers(list(slots))}, which stops without it."
-        return [Finding(PUBLISHED, found, do, concerns=ANY_RUN)]
-    said = []
-    idle = [slot for slot in unprepared if not slots[slot]]
-    if of_record and idle:
-        found = f"{_RECORD} is published, and {_subscribers(idle)} is not connected."
-        said.append(Finding("", f"{found} It has stopped if it lacks that table.", do, NOTE, THE_STORE))
-    if table and of_table and unprepared:
+    if record_publications and not record and slots:
         found = (
-            f"The publication {_names(of_table)} sends {table.name} to {_subscribers(unprepared)}. In a rollback its"
+            f"The publication {_join_publication_names(record_publications)} would send the new table {_RECORD_TABLE}"
+        )
+        found += f" to {_describe_subscribers(list(slots))}, which stops without it."
+        return [Finding(PUBLISHED_CODE, found, do, concerns=ANY_RUN)]
+    findings = []
+    idle = [slot for slot in unprepared if not slots[slot]]
+    if record_publications and idle:
+        found = f"{_RECORD_TABLE} is published, and {_describe_subscribers(idle)} is not connected."
+        findings.append(Finding("", f"{found} It has stopped if it lacks that table.", do, NOTE, THE_STORE))
+    if table and table_publications and unprepared:
+        found = (
+            f"The publication {_join_publication_names(table_publications)} sends {table.name} to {_describe_subscribers(unprepared)}. In a rollback its"
             f" rows have the columns {LIVE} and {LEGACY}, and a subscriber stops without both."
         )
-        said.append(Finding(PUBLISHED, found, do, concerns=WAY_BACK))
-    if of_record and not record and not slots:
-        found = f"The publication {_names(of_record)} has no subscriber at this server. One of a standby is not seen."
-        said.append(Finding("", f"{found} If there is one, it needs the table {_RECORD}.", do, NOTE, ANY_RUN))
-    return said + (_of_identity(table) if table and table.refuses_updates else [])
+        findings.append(Finding(PUBLISHED_CODE, found, do, concerns=WAY_BACK))
+    if record_publications and not record and not slots:
+        found = f"The publication {_join_publication_names(record_publications)} has no subscriber at this server. One of a standby is not seen."
+        findings.append(Finding("", f"{found} If there is one, it needs the table {_RECORD_TABLE}.", do, NOTE, ANY_RUN))
+    return findings + (_report_missing_identity(table) if table and table.refuses_updates else [])
 
 
-def _of_identity(table: _Table) -> list[Finding]:
+def _report_missing_identity(table: _PublishedTable) -> list[Finding]:
     found = f"{table.name} is published without a replica identity, so that no embedded service can raise its bound."
-    if table.unlist_columns:
-        do = f"Run: {'; '.join([*table.unlist_columns, table.identify])}."
-        return [Finding(PUBLISHED, found, do, concerns=WAY_BACK)]
-    return [Finding("", found, f"A run that needs the bound fixes that itself: {table.identify}.", NOTE, ANY_RUN)]
+    if table.drop_column_lists_sql:
+        do = f"Run: {'; '.join([*table.drop_column_lists_sql, table.replica_identity_sql])}."
+        return [Finding(PUBLISHED_CODE, found, do, concerns=WAY_BACK)]
+    return [
+        Finding(
+            "", found, f"A run that needs the bound fixes that itself: {table.replica_identity_sql}.", NOTE, ANY_RUN
+        )
+    ]
 
 
-def _slots(cursor: Cursor) -> dict[str, bool]:
-    """The slots of this database's subscribers, and whether each is in use. A table's first copy has one of its own."""
+def _read_subscriber_slots(cursor: Cursor) -> dict[str, bool]:
+    """Return the replication slots of this database's subscribers, and whether each is active.
+
+    The slot of a table's initial copy is left out.
+    """
     cursor.execute(
         "SELECT slot_name::text, active FROM pg_replication_slots WHERE database = current_database()"
         " AND plugin = 'pgoutput' AND NOT temporary AND slot_name !~ '^pg_[0-9]+_sync_' ORDER BY 1"
@@ -168,8 +198,11 @@ def _slots(cursor: Cursor) -> dict[str, bool]:
     return dict(cursor.fetchall())
 
 
-def _both_columns(table: str) -> list[str]:
-    """What a subscriber needs, whether it was set up before the invalidation or after."""
+def _build_subscriber_statements(table: str) -> list[str]:
+    """Return the statements that give a subscriber's ``table`` both the live and the legacy column of the bound.
+
+    They work whether it was set up before the invalidation or after.
+    """
     return [
         f"ALTER TABLE {table} ADD COLUMN IF NOT EXISTS {LIVE} int8, ADD COLUMN IF NOT EXISTS {LEGACY} int8",
         f"ALTER TABLE {table} ALTER {LEGACY} DROP NOT NULL",
@@ -178,9 +211,9 @@ def _both_columns(table: str) -> list[str]:
     ]
 
 
-def _names(publications: list[_Publication]) -> str:
-    return ", ".join(one.name for one in publications)
+def _join_publication_names(publications: list[_Publication]) -> str:
+    return ", ".join(publication.name for publication in publications)
 
 
-def _subscribers(slots: list[str]) -> str:
+def _describe_subscribers(slots: list[str]) -> str:
     return f"the subscriber of the slot {', '.join(slots)}"

@@ -14,8 +14,8 @@ import json
 from ...proofs import Guard
 from ...refusal import Refusal
 from .. import lock
-from ..record import Document, Holder, Record
-from .withheld import rows_of
+from ..record import HandoverRecord, RecordDocument, RunLockHolder
+from .withheld import query_optional_rows
 
 SCHEMA = "atlasdb_timelock"
 _TABLE = f"{SCHEMA}.record"
@@ -81,7 +81,7 @@ def _require_rights(cursor) -> None:
         )
 
 
-def read(cursor, key: str, keep: bool = False) -> Record | None:
+def read(cursor, key: str, keep: bool = False) -> HandoverRecord | None:
     """The record of the bound ``key``; with ``keep`` nobody else changes it before this transaction ends.
 
     Raises Refusal ``kvs-denied`` where there are records, and the login may not see them.
@@ -92,7 +92,7 @@ def read(cursor, key: str, keep: bool = False) -> Record | None:
     statement = f"SELECT epoch, holder, document FROM {_TABLE} WHERE bound = %s"
     cursor.execute(statement + (" FOR UPDATE" if keep else ""), (key,))
     row = cursor.fetchone()
-    return Record(*row) if row else None
+    return HandoverRecord(*row) if row else None
 
 
 def of_nodes(cursor, nodes: list) -> list:
@@ -108,14 +108,14 @@ def of_nodes(cursor, nodes: list) -> list:
 
 
 def take_lock(
-    cursor, key: str, holder: Holder, service: str, take_over: str | None, above: int, planned: int | None,
+    cursor, key: str, holder: RunLockHolder, service: str, take_over: str | None, above: int, planned: int | None,
     claim: lock.Claim | None,
-) -> Record:  # fmt: skip
+) -> HandoverRecord:  # fmt: skip
     """See Store.take_lock."""
     if not oid(cursor):
         _require_rights(cursor)
         # Concurrent creation of the table would fail.
-        rows_of(cursor, "SELECT pg_advisory_xact_lock(hashtext(%s))", (_TABLE,))
+        query_optional_rows(cursor, "SELECT pg_advisory_xact_lock(hashtext(%s))", (_TABLE,))
         # CREATE SCHEMA IF NOT EXISTS needs the CREATE right even if the schema exists.
         cursor.execute("SELECT to_regnamespace(%s) IS NULL", (SCHEMA,))
         if cursor.fetchone()[0]:
@@ -136,7 +136,7 @@ def take_lock(
     return read(cursor, key)
 
 
-def note(cursor, key: str, guard: Guard | None, changes: Document, release: bool) -> Record:
+def note(cursor, key: str, guard: Guard | None, changes: RecordDocument, release: bool) -> HandoverRecord:
     """See Store.note."""
     record = read(cursor, key, keep=True)
     if release and lock.is_released_by(record, guard):

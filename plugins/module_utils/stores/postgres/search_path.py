@@ -12,55 +12,55 @@ from __future__ import annotations
 import re
 from typing import TYPE_CHECKING
 
-from .settings import of_server, settings_of
+from .settings import read_login_settings, read_server_setting
 
 if TYPE_CHECKING:
     from psycopg import Cursor
 
-_ELEMENT = re.compile(r'\s*(?:"((?:[^"]|"")*)"|([^\s",]+))\s*(?:,|\Z)')
+_SEARCH_PATH_ENTRY = re.compile(r'\s*(?:"((?:[^"]|"")*)"|([^\s",]+))\s*(?:,|\Z)')
 
 
-def schemas_of(cursor: Cursor, login: str, at_start: str | None) -> list[str] | None:
-    """The schemas that the search path of ``login`` leads to, in its order; None where nobody can tell.
+def resolve_search_path(cursor: Cursor, login: str, client_path: str | None) -> list[str] | None:
+    """Return the usable schemas in the search path of ``login``, in their order; None if they cannot be determined.
 
-    ``at_start`` is the search path that the service itself asks for when it connects, or None. It wins over what is set
-    for the role, for the database and in the server's configuration. An empty string means unknown.
+    ``client_path`` is the search path that the service itself asks for when it connects, or None. It wins over what is
+    set for the role, for the database and in the server's configuration. An empty string means unknown.
     """
-    if at_start == "":
+    if client_path == "":
         return None
-    of_login = settings_of(cursor, login)
-    if of_login is None and at_start is None:
+    login_settings = read_login_settings(cursor, login)
+    if login_settings is None and client_path is None:
         return None
-    settings = of_login or {}
-    path = settings.get("search_path") if at_start is None else at_start
-    path = of_server(cursor, "search_path") if path is None else path
-    role = _role(cursor, login, settings.get("role", "none"))
+    settings = login_settings or {}
+    path = settings.get("search_path") if client_path is None else client_path
+    path = read_server_setting(cursor, "search_path") if path is None else path
+    role = _find_effective_role(cursor, login, settings.get("role", "none"))
     if path is None or role is None:
         return None
     cursor.execute(
         "SELECT n.nspname FROM unnest(%s::text[]) WITH ORDINALITY wanted (name, place)"
         " JOIN pg_namespace n ON n.nspname = (CASE wanted.name WHEN '$user' THEN %s ELSE wanted.name END)::name"
         " WHERE has_schema_privilege(%s, n.oid, 'USAGE') ORDER BY wanted.place",
-        (elements(path), role, role),
+        (split_search_path(path), role, role),
     )
     return list(dict.fromkeys(schema for (schema,) in cursor.fetchall()))
 
 
-def elements(path: str) -> list[str]:
-    """The names in a search path as PostgreSQL reads them: without quotes they are folded to lower case."""
+def split_search_path(path: str) -> list[str]:
+    """Split a search path into schema names as PostgreSQL does: unquoted ones are folded to lower case."""
     return [
         quoted.replace('""', '"') if bare == "" else bare.encode().lower().decode()
-        for quoted, bare in _ELEMENT.findall(path)
+        for quoted, bare in _SEARCH_PATH_ENTRY.findall(path)
     ]
 
 
-def _role(cursor: Cursor, login: str, wanted: str) -> str | None:
-    """The effective role of ``login``, whose ``role`` setting is ``wanted``; None if there is no such login."""
+def _find_effective_role(cursor: Cursor, login: str, wanted: str) -> str | None:
+    """Return the effective role of ``login``, whose ``role`` setting is ``wanted``; None if there is no such login."""
     cursor.execute(
         "SELECT coalesce((SELECT other.rolname FROM pg_roles other WHERE other.rolname = %s AND pg_has_role(me.oid,"
         " other.oid, CASE WHEN current_setting('server_version_num')::int < 160000 THEN 'MEMBER' ELSE 'SET' END)),"
         " me.rolname) FROM pg_roles me WHERE me.rolname = %s",
         (wanted, login),
     )
-    found = cursor.fetchone()
-    return found[0] if found else None
+    row = cursor.fetchone()
+    return row[0] if row else None

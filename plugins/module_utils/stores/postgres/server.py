@@ -9,7 +9,7 @@ from __future__ import annotations
 from ...identity import Identity
 from ...refusal import Refusal
 from .connection import server_of
-from .withheld import POSITION, STARTED, is_standby, value_of
+from .withheld import START_TIME_SQL, WAL_POSITION_SQL, is_standby, query_optional_value
 
 _OF_WRITES = ("set_config(text, text, boolean)", "to_regnamespace(text)", "pg_backend_pid()")
 """The functions that a write needs, and that a plan may not call."""
@@ -24,11 +24,11 @@ def identity(cursor) -> Identity:
     if is_standby(cursor):
         raise Refusal("kvs-identity", "The database server is a standby, not the service's primary.")
     server = server_of(cursor)
-    position = value_of(cursor, POSITION)
+    position = query_optional_value(cursor, WAL_POSITION_SQL)
     if position is not None:
         server["position"] = position
     elif "started" not in server:
-        (server["started"],) = cursor.execute(STARTED).fetchone()
+        (server["started"],) = cursor.execute(START_TIME_SQL).fetchone()
     cursor.execute("SELECT datname, oid::bigint FROM pg_database WHERE datname = current_database()")
     database, oid = cursor.fetchone()
     return {"type": "postgres", **server, "database": database, "database_oid": oid}

@@ -2,45 +2,54 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The sessions of others in a PostgreSQL database: who has them, what they lock, and how they are ended."""
+"""Lists and terminates other clients' sessions in a PostgreSQL database, and finds their locks."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
 from ...addresses import joined, spelled
-from ...route import current_route
-from ..session_names import DatabaseServer, LockHolder, Session, SessionView, own_name
+from ...route import get_current_route
+from ..session_names import DatabaseServer, SessionView, StoreSession, TableLockHolder, strip_pgbouncer_suffix
 from .connection import as_itself
 from .parameters import APPLICATION_NAME
-from .withheld import rows_of
+from .withheld import query_optional_rows
 
 if TYPE_CHECKING:
     from psycopg import Cursor
 
 
-def session_view(cursor: Cursor, hosts: list[tuple[str, int]], table: int | None) -> SessionView:
-    """See Store.session_view. ``hosts`` are those of the connection, and ``table`` is the timestamp table's oid."""
+def read_session_view(cursor: Cursor, hosts: list[tuple[str, int]], table: int | None) -> SessionView:
+    """Return the server's endpoints and the locks on the timestamp table, to judge its sessions by.
+
+    See Store.session_view. ``hosts`` are those of the connection, and ``table`` is the timestamp table's oid.
+    """
     as_itself(cursor)
     ((pid,),) = cursor.execute("SELECT pg_backend_pid()").fetchall()
-    ((address, port),) = rows_of(cursor, "SELECT host(inet_server_addr()), inet_server_port()") or [(None, None)]
+    ((address, port),) = query_optional_rows(cursor, "SELECT host(inet_server_addr()), inet_server_port()") or [
+        (None, None)
+    ]
     info = cursor.connection.info
-    ours = [one for one in hosts if one[0] == info.host]
-    ours = [one for one in ours if one[1] == info.port] or ours
-    entries = [_endpoint(each, number) for host, number in ours for each in current_route().addresses_of(host)]
+    connected = [endpoint for endpoint in hosts if endpoint[0] == info.host]
+    connected = [endpoint for endpoint in connected if endpoint[1] == info.port] or connected
+    entries = [
+        _format_endpoint(ip, number) for host, number in connected for ip in get_current_route().resolve_host(host)
+    ]
     # A pooler greets its client with a process number of its own invention. A proxy passes the server's on.
-    straight = (entries if pid == info.backend_pid else []) + ([_endpoint(address, port)] if address else [])
-    server = DatabaseServer(address=address, entries=entries, straight=straight, locks=_locks(cursor, table))
+    unpooled = (entries if pid == info.backend_pid else []) + ([_format_endpoint(address, port)] if address else [])
+    server = DatabaseServer(
+        address=address, entries=entries, straight=unpooled, locks=_list_lock_holders(cursor, table)
+    )
     return {"complete": True, "own": [], "addresses": [], "ports": [], "server": server}
 
 
-def _endpoint(address: str, port: int) -> str:
+def _format_endpoint(address: str, port: int) -> str:
     return joined(spelled(address), port)
 
 
-def _locks(cursor: Cursor, table: int | None) -> list[LockHolder]:
-    """The transactions of others that hold a lock on ``table``."""
-    rows = rows_of(
+def _list_lock_holders(cursor: Cursor, table: int | None) -> list[TableLockHolder]:
+    """Return the other transactions that hold a lock on the table with the oid ``table``."""
+    rows = query_optional_rows(
         cursor,
         "SELECT DISTINCT l.virtualtransaction, l.pid, coalesce(a.usename, ''), coalesce(a.application_name, ''),"
         " coalesce(host(a.client_addr), '') FROM pg_locks l LEFT JOIN pg_stat_activity a ON a.pid = l.pid"
@@ -55,8 +64,8 @@ def _locks(cursor: Cursor, table: int | None) -> list[LockHolder]:
     ]
 
 
-def sessions(cursor: Cursor) -> list[Session]:
-    """The sessions of others in this database; see Store.sessions.
+def list_other_sessions(cursor: Cursor) -> list[StoreSession]:
+    """Return the sessions of other clients in this database. See Store.sessions.
 
     An unprivileged login sees only the user and application name of another role's session. The backend type is hidden,
     so only the missing user distinguishes a vacuum from a client.
@@ -70,21 +79,21 @@ def sessions(cursor: Cursor) -> list[Session]:
         " FROM pg_stat_activity WHERE datname = current_database() AND usesysid IS NOT NULL AND pid <> pg_backend_pid()"
         " AND coalesce(backend_type, 'client backend') <> 'parallel worker' ORDER BY 3, 4, 1, 2"
     )
-    found: list[Session] = [
+    sessions: list[StoreSession] = [
         {
             "user": user, "application": application, "address": address, "port": port, "since": since,
             "seconds": seconds, "pid": pid,
         }
         for user, application, address, port, since, seconds, own, pid in cursor.fetchall()
-        if not (own and own_name(application) == APPLICATION_NAME)
+        if not (own and strip_pgbouncer_suffix(application) == APPLICATION_NAME)
     ]  # fmt: skip
     # A subscriber is sent the log, and takes no timestamps.
-    senders = [pid for (pid,) in rows_of(cursor, "SELECT pid FROM pg_stat_replication") or []]
-    return [one for one in found if one["pid"] not in senders]
+    senders = [pid for (pid,) in query_optional_rows(cursor, "SELECT pid FROM pg_stat_replication") or []]
+    return [session for session in sessions if session["pid"] not in senders]
 
 
-def end_sessions(cursor: Cursor, login: str) -> list[Session]:
-    """Terminate the role's sessions in this database, and return them."""
+def terminate_sessions(cursor: Cursor, login: str) -> list[StoreSession]:
+    """Terminate the sessions of ``login`` in this database, and return them."""
     cursor.execute(
         "SELECT usename, coalesce(application_name, ''), coalesce(host(client_addr), ''), client_port,"
         " pg_terminate_backend(pid) FROM pg_stat_activity"
@@ -93,5 +102,5 @@ def end_sessions(cursor: Cursor, login: str) -> list[Session]:
     )
     return [
         {"user": user, "application": application, "address": address, "port": port}
-        for user, application, address, port, _told in cursor.fetchall()
+        for user, application, address, port, _signalled in cursor.fetchall()
     ]

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The settings with which a service's sessions begin, whichever login we connect with, and what they mean for a run."""
+"""Reads and checks the PostgreSQL settings with which a service's sessions begin, whichever login we connect with."""
 
 from __future__ import annotations
 
@@ -10,19 +10,19 @@ from typing import TYPE_CHECKING
 
 from ...findings import NOTE, Finding
 from ..interface import ANY_RUN, IDLE_SESSIONS, REJECTED
-from .withheld import rows_of
+from .withheld import query_optional_rows
 
 if TYPE_CHECKING:
     from psycopg import Cursor
 
-_READ_ONLY = "default_transaction_read_only"
-_IDLE = "idle_session_timeout"
-JUDGED = (_READ_ONLY, _IDLE)
+_READ_ONLY_SETTING = "default_transaction_read_only"
+_IDLE_TIMEOUT_SETTING = "idle_session_timeout"
+CHECKED_SETTINGS = (_READ_ONLY_SETTING, _IDLE_TIMEOUT_SETTING)
 
 
-def settings_of(cursor: Cursor, login: str) -> dict[str, str] | None:
-    """What is set for ``login`` and for this database; None if the server withholds that."""
-    rows = rows_of(
+def read_login_settings(cursor: Cursor, login: str) -> dict[str, str] | None:
+    """Return the settings that ALTER ROLE and ALTER DATABASE give ``login`` here; None if the server withholds them."""
+    rows = query_optional_rows(
         cursor,
         "SELECT split_part(setting, '=', 1), substr(setting, strpos(setting, '=') + 1)"
         " FROM pg_db_role_setting s CROSS JOIN unnest(s.setconfig) setting"
@@ -35,37 +35,45 @@ def settings_of(cursor: Cursor, login: str) -> dict[str, str] | None:
     return None if rows is None else dict(rows)
 
 
-def of_server(cursor: Cursor, name: str) -> str | None:
-    """A setting in the server's configuration, or None if our login's own setting or the server hides it."""
-    own = "source IN ('user', 'database user')"
-    rows = rows_of(cursor, f"SELECT reset_val FROM pg_settings WHERE name = %s AND NOT {own}", (name,))
+def read_server_setting(cursor: Cursor, name: str) -> str | None:
+    """Return a setting's server-wide value, or None if our login's own setting or the server hides it."""
+    is_set_for_login = "source IN ('user', 'database user')"
+    rows = query_optional_rows(
+        cursor, f"SELECT reset_val FROM pg_settings WHERE name = %s AND NOT {is_set_for_login}", (name,)
+    )
     return rows[0][0] if rows else None
 
 
-def findings(cursor: Cursor, login: str, own: dict[str, str]) -> list[Finding]:
-    """What a plan must say of the settings of the service's ``login``; the service's ``own`` win. Writes nothing."""
-    settings = settings_of(cursor, login)
+def check_session_settings(cursor: Cursor, login: str, client_settings: dict[str, str]) -> list[Finding]:
+    """Return the plan's findings if the sessions of ``login`` are read-only or are ended when idle. Writes nothing.
+
+    The ``client_settings``, which the service itself asks for, win.
+    """
+    settings = read_login_settings(cursor, login)
     if settings is None:
         return []
-    read_only, idle = (own.get(name) or settings.get(name) or of_server(cursor, name) or "0" for name in JUDGED)
-    said = []
+    read_only, idle = (
+        client_settings.get(name) or settings.get(name) or read_server_setting(cursor, name) or "0"
+        for name in CHECKED_SETTINGS
+    )
+    findings = []
     # These are all the ways in which PostgreSQL lets one spell true.
     if read_only.lower().startswith(("on", "t", "y", "1")):
         found = (
-            f"The sessions of the login {login} have {_READ_ONLY} on, as in a managed database whose disk is full."
+            f"The sessions of the login {login} have {_READ_ONLY_SETTING} on, as in a managed database whose disk is full."
             " A node that is stopped would not start again."
         )
         do = "Free space if that is the cause, and have the setting turned off."
-        said.append(Finding(REJECTED, found, do, concerns=ANY_RUN))
+        findings.append(Finding(REJECTED, found, do, concerns=ANY_RUN))
     if any(digit in idle for digit in "123456789"):
         found = (
             f"The database ends idle sessions of the login {login} after {idle}{'ms' if idle.isdecimal() else ''}"
-            f" ({_IDLE}), and so does not show an idle client."
+            f" ({_IDLE_TIMEOUT_SETTING}), and so does not show an idle client."
         )
         role, database = ('"' + name.replace('"', '""') + '"' for name in (login, cursor.connection.info.dbname))
         do = (
-            f"For the time of the run, set: ALTER ROLE {role} IN DATABASE {database} SET {_IDLE} = 0. That counts for"
+            f"For the time of the run, set: ALTER ROLE {role} IN DATABASE {database} SET {_IDLE_TIMEOUT_SETTING} = 0. That counts for"
             " new sessions, so wait until each node has opened one."
         )
-        said.append(Finding("", found, do, NOTE, IDLE_SESSIONS))
-    return said
+        findings.append(Finding("", found, do, NOTE, IDLE_SESSIONS))
+    return findings

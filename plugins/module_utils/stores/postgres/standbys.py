@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The standbys of a PostgreSQL server: which of them a commit waits for, and how far each has the log.
+"""Reads the standbys of a PostgreSQL server: which of them a commit waits for, and how much WAL each has.
 
 Every login sees the names of those that are connected, and how far a replication slot is. State and position of a
 standby without a slot are shown only to members of pg_read_all_stats.
@@ -14,24 +14,25 @@ import re
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from ...findings import NOT_CHECKED, UNCHECKED, Finding
+from ...findings import NOT_CHECKED_PREFIX, UNCHECKED, Finding
 from ..interface import ANY_RUN, Standby
-from .withheld import POSITION, rows_of, value_of
+from .withheld import WAL_POSITION_SQL, query_optional_rows, query_optional_value
 
 if TYPE_CHECKING:
     from psycopg import Cursor
 
-AWAY = "kvs-standby-away"
+STANDBY_UNAVAILABLE_CODE = "kvs-standby-away"
 
-_SEVERAL = re.compile(r"\s*(?:any\s+|first\s+)?(\d+)\s*\((.*)\)\s*\Z", re.IGNORECASE | re.DOTALL)
-_NAME = re.compile(r'"((?:[^"]|"")*)"|([^\s,"]+)')
+_COUNTED_STANDBY_LIST = re.compile(r"\s*(?:any\s+|first\s+)?(\d+)\s*\((.*)\)\s*\Z", re.IGNORECASE | re.DOTALL)
+_STANDBY_NAME = re.compile(r'"((?:[^"]|"")*)"|([^\s,"]+)')
 
 
 @dataclass(frozen=True)
-class Follower:
-    """Somebody who takes the server's log. ``flushed`` is the position that it has on disk, if that is shown.
+class WalReceiver:
+    """A standby, subscriber or backup that receives the server's WAL.
 
-    ``replays`` is false of what cannot take over, such as a subscriber or an archive of the log.
+    ``flushed`` is the position that it has on disk, if that is shown. ``replays`` is false of what cannot take over,
+    such as a subscriber or an archive of the log.
     """
 
     name: str
@@ -39,87 +40,98 @@ class Follower:
     replays: bool
     flushed: int | None
 
-    def has(self, position: int | None) -> bool | None:
-        """Whether it has the log up to ``position``; None if one of the two is not shown."""
+    def has_flushed(self, position: int | None) -> bool | None:
+        """Return whether this receiver has the WAL up to ``position`` on disk; None if either position is unknown."""
         return None if self.flushed is None or position is None else self.flushed >= position
 
 
 @dataclass(frozen=True)
-class Standbys:
-    """What the server showed at the ``position`` of its log. ``setting`` is synchronous_standby_names.
+class ReplicationStatus:
+    """A server's WAL ``position``, its receivers, and its ``setting`` of synchronous_standby_names, at one moment.
 
-    The server may withhold the position, or the followers: then they are not ``listed``.
+    The server may withhold the position, or the receivers: then they are not ``listed``.
     """
 
     setting: str
     position: int | None
-    followers: tuple[Follower, ...]
+    receivers: tuple[WalReceiver, ...]
     login: str
     listed: bool = True
 
-    def _required(self) -> tuple[int, list[str]]:
-        """How many standbys must confirm a commit, and the names of those that may."""
-        several = _SEVERAL.match(self.setting)
-        listed = _NAME.findall(several[2] if several else self.setting)
+    def _parse_synchronous_setting(self) -> tuple[int, list[str]]:
+        """Return how many standbys must confirm a commit, and the names of those that may."""
+        several = _COUNTED_STANDBY_LIST.match(self.setting)
+        listed = _STANDBY_NAME.findall(several[2] if several else self.setting)
         names = [bare or quoted.replace('""', '"') for quoted, bare in listed]
         return (int(several[1]) if several else min(1, len(names))), names
 
-    def _synchronous(self) -> list[Follower]:
-        """The followers that can confirm a commit now."""
-        names = {name.lower() for name in self._required()[1]}
-        return [one for one in self.followers if one.streams and names & {"*", one.name.lower()}]
+    def _list_synchronous(self) -> list[WalReceiver]:
+        """Return the streaming synchronous standbys, which can confirm a commit now."""
+        names = {name.lower() for name in self._parse_synchronous_setting()[1]}
+        return [receiver for receiver in self.receivers if receiver.streams and names & {"*", receiver.name.lower()}]
 
     @property
-    def any_synchronous(self) -> bool:
-        return self._required()[0] > 0
+    def has_synchronous_commits(self) -> bool:
+        return self._parse_synchronous_setting()[0] > 0
 
-    def away(self) -> str | None:
-        """A sentence that names the missing standbys, if too few are there for a commit to end."""
-        (count, names), there = self._required(), [one.name for one in self._synchronous()]
-        if len(there) >= count or not self.listed:
+    def describe_missing_standbys(self) -> str | None:
+        """Return a message if too few synchronous standbys are connected for a commit to finish; else None."""
+        (count, names), present = (
+            self._parse_synchronous_setting(),
+            [receiver.name for receiver in self._list_synchronous()],
+        )
+        if len(present) >= count or not self.listed:
             return None
-        missing = [name for name in names if name != "*" and name.lower() not in map(str.lower, there)]
+        missing = [name for name in names if name != "*" and name.lower() not in map(str.lower, present)]
         return (
             f"Every commit waits for {count} of synchronous_standby_names ({self.setting}), and"
-            f" {'only ' + ', '.join(there) if there else 'none'} can confirm it."
+            f" {'only ' + ', '.join(present) if present else 'none'} can confirm it."
             + (f" Away: {', '.join(missing)}." if missing else "")
         )
 
-    def unconfirmed(self) -> str:
-        """A sentence that names the standbys for which a commit may have waited in vain."""
-        behind = [one.name for one in self._synchronous() if not one.has(self.position)]
-        names = ", ".join(behind or self._required()[1])
-        return self.away() or f"The synchronous standby has not confirmed a commit: {names}."
+    def describe_unconfirmed_commit(self) -> str:
+        """Return a message that names the synchronous standbys that may have failed to confirm a commit."""
+        behind = [receiver.name for receiver in self._list_synchronous() if not receiver.has_flushed(self.position)]
+        names = ", ".join(behind or self._parse_synchronous_setting()[1])
+        return self.describe_missing_standbys() or f"The synchronous standby has not confirmed a commit: {names}."
 
-    def having(self, position: int | None) -> list[Standby]:
-        """Who has the log up to ``position``, given that a commit just before it was confirmed."""
-        synchronous = self._synchronous()
-        all_confirmed = len(synchronous) == self._required()[0]
-        found = []
-        for one in (one for one in self.followers if one.replays):
-            is_synchronous = one in synchronous
-            has = one.has(position)
-            found.append(Standby(one.name, is_synchronous, True if is_synchronous and all_confirmed else has))
-        return found
+    def list_standby_states(self, position: int | None) -> list[Standby]:
+        """Return each standby and whether it has the WAL up to ``position``, just before which a commit was confirmed."""
+        synchronous = self._list_synchronous()
+        all_confirmed = len(synchronous) == self._parse_synchronous_setting()[0]
+        states = []
+        for receiver in (receiver for receiver in self.receivers if receiver.replays):
+            is_synchronous = receiver in synchronous
+            has_flushed = receiver.has_flushed(position)
+            states.append(
+                Standby(receiver.name, is_synchronous, True if is_synchronous and all_confirmed else has_flushed)
+            )
+        return states
 
-    def are_behind(self, position: int | None) -> bool:
-        """Whether a standby that is connected is seen not to have the log up to ``position``."""
-        return any(one.has(position) is False for one in self.followers if one.streams and one.replays)
+    def has_lagging_standby(self, position: int | None) -> bool:
+        """Return whether a connected standby is known to lack the WAL up to ``position``."""
+        return any(
+            receiver.has_flushed(position) is False
+            for receiver in self.receivers
+            if receiver.streams and receiver.replays
+        )
 
-    def findings(self) -> list[Finding]:
-        """What a plan must say of the standbys."""
-        away = self.away()
-        if away:
-            return [Finding(AWAY, away, concerns=ANY_RUN)]
-        hidden = ", ".join(one.name for one in self.having(self.position) if one.has_it is None)
-        found = f"{NOT_CHECKED}whether a change of the bound reaches the standby {hidden}."
+    def check_standbys(self) -> list[Finding]:
+        """Return the plan's findings about missing synchronous standbys, or standbys whose position is hidden."""
+        missing = self.describe_missing_standbys()
+        if missing:
+            return [Finding(STANDBY_UNAVAILABLE_CODE, missing, concerns=ANY_RUN)]
+        hidden = ", ".join(
+            receiver.name for receiver in self.list_standby_states(self.position) if receiver.has_it is None
+        )
+        found = f"{NOT_CHECKED_PREFIX}whether a change of the bound reaches the standby {hidden}."
         do = f"The run can wait for it after: GRANT pg_read_all_stats TO {self.login}."
         return [Finding("", found, do, UNCHECKED, ANY_RUN)] if hidden and self.position is not None else []
 
 
-def read_standbys(cursor: Cursor) -> Standbys:
-    """Those that are connected, and the slots of standbys that are not. Writes nothing."""
-    rows = rows_of(
+def read_standbys(cursor: Cursor) -> ReplicationStatus:
+    """Read the server's WAL position, its connected receivers, and the slots of disconnected ones. Writes nothing."""
+    rows = query_optional_rows(
         cursor,
         "SELECT coalesce(nullif(r.application_name, ''), 'slot ' || s.slot_name, 'no name'),"
         " r.pid IS NOT NULL AND coalesce(r.state, 'streaming') IN ('streaming', 'stopping'),"
@@ -129,7 +141,9 @@ def read_standbys(cursor: Cursor) -> Standbys:
         " FROM pg_stat_replication r FULL JOIN pg_replication_slots s ON s.active_pid = r.pid"
         " WHERE r.pid IS NOT NULL OR s.restart_lsn IS NOT NULL ORDER BY 1, r.pid",
     )
-    followers = tuple(Follower(*row) for row in rows or [])
+    receivers = tuple(WalReceiver(*row) for row in rows or [])
     cursor.execute("SELECT current_setting('synchronous_standby_names'), quote_ident(session_user)")
     ((setting, login),) = cursor.fetchall()
-    return Standbys(setting, value_of(cursor, POSITION), followers, login, listed=rows is not None)
+    return ReplicationStatus(
+        setting, query_optional_value(cursor, WAL_POSITION_SQL), receivers, login, listed=rows is not None
+    )

@@ -35,10 +35,11 @@ from ..interface import (
     Trial,
     unseen,
 )
-from ..record import Document, Holder, Record
-from ..session_names import Session, SessionView, describe_sessions
+from ..record import HandoverRecord, RecordDocument, RunLockHolder
+from ..session_names import SessionView, StoreSession, describe_sessions
 from . import (
     login as postgres_login,
+    preflight as postgres_preflight,
     publications as postgres_publications,
     punch as postgres_punch,
     record as postgres_record,
@@ -47,11 +48,10 @@ from . import (
     sessions as postgres_sessions,
     settings as postgres_settings,
     table as postgres_table,
-    trial as postgres_trial,
     withheld as postgres_withheld,
 )
 from .connection import ConnectionLost, PostgresConnection
-from .parameters import hosts_of
+from .parameters import parse_kvs_hosts
 from .table import LEGACY, LIVE, Place
 
 SESSIONS_END_SECONDS = 15
@@ -71,7 +71,7 @@ class PostgresStore(Store):
         self._service_settings = {name: str(value) for name, value in (kvs.get("service_settings") or {}).items()}
         self._found: Place | None = None
         self._connection = PostgresConnection(kvs, self._table, postgres_record.SCHEMA)
-        self._hosts = hosts_of(kvs)
+        self._hosts = parse_kvs_hosts(kvs)
 
     def close(self) -> None:
         self._connection.close()
@@ -103,7 +103,7 @@ class PostgresStore(Store):
     def corroboration(self) -> list:
         def look(cursor) -> list:
             place = self._place(cursor)
-            number = postgres_punch.highest(cursor, place, self._table) if place.schema else None
+            number = postgres_punch.read_highest_timestamp(cursor, place, self._table) if place.schema else None
             return [] if number is None else [{"source": PUNCH_TABLE, "number": number}]
 
         return self._connection.read(look)
@@ -113,7 +113,7 @@ class PostgresStore(Store):
             place = self._place(cursor)
             if place.schema is None:
                 raise Refusal(place.problem.code, place.problem.reason)
-            return postgres_punch.rows(cursor, place, self._table, times, count)
+            return postgres_punch.read_rows_at(cursor, place, self._table, times, count)
 
         return self._connection.read(look)
 
@@ -141,30 +141,30 @@ class PostgresStore(Store):
         return self._connection.read(look)
 
     def replication(self) -> list[Finding]:
-        of_standbys, read = self._connection.standbys().findings(), self._connection.read
-        return of_standbys + read(self._of_publications) + read(postgres_withheld.findings)
+        of_standbys, read = self._connection.standbys().check_standbys(), self._connection.read
+        return of_standbys + read(self._of_publications) + read(postgres_withheld.report_withheld_checks)
 
     def _of_publications(self, cursor) -> list[Finding]:
         place = self._place(cursor)
         is_empty = postgres_table.state(cursor, place, self._table).empty_table
-        return postgres_publications.findings(cursor, place.oid, is_empty)
+        return postgres_publications.check_publications(cursor, place.oid, is_empty)
 
     def hindrances(self) -> list[Finding]:
         def look(cursor) -> list[Finding]:
             place = self._place(cursor)
             return [
-                *postgres_trial.findings(cursor, place.oid),
-                *postgres_settings.findings(cursor, self._login, self._service_settings),
-                *postgres_replayed_locks.findings(cursor, place, self._table),
+                *postgres_preflight.check_triggers(cursor, place.oid),
+                *postgres_settings.check_session_settings(cursor, self._login, self._service_settings),
+                *postgres_replayed_locks.check_standby_lock_replay(cursor, place, self._table),
             ]
 
         return self._connection.read(look)
 
     def try_changes(self, trial: Trial) -> Obstacle | None:
-        def look(cursor) -> list[postgres_trial.Statement]:
-            return postgres_trial.statements_of(cursor, self._place(cursor), self._table, trial)
+        def look(cursor) -> list[postgres_preflight.PreflightStatement]:
+            return postgres_preflight.build_statements(cursor, self._place(cursor), self._table, trial)
 
-        return postgres_trial.first_obstacle(self._connection, self._connection.read(look), trial.bound)
+        return postgres_preflight.find_first_failure(self._connection, self._connection.read(look), trial.bound)
 
     def await_standbys(self) -> tuple[Standby, ...]:
         return self._standbys_that_have_it(confirmed=False)
@@ -172,28 +172,28 @@ class PostgresStore(Store):
     def _standbys_that_have_it(self, confirmed: bool) -> tuple[Standby, ...]:
         """Unless the last commit was ``confirmed``, another is made: a standby that has it has all earlier ones."""
         try:
-            if not confirmed and self._connection.standbys().any_synchronous:
+            if not confirmed and self._connection.standbys().has_synchronous_commits:
                 self._repeatable(lambda cursor: postgres_table.touch(cursor, self._place(cursor), self._table))
             standbys = self._connection.standbys()
             position, deadline = standbys.position, time.monotonic() + ASYNCHRONOUS_SECONDS
-            while standbys.are_behind(position) and time.monotonic() < deadline:
+            while standbys.has_lagging_standby(position) and time.monotonic() < deadline:
                 time.sleep(0.02)
                 standbys = self._connection.standbys()
         except Refusal as refusal:
             found = f"{refusal.found} A failover may lose the last change of the bound."
             raise FateUnknown(refusal.code, found, refusal.do) from None
-        return tuple(standbys.having(position))
+        return tuple(standbys.list_standby_states(position))
 
     def filled_table(self) -> str | None:
         return self._connection.read(lambda cursor: postgres_table.filled_table(cursor, self._login, self._search_path))
 
-    def sessions(self) -> list[Session]:
-        return self._connection.read(postgres_sessions.sessions)
+    def sessions(self) -> list[StoreSession]:
+        return self._connection.read(postgres_sessions.list_other_sessions)
 
     def session_view(self) -> SessionView:
         def look(cursor) -> SessionView:
             table = self._place(cursor).oid
-            return postgres_sessions.session_view(cursor, self._hosts, table)
+            return postgres_sessions.read_session_view(cursor, self._hosts, table)
 
         return self._connection.read(look)
 
@@ -222,7 +222,7 @@ class PostgresStore(Store):
             wanted = next_bound(state, at_least, postgres_record.read(cursor, self._record_key(place)))
             if state.state == INVALIDATED:
                 postgres_table.rename(cursor, place, self._table, LEGACY, LIVE)
-            postgres_publications.allow_updates(cursor, place.oid)
+            postgres_publications.ensure_replica_identity(cursor, place.oid)
             postgres_table.write(cursor, place, self._table, wanted, state.empty_table)
             if guarded and not state.guarded:
                 postgres_table.guard(cursor, place, self._table)
@@ -274,27 +274,29 @@ class PostgresStore(Store):
         """The record's key. There is one per bound, so two services that share a bound share its lock."""
         return f"{place.schema or ''}.{self._table}"
 
-    def record(self) -> Record | None:
+    def record(self) -> HandoverRecord | None:
         return self._connection.read(lambda cursor: postgres_record.read(cursor, self._found_key(cursor)))
 
     def take_lock(
-        self, holder: Holder, service: str, take_over: str | None, above: int = 0, planned: int | None = None,
+        self, holder: RunLockHolder, service: str, take_over: str | None, above: int = 0, planned: int | None = None,
         claim: lock.Claim | None = None,
-    ) -> Record:  # fmt: skip
-        def work(cursor) -> Record:
+    ) -> HandoverRecord:  # fmt: skip
+        def work(cursor) -> HandoverRecord:
             place = self._place(cursor)
-            for finding in [] if postgres_record.oid(cursor) else postgres_publications.findings(cursor, place.oid):
-                if finding.refuses and finding.concerns == ANY_RUN:
+            for finding in (
+                [] if postgres_record.oid(cursor) else postgres_publications.check_publications(cursor, place.oid)
+            ):
+                if finding.is_refusal and finding.concerns == ANY_RUN:
                     raise Refusal(finding.code, finding.found, finding.do)
             key = self._record_key(place)
             record = postgres_record.take_lock(cursor, key, holder, service, take_over, above, planned, claim)
             # A node that is put back begins with a new block of timestamps.
-            postgres_publications.allow_updates(cursor, place.oid)
+            postgres_publications.ensure_replica_identity(cursor, place.oid)
             return record
 
         return self._repeatable(work)
 
-    def note(self, guard: Guard | None, changes: Document, release: bool) -> Record:
+    def note(self, guard: Guard | None, changes: RecordDocument, release: bool) -> HandoverRecord:
         return self._repeatable(
             lambda cursor: postgres_record.note(cursor, self._found_key(cursor), guard, changes, release)
         )
@@ -338,7 +340,7 @@ class PostgresStore(Store):
 
         def work(cursor) -> list:
             self._require_guard(cursor, self._place(cursor), guard)
-            return postgres_sessions.end_sessions(cursor, login)
+            return postgres_sessions.terminate_sessions(cursor, login)
 
         ended: list = []
         deadline = time.monotonic() + SESSIONS_END_SECONDS

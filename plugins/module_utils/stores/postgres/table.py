@@ -17,7 +17,7 @@ from decimal import Decimal
 
 from ...bound import ABSENT, ACTIVE, AMBIGUOUS, INVALIDATED, MAX_LONG, StoreState, out_of_range, with_number
 from ...refusal import Refusal
-from .search_path import schemas_of
+from .search_path import resolve_search_path
 
 try:
     from psycopg import sql
@@ -51,7 +51,7 @@ def table_name(prefix: str) -> str:
 
 
 def find(cursor, name: str, login: str, at_start: str | None = None) -> Place:
-    """The place of the table that the sessions of ``login`` use; ``at_start`` as in ``schemas_of``.
+    """The place of the table that the sessions of ``login`` use; ``at_start`` as in ``resolve_search_path``.
 
     Raises Refusal ``kvs-identity`` if there are several tables and the login's search path is unknown.
     """
@@ -61,7 +61,7 @@ def find(cursor, name: str, login: str, at_start: str | None = None) -> Place:
         (name,),
     )
     found = cursor.fetchall()
-    schemas = schemas_of(cursor, login, at_start)
+    schemas = resolve_search_path(cursor, login, at_start)
     if schemas is None and len(found) > 1:
         told = "; ".join(filter(None, (words(cursor, schema, name) for schema, _oid, _kind in found)))
         raise Refusal(
@@ -234,7 +234,7 @@ def filled_table(cursor, login: str, at_start: str | None) -> str | None:
     If that schema is unknown, all but the system schemas are searched. A table that our login may not read counts as
     non-empty.
     """
-    schemas = schemas_of(cursor, login, at_start)
+    schemas = resolve_search_path(cursor, login, at_start)
     cursor.execute(
         "SELECT n.nspname, c.relname, has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT')"
         " FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.relkind IN ('r', 'p')"

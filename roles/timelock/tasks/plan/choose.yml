@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # For resume.yml and abort.yml: reads the services as status.yml does, and lets each one's record choose its procedure.
-# The plan follows, since a node is probed for one procedure. See module_utils/planning/ways_out.py.
+# The plan follows, since a node is probed for one procedure. See module_utils/planning/resume_abort.py.
 - name: Look at the node
   ansible.builtin.import_tasks: look.yml
   vars: {timelock_starts_nodes: false}

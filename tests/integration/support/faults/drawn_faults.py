@@ -208,7 +208,7 @@ SIMULATED = (
 
 
 def moments_of(procedure: str) -> list[str]:
-    taken = steps.steps_of(procedure)
+    taken = steps.list_procedure_steps(procedure)
     return [*(f"begin-{step}" for step in taken), f"end-{taken[-1]}"]
 
 

@@ -57,16 +57,16 @@ KEPT = re.compile(r"\.timelock-(lock|epoch|switched|kept-\w+)$")
 """What the collection leaves beside a configuration of a node that is neither held nor about to be."""
 
 
-STEPS = steps.steps_of("migrate")
+STEPS = steps.list_procedure_steps("migrate")
 """The steps of the handover. A unit holds these to the role."""
 
-AUTOMATED_STEPS = steps.steps_of("automated")
+AUTOMATED_STEPS = steps.list_procedure_steps("automated")
 """Those in which the client migrates itself."""
 
-REVERSE_STEPS = steps.steps_of("reverse")
+REVERSE_STEPS = steps.list_procedure_steps("reverse")
 """Those of the way back."""
 
-RENAME_STEPS = steps.steps_of("rename")
+RENAME_STEPS = steps.list_procedure_steps("rename")
 """Those of a rename."""
 
 

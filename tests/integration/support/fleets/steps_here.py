@@ -17,7 +17,12 @@ from types import SimpleNamespace
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils import operations
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.course import MIGRATE, NEW_LIST, RENAME, REVERSE
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.action_plan import (
+    MIGRATE,
+    NEW_SERVER_LIST,
+    RENAME,
+    ROLL_BACK,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import coordinator
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.handover_step import handover_step
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard, stamp_now
@@ -26,7 +31,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.row import LIVE, decode, encode
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import PUNCH_TABLE
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening import open_store
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import key_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import encode_punch_key
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import cluster
 
 from cassandra_store.test_cassandra_in_memory import Memory
@@ -120,7 +125,7 @@ class InMemory(World):
         self.sessions.append({"user": "stranger", "application": "", "address": "192.0.2.9", "port": 40000})
 
     def punch(self, timestamp: int) -> None:
-        self.punches.append((key_of(int(time.time() * 1000)), timestamp))
+        self.punches.append((encode_punch_key(int(time.time() * 1000)), timestamp))
 
 
 class _TimeLock:
@@ -170,7 +175,7 @@ class Run(Caller):
         self.after: Callable[[str], object] = lambda _module: None
         self.nodes_work = True
         store, new = world.store(), "renamed" if way == "rename" else namespace
-        direction = {"reverse": REVERSE, "rename": RENAME, "new_list": NEW_LIST}.get(way, MIGRATE)
+        direction = {"reverse": ROLL_BACK, "rename": RENAME, "new_list": NEW_SERVER_LIST}.get(way, MIGRATE)
         self.plan = {
             **{key: store[key] for key in ("bound", "backup", "identity", "corroboration", "record")},
             "todo": direction, "store": store["state"], "namespace": new, "nodes": NODES, "nodes_to_stop": NODES,

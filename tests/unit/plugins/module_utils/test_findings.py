@@ -25,7 +25,9 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import (
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.kubectl import Kubectl
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.pgbouncer import read_console
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.pgbouncer import (
+    read_pgbouncer_connections,
+)
 
 KVS = {"type": "relational", "port": 5432, "database": "orders", "user": "orders"}
 WRONG = Finding("probe-blind", "It is wrong.", "Mend it.")
@@ -37,36 +39,40 @@ SAID = {"code": "probe-blind", "found": "It is wrong.", "do": "Mend it."}
     [
         (WRONG, Finding.as_data, SAID),
         (WRONG.copy_with(do=None), Finding.as_data, {"code": "probe-blind", "found": "It is wrong."}),
-        (WRONG, Finding.as_objection, {**SAID, "is_grave": True}),
+        (WRONG, Finding.as_objection_entry, {**SAID, "is_grave": True}),
         (
             WRONG.copy_with(kind=NOTE, concerns=DRY_RUN),
-            Finding.as_objection,
+            Finding.as_objection_entry,
             {**SAID, "is_grave": False, "is_of_dry_run": True},
         ),
-        (WRONG, Finding.as_reach, {**SAID, "weight": "fails", "sure_since": ""}),
+        (WRONG, Finding.as_reachability_entry, {**SAID, "weight": "fails", "sure_since": ""}),
         (
             WRONG.copy_with(kind=NOTE, sure_since="0.905.0"),
-            Finding.as_reach,
+            Finding.as_reachability_entry,
             {**SAID, "weight": "may fail", "sure_since": "0.905.0"},
         ),
-        (WRONG.copy_with(kind=UNCHECKED), Finding.as_reach, {**SAID, "weight": "unchecked", "sure_since": ""}),
-        (WRONG.copy_with(concerns="any run"), Finding.as_replication, {**SAID, "concerns": "any run"}),
-        (WRONG.copy_with(code="", kind=NOTE), Finding.as_replication, {**SAID, "code": None, "concerns": ""}),
+        (
+            WRONG.copy_with(kind=UNCHECKED),
+            Finding.as_reachability_entry,
+            {**SAID, "weight": "unchecked", "sure_since": ""},
+        ),
+        (WRONG.copy_with(concerns="any run"), Finding.as_replication_entry, {**SAID, "concerns": "any run"}),
+        (WRONG.copy_with(code="", kind=NOTE), Finding.as_replication_entry, {**SAID, "code": None, "concerns": ""}),
         (
             WRONG.copy_with(code="", kind=UNCHECKED),
-            Finding.as_replication,
+            Finding.as_replication_entry,
             {**SAID, "code": None, "concerns": "", "kind": "unchecked"},
         ),
     ],
 )
 def test_a_finding_is_written_with_the_released_keys_and_read_back_the_same(finding, write, released):
     assert write(finding) == released
-    assert Finding.of(released) == finding
+    assert Finding.from_data(released) == finding
 
 
 def test_a_refusal_is_a_finding_that_a_failed_module_hands_on_whole():
     refusal = Refusal("probe-blind", "orders-1: It is wrong.", concerns=NAMED_NODE)
-    assert refusal.kind is REFUSAL and Refusal.of(refusal.result()) == refusal
+    assert refusal.kind is REFUSAL and Refusal.from_data(refusal.result()) == refusal
 
 
 @pytest.mark.parametrize(
@@ -76,7 +82,7 @@ def test_a_refusal_is_a_finding_that_a_failed_module_hands_on_whole():
 def test_kubectl_says_that_a_container_lacks_the_program(printed, concerns):
     kubectl = Kubectl("", "", False, lambda *_call: SimpleNamespace(status=1, output="", words=printed))
     with pytest.raises(Refusal) as refused:
-        kubectl.execute("orders-1", "orders", ["sh"], 1)
+        kubectl.exec_in_container("orders-1", "orders", ["sh"], 1)
     assert refused.value.concerns == concerns
 
 
@@ -87,5 +93,5 @@ def test_a_pooler_that_lets_its_time_run_out_is_told_from_one_that_is_away(monke
 
     monkeypatch.setattr(psycopg, "connect", connect)
     with pytest.raises(Refusal) as refused:
-        read_console(KVS, "127.0.0.1:6432", "orders")
+        read_pgbouncer_connections(KVS, "127.0.0.1:6432", "orders")
     assert refused.value.concerns == concerns

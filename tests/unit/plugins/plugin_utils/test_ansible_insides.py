@@ -26,16 +26,19 @@ from ansible.release import __version__
 from ansible.utils.display import Display
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions import reconnecting
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.ansible_insides import features
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.ansible_insides.names import Feature, PrivateName
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.ansible_insides.names import (
+    FeatureRequirements,
+    PrivateName,
+)
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output import call_secrets
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.supported_core import is_at_least
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.supported_core import is_core_at_least
 
 ROOT = Path(__file__).parents[4]
 INSIDES = ROOT / "plugins/plugin_utils/ansible_insides"
 HIDING = ROOT / "tests/integration/ansible_runs/moved_names"
-FEATURES = {title: value for title, value in vars(features).items() if isinstance(value, Feature)}
+FEATURES = {title: value for title, value in vars(features).items() if isinstance(value, FeatureRequirements)}
 DECLARED = {str(name): name for feature in FEATURES.values() for name in feature}
-NAMES = [text for text, name in DECLARED.items() if is_at_least(name.since)]
+NAMES = [text for text, name in DECLARED.items() if is_core_at_least(name.since)]
 
 RELIED_ON = {
     "ansible._internal._templating._jinja_bits": ["class AnsibleEnvironment(SandboxedEnvironment)"],
@@ -113,17 +116,17 @@ def test_a_plain_run_still_reads_another_hosts_options_and_prints_a_command_for_
 
 @pytest.mark.parametrize("name", [PrivateName("ansible.gone", "Task._uuid"), PrivateName("ansible.errors", "Gone.run")])
 def test_a_name_has_moved_with_its_module_or_its_class(name):
-    assert Feature([name]).find_moved() == [str(name)]
-    assert Feature([name._replace(since="99.0")]).is_available()
+    assert FeatureRequirements([name]).find_missing_names() == [str(name)]
+    assert FeatureRequirements([name._replace(since="99.0")]).is_available()
 
 
 def test_a_run_warns_if_it_cannot_hide_secrets_in_what_ansible_displays(monkeypatch):
     warnings = []
     monkeypatch.setattr(call_secrets.context, "CLIARGS", {"forks": 5})
-    monkeypatch.setattr(call_secrets, "_find_in_call", dict)
+    monkeypatch.setattr(call_secrets, "_find_command_line_secrets", dict)
     monkeypatch.setattr(Display, "warning", lambda _display, text: warnings.append(text))
     monkeypatch.setattr(Display, "display", property(lambda _display: print))
-    call_secrets.hide_on_screen.__wrapped__()
+    call_secrets.install_display_masking.__wrapped__()
     assert len(warnings) == 1 and "may show a password" in warnings[0]
 
 
@@ -139,7 +142,7 @@ def test_a_password_of_become_is_not_sent_again_if_nothing_can_tell_that_it_was_
 
     connection = SimpleNamespace(become=sudo, has_option=lambda _option: False)
     with pytest.raises(AnsibleConnectionFailure):
-        reconnecting._repeat(call, connection, "unwatched", 1, True, "echo BECOME-SUCCESS-a")
+        reconnecting._call_with_retries(call, connection, "unwatched", 1, True, "echo BECOME-SUCCESS-a")
     assert len(calls) == 1
 
 

@@ -14,11 +14,11 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils import kubernetes
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.kubectl_proxy import KubectlProxy
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.node_action import call_workload
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.kubernetes_binding import (
-    VARIABLE,
+    CONTEXTS_VARIABLE,
     begin_binding,
-    describe_contexts,
+    format_contexts_variable,
 )
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.memory_files import open_in_memory
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.memory_files import open_memory_file
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.kubernetes.cluster import Cluster
 
 KUBECTL = """\
@@ -42,7 +42,7 @@ def configure(monkeypatch, tmp_path):
     (tmp_path / "kubectl").chmod(0o700)
     monkeypatch.setenv("PATH", f"{tmp_path}{os.pathsep}{os.defpath}")
     monkeypatch.setenv("KUBECONFIG", str(tmp_path / "config"))
-    monkeypatch.setattr(kubernetes_binding, "_NOTES", open_in_memory())
+    monkeypatch.setattr(kubernetes_binding, "_BINDINGS_FILE", open_memory_file())
 
     def write(current="production", namespace="shop", production="one"):
         servers = {"production": production, "staging": "two"}
@@ -69,19 +69,19 @@ def test_no_change_of_the_kubeconfig_turns_a_run_elsewhere(configure, named, cha
     assert "at one in shop" in look(context=named)["found"]
     configure(**change)
     assert "at one in shop" in look(context=named)["found"]
-    assert KubectlProxy(named).kubectl[-1] == "--context=production"
+    assert KubectlProxy(named).kubectl_command[-1] == "--context=production"
 
 
 def test_the_next_run_goes_where_the_kubeconfig_says_unless_its_command_was_printed(configure, monkeypatch):
     look()
-    printed = describe_contexts()
+    printed = format_contexts_variable()
     configure("staging", "other")
     begin_binding("first")
     assert "at two in other" in look()["found"]
 
-    monkeypatch.setenv(VARIABLE, printed)
+    monkeypatch.setenv(CONTEXTS_VARIABLE, printed)
     begin_binding("second")
-    assert "at one in shop" in look()["found"] and describe_contexts() == printed
+    assert "at one in shop" in look()["found"] and format_contexts_variable() == printed
 
     configure(production="three")
     begin_binding("third")

@@ -31,4 +31,4 @@ def test_later_ones_are_welcome(monkeypatch, version):
 
 def test_the_oldest_is_the_one_that_galaxy_is_told():
     runtime = yaml.safe_load((Path(supported_core.__file__).parents[2] / "meta/runtime.yml").read_text())
-    assert runtime["requires_ansible"] == f">={supported_core.OLDEST}.0"
+    assert runtime["requires_ansible"] == f">={supported_core.MIN_CORE_VERSION}.0"

@@ -45,19 +45,20 @@ class ActionModule(ActionBase):
         commands = _import("plugin_utils.output.command_line")
         commands._read_playbook_options.cache_clear()
         try:
-            _import("plugin_utils.hooks.containment").contain_hooks()
-            _import("plugin_utils.ansible_insides.patches").compile_through(lambda _text, compile_anew: compile_anew())
+            _import("plugin_utils.hooks.containment").contain_hook_failures()
+            patches = _import("plugin_utils.ansible_insides.patches")
+            patches.install_template_cache(lambda _text, compile_anew: compile_anew())
             _import("plugin_utils.output.skipped_tasks").hide_skipped_tasks.__wrapped__()
             (node,) = _import("filter.fleet").fleet_nodes(["other"], task_vars["hostvars"])
-            places = _import("plugin_utils.inventory.variable_places").VariablePlaces(
+            places = _import("plugin_utils.inventory.variable_origins").VariableOriginReader(
                 self._task.get_play(), self._loader, task_vars["ansible_inventory_sources"]
             )
             return {
-                "moved": {title: feature.find_moved() for title, feature in FEATURES.items()},
+                "moved": {title: feature.find_missing_names() for title, feature in FEATURES.items()},
                 "service": node["service"],
                 "hosts": sorted(places.inventory.hosts),
-                "command": commands.command_for("resume.yml"),
-                "to_add": commands.options_to_add(context.CLIARGS),
+                "command": commands.build_playbook_command("resume.yml"),
+                "to_add": commands.describe_omitted_options(context.CLIARGS),
             }
         except Exception:
             return {"error": traceback.format_exc()}

@@ -6,13 +6,13 @@
 from __future__ import annotations
 
 from ansible.plugins.action import ActionBase
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inner_play import listen, run_play
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inner_play import install_call_receiver, run_inner_play
 
-listen()
+install_call_receiver()
 
 
 class ActionModule(ActionBase):
     def run(self, tmp=None, task_vars=None):
         tasks = [{"ansible.builtin.include_tasks": self._task.args["file"]}]
         told = {"hosts": [task_vars["inventory_hostname"]], "gather_facts": False, "tasks": tasks}
-        return {"changed": run_play(self._task.get_play(), told, {}, lambda task: None)}
+        return {"changed": run_inner_play(self._task.get_play(), told, {}, lambda task: None)}

@@ -9,15 +9,17 @@ import time
 from pathlib import Path
 
 from ansible.plugins.action import ActionBase
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.ansible_insides.worker_play import get_queue_to_run
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.exit_hook import before_exit
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.ansible_insides.worker_play import (
+    get_queue_to_main_process,
+)
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.exit_hook import register_exit_callback
 
-before_exit(lambda was_interrupted: print(f"the last word: {was_interrupted}"))
+register_exit_callback(lambda was_interrupted: print(f"the last word: {was_interrupted}"))
 
 
 class ActionModule(ActionBase):
     def run(self, tmp=None, task_vars=None):
-        with get_queue_to_run()._wlock:
+        with get_queue_to_main_process()._wlock:
             Path(self._task.args["flag"]).touch()
             time.sleep(600)
         return {}

@@ -28,7 +28,11 @@ def test_an_unknown_key_is_refused_until_it_is_declared_harmless(postgres, befor
     found = f"The configuration has {key}, a key that the collection does not know"
     line = text[: text.index(f"{key.rpartition('.')[2]}:")].count("\n") + 1
     assert pairs(config) == [("config-invalid", f"{found} (line {line} of the file).")]
-    assert config.kvs is None and key in config.problems[0].do and known_keys.VARIABLE in config.problems[0].do
+    assert (
+        config.kvs is None
+        and key in config.problems[0].do
+        and known_keys.HARMLESS_KEYS_VARIABLE in config.problems[0].do
+    )
     config = read_config(text, harmless_keys=[key, "another"])
     assert (config.problems, config.harmless_keys, config.kvs["database"]) == ([], [key], "orders")
 
@@ -110,11 +114,11 @@ def test_a_service_may_keep_keys_of_its_own_beside_atlasdb_s(postgres):
 def test_no_key_is_in_two_lists():
     def blocks(keys):
         yield keys
-        for inner in keys.within.values():
+        for inner in keys.nested.values():
             for each in inner.values() if isinstance(inner, dict) else [inner]:
                 yield from blocks(each)
 
-    for keys in (*blocks(known_keys.INSTALL), *blocks(known_keys.RUNTIME), known_keys.PARAMETERS):
+    for keys in (*blocks(known_keys.INSTALL_KEYS), *blocks(known_keys.RUNTIME_KEYS), known_keys.DRIVER_PARAMETERS):
         names = [*keys.followed, *keys.ignored, *keys.refused]
         assert len(names) == len(set(names))
-        assert set(keys.within) <= set(names) or not keys.is_closed
+        assert set(keys.nested) <= set(names) or not keys.is_closed

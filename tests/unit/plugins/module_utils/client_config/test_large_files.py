@@ -23,7 +23,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.ser
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.templated import templated
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.transform import TimelockBlock, to_timelock
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.sizes import CONFIGURATION
+from ansible_collections.atlasdb.timelock.plugins.module_utils.sizes import CONFIG_LIMIT
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.client_config.conftest import LEADER, POSTGRES
 from hypothesis import given, strategies as st
 
@@ -84,7 +84,7 @@ def lines_run(work: Callable[[str], None], text: str) -> int:
 
 @pytest.mark.parametrize("shape", SHAPES)
 def test_three_times_the_text_is_three_times_the_work_on_every_way(shape, monkeypatch):
-    monkeypatch.setattr(differences, "_MOST_PAIRS", 100)
+    monkeypatch.setattr(differences, "_MAX_LINE_PAIRS", 100)
     small, large = (lines_run(every_way, SHAPES[shape](count)) for count in (240, 720))
     assert large < 4 * small
 
@@ -130,7 +130,7 @@ def test_aliases_that_repeat_more_text_than_a_configuration_may_have_are_refused
 
 def test_a_file_that_its_edit_would_bring_past_the_limit_is_refused_by_the_plan():
     """The node would not read what is staged, after the store is invalidated."""
-    text = POSTGRES.ljust(CONFIGURATION.most, "#")
+    text = POSTGRES.ljust(CONFIG_LIMIT.max_bytes, "#")
     assert read_config(text).problems == []
     with pytest.raises(Refusal, match=r"has 4194\d+ bytes, and a configuration may have 4 MiB"):
         to_timelock(text, **ABOUT)
@@ -142,7 +142,7 @@ TEXTS = st.lists(st.sampled_from("abcdefghijklmnop"), max_size=30)
 @given(TEXTS, TEXTS)
 def test_the_diff_of_a_usual_file_is_the_one_that_a_kept_plan_has(old, new):
     expected = difflib.unified_diff(old, new, "install before", "install after", lineterm="")
-    assert differences.diff_of("install", "\n".join(old), "\n".join(new)).splitlines() == list(expected)
+    assert differences.build_unified_diff("install", "\n".join(old), "\n".join(new)).splitlines() == list(expected)
 
 
 @given(TEXTS, TEXTS)
@@ -150,7 +150,7 @@ def test_the_diff_of_a_long_file_leads_from_the_one_text_to_the_other(old, new):
     long = [str(number) for number in range(1001)]
     old, new = long + old, long + new
     patched, at = [], 0
-    for line in differences.diff_of("install", "\n".join(old), "\n".join(new)).splitlines()[2:]:
+    for line in differences.build_unified_diff("install", "\n".join(old), "\n".join(new)).splitlines()[2:]:
         if line.startswith("@@"):
             start = int(line.split()[1][1:].split(",")[0]) - 1
             patched, at = patched + old[at:start], start

@@ -39,12 +39,14 @@ SETTINGS = {
 }
 HARMFUL = ("socketFactory", "notOfTheDriver")
 OF_NO_MATTER = {
-    "keyValueService": sorted({*known_keys.RELATIONAL.ignored} - {"sharedResourcesConfig"}),
-    "ddl": known_keys.DDL.ignored,
-    "connection": known_keys.CONNECTION.ignored,
+    "keyValueService": sorted({*known_keys.RELATIONAL_KEYS.ignored} - {"sharedResourcesConfig"}),
+    "ddl": known_keys.DDL_KEYS.ignored,
+    "connection": known_keys.CONNECTION_KEYS.ignored,
 }
 """Keys of the closed list that change nothing, by the block that has them."""
-SETTINGS_OF_NO_MATTER = st.sampled_from(known_keys.PARAMETERS.ignored).map(lambda name: {name: Spelt("1", "1", True)})
+SETTINGS_OF_NO_MATTER = st.sampled_from(known_keys.DRIVER_PARAMETERS.ignored).map(
+    lambda name: {name: Spelt("1", "1", True)}
+)
 PARAMETERS = st.lists(
     st.sampled_from([*SETTINGS, "currentSchema", "sslmode", "ssl", "ApplicationName"]), max_size=2
 ).flatmap(lambda names: st.fixed_dictionaries({name: SETTINGS[name] for name in names}))

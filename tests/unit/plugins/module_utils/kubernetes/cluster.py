@@ -13,9 +13,9 @@ import json
 import time
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes import offline, online, workload
-from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.kubectl import Unsettled, name_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.kubectl import RetryableRefusal, get_kind_name
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.pods import is_gated
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.on_kubernetes import on_kubernetes
+from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.on_kubernetes import run_module_on_workload
 
 OLD = {"install.yml": "leader: {}\npassword: hunter22\n", "runtime.yml": "sweep: {}\n"}
 NEW = {"install.yml": "timelock: {}\npassword: hunter22\n", "runtime.yml": "sweep: {}\nservers: [a]\n"}
@@ -150,7 +150,7 @@ class Cluster:
         for _moment, event in due:
             event()
         for _round in range(2):
-            if name_of(self.workload) in self.objects:
+            if get_kind_name(self.workload) in self.objects:
                 own = [pod for pod in self.pods if "ownerReferences" in pod["metadata"]]
                 (self._roll if self.workload["kind"] == "Deployment" else self._count_up)(self.workload["spec"], own)
             for pod in self.pods:
@@ -193,14 +193,14 @@ class Cluster:
 
     def _run_pod(self, pod):
         """As its kubelet does."""
-        if name_of(pod) in self.lost or not ("read" in pod or _is_deleted(pod)):
+        if get_kind_name(pod) in self.lost or not ("read" in pod or _is_deleted(pod)):
             return
         told = _is_deleted(pod) or "activeDeadlineSeconds" in pod["spec"]
         if told and (not _runs(pod) or self.now >= pod.setdefault("told", self.now) + self.end_seconds):
             _report(pod, "Failed", {"terminated": {"exitCode": 0}})
             if _is_deleted(pod) and not pod["metadata"].get("finalizers"):
-                del self.objects[name_of(pod)]
-        elif name_of(pod) in self.broken or "timelock-held" in pod["read"]["install.yml"]:
+                del self.objects[get_kind_name(pod)]
+        elif get_kind_name(pod) in self.broken or "timelock-held" in pod["read"]["install.yml"]:
             _report(pod, "Running", {"waiting": {}}, restarts=2)
         elif not told:
             running = {"running": {"startedAt": "2026-01-02T00:00:00Z"}}
@@ -219,13 +219,13 @@ class Cluster:
         self.settle()
         return {name: copy.deepcopy(self.objects[name]) for name in names if name in self.objects}
 
-    def find(self, kinds, *_selectors):
+    def list_objects(self, kinds, *_selectors):
         return copy.deepcopy(self.pods) if kinds == "pods" else []
 
-    def log(self, *_arguments):
+    def read_log(self, *_arguments):
         return ""
 
-    def may(self, requests):
+    def query_permissions(self, requests):
         return [True] * len(requests)
 
     def _write(self):
@@ -238,9 +238,9 @@ class Cluster:
 
     def patch(self, found, patch):
         self._write()
-        now = self.objects[name_of(found)]
+        now = self.objects[get_kind_name(found)]
         if now["metadata"]["resourceVersion"] != found["metadata"]["resourceVersion"]:
-            raise Unsettled("config-changed", "It has changed.")
+            raise RetryableRefusal("config-changed", "It has changed.")
         merged(now, patch)
         now["metadata"]["resourceVersion"] += 1
         if now["kind"] == "ConfigMap":
@@ -248,7 +248,7 @@ class Cluster:
                 self.later(seconds, answer)
         return copy.deepcopy(now)
 
-    def patch_each(self, names, patch):
+    def patch_objects(self, names, patch):
         self._write()
         for name in names:
             merged(self.objects[name], patch)
@@ -271,7 +271,7 @@ class Run:
         paths = {"path": "/etc/o/install.yml", "runtime_path": "/etc/o/runtime.yml"}
         lock = {} if module in ("node_info", "release_pods") else {**self.lock, "operator": "alice"}
         arguments = {**paths, "service_name": "orders", "service": self.service, **lock, **more}
-        return on_kubernetes(module, arguments, check_mode=False, runner=None)
+        return run_module_on_workload(module, arguments, check_mode=False, runner=None)
 
     def info(self):
         return self.call("node_info")

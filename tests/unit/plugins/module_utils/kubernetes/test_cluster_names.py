@@ -8,10 +8,10 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.cluster_names import (
-    ClusterNames,
-    Obstacle,
+    ClusterResolver,
+    ClusterRouteError,
+    ConnectionTarget,
     PodName,
-    Target,
 )
 from hypothesis import given, strategies as st
 
@@ -44,7 +44,7 @@ class Cluster:
         return self.objects.get((resource, namespace), [])
 
     def targets(self, host, port=5432, home=None, namespaces=("shop", "db")):
-        return ClusterNames(namespaces, self.list).targets(host, port, lambda: home)
+        return ClusterResolver(namespaces, self.list).find_targets(host, port, lambda: home)
 
 
 @given(st.lists(LABELS, min_size=4, max_size=4, unique=True), st.integers(1, 30000), st.integers(30001, 65535))
@@ -58,22 +58,24 @@ def test_each_spelling_leads_to_the_ready_pod_of_its_own_namespace(names, port, 
     of_pod = [*(f"{first}.{name}{ending}" for ending in endings for first in (pod, "10-1-0-1")), "10.1.0.1"]
     for hosts, arrives in ((of_service, target), (of_pod, port)):
         for host in hosts:
-            assert cluster.targets(host, port, own, (other, own)) == [Target("10.1.0.1", arrives, PodName(own, pod))]
+            assert cluster.targets(host, port, own, (other, own)) == [
+                ConnectionTarget("10.1.0.1", arrives, PodName(own, pod))
+            ]
 
 
 def test_a_headless_service_has_the_addresses_of_its_ready_pods_and_another_one_its_own():
     members = [("c-0", "10.1.0.1", True), ("c-1", "10.1.0.2", False), ("c-2", "10.1.0.3", True)]
     cluster = Cluster().service("db", "c", members=members).service("db", "any", "10.96.0.1", members)
-    names = ClusterNames(["db"], cluster.list)
-    assert names.addresses_of("c.db", lambda: None) == ["10.1.0.1", "10.1.0.3"]
-    assert names.addresses_of("any.db", lambda: None) == ["10.96.0.1"]
+    names = ClusterResolver(["db"], cluster.list)
+    assert names.resolve_addresses("c.db", lambda: None) == ["10.1.0.1", "10.1.0.3"]
+    assert names.resolve_addresses("any.db", lambda: None) == ["10.96.0.1"]
     assert [(one.pod.name, one.port) for one in cluster.targets("c.db")] == [("c-0", 5432), ("c-2", 5432)]
 
 
 def test_an_announced_address_is_that_of_a_pod_that_runs_also_if_no_service_has_it():
     cluster = Cluster()
     cluster.pods["db", "status.podIP=10.1.0.9,status.phase=Running"] = "c-9"
-    assert cluster.targets("10.1.0.9") == [Target("10.1.0.9", 5432, PodName("db", "c-9"))]
+    assert cluster.targets("10.1.0.9") == [ConnectionTarget("10.1.0.9", 5432, PodName("db", "c-9"))]
 
 
 @pytest.mark.parametrize(
@@ -83,7 +85,7 @@ def test_what_is_not_surely_in_the_named_namespaces_is_outside(host):
     cluster = Cluster()
     for namespace, name in (("db", "pg"), ("other", "pg"), ("shop", "localhost")):
         cluster.service(namespace, name, "10.96.0.1", [("pg-0", "10.1.0.1", True)])
-    assert cluster.targets(host, home="shop") == [Target(host, 5432)]
+    assert cluster.targets(host, home="shop") == [ConnectionTarget(host, 5432)]
 
 
 def test_another_domain_counts_once_it_is_named():
@@ -94,8 +96,8 @@ def test_another_domain_counts_once_it_is_named():
 def test_a_service_may_stand_for_another_name_or_for_a_machine():
     cluster = Cluster().service("db", "pg", "10.96.0.1", [(None, "192.0.2.1", True)])
     cluster.service("shop", "near", externalName="pg.db.svc").service("shop", "far", externalName="pg.example.org")
-    assert cluster.targets("near", home="shop") == [Target("192.0.2.1", 6432)]
-    assert cluster.targets("far", home="shop") == [Target("pg.example.org", 5432)]
+    assert cluster.targets("near", home="shop") == [ConnectionTarget("192.0.2.1", 6432)]
+    assert cluster.targets("far", home="shop") == [ConnectionTarget("pg.example.org", 5432)]
 
 
 @pytest.mark.parametrize(
@@ -104,5 +106,5 @@ def test_a_service_may_stand_for_another_name_or_for_a_machine():
 )
 def test_a_name_that_leads_nowhere_says_why(host, port, said):
     cluster = Cluster().service("db", "pg", "10.96.0.1").service("db", "a", externalName="a.db")
-    with pytest.raises(Obstacle, match=said):
+    with pytest.raises(ClusterRouteError, match=said):
         cluster.targets(host, port)

@@ -13,12 +13,15 @@ from types import SimpleNamespace
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.kubectl import (
     Kubectl,
-    Unsettled,
-    Write,
-    name_of,
+    RetryableRefusal,
+    WriteRequest,
+    get_kind_name,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.pods import HELD
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.on_kubernetes import DRY_RUN, on_kubernetes
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.pods import GATE_AND_FINALIZER
+from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.on_kubernetes import (
+    DRY_RUN,
+    run_module_on_workload,
+)
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.kubernetes.cluster import (
     NEW,
     OLD,
@@ -36,7 +39,7 @@ class Admitting(Cluster):
         super().__init__(*shape, **more)
         self.rule, self.may_create, self.asked = rule, may_create, []
 
-    def may(self, requests):
+    def query_permissions(self, requests):
         return [self.may_create or (one["verb"], one["resource"]) != ("create", "pods") for one in requests]
 
     def dry_run(self, write):
@@ -51,7 +54,7 @@ def ask(run, files=NEW, embedded=False, from_timelock=False):
     change = {"install": install, "runtime": runtime, "embedded": embedded, "from_timelock": from_timelock}
     paths = {"path": "/etc/o/install.yml", "runtime_path": "/etc/o/runtime.yml"}
     arguments = {**paths, "service_name": "orders", "service": run.service, "change": change}
-    return on_kubernetes(DRY_RUN, arguments, check_mode=True, runner=None)["objections"]
+    return run_module_on_workload(DRY_RUN, arguments, check_mode=True, runner=None)["objections"]
 
 
 def values_in(patch, path=()):
@@ -72,14 +75,14 @@ def test_all_that_a_migration_and_its_rollback_write_was_asked_before_and_nothin
     assert ask(Run(1, unit=unit)) == [] and cluster.objects == before
 
     asked = {(one.names[0].partition("/")[0], *value) for one in cluster.asked for value in values_in(one.body or {})}
-    written, patch, patch_each = set(), cluster.patch, cluster.patch_each
+    written, patch, patch_each = set(), cluster.patch, cluster.patch_objects
 
     def note(name, change):
         kind, stored = name.partition("/")[0], set(values_in(before.get(name, {})))
         written.update((kind, *value) for value in values_in(change) if kind != "secret" and value not in stored)
 
-    cluster.patch = lambda found, change: note(name_of(found), change) or patch(found, change)
-    cluster.patch_each = lambda names, change: note(names[0], change) or patch_each(names, change)
+    cluster.patch = lambda found, change: note(get_kind_name(found), change) or patch(found, change)
+    cluster.patch_objects = lambda names, change: note(names[0], change) or patch_each(names, change)
     back = Run(2, unit=unit, start_timeout=60)
     results = [*Run(1, unit=unit).migrate(), back.stage(OLD, embedded=True, from_timelock=True), back.stop()]
     assert not any(result.get("failed") for result in (*results, back.start()))
@@ -108,8 +111,8 @@ def test_a_write_is_refused_only_for_a_run_that_makes_it(monkeypatch):
     ("sent", "admitted", "undone"),
     [
         ('"Recreate"', '"RollingUpdate"', ["spec.strategy.type"]),
-        (f'{{"name": "{HELD}"}}', "", ["spec.template.spec.schedulingGates"]),
-        (f'"{HELD}"]', f'"{HELD}", "of/another"]', []),
+        (f'{{"name": "{GATE_AND_FINALIZER}"}}', "", ["spec.template.spec.schedulingGates"]),
+        (f'"{GATE_AND_FINALIZER}"]', f'"{GATE_AND_FINALIZER}", "of/another"]', []),
     ],
 )
 def test_a_write_that_a_mutating_rule_undoes_is_refused(monkeypatch, sent, admitted, undone):
@@ -148,9 +151,9 @@ def test_a_quota_is_judged_by_the_room_that_the_stop_makes(monkeypatch, requeste
 def test_a_quota_that_is_just_full_hides_none_that_is_exceeded(monkeypatch, scopes, is_refused):
     full = "(Forbidden): exceeded quota: small, requested: pods=1, used: pods=2, limited: pods=2"
     cluster = Admitting(rule=lambda write: full if write.names == ("pod",) else "").stand_in(monkeypatch)
-    status, find = {"hard": {"limits.memory": "1G"}, "used": {"limits.memory": "1Gi"}}, cluster.find
+    status, find = {"hard": {"limits.memory": "1G"}, "used": {"limits.memory": "1Gi"}}, cluster.list_objects
     quota = {"kind": "ResourceQuota", "metadata": {"name": "low"}, "spec": {"hard": {}, **scopes}, "status": status}
-    cluster.find = lambda kinds, *selectors: [quota] if kinds == "resourcequotas" else find(kinds, *selectors)
+    cluster.list_objects = lambda kinds, *selectors: [quota] if kinds == "resourcequotas" else find(kinds, *selectors)
     assert ["resourcequota/low" in one["found"] for one in ask(Run(1))] == [True] * is_refused
 
 
@@ -171,17 +174,22 @@ def test_the_pod_of_a_statefulset_has_its_claims_and_no_gate(monkeypatch):
     cluster.pods[0]["spec"]["volumes"] += [claim, {"name": "injected", "emptyDir": {}}]
     ask(Run(1, unit="statefulset/orders"))
     pod = cluster.asked[-1].body
-    assert [volume["name"] for volume in pod["spec"]["volumes"]] == ["config", "data"] and HELD not in str(pod)
+    assert [volume["name"] for volume in pod["spec"]["volumes"]] == [
+        "config",
+        "data",
+    ] and GATE_AND_FINALIZER not in str(pod)
 
 
 def test_a_rule_is_named_with_all_its_lines_unless_those_may_quote_the_configuration():
     printed = 'Error from server: admission webhook "rules.example" denied the request:\n\nno-gates:\n  hunter22\n  end'
     kubectl = Kubectl("", "", True, lambda *_call: SimpleNamespace(status=1, words=printed))
-    plain, hidden = (kubectl.dry_run(Write("patch", ("a/b",), {key: {}})).refusal.found for key in ("spec", "data"))
+    plain, hidden = (
+        kubectl.dry_run(WriteRequest("patch", ("a/b",), {key: {}})).refusal.found for key in ("spec", "data")
+    )
     assert "no-gates: hunter22 end" in plain and "rules.example" in hidden and "hunter22" not in hidden
 
 
 def test_an_api_server_that_is_not_reached_has_rejected_nothing():
     answer = SimpleNamespace(status=1, words="Unable to connect to the server: i/o timeout", output="")
-    with pytest.raises(Unsettled, match="node-unreachable"):
-        Kubectl("", "", True, lambda *_call: answer).dry_run(Write("delete", ("pod/a",)))
+    with pytest.raises(RetryableRefusal, match="node-unreachable"):
+        Kubectl("", "", True, lambda *_call: answer).dry_run(WriteRequest("delete", ("pod/a",)))

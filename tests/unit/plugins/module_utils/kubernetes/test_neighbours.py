@@ -9,7 +9,7 @@ from __future__ import annotations
 import copy
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.pods import HELD
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.pods import GATE_AND_FINALIZER
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.kubernetes.cluster import (
     NEW,
     OLD,
@@ -27,8 +27,8 @@ class Listing(Cluster):
         self.lists = {}
         super().__init__(*shape)
 
-    def find(self, kinds, *selectors):
-        return copy.deepcopy(self.lists.get(kinds.partition(".")[0])) or super().find(kinds, *selectors)
+    def list_objects(self, kinds, *selectors):
+        return copy.deepcopy(self.lists.get(kinds.partition(".")[0])) or super().list_objects(kinds, *selectors)
 
     def _make(self, number, owner):
         if self.makes_pods and not self.workload["spec"].get("paused"):
@@ -95,7 +95,7 @@ def test_a_pause_is_no_objection_while_the_workload_is_down(cluster):
 
 def replica_set(second, is_gated, replicas=0):
     about = {"name": f"of-{second}", "creationTimestamp": second, "ownerReferences": [{"uid": "orders"}]}
-    spec = {"replicas": replicas, "template": {"spec": {"schedulingGates": [{"name": HELD}] * is_gated}}}
+    spec = {"replicas": replicas, "template": {"spec": {"schedulingGates": [{"name": GATE_AND_FINALIZER}] * is_gated}}}
     return {"kind": "ReplicaSet", "metadata": about, "spec": spec}
 
 

@@ -10,11 +10,19 @@ import os
 from types import SimpleNamespace
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.environment import environment_of
-from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.kubectl import Kubectl, Unsettled, WouldChange
-from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.mounts import Key, keys_at, mounts
-from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.pods import HELD, Pod
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.java import options_in
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.environment import read_container_environment
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.kubectl import (
+    CheckModeWrite,
+    Kubectl,
+    RetryableRefusal,
+)
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.mounts import (
+    MountedKey,
+    find_keys_at_path,
+    mounts_key,
+)
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.pods import GATE_AND_FINALIZER, Pod
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.java import parse_override_options
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.node_action import run_on_controller
 
@@ -70,13 +78,13 @@ def test_a_container_that_runs_outweighs_every_other_sign():
 def test_a_variable_is_read_as_the_kubelet_reads_it_or_else_is_unknown(value, read):
     earlier = [{"name": "A", "value": "1"}, {"name": "POD", "valueFrom": {"fieldRef": {}}}]
     container = {"env": [*earlier, {"name": "X", "value": value}, {"name": "LATER", "value": "2"}]}
-    found = environment_of(SimpleNamespace(container=container)).get("X")
+    found = read_container_environment(SimpleNamespace(container=container)).get("X")
     assert (found and found.value) == read
 
 
 def test_a_pod_without_a_machine_may_run_unless_it_is_gated():
     assert Pod({"metadata": {}, "spec": {}}).may_run
-    assert not Pod({"metadata": {}, "spec": {"schedulingGates": [{"name": HELD}]}}).may_run
+    assert not Pod({"metadata": {}, "spec": {"schedulingGates": [{"name": GATE_AND_FINALIZER}]}}).may_run
 
 
 def spec_with(volume, **mount):
@@ -86,7 +94,7 @@ def spec_with(volume, **mount):
 
 
 def found_in(spec):
-    return keys_at(spec, spec["containers"][0], "/etc/o/install.yml")
+    return find_keys_at_path(spec, spec["containers"][0], "/etc/o/install.yml")
 
 
 ITEMS = [{"key": "a", "path": "install.yml"}, {"key": "b", "path": "deep/install.yml"}]
@@ -95,26 +103,30 @@ ITEMS = [{"key": "a", "path": "install.yml"}, {"key": "b", "path": "deep/install
 @pytest.mark.parametrize(
     ("volume", "mount", "key"),
     [
-        ({"configMap": {"name": "o"}}, {}, Key("configmap/o", "install.yml")),
-        ({"secret": {"secretName": "o", "items": ITEMS}}, {}, Key("secret/o", "a")),
-        ({"secret": {"secretName": "o", "items": ITEMS}}, {"subPath": "deep"}, Key("secret/o", "b")),
-        ({"configMap": {"name": "o"}}, {"mountPath": "/etc/o/install.yml", "subPath": "c"}, Key("configmap/o", "c")),
+        ({"configMap": {"name": "o"}}, {}, MountedKey("configmap/o", "install.yml")),
+        ({"secret": {"secretName": "o", "items": ITEMS}}, {}, MountedKey("secret/o", "a")),
+        ({"secret": {"secretName": "o", "items": ITEMS}}, {"subPath": "deep"}, MountedKey("secret/o", "b")),
+        (
+            {"configMap": {"name": "o"}},
+            {"mountPath": "/etc/o/install.yml", "subPath": "c"},
+            MountedKey("configmap/o", "c"),
+        ),
         (
             {"projected": {"sources": [{"downwardAPI": {}}, {"secret": {"name": "o"}}]}},
             {},
-            Key("secret/o", "install.yml"),
+            MountedKey("secret/o", "install.yml"),
         ),
     ],
 )
 def test_the_mounts_lead_from_a_path_to_its_key(volume, mount, key):
     spec = spec_with(volume, **mount)
-    assert found_in(spec) == [key] and mounts(spec, key)
+    assert found_in(spec) == [key] and mounts_key(spec, key)
 
 
 def test_a_pod_that_mounts_only_other_keys_does_not_share_the_file():
-    key = Key("configmap/o", "install.yml")
-    assert not mounts(spec_with({"configMap": {"name": "o", "items": ITEMS}}), key)
-    assert not mounts(spec_with({"configMap": {"name": "o"}}, subPath="install"), key)
+    key = MountedKey("configmap/o", "install.yml")
+    assert not mounts_key(spec_with({"configMap": {"name": "o", "items": ITEMS}}), key)
+    assert not mounts_key(spec_with({"configMap": {"name": "o"}}, subPath="install"), key)
 
 
 @pytest.mark.parametrize(
@@ -135,7 +147,7 @@ def test_a_file_that_no_run_can_write_is_refused_with_its_origin(spec, said):
 
 def test_options_that_override_the_file_are_found_in_a_shells_line():
     line = "sh -c exec java -Xmx1g '-Ddw.atlasdb.namespace=x' -Ddw.server.port=1 -jar o.jar"
-    assert options_in(line) == ["dw.atlasdb.namespace"]
+    assert parse_override_options(line) == ["dw.atlasdb.namespace"]
 
 
 SECRET = {"kind": "Secret", "metadata": {"name": "o", "resourceVersion": "7"}}
@@ -156,7 +168,7 @@ def test_an_error_that_quotes_a_secret_is_told_without_it(tmp_path, monkeypatch,
     monkeypatch.setenv("PATH", f"{tmp_path}{os.pathsep}{os.defpath}")
     with pytest.raises(Refusal) as raised:
         Kubectl("", "shop", False, run_on_controller).patch(SECRET, {"data": {"install.yml": "hunter22"}})
-    assert (raised.value.code, isinstance(raised.value, Unsettled)) == (code, is_repeated)
+    assert (raised.value.code, isinstance(raised.value, RetryableRefusal)) == (code, is_repeated)
     assert "hunter22" not in f"{raised.value} {(tmp_path / 'line').read_text()}"
 
 
@@ -184,7 +196,7 @@ def test_no_preference_of_the_operator_reaches_kubectl(monkeypatch):
 
 def test_check_mode_writes_nothing_and_a_missing_kubectl_is_named(tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", str(tmp_path))
-    with pytest.raises(WouldChange):
+    with pytest.raises(CheckModeWrite):
         Kubectl("", "", check_mode=True, runner=run_on_controller).patch(SECRET, {})
     with pytest.raises(Refusal, match="controller-requirements.*Install kubectl"):
         Kubectl("", "", check_mode=True, runner=run_on_controller).get(["secret/o"])
@@ -198,5 +210,5 @@ def test_a_write_that_kubectl_never_answers_is_of_unknown_fate(tmp_path, monkeyp
     def impatiently(command, given, _seconds):
         return run_on_controller(command, given, 0.1)
 
-    with pytest.raises(Unsettled, match="node-unreachable.*kubectl patch secret/o has had no answer"):
+    with pytest.raises(RetryableRefusal, match="node-unreachable.*kubectl patch secret/o has had no answer"):
         Kubectl("", "shop", False, impatiently).patch(SECRET, {})

@@ -10,7 +10,7 @@ import copy
 import itertools
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.kubectl import Unsettled
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.kubectl import RetryableRefusal
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.kubernetes.cluster import (
     NEW,
     OLD,
@@ -57,14 +57,14 @@ class Shared(Cluster):
         states = [(pod, pod.get("status", {}).get("containerStatuses", [{"state": {}}])[0]) for pod in self.pods]
         return [pod["read"] for pod, container in states if "running" in container["state"]]
 
-    def patch_each(self, names, patch):
+    def patch_objects(self, names, patch):
         if not self.objects.keys() >= {*names}:
-            raise Unsettled("config-changed", "It is not found.")
-        super().patch_each(names, patch)
+            raise RetryableRefusal("config-changed", "It is not found.")
+        super().patch_objects(names, patch)
 
-    def find(self, kinds, *selectors):
+    def list_objects(self, kinds, *selectors):
         found = [*self.all * ("deployments" in kinds), *self.jobs * ("jobs" in kinds)]
-        return super().find(kinds, *selectors) + copy.deepcopy(found)
+        return super().list_objects(kinds, *selectors) + copy.deepcopy(found)
 
 
 @pytest.fixture

@@ -12,13 +12,13 @@ from types import SimpleNamespace
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.pods import Pod
-from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.trial.pod_files import (
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.preflight.pod_files import (
     FILE,
     FOLDER,
     MISSING,
-    mounted_at,
+    read_mounted_tree,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.trial.reach import reach
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.preflight.reach import check_timelock_reach
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
 OBJECTS = {
@@ -40,8 +40,8 @@ def workload(volume, mount, held=False, **container):
     container = {"name": "orders", "volumeMounts": [{"name": "tls", "mountPath": "/etc/tls", **mount}], **container}
     spec = {"containers": [container], "volumes": [{"name": "tls", **volume}]}
     return SimpleNamespace(
-        kubectl=SimpleNamespace(get=get), spec=spec, container=container, objects={},
-        ready_pods=[Pod({"spec": spec})], notes=SimpleNamespace(hold=held),
+        kubectl=SimpleNamespace(get=get), pod_spec=spec, container=container, objects={},
+        ready_pods=[Pod({"spec": spec})], saved=SimpleNamespace(hold=held),
     )  # fmt: skip
 
 
@@ -71,13 +71,13 @@ def projected(*sources):
 )
 def test_objects_show_a_path_only_if_they_give_all_of_it(volume, mount, path, expected):
     one = workload(volume, mount)
-    tree = mounted_at(one, one.spec, one.container, path)
+    tree = read_mounted_tree(one, one.pod_spec, one.container, path)
     assert (tree and tree[path]) == expected
 
 
 def asked(one, may_try, path):
     question = {"servers": ["https://tl-1:8421"], "connect": True, "ssl_json": json.dumps({"trustStorePath": path})}
-    return reach(one, question, may_try)
+    return check_timelock_reach(one, question, may_try)
 
 
 @pytest.mark.parametrize(

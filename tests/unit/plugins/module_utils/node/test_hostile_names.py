@@ -178,6 +178,6 @@ def test_commands_that_would_fail_in_the_outage_are_named_before(start, stop, fo
     service = Service.from_options("orders", _options("command", "x", start_command=start, stop_command=stop))
     manager = manager_class("command")(service, SimpleNamespace())
     slips = manager.slips()
-    assert [(found in slip.found, slip.refuses) for slip in slips] == ([(True, is_grave)] if found else [])
+    assert [(found in slip.found, slip.is_refusal) for slip in slips] == ([(True, is_grave)] if found else [])
     assert "hunter2" not in str(slips)
     assert manager.after_stop()["why_not_startable"] is None, "who only reads the file is not to be refused"

@@ -51,11 +51,11 @@ def test_of_a_timelock_that_was_not_asked_nothing_is_said(monkeypatch):
 @pytest.mark.parametrize(("check_mode", "asked"), [(False, ["orders"]), (True, [])])
 def test_the_plan_asks_only_for_namespaces_that_timelock_has_and_in_check_mode_for_none(monkeypatch, check_mode, asked):
     timelock = Mock()
-    monkeypatch.setattr(fleet_plan, "open_timelock", lambda params: timelock)
+    monkeypatch.setattr(fleet_plan, "create_timelock_client", lambda params: timelock)
     monkeypatch.setattr(
-        fleet_plan, "probe_cluster", lambda timelock: {"nodes": [], "namespaces": ["orders", "of-others"]}
+        fleet_plan, "inspect_cluster", lambda timelock: {"nodes": [], "namespaces": ["orders", "of-others"]}
     )
-    monkeypatch.setattr(fleet_plan, "own_namespaces", lambda *_: ["orders", "unknown-to-timelock"])
+    monkeypatch.setattr(fleet_plan, "find_owned_namespaces", lambda *_: ["orders", "unknown-to-timelock"])
     monkeypatch.setattr(fleet_plan, "plan_fleet", lambda *_: {})
     params = {**dict.fromkeys(fleet_plan.ARGUMENT_SPEC), "nodes": [], "stores": [], "fresh_timestamps": True}
     fleet_plan.fleet_plan.__wrapped__(Caller(check_mode), **params)

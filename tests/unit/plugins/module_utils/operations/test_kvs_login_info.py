@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reading import read_config
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.kvs_login_info import try_login_on_node
+from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.kvs_login_info import check_login_from_node
 
 LOGIN = {"username": "orders_2", "password": "secret"}
 POOLER = "10.0.5.1:6432"
@@ -38,7 +38,7 @@ def look(host: str = "pooler", connected: tuple[str, ...] = (POOLER,)) -> dict:
 
 def asked(of: dict) -> dict:
     questions: list[dict] = []
-    try_login_on_node(of, LOGIN, lambda question: questions.append(question) or {})
+    check_login_from_node(of, LOGIN, lambda question: questions.append(question) or {})
     return questions[0]
 
 
@@ -54,5 +54,5 @@ def test_a_host_that_only_the_service_can_resolve_is_taken_from_its_connections(
 
 def test_a_rule_against_the_host_says_nothing_of_a_service_with_a_network_of_its_own():
     answer = {"sessions": [], "denied": ["no pg_hba.conf entry for host"], "untried": []}
-    assert try_login_on_node(look(), LOGIN, lambda _question: answer) == answer
-    assert try_login_on_node(look(connected=()), LOGIN, lambda _question: answer)["denied"] == []
+    assert check_login_from_node(look(), LOGIN, lambda _question: answer) == answer
+    assert check_login_from_node(look(connected=()), LOGIN, lambda _question: answer)["denied"] == []

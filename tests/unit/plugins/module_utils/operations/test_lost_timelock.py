@@ -41,8 +41,8 @@ def asked(monkeypatch, quorum=True, refusal=None, check_mode=False, **more):
             raise refusal
         return {"nodes": [], "namespaces": timelock.namespaces()}
 
-    monkeypatch.setattr(fleet_plan, "open_timelock", lambda params: Listing(quorum))
-    monkeypatch.setattr(fleet_plan, "probe_cluster", look)
+    monkeypatch.setattr(fleet_plan, "create_timelock_client", lambda params: Listing(quorum))
+    monkeypatch.setattr(fleet_plan, "inspect_cluster", look)
     nodes = [fleets.node(number, look=fleets.look(number, "timelock")) for number in (1, 2, 3)]
     settings = {**fleets.settings(), "direction": "reverse", "fresh_timestamps": False, "rename_to": None}
     settings.update(rehearsal=None, automatic=False, own_run=None, way_out=None, choices={})

@@ -10,7 +10,7 @@ import copy
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import fleet, internal_errors
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.internal_errors import refuse_for_error
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.internal_errors import refuse_for_exception
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
@@ -19,7 +19,7 @@ PLAYING = ["orders-1", "orders-2", "orders-3", "users-4"]
 
 @pytest.fixture(autouse=True)
 def _as_in_a_run(monkeypatch):
-    monkeypatch.setattr(internal_errors, "refuse_for_error", refuse_for_error)
+    monkeypatch.setattr(internal_errors, "refuse_for_exception", refuse_for_exception)
 
 
 def two_services():
@@ -60,7 +60,7 @@ def test_the_refusal_says_where_the_error_is_and_quotes_nothing(monkeypatch):
     def next_command(*_arguments):
         raise ValueError("hunter22")
 
-    monkeypatch.setattr(fleet, "next_command", next_command)
+    monkeypatch.setattr(fleet, "choose_next_command", next_command)
     plan = fleet.plan_fleet(*two_services(), fleets.TIMELOCK, fleets.settings(playing=PLAYING))
     assert plan["refused"] and "hunter22" not in str(plan)
     assert "users has failed with ValueError in test_internal_errors.py:" in plan["reasons"][-1]

@@ -9,7 +9,7 @@ from __future__ import annotations
 import shlex
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.course import MOVES
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.action_plan import RUN_ACTIONS
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import status_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
@@ -37,7 +37,7 @@ HALF_RENAMED = ("timelock down seen shop", "held timelock", "held timelock")
 
 
 def status_for(service):
-    return status_of(ServicePlan.of(service))
+    return status_of(ServicePlan.from_result(service))
 
 
 def plan(states, store=fleets.invalidated, record=None, timelock=THERE, **settings):
@@ -120,7 +120,7 @@ def test_the_plan_accepts_each_command_that_is_named_unless_something_is_to_be_f
         if key == "then" and status["first"]:
             assert status["first"]["code"] in codes(planned)
         else:
-            assert planned["todo"] in MOVES, (command, codes(planned))
+            assert planned["todo"] in RUN_ACTIONS, (command, codes(planned))
         same = command if "timelock_confirmed_down" in command else status["then"]
         assert planned["next"]["do"] == same, "every playbook names the same one"
 

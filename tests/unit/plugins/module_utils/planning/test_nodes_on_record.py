@@ -9,7 +9,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
-from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning.test_sides import (
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning.test_timestamp_sources import (
     HELD,
     MIGRATED,
     NAMES,

@@ -16,8 +16,8 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import (
     Finding,
     note,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.on_record import OnRecord
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_record import ServiceRecord
 
 REWORDED = {"outcome": "restored", "outcome_kind": "put back", "outcome_kind_of": "restored"}
 HELD = "no node was put back, since the store is invalidated"
@@ -37,7 +37,7 @@ HELD = "no node was put back, since the store is invalidated"
     ],
 )
 def test_the_kind_of_an_outcome_counts_only_beside_the_text_that_it_was_written_with(record, outcome):
-    assert OnRecord(record).outcome == outcome
+    assert ServiceRecord(record).outcome == outcome
 
 
 @pytest.mark.parametrize(
@@ -52,9 +52,11 @@ def test_the_kind_of_an_outcome_counts_only_beside_the_text_that_it_was_written_
     ],
 )
 def test_a_note_in_the_journal_of_an_earlier_release_gets_its_kind(text, kind, concerns):
-    assert ServicePlan.of({"notes": [text]}).noted == [Finding("", text, kind=kind, concerns=concerns)]
+    assert ServicePlan.from_result({"notes": [text]}).notes_as_findings == [
+        Finding("", text, kind=kind, concerns=concerns)
+    ]
 
 
 def test_a_note_of_this_release_keeps_its_kind_whatever_it_says():
     notes = [note("accepted unproven is the name of this host"), Finding("", "reworded", kind=ACCEPTED)]
-    assert ServicePlan.of(ServicePlan().with_notes(notes).result()).noted == notes
+    assert ServicePlan.from_result(ServicePlan().copy_with_notes(notes).result()).notes_as_findings == notes

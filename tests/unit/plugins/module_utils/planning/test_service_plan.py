@@ -29,7 +29,7 @@ def planned(nodes, stores, **settings):
 def test_a_plan_returns_every_field_but_those_of_other_procedures(direction, own):
     plan = planned(fleets.nodes("leader"), {"orders": fleets.store()}, direction=direction, rename_to="shop")
     assert set(plan) == FIELDS - {"start_first", "renames_back"} | own
-    assert ServicePlan.of(plan).result() == plan
+    assert ServicePlan.from_result(plan).result() == plan
 
 
 def test_what_was_not_read_is_returned_as_null():
@@ -38,7 +38,7 @@ def test_what_was_not_read_is_returned_as_null():
 
 
 def test_a_plan_of_another_release_is_read_with_what_it_has():
-    assert ServicePlan.of({"service": "orders", "of_a_later_release": 1}) == ServicePlan(service="orders")
+    assert ServicePlan.from_result({"service": "orders", "of_a_later_release": 1}) == ServicePlan(service="orders")
 
 
 def test_the_module_and_the_document_name_only_fields_of_the_plan():

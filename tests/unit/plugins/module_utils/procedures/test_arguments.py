@@ -6,7 +6,10 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.arguments import known_so_far, node_results
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.arguments import (
+    build_node_results,
+    build_service_context,
+)
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
 NODES = ["one", "two", "three"]
@@ -39,44 +42,44 @@ def prepared(seen=NODES, **plan):
     ],
 )
 def test_an_idle_client_is_waited_for_unless_the_store_shows_every_client(settings, seen, seconds):
-    assert known_so_far(SETTINGS | settings, [prepared(seen), {}, {}])["quiet_wait"] == seconds
+    assert build_service_context(SETTINGS | settings, [prepared(seen), {}, {}])["quiet_wait"] == seconds
 
 
 def test_it_is_waited_for_too_if_only_a_finished_run_has_seen_the_nodes_at_the_store():
     all_down = prepared(sessions_recalled=True)
-    assert known_so_far(SETTINGS, [all_down, {}, {}])["quiet_wait"] == 70
+    assert build_service_context(SETTINGS, [all_down, {}, {}])["quiet_wait"] == 70
 
 
 def test_sessions_of_nodes_that_serve_again_are_not_waited_for():
-    known = known_so_far(SETTINGS, [prepared(nodes_to_stop=NODES[1:]), {}, {}])
+    known = build_service_context(SETTINGS, [prepared(nodes_to_stop=NODES[1:]), {}, {}])
     assert (known["all_are_down"], known["session_wait"]) == (False, 0)
 
 
 def test_the_lock_is_taken_above_the_highest_epoch_that_any_node_has_obeyed():
     looks = [{"unreachable": True}, {"probe": {"epoch": {"epoch": 7}}}, {"probe": {"epoch": None}}]
-    assert known_so_far(SETTINGS, [{"atlasdb_look": look} for look in looks])["obeyed_epoch"] == 7
+    assert build_service_context(SETTINGS, [{"atlasdb_look": look} for look in looks])["obeyed_epoch"] == 7
 
 
 def test_a_run_that_was_refused_the_lock_has_nothing_to_show_a_node():
     refused = {"timelock_now": {"failed": True}, "timelock_lock": {"failed": True, "holder": {"user": "another"}}}
-    assert "run" not in known_so_far(SETTINGS, [refused, {}, {}])
+    assert "run" not in build_service_context(SETTINGS, [refused, {}, {}])
 
 
 def test_no_outage_begins_unless_every_node_is_staged():
     refused = prepared() | {"timelock_all_staged": {"failed": True, "at": 1.0}}
-    assert "down_since" not in known_so_far(SETTINGS, [refused, {}, {}])
+    assert "down_since" not in build_service_context(SETTINGS, [refused, {}, {}])
 
 
 def test_a_node_that_had_to_stop_has_a_result_even_if_it_said_nothing():
     stopped = {"changed": True}
     nodes = [prepared(nodes_to_stop=NODES[1:]) | {"atlasdb_offline": SKIPPED}, {"atlasdb_offline": stopped}, {}]
-    results = node_results(SETTINGS, nodes)
+    results = build_node_results(SETTINGS, nodes)
     assert (results["stopped"], results["all"]["stopped"]) == ([stopped, {}], [SKIPPED, stopped, {}])
 
 
 def test_a_node_whose_hook_has_failed_before_its_stop_is_not_called_lost():
     failure = {"step": "stop", "code": "unexpected", "msg": "The balancer says no."}
-    _first, second, third = node_results(SETTINGS, [prepared(), {"timelock_failure": failure}, {}])["stopped"]
+    _first, second, third = build_node_results(SETTINGS, [prepared(), {"timelock_failure": failure}, {}])["stopped"]
     assert (second["code"], third) == ("hook-failed", {})
     assert second["found"] == "atlasdb_before_stop_tasks failed: The balancer says no."
 
@@ -96,7 +99,7 @@ def test_all_nodes_start_together_where_that_is_asked_for_unless_a_client_migrat
     together, direction, way, plan, first
 ):
     settings = SETTINGS | {"start_together": together, "direction": direction, "procedure": way}
-    assert known_so_far(settings, [prepared(**plan), {}, {}])["first_nodes"] == first
+    assert build_service_context(settings, [prepared(**plan), {}, {}])["first_nodes"] == first
 
 
 @pytest.mark.parametrize(
@@ -112,17 +115,17 @@ def test_all_nodes_start_together_where_that_is_asked_for_unless_a_client_migrat
 )
 def test_they_do_so_too_where_their_configuration_was_tried_before(way, plan, first):
     settings = SETTINGS | {"direction": plan.get("todo", "migrate"), "procedure": way}
-    assert known_so_far(settings, [prepared(**plan), {}, {}])["first_nodes"] == first
+    assert build_service_context(settings, [prepared(**plan), {}, {}])["first_nodes"] == first
 
 
 def test_the_first_nodes_still_count_as_started_when_they_have_skipped_the_start_of_the_others():
     serving, failed = {"changed": False}, {"failed": True}
     judged = {"starts": dict.fromkeys(NODES[:2], serving)}
     first = prepared(start_first=NODES[:2]) | {"atlasdb_online": SKIPPED, "timelock_first_start": judged}
-    results = node_results(SETTINGS, [first, {"atlasdb_online": SKIPPED}, {"atlasdb_online": failed}])
+    results = build_node_results(SETTINGS, [first, {"atlasdb_online": SKIPPED}, {"atlasdb_online": failed}])
     assert (results["all"]["started"], results["started_later"]) == ([serving, serving, failed], [failed])
 
 
 def test_a_host_that_was_lost_at_the_plan_may_answer_between_two_turns():
     back = {"atlasdb_look": {"unreachable": True}, "atlasdb_probed": fleets.look(3, "timelock", running=False)["probe"]}
-    assert node_results(SETTINGS, [prepared(), {}, back])["all"]["sights"][2]["serves"] is False
+    assert build_node_results(SETTINGS, [prepared(), {}, back])["all"]["sights"][2]["serves"] is False

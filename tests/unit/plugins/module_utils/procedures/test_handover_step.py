@@ -7,10 +7,10 @@ from __future__ import annotations
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timestamp_restore import timestamp_restore
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.handover_step import (
-    FORMER_STEPS,
+    STEP_ALIASES,
     handover_step,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import TASKS, Task
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import TASKS, StepTask
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.journal import EFFECTS
 from ansible_collections.atlasdb.timelock.tests.unit.answering import Answering
 
@@ -96,7 +96,7 @@ def test_an_option_of_an_earlier_release_overrides_the_result_that_the_role_has_
 
 
 def test_a_step_is_still_taken_by_its_former_name():
-    assert set(FORMER_STEPS.values()) <= set(TASKS)
+    assert set(STEP_ALIASES.values()) <= set(TASKS)
     assert take("put_back", given("put_back"))[0]["way"] == "untouched"
 
 
@@ -105,7 +105,7 @@ def test_the_effect_that_a_step_names_is_one():
 
 
 def test_a_step_can_have_no_effect_that_it_does_not_name(monkeypatch):
-    monkeypatch.setitem(TASKS, "read", Task(lambda caller, _given: timestamp_restore(caller)))
+    monkeypatch.setitem(TASKS, "read", StepTask(lambda caller, _given: timestamp_restore(caller)))
     result, asked = take("read", given("read"))
     assert (result["failed"], asked) == (True, []) and "timestamp_restore is not the effect" in result["msg"]
 

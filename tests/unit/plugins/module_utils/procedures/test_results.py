@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.results import VARIABLES
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.results import RESULT_VARIABLES
 
 ROLES = Path(__file__).parents[5] / "roles"
 OF_STEPS = ("timelock/tasks/steps", "timelock/tasks/rollback", "timelock/tasks/failure", "atlasdb/tasks")
@@ -23,4 +23,4 @@ def test_the_mapping_has_every_result_that_a_step_registers_and_no_other():
     texts = (path.read_text(encoding="utf-8") for folder in OF_STEPS for path in (ROLES / folder).rglob("*.yml"))
     registered = {name for text in texts for name in re.findall(r"register: (\w+)", text)}
     # The rescue of a step sets its failure as a fact.
-    assert {*registered, "timelock_failure"} - NO_RESULT_OF_A_STEP == set(VARIABLES.values())
+    assert {*registered, "timelock_failure"} - NO_RESULT_OF_A_STEP == set(RESULT_VARIABLES.values())

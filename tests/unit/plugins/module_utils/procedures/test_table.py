@@ -25,22 +25,22 @@ NAMES = [procedure.name for procedure in PROCEDURES]
 
 
 def test_a_run_is_known_by_its_plan_and_a_clients_own_migration_by_the_step_that_it_came_to():
-    assert steps.procedure_taken("migrate", ["prepare", "stop"]) == "migrate"
-    assert steps.procedure_taken("migrate", ["prepare", "own_migration", "put_back"]) == "automated"
-    assert steps.procedure_taken("reverse", ["prepare", "quiet_stop"]) == "reverse"
+    assert steps.infer_procedure("migrate", ["prepare", "stop"]) == "migrate"
+    assert steps.infer_procedure("migrate", ["prepare", "own_migration", "put_back"]) == "automated"
+    assert steps.infer_procedure("reverse", ["prepare", "quiet_stop"]) == "reverse"
 
 
 @pytest.mark.parametrize(
     ("step", "way", "title"),
     [
-        ("prepare", "migrate", f"1/{len(steps.steps_of('migrate'))} Prepare"),
-        ("report", "automated", "{0}/{0} Report".format(len(steps.steps_of("automated")))),
-        (steps.PUT_BACK, "reverse", "Put back"),
+        ("prepare", "migrate", f"1/{len(steps.list_procedure_steps('migrate'))} Prepare"),
+        ("report", "automated", "{0}/{0} Report".format(len(steps.list_procedure_steps("automated")))),
+        (steps.RECOVERY_STEP, "reverse", "Put back"),
         ("of_a_later_version", "rename", "of_a_later_version"),
     ],
 )
 def test_a_step_is_called_by_its_number_on_its_way(step, way, title):
-    assert steps.title(step, way) == title
+    assert steps.get_step_title(step, way) == title
 
 
 @pytest.mark.parametrize(
@@ -57,7 +57,7 @@ def test_a_step_is_called_by_its_number_on_its_way(step, way, title):
 )
 def test_a_service_takes_the_way_of_its_plan(plan, repair, way):
     services = {"orders": {"todo": "migrate", "migration": "manual", "rehearsal": None, **plan}}
-    assert steps.procedures_by_service(services, repair).get("orders") == way
+    assert steps.choose_service_procedures(services, repair).get("orders") == way
 
 
 def tasks(name):
@@ -66,7 +66,7 @@ def tasks(name):
 
 def entries(way):
     """The entries of a way's file that belong to a step."""
-    (file,) = steps.steps_for_role(way)["files"]
+    (file,) = steps.get_steps_for_role(way)["files"]
     recovery, *_rollback = tasks("failure/recover.yml")
     own = (recovery if "failure/recover.yml" in entry.values() else entry for entry in tasks(f"{file}.yml"))
     return [entry for entry in own if "timelock_step" in entry.get("vars", {})]
@@ -99,14 +99,14 @@ def as_included(entry):
 @pytest.mark.parametrize("way", NAMES)
 def test_a_procedure_takes_its_steps_in_the_safe_order_and_ends_by_putting_back_what_has_failed(way):
     taken = [step for step, _parts in groupby(entry["vars"]["timelock_step"] for entry in entries(way))]
-    assert taken == [*SAFE_ORDER[way].split(), steps.PUT_BACK]
-    assert steps.steps_of(way) == [step for step in taken if step != steps.PUT_BACK]
+    assert taken == [*SAFE_ORDER[way].split(), steps.RECOVERY_STEP]
+    assert steps.list_procedure_steps(way) == [step for step in taken if step != steps.RECOVERY_STEP]
     assert set(taken) <= set(steps.STEPS)
 
 
 @pytest.mark.parametrize("way", NAMES)
 def test_the_titles_of_a_procedure_count_its_steps(way):
-    numbers = [title.split()[0] for title in steps.steps_for_role(way)["titles"].values()]
+    numbers = [title.split()[0] for title in steps.get_steps_for_role(way)["titles"].values()]
     assert numbers == [f"({number}/{len(numbers)})" for number in range(1, len(numbers) + 1)]
 
 
@@ -132,7 +132,7 @@ def test_a_run_rolls_back_by_itself_only_after_the_last_step_of_a_migration_or_r
 @pytest.mark.parametrize("way", NAMES)
 def test_every_step_is_skipped_after_a_failure_and_notes_its_own_by_one_rescue(way):
     for entry in entries(way):
-        if entry["vars"]["timelock_step"] != steps.PUT_BACK:
+        if entry["vars"]["timelock_step"] != steps.RECOVERY_STEP:
             entry = as_included(entry)
             imported = entry.get("ansible.builtin.import_tasks")
             step, *_after_it = tasks(imported or entry["ansible.builtin.include_tasks"])
@@ -160,7 +160,7 @@ def test_the_role_calls_every_task_of_the_table_and_no_other():
 
 def test_the_page_on_safety_calls_the_steps_of_a_migration_as_a_run_does():
     page = (ROOT / "docs/how-it-stays-safe.md").read_text(encoding="utf-8")
-    titles = " | ".join(steps.title(step) for step in steps.steps_of("migrate"))
+    titles = " | ".join(steps.get_step_title(step) for step in steps.list_procedure_steps("migrate"))
     section = page.partition("\n## Step by step")[2].partition("\n## ")[0]
     headings = re.findall(r"^### (?!Plan|Configure and restart:)([\w -]+)", section, re.MULTILINE)
     assert len(headings) > 5

@@ -14,7 +14,7 @@ from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.report
 
 
 def plan(todo="migrate"):
-    return ServicePlan.of({**runs.plan()["services"]["orders"], "todo": todo})
+    return ServicePlan.from_result({**runs.plan()["services"]["orders"], "todo": todo})
 
 
 def cut_after(effect, came):

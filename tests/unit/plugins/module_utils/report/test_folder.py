@@ -13,12 +13,12 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.filter.calls import call_refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils import sizes
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.document import FORMAT
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.workflow import read_plan
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.workflow import read_plan_file
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.handover_report import earlier_reports
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output import run_reports
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.report import runs
-from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.report.test_killed import killed_in
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.report.test_killed_run import killed_in
 
 FOREIGN = {
     "events": b'{"level": "info", "message": "up"}\n',
@@ -33,7 +33,7 @@ FOREIGN = {
 def grow(path, limit):
     """Past the limit, without using the disk."""
     path.touch()
-    os.truncate(path, limit.most + 1)
+    os.truncate(path, limit.max_bytes + 1)
     return str(path)
 
 
@@ -44,7 +44,7 @@ def litter(folder):
         (folder / f"folder-{ending}.{ending}").mkdir()
         os.mkfifo(folder / f"pipe-{ending}.{ending}")
         (folder / f"link-{ending}.{ending}").symlink_to("nowhere")
-        grow(folder / f"log-{ending}.{ending}", sizes.JOURNAL)
+        grow(folder / f"log-{ending}.{ending}", sizes.JOURNAL_LIMIT)
 
 
 def look(folder):
@@ -72,7 +72,7 @@ def test_a_foreign_line_in_a_journal_is_passed_over(tmp_path):
 
 def test_a_journal_past_its_limit_is_named_and_not_read(tmp_path, monkeypatch):
     killed_in(tmp_path, "invalidate")
-    path, warnings = grow(tmp_path / f"{runs.RUN_ID}.jsonl", sizes.JOURNAL), []
+    path, warnings = grow(tmp_path / f"{runs.RUN_ID}.jsonl", sizes.JOURNAL_LIMIT), []
     monkeypatch.setattr(run_reports.Display(), "warning", warnings.append)
     assert run_reports.write_killed_runs_reports(str(tmp_path)) == []
     assert path in warnings[0] and "a journal may have 256 MiB" in warnings[0]
@@ -81,13 +81,13 @@ def test_a_journal_past_its_limit_is_named_and_not_read(tmp_path, monkeypatch):
 def test_a_report_past_its_limit_is_not_read(tmp_path, monkeypatch):
     (tmp_path / "a.json").write_text(json.dumps({"format": FORMAT, "kind": "report"}).ljust(2 << 20))
     assert len(earlier_reports(str(tmp_path))) == 1
-    monkeypatch.setattr(sizes, "REPORT", sizes.Limit("a report", 1))
+    monkeypatch.setattr(sizes, "REPORT_LIMIT", sizes.FileSizeLimit("a report", 1))
     assert earlier_reports(str(tmp_path)) == []
 
 
 def test_a_plan_file_past_its_limit_is_refused_unread(tmp_path):
-    path = grow(tmp_path / "plan.json", sizes.PLAN)
+    path = grow(tmp_path / "plan.json", sizes.PLAN_LIMIT)
     refusal = call_refusal(path, {"inventory_hostname": "localhost"}, ["all"])
     assert refusal.startswith(f"plan-stale: The file {path} ") and "a plan file may have 64 MiB" in refusal
     with pytest.raises(Refusal, match="a plan file may have 64 MiB"):
-        read_plan(path)
+        read_plan_file(path)

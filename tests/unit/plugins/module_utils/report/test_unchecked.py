@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import title
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import get_step_title
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.history import history
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.unchecked import unchecked
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.report import runs
@@ -20,7 +20,7 @@ def found(lines=None, plan=None, servers=None, **more):
     service = {**runs.plan()["services"]["orders"], **(plan or {})}
     settings = {**KNOWN, **{key: more.pop(key) for key in list(more) if key in KNOWN}}
     end = {**runs.end(**more), **history(runs.lines() if lines is None else lines, "orders")}
-    return unchecked(ServicePlan.of(service), end, SERVERS if servers is None else servers, settings)
+    return unchecked(ServicePlan.from_result(service), end, SERVERS if servers is None else servers, settings)
 
 
 def without(key):
@@ -66,7 +66,11 @@ def test_the_report_of_a_workload_names_no_variable_that_only_hosts_use(lacks, w
 def test_a_run_that_failed_says_which_steps_it_did_not_reach():
     failure = {"step": "stop", "code": "node-still-running", "msg": "It runs."}
     (sentence,) = found(lines=runs.lines()[:9], failure=failure, outcome="failed")
-    assert title("read") in sentence and title("report") in sentence and title("stop") not in sentence
+    assert (
+        get_step_title("read") in sentence
+        and get_step_title("report") in sentence
+        and get_step_title("stop") not in sentence
+    )
 
 
 def test_of_a_service_that_was_not_touched_nothing_is_said():

@@ -279,7 +279,9 @@ def test_the_plan_warns_of_the_admin_ports_that_are_left_open():
     assert made([node(name) for name in NAMES])["cautions"] == []
 
 
-@pytest.mark.parametrize(("do", "concerns"), [(remedies.SLOW, ""), (remedies.NOT_LISTENING, CLOSED_PORT)])
+@pytest.mark.parametrize(
+    ("do", "concerns"), [(remedies.SLOW_SERVER_REMEDY, ""), (remedies.CLOSED_PORT_REMEDY, CLOSED_PORT)]
+)
 def test_a_wait_of_the_role_that_ends_names_the_role_s_timeout(do, concerns):
     with pytest.raises(Refusal) as refusal:
         gates.increased("1", Refusal("timelock-unreachable", "No quorum.", do, concerns).result())

@@ -53,7 +53,7 @@ def test_a_run_that_lost_the_cluster_to_another_stops_nobody_and_releases_nothin
 
 
 def test_what_a_run_saw_before_another_one_worked_counts_no_more(tmp_path):
-    before = lock.read(str(tmp_path)).epoch
+    before = lock.read_lock(str(tmp_path)).epoch
     asked(tmp_path, "taken", "first", planned_epoch=before)
     assert asked(tmp_path, "released", "first") == {"changed": True}
     assert asked(tmp_path, "taken", "second", planned_epoch=before)["code"] == "plan-stale"
@@ -67,7 +67,7 @@ def test_check_mode_takes_nothing(tmp_path):
 
 @pytest.mark.parametrize("text", ["", "[]", "{}", "\x00"])
 def test_a_lock_that_cannot_be_read_is_nobody_s(tmp_path, text):
-    (tmp_path / lock.NAME).write_text(text)
+    (tmp_path / lock.LOCK_FILE_NAME).write_text(text)
     assert "whether a run is at work is unknown" in asked(tmp_path, "taken", "first")["msg"]
 
 

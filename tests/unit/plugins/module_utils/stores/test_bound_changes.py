@@ -21,7 +21,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.bound_chan
     require_restorable,
     require_usable,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.record import Record
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.record import HandoverRecord
 from hypothesis import HealthCheck, given, settings, strategies as st
 
 # A machine that is busy with other tests is slow, and no mistake of ours.
@@ -56,7 +56,7 @@ def test_a_restored_bound_is_above_everything_known_and_not_below_what_was_asked
     number, backup, numbers, at_least, live
 ):
     state = StoreState(ACTIVE, bound=number) if live else StoreState(INVALIDATED, backup=backup)
-    record = Record(1, None, {"numbers": {str(i): str(n) for i, n in enumerate(numbers)}})
+    record = HandoverRecord(1, None, {"numbers": {str(i): str(n) for i, n in enumerate(numbers)}})
     restored = next_bound(state, at_least, record)
     assert restored >= at_least
     assert all(restored > known for known in numbers)

@@ -55,7 +55,7 @@ class Clock:
 
     def exchange(self, server, context, method, path, headers, seconds_left):
         """The real exchange, which takes as long as its script says."""
-        reply = exchange.exchange(server, context, method, path, headers, lambda: _STUCK_SECONDS)
+        reply = exchange.send_http_request(server, context, method, path, headers, lambda: _STUCK_SECONDS)
         takes, left = float(reply.headers.get(TAKES, 0)), seconds_left()
         self.sleep(min(takes, left))
         if takes >= left:
@@ -69,7 +69,7 @@ def clock(monkeypatch):
     for module in (transport, cluster_module, proofs):
         monkeypatch.setattr(module, "time", made)
     monkeypatch.setattr(proofs, "_boot_clock", made.monotonic)
-    monkeypatch.setattr(transport, "exchange", made.exchange)
+    monkeypatch.setattr(transport, "send_http_request", made.exchange)
     return made
 
 

@@ -276,7 +276,7 @@ def test_one_node_that_is_down_is_reported_beside_the_quorum(cluster, client, cl
         "clock_ahead": None,
         "code": "timelock-unreachable",
         "error": "gave no answer (Connection refused)",
-        "do": remedies.NOT_LISTENING,
+        "do": remedies.CLOSED_PORT_REMEDY,
         "concerns": "closed port",
     }
     with pytest.raises(Refusal) as refused:

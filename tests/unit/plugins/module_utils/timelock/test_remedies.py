@@ -11,14 +11,14 @@ import socket
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import CODES, Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import remedies
-from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.cluster import probe_cluster
+from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.cluster import inspect_cluster
 
 NOT_LEADING = (503, {}, "")
 
 
 def refused(timelock, namespace=None):
     with pytest.raises(Refusal) as raised:
-        probe_cluster(timelock, namespace)
+        inspect_cluster(timelock, namespace)
     return raised.value
 
 
@@ -26,7 +26,7 @@ def refused(timelock, namespace=None):
 def test_slow_servers_are_told_by_the_timeout_and_a_longer_one_helps(cluster, client, path):
     cluster.slow_down(path, 32.0)
     assert refused(client(cluster.urls, deadline=30.0), "orders").do.startswith("Raise timelock_timeout:")
-    assert probe_cluster(client(cluster.urls, deadline=300.0), "orders")["leader"] == cluster.urls[0]
+    assert inspect_cluster(client(cluster.urls, deadline=300.0), "orders")["leader"] == cluster.urls[0]
 
 
 def test_an_election_that_outlasts_the_timeout_names_it(cluster, client):
@@ -36,7 +36,7 @@ def test_an_election_that_outlasts_the_timeout_names_it(cluster, client):
     assert refusal.code == "timelock-no-leader" and "raise timelock_timeout" in refusal.do
 
 
-@pytest.mark.parametrize(("down", "do"), [(1, remedies.SLOW), (2, remedies.NOT_LISTENING)])
+@pytest.mark.parametrize(("down", "do"), [(1, remedies.SLOW_SERVER_REMEDY), (2, remedies.CLOSED_PORT_REMEDY)])
 def test_waiting_is_advised_only_if_the_slow_servers_would_be_a_quorum(cluster, client, down, do):
     cluster.slow_down("", 32.0)
     for _number in range(down):
@@ -48,9 +48,9 @@ def test_waiting_is_advised_only_if_the_slow_servers_would_be_a_quorum(cluster, 
 @pytest.mark.parametrize(
     ("error", "do"),
     [
-        (socket.gaierror(socket.EAI_NONAME, "Name or service not known"), remedies.NO_NAME),
-        (OSError(113, "No route to host"), remedies.NO_ROUTE),
-        (TimeoutError("timed out"), remedies.NO_ROUTE),
+        (socket.gaierror(socket.EAI_NONAME, "Name or service not known"), remedies.UNRESOLVED_NAME_REMEDY),
+        (OSError(113, "No route to host"), remedies.NO_ROUTE_REMEDY),
+        (TimeoutError("timed out"), remedies.NO_ROUTE_REMEDY),
         (OSError(24, "Too many open files"), CODES["timelock-unreachable"].do),
     ],
 )
@@ -66,11 +66,11 @@ def test_what_keeps_a_connection_from_being_made_picks_the_remedy(client, closed
 @pytest.mark.parametrize(
     ("answer", "do"),
     [
-        ((404, {}, ""), remedies.OTHER_PATH),
-        ((302, {"Location": "/login"}, ""), remedies.BEHIND_PROXY),
-        ((502, {}, ""), remedies.BEHIND_PROXY),
+        ((404, {}, ""), remedies.WRONG_PATH_REMEDY),
+        ((302, {"Location": "/login"}, ""), remedies.PROXY_REMEDY),
+        ((502, {}, ""), remedies.PROXY_REMEDY),
         ((200, {}, "<html>"), CODES["timelock-not-timelock"].do),
-        ("lost", remedies.WANTS_HTTPS),
+        ("lost", remedies.USE_HTTPS_REMEDY),
     ],
 )
 def test_what_answers_in_timelock_s_place_picks_the_remedy(make_cluster, client, answer, do):
@@ -82,4 +82,4 @@ def test_what_answers_in_timelock_s_place_picks_the_remedy(make_cluster, client,
 def test_one_server_without_tls_has_its_remedy_beside_a_quorum(cluster, client):
     urls = [*cluster.urls[:2], cluster.urls[2].replace("http:", "https:")]
     refusal = refused(client(urls, validate_certs=False))
-    assert (refusal.code, refusal.do) == ("timelock-tls", remedies.WANTS_HTTP)
+    assert (refusal.code, refusal.do) == ("timelock-tls", remedies.USE_HTTP_REMEDY)

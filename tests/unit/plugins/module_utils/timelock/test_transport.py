@@ -146,7 +146,7 @@ def test_a_308_that_timelock_would_not_send_is_not_followed(answer_to, headers):
 
 
 def test_a_server_that_stays_silent_is_left_in_time(raw_server, monkeypatch):
-    monkeypatch.setattr(transport, "exchange", exchange.exchange)
+    monkeypatch.setattr(transport, "send_http_request", exchange.send_http_request)
     assert raw_server(stays=True, seconds=0.05).words == "did not answer in time"
 
 
@@ -168,7 +168,7 @@ def test_a_body_that_drips_is_left_in_time(raw_server, clock, took, monkeypatch)
         return found
 
     monkeypatch.setattr(urllib3.HTTPResponse, "read1", drip)
-    monkeypatch.setattr(transport, "exchange", exchange.exchange)
+    monkeypatch.setattr(transport, "send_http_request", exchange.send_http_request)
     answer = raw_server(b"HTTP/1.1 200 OK\r\nContent-Length: 1000\r\n\r\n11", stays=True, seconds=150.0)
     assert (answer.words, took()) == ("did not answer in time", 200.0)
 

@@ -42,5 +42,5 @@ def test_a_call_that_is_cut_off_after_a_greeting_has_not_been_refused(greeting, 
 @EVERY_GREETING
 def test_a_wrong_password_is_named_whatever_stood_before_the_prompt(greeting):
     watch = watch_sudo(greeting, "hunter22")
-    watch.see(greeting + b"Sorry, try again.\n")
-    assert watch.name_failure().what == 'has not accepted the password: "Sorry, try again."'
+    watch.record_output(greeting + b"Sorry, try again.\n")
+    assert watch.diagnose_failure().what == 'has not accepted the password: "Sorry, try again."'

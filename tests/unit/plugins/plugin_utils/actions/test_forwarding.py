@@ -11,14 +11,14 @@ import subprocess
 import sys
 from contextlib import closing
 
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.forwarding import Listeners
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.forwarding import LoopbackListeners
 
 READ = "import socket, sys; print(socket.create_connection(('127.0.0.1', int(sys.argv[1]))).recv(9))"
 
 
 def test_a_port_of_this_machine_leads_there_for_the_process_that_has_opened_it_and_for_nobody_else():
-    with closing(Listeners()) as listeners:
-        end = listeners.end_of("db", lambda connection: connection.sendall(b"!"))
+    with closing(LoopbackListeners()) as listeners:
+        end = listeners.ensure_listener("db", lambda connection: connection.sendall(b"!"))
         with socket.create_connection(end) as ours:
             assert ours.recv(9) == b"!"
         other = subprocess.run([sys.executable, "-c", READ, str(end[1])], capture_output=True, text=True, check=True)

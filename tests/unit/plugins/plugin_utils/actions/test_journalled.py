@@ -15,7 +15,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timestamp_invalidate import (
     timestamp_invalidate,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.coordinator import Coordinator
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.coordinator import StepCaller
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.journal import EFFECTS, LOOKS
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.journalled import Journalled, TaskJournal
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.task_caller import TaskCaller
@@ -38,8 +38,8 @@ def test_an_operation_is_written_alike_whether_its_task_calls_it_or_a_step(tmp_p
         return [(line["step"], line["came"]) for line in map(json.loads, (tmp_path / step).read_text().splitlines())]
 
     def as_step(task):
-        caller = Coordinator(task, "timestamp_invalidate")
-        with caller.as_part_of("stop"):
+        caller = StepCaller(task, "timestamp_invalidate")
+        with caller.attribute_to_step("stop"):
             function(caller)
 
     assert written("stop", function) == written("read", as_step) == lines

@@ -9,15 +9,18 @@ from __future__ import annotations
 import pytest
 from ansible.parsing.splitter import parse_kv
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inventory.misspelt_options import (
-    find_misspelt,
-    warnings_of,
+    find_misspelt_options,
+    format_misspelling_warnings,
 )
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inventory.option_kinds import OPTION_NAMES
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inventory.variable_places import EXTRA, Place
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inventory.variable_origins import (
+    EXTRA_VARS_ORIGIN,
+    VariableOrigin,
+)
 
 
-def given(where=EXTRA, **variables):
-    return find_misspelt([Place(where, None, (), 0, variables)])
+def given(where=EXTRA_VARS_ORIGIN, **variables):
+    return find_misspelt_options([VariableOrigin(where, None, (), 0, variables)])
 
 
 @pytest.mark.parametrize(
@@ -51,7 +54,7 @@ def given(where=EXTRA, **variables):
     ],
 )
 def test_a_near_miss_is_told_from_a_name_of_ones_own(name, option):
-    assert given(**{name: 1}) == ({name: (option, EXTRA)} if option else {})
+    assert given(**{name: 1}) == ({name: (option, EXTRA_VARS_ORIGIN)} if option else {})
 
 
 def test_an_option_is_no_near_miss_of_another():
@@ -63,14 +66,14 @@ def test_a_variable_that_another_one_uses_is_somebodys_own():
     assert given(atlasdb_service_port=8080, atlasdb_health_url=url) == {}
 
 
-@pytest.mark.parametrize("where", [EXTRA, "group orders"])
+@pytest.mark.parametrize("where", [EXTRA_VARS_ORIGIN, "group orders"])
 def test_a_near_miss_is_warned_of_with_its_place(where):
-    (warning,) = warnings_of(given(where, timelock_skip_refusd=True))
+    (warning,) = format_misspelling_warnings(given(where, timelock_skip_refusd=True))
     assert f"timelock_skip_refusd ({where}) is no option" in warning and "timelock_skip_refused" in warning
 
 
 @pytest.mark.parametrize("typed", ["hunter2.yml", "timelock_skip_refused", "timelock_accept_unproven=not hunter2"])
 def test_words_that_ansible_ignores_are_warned_of_and_not_repeated(typed):
     found = given(**parse_kv(typed))
-    (warning,) = warnings_of(found)
+    (warning,) = format_misspelling_warnings(found)
     assert "-e @FILE" in warning and "hunter2" not in warning

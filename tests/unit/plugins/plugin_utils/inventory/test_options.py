@@ -19,10 +19,10 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inventory.options
     refuse_options,
     version_warnings,
 )
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inventory.variable_places import Place
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inventory.variable_origins import VariableOrigin
 
 ROLES = Path(__file__).parents[5] / "roles"
-NAMES = set(option_kinds.KINDS)
+NAMES = set(option_kinds.KINDS_BY_OPTION)
 
 
 def documented():
@@ -72,7 +72,7 @@ def test_every_option_is_looked_at():
     ],
 )
 def test_a_new_option_needs_nothing_but_its_declaration(declared, good, bad):
-    fits = option_kinds.kind_of("timelock_new", declared).fits
+    fits = option_kinds.build_value_kind("timelock_new", declared).accepts
     assert [value for value in (*good, *bad) if fits(value)] == good
 
 
@@ -243,7 +243,7 @@ def test_an_option_that_is_switched_off_is_refused_only_where_a_task_would_fail_
 @pytest.mark.parametrize("written", ["0.910", "0.1130", "0.600"])
 def test_a_version_of_which_yaml_makes_another_one_is_warned_of(written):
     def warnings(version):
-        return version_warnings([Place("the group orders", None, (), 0, {"atlasdb_version": version})])
+        return version_warnings([VariableOrigin("the group orders", None, (), 0, {"atlasdb_version": version})])
 
     assert warnings(written) == []
     (warning,) = warnings(yaml.safe_load(written))

@@ -11,7 +11,10 @@ import subprocess
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.command_line import command_as_called, command_on
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.command_line import (
+    build_ad_hoc_command,
+    build_command_from_cli_args,
+)
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
 NAMES = ["n$(echo)", "n`echo`", "n$HOME", "a'b", 'a"b', "a;echo", "a\\b", "-x"]
@@ -36,7 +39,7 @@ def test_the_command_that_status_names_has_hosts_and_what_is_on_record_as_they_a
         held = {**fleets.nodes(state)[0], "name": name}
         plan = plan_fleet([held], {"orders": store}, {"refusals": [], "namespaces": ["orders"]}, settings)
         status = fleet_status(plan)["services"]["orders"]
-        return arguments(command_as_called(status["then"] or status["again"], {}))[2:]
+        return arguments(build_command_from_cli_args(status["then"] or status["again"], {}))[2:]
 
     assert pasted("held timelock", direction="reverse") == limit(name)
     given_up = {"unfinished": False, "outcome": "put back", "direction": "rename", "rename_to": name}
@@ -45,6 +48,6 @@ def test_the_command_that_status_names_has_hosts_and_what_is_on_record_as_they_a
 
 @pytest.mark.parametrize("name", NAMES)
 def test_so_have_the_command_that_goes_on_and_one_for_another_host(name):
-    again = command_as_called("migrate.yml", {"subset": name, "inventory": [f"./{name}"]})
+    again = build_command_from_cli_args("migrate.yml", {"subset": name, "inventory": [f"./{name}"]})
     assert arguments(again) == ["ansible-playbook", "-i", f"./{name}", "atlasdb.timelock.migrate", *limit(name)]
-    assert arguments(command_on("jump", f"nc {name}"))[-1] == f"nc {name}"
+    assert arguments(build_ad_hoc_command("jump", f"nc {name}"))[-1] == f"nc {name}"

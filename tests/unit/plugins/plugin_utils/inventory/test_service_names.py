@@ -18,9 +18,12 @@ from ansible.vars.hostvars import HostVars
 from ansible.vars.manager import VariableManager
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.inventory import disputed_nodes
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.procedure import MIGRATION
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inventory.service_names import NAME, named_nodes
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inventory.service_names import (
+    SERVICE_NAME_VARIABLE,
+    add_service_assignments,
+)
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inventory.task_variables import TaskVariables
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inventory.variable_places import VariablePlaces
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inventory.variable_origins import VariableOriginReader
 
 
 @pytest.fixture
@@ -44,21 +47,21 @@ def refused(tmp_path):
         manager._extra_vars = extra or {}
         hostvars = HostVars(inventory, manager, loader)
         given = Play.load({"hosts": "all", "vars": play or {}}, variable_manager=manager, loader=loader)
-        places = VariablePlaces(given, loader, sources)
+        places = VariableOriginReader(given, loader, sources)
         hosts = inventory.get_groups_dict()["atlasdb_services"]
         seen = TaskVariables(hostvars, Task(block=Block(play=given)))
         look = {"config": {"shared": {"mode": "leader", "leader_count": leaders}}}
-        nodes = [{"name": host, "service": seen[host].get(NAME, ""), "look": look} for host in hosts]
+        nodes = [{"name": host, "service": seen[host].get(SERVICE_NAME_VARIABLE, ""), "look": look} for host in hosts]
         stores = {service: {"record": {"nodes": names}} for service, names in (moved or {}).items()}
-        read.named = named_nodes(nodes, places, seen, Templar(loader))
+        read.named = add_service_assignments(nodes, places, seen, Templar(loader))
         disputes = disputed_nodes(read.named, stores, MIGRATION)
-        return {service: one.found for service, one in disputes.items() if one.refuses}
+        return {service: one.found for service, one in disputes.items() if one.is_refusal}
 
     return read
 
 
 def group(hosts, service=None, **more):
-    named = {"vars": {NAME: service}} if service else {}
+    named = {"vars": {SERVICE_NAME_VARIABLE: service}} if service else {}
     return {"hosts": dict.fromkeys(hosts) if isinstance(hosts, list) else hosts, **named, **more}
 
 
@@ -68,23 +71,23 @@ USERS = group(["u1"], "users")
 
 @pytest.mark.parametrize("inventory", [
     {"orders": ORDERS, "users": USERS},
-    {"apps": {"vars": {NAME: "unnamed"}, "children": {"orders": ORDERS, "users": USERS}}},
+    {"apps": {"vars": {SERVICE_NAME_VARIABLE: "unnamed"}, "children": {"orders": ORDERS, "users": USERS}}},
     {"orders": group(["o1"], "orders", children={"users": USERS})},
-    {"orders": group({"o1": None, "u1": {NAME: "users"}}, "orders")},
-    {"app": group({"o1": {NAME: "{{ 'orders' }}"}, "u1": {NAME: "users"}}, "{{ 'app' }}")},
+    {"orders": group({"o1": None, "u1": {SERVICE_NAME_VARIABLE: "users"}}, "orders")},
+    {"app": group({"o1": {SERVICE_NAME_VARIABLE: "{{ 'orders' }}"}, "u1": {SERVICE_NAME_VARIABLE: "users"}}, "{{ 'app' }}")},
     {"orders": ORDERS, "users": USERS, "common": group(["o1", "u1"], "unnamed")},
     {"orders": group(["o1"]), "prod": group(["o1"], "{{ group_names[1] }}")},
-    {"nodes": group({"o1": {NAME: "orders"}, "o2": {NAME: "orders"}, "u1": {NAME: "users"}})},
-    {"orders": {"children": {"eu": group(["o1"]), "us": group(["o2"])}, "vars": {NAME: "orders"}}, "users": USERS},
+    {"nodes": group({"o1": {SERVICE_NAME_VARIABLE: "orders"}, "o2": {SERVICE_NAME_VARIABLE: "orders"}, "u1": {SERVICE_NAME_VARIABLE: "users"}})},
+    {"orders": {"children": {"eu": group(["o1"]), "us": group(["o2"])}, "vars": {SERVICE_NAME_VARIABLE: "orders"}}, "users": USERS},
     {"orders": ORDERS, "users": USERS, "eu": group(["o1", "u1"], vars={"region": "eu"}), "us": group(["o2", "o3"])},
     {"orders": ORDERS, "again": group(["o1"], "orders")},
     {"search": group(["s1"], "search", children={"search_index": group(["s2"])}), "team": group(["s1", "s2"])},
-    {"search": group({"s1": {NAME: "search"}, "s2": {NAME: "search-index"}})},
+    {"search": group({"s1": {SERVICE_NAME_VARIABLE: "search"}, "s2": {SERVICE_NAME_VARIABLE: "search-index"}})},
     {"search": {"children": {"main": group(["s1"], "search"), "search_index": group(["s2"], "search-index")}}},
     {"orders": group(["o1"], vars={"app": "orders"}), "eu": group(["o1"], vars={"region": "eu"}),
-     "apps": {"vars": {NAME: "{{ app }}-{{ region }}", "region": "us"}, "children": {"orders": {}, "eu": {}}}},
+     "apps": {"vars": {SERVICE_NAME_VARIABLE: "{{ app }}-{{ region }}", "region": "us"}, "children": {"orders": {}, "eu": {}}}},
     {"orders": group(["o1"]), "eu": group(["o1"]),
-     "apps": {"vars": {NAME: "{{ 'orders-eu' if 'eu' in group_names else 'orders-us' }}"}, "children": {"orders": {}}}},
+     "apps": {"vars": {SERVICE_NAME_VARIABLE: "{{ 'orders-eu' if 'eu' in group_names else 'orders-us' }}"}, "children": {"orders": {}}}},
 ])  # fmt: skip
 def test_an_ordinary_inventory_is_not_refused(refused, inventory):
     assert refused(inventory) == {}
@@ -104,13 +107,13 @@ CONSTRUCTED = {"plugin": "constructed", "groups": {"service3": "true", "service4
 @pytest.mark.parametrize("inventory", [
     BOTH,
     {**BOTH, "service4": {"children": {"deeper": {"children": {"deepest": group(["h1"], "service4")}}}}},
-    {**BOTH, "service3": group(["h1", "h2"], vars={NAME: "service3", "ansible_group_priority": 10})},
-    {"service3": group({"h1": {NAME: "service3"}}), "service4": group({"h1": {NAME: "service4"}})},
+    {**BOTH, "service3": group(["h1", "h2"], vars={SERVICE_NAME_VARIABLE: "service3", "ansible_group_priority": 10})},
+    {"service3": group({"h1": {SERVICE_NAME_VARIABLE: "service3"}}), "service4": group({"h1": {SERVICE_NAME_VARIABLE: "service4"}})},
     {"service3": group(["h1"], vars={"app": "service3"}), "service4": group(["h1"], vars={"app": "service4"}),
      "all_of_them": group(["h1"], "{{ app }}")},
     {"service3": group({"h1": {"app": "service3"}}), "service4": group({"h1": {"app": "service4"}}),
      "all_of_them": group(["h1"], "{{ app }}")},
-    {"service3": group({"h1": {NAME: "service3"}}), "service4": group({"h1": {}, "h2": {NAME: "service4"}})},
+    {"service3": group({"h1": {SERVICE_NAME_VARIABLE: "service3"}}), "service4": group({"h1": {}, "h2": {SERVICE_NAME_VARIABLE: "service4"}})},
 ])  # fmt: skip
 def test_a_host_that_two_places_call_a_node_of_different_services_is_refused(refused, inventory):
     found = refused(inventory)
@@ -129,26 +132,26 @@ SERVICE3 = {"service3": group(["h1", "h2"], "service3")}
 
 
 @pytest.mark.parametrize("more", [
-    {"extra": {NAME: "service4"}},
-    {"play": {NAME: "service4"}},
-    {"host_vars/h1.yml": {NAME: "service4"}},
-    {"group_vars/service3.yml": {NAME: "service4"}},
-    {"group_vars/all.yml": {NAME: "service4"}},
-    {"playbooks/group_vars/service3/names.yml": {NAME: "service4"}},
-    {"playbooks/host_vars/h1.yml": {NAME: "service4"}},
-    {"sources": ["hosts.yml", "more.ini"], "more.ini": f"[service3:vars]\n{NAME}=service4"},
-    {"sources": ["hosts.yml", "more.ini"], "more.ini": f"h1 {NAME}=service4"},
+    {"extra": {SERVICE_NAME_VARIABLE: "service4"}},
+    {"play": {SERVICE_NAME_VARIABLE: "service4"}},
+    {"host_vars/h1.yml": {SERVICE_NAME_VARIABLE: "service4"}},
+    {"group_vars/service3.yml": {SERVICE_NAME_VARIABLE: "service4"}},
+    {"group_vars/all.yml": {SERVICE_NAME_VARIABLE: "service4"}},
+    {"playbooks/group_vars/service3/names.yml": {SERVICE_NAME_VARIABLE: "service4"}},
+    {"playbooks/host_vars/h1.yml": {SERVICE_NAME_VARIABLE: "service4"}},
+    {"sources": ["hosts.yml", "more.ini"], "more.ini": f"[service3:vars]\n{SERVICE_NAME_VARIABLE}=service4"},
+    {"sources": ["hosts.yml", "more.ini"], "more.ini": f"h1 {SERVICE_NAME_VARIABLE}=service4"},
 ])  # fmt: skip
 def test_a_name_may_be_overridden_wherever_ansible_allows_it(refused, more):
     assert refused(SERVICE3, **more) == {}
 
 
 @pytest.mark.parametrize(("service", "more"), [
-    ({"service3": group({"h1": {NAME: "service3"}})},
-     {"sources": ["hosts.yml", "more.toml"], "more.toml": f"[x.hosts.h1]\n{NAME} = 'service4'"}),
+    ({"service3": group({"h1": {SERVICE_NAME_VARIABLE: "service3"}})},
+     {"sources": ["hosts.yml", "more.toml"], "more.toml": f"[x.hosts.h1]\n{SERVICE_NAME_VARIABLE} = 'service4'"}),
     ({"nodes": group({"h1": {"label": "both"}, "h2": {"label": ""}})},
      {"sources": ["hosts.yml", "constructed.yml"], "constructed.yml": CONSTRUCTED,
-      "group_vars/service3.yml": {NAME: "service3"}, "group_vars/service4.yml": {NAME: "service4"}}),
+      "group_vars/service3.yml": {SERVICE_NAME_VARIABLE: "service3"}, "group_vars/service4.yml": {SERVICE_NAME_VARIABLE: "service4"}}),
 ])  # fmt: skip
 def test_it_does_not_matter_in_which_files_the_two_groups_stand(refused, service, more):
     found = refused(service, **more)
@@ -161,7 +164,7 @@ def test_it_does_not_matter_in_which_files_the_two_groups_stand(refused, service
     ({"my_orders": group(["o1"], "my-orders")}, "my_orders"),
     ({"shop": ORDERS}, None),
     ({"orders": group(["o1"], "orders"), "more": group(["o2"], "orders")}, None),
-    ({"orders": group({"o1": None, "u1": {NAME: "users"}}, "orders")}, None),
+    ({"orders": group({"o1": None, "u1": {SERVICE_NAME_VARIABLE: "users"}}, "orders")}, None),
     ({"orders": group(["orders", "o2"], "orders")}, None),
 ])  # fmt: skip
 def test_the_name_of_a_service_stands_for_its_nodes_only_where_it_selects_just_those(refused, services, own):

@@ -31,7 +31,7 @@ worker.start()
 signal.signal(signal.SIGINT, as_ansible_does)
 signal.signal(signal.SIGTERM, as_ansible_does)
 signal.signal(signal.SIGHUP, getattr(signal, sys.argv[4]))
-runpy.run_path(sys.argv[1])["before_exit"](last_word)
+runpy.run_path(sys.argv[1])["register_exit_callback"](last_word)
 try:
     signal.raise_signal(int(sys.argv[2]))
 except KeyboardInterrupt:

@@ -9,8 +9,8 @@ from __future__ import annotations
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output import last_screen
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.last_screen import (
-    interruption_message,
-    servers_message,
+    build_interruption_message,
+    build_unfinished_servers_message,
 )
 
 SERVES = [{"kind": "serving"}]
@@ -35,7 +35,7 @@ STOPPED = [line(1, "o-1", "stop", "begun"), line(2, "o-2", "stop", "begun"), lin
     ],
 )
 def test_each_service_that_is_down_is_named_with_its_nodes_and_since_when(then, left):
-    said = interruption_message(
+    said = build_interruption_message(
         [*STOPPED, *then, line(3, "u-1", "record", "changed", "report", "users")], "migrate.yml"
     )
     since = "02" if left == "o-2" else "01"
@@ -55,7 +55,7 @@ def locked(name, limit, **more):
 )
 def test_the_commands_are_for_the_services_that_the_run_has_left_unfinished(playbook, typed):
     finished = [*locked("mail", "mail"), line(3, "n", "record", "changed", "report", "mail")]
-    said = interruption_message([*locked("orders", "orders"), *locked("users", "u-1,u-2"), *finished], playbook)
+    said = build_interruption_message([*locked("orders", "orders"), *locked("users", "u-1,u-2"), *finished], playbook)
     assert said[4::2] == [f"ansible-playbook atlasdb.timelock.{name} --limit orders,u-1,u-2" for name in typed]
 
 
@@ -65,7 +65,7 @@ def test_the_number_that_was_named_for_a_lost_timelock_is_in_the_command_of_its_
         *locked("users", "users", highest_issued="5", highest_proved=True),
         *locked("mail", "mail", highest_issued="7", live=True),
     ]
-    assert [one.removeprefix("ansible-playbook ") for one in interruption_message(lines, "resume.yml")[5::2]] == [
+    assert [one.removeprefix("ansible-playbook ") for one in build_interruption_message(lines, "resume.yml")[5::2]] == [
         "atlasdb.timelock.resume --limit orders -e timelock_lost=true -e timelock_highest_issued=9000000",
         "atlasdb.timelock.resume --limit users,mail",
         "atlasdb.timelock.abort --limit users,mail",
@@ -73,9 +73,14 @@ def test_the_number_that_was_named_for_a_lost_timelock_is_in_the_command_of_its_
 
 
 def test_a_run_on_the_servers_names_their_playbook_only_if_that_was_called():
-    assert servers_message("timelock_servers.yml")[-1] == "ansible-playbook atlasdb.timelock.timelock_servers"
-    assert servers_message(None)[-1] == "To go on, type the same command."
-    assert servers_message(None, has_failed=True)[-1].startswith("When the cause above the recap is fixed")
+    assert (
+        build_unfinished_servers_message("timelock_servers.yml")[-1]
+        == "ansible-playbook atlasdb.timelock.timelock_servers"
+    )
+    assert build_unfinished_servers_message(None)[-1] == "To go on, type the same command."
+    assert build_unfinished_servers_message(None, has_failed=True)[-1].startswith(
+        "When the cause above the recap is fixed"
+    )
 
 
 LOCKED = line(0, "o-1", "record", "changed", "prepare", holder={"run_id": "run"})
@@ -84,7 +89,7 @@ UP = [line(20, node, "start", "changed", "restart_others", proofs=SERVES) for no
 
 @pytest.mark.parametrize("then", [[], [*STOPPED, *UP], [*STOPPED, *UP, line(21, "o-1", "record", "begun", "report")]])
 def test_a_service_whose_lock_is_not_released_is_unfinished_though_no_node_is_down(then):
-    assert interruption_message([LOCKED, *then], "migrate.yml")[1].startswith("orders: begun, and not finished.")
+    assert build_interruption_message([LOCKED, *then], "migrate.yml")[1].startswith("orders: begun, and not finished.")
 
 
 @pytest.mark.parametrize(
@@ -96,7 +101,7 @@ def test_a_service_whose_lock_is_not_released_is_unfinished_though_no_node_is_do
     ids=["finished", "locked by another run"],
 )
 def test_a_run_that_has_left_nothing_unfinished_sends_to_the_status(lines):
-    assert interruption_message(lines, "migrate.yml")[1:] == [
+    assert build_interruption_message(lines, "migrate.yml")[1:] == [
         "To see how the services are, type:",
         "ansible-playbook atlasdb.timelock.status",
     ]
@@ -104,7 +109,7 @@ def test_a_run_that_has_left_nothing_unfinished_sends_to_the_status(lines):
 
 def test_an_outage_that_began_in_an_earlier_run_is_not_dated_by_this_one():
     again = [line(1, "o-1", "stop", "begun"), line(2, "o-1", "stop", "unchanged")]
-    assert "since an earlier run: o-1" in interruption_message(again, "migrate.yml")[1]
+    assert "since an earlier run: o-1" in build_interruption_message(again, "migrate.yml")[1]
 
 
 @pytest.mark.parametrize(
@@ -112,8 +117,8 @@ def test_an_outage_that_began_in_an_earlier_run_is_not_dated_by_this_one():
     [(20, "s0: migrated"), (1000, "No service has failed. The verdict has 981 more lines, above the recap.")],
 )
 def test_a_good_verdict_is_repeated_as_far_as_it_fits_on_a_screen(monkeypatch, capsys, services, first):
-    monkeypatch.setattr(last_screen, "_NOTE", bytearray(1 << 16))
-    last_screen.note_good_verdict([*(f"s{number}: migrated" for number in range(services)), "The report"])
-    last_screen._say(False)
+    monkeypatch.setattr(last_screen, "_EXIT_STATE", bytearray(1 << 16))
+    last_screen.remember_success_verdict([*(f"s{number}: migrated" for number in range(services)), "The report"])
+    last_screen._print_final_message(False)
     shown = capsys.readouterr().out.splitlines()
     assert (len(shown), shown[0], shown[-1]) == (21, first, "The report")

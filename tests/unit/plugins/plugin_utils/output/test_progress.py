@@ -8,13 +8,13 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import TASKS, title
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import TASKS, get_step_title
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.journal import EFFECTS, LOOKS
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output import progress
 
 PLAN = {"orders": {"nodes": ["orders-1", "orders-2"]}, "users": {"nodes": ["users-1"]}}
 ROOT = Path(__file__).parents[5]
-WIDTH = len(title("restart_others"))
+WIDTH = len(get_step_title("restart_others"))
 
 
 class Run:
@@ -27,7 +27,7 @@ class Run:
         self.asked = []
 
     def task(self, step, module="debug", nodes=(), limit=None, **task):
-        lines = self.progress.task(step, step and title(step), progress.Task(module, **task))
+        lines = self.progress.task(step, step and get_step_title(step), progress.Task(module, **task))
 
         def ask(variable):
             self.asked.append(variable)
@@ -54,8 +54,8 @@ def test_a_step_is_a_line_for_each_service_with_what_it_took():
     run.ends(3.5, "orders-1", "orders-2")
     assert run.task("stop") == [], "the step goes on"
     assert run.task("read") == [
-        f"users   {title('stop')}                 2.0 s",
-        f"orders  {title('stop')}                 3.5 s",
+        f"users   {get_step_title('stop')}                 2.0 s",
+        f"orders  {get_step_title('stop')}                 3.5 s",
     ]
     assert run.task(None) == [], "nothing was done in the other"
 
@@ -74,7 +74,7 @@ def test_a_wait_says_for_what_for_how_long_and_for_how_long_at_most():
     run = Run()
     run.task("stop", "node_offline", ["orders-1", "orders-2"], 120.0)
     run.ends(12.0, "orders-1")
-    assert run.waiting == f"{title('stop')} waits 12 s, at most 108 s more, for orders-2 to stop"
+    assert run.waiting == f"{get_step_title('stop')} waits 12 s, at most 108 s more, for orders-2 to stop"
     assert run.asked == ["atlasdb_stop_timeout"], "once a task"
     run.now = 200.0
     assert "waits 200 s, at most 0 s more, for" in run.waiting
@@ -93,7 +93,7 @@ def test_in_a_narrow_terminal_a_wait_keeps_its_times_whatever_its_nodes_are_call
     run.task("restart_others", "node_online", ["orders-1.example.com", "orders-2.example.com"], 300.0)
     whole, _seconds = run.progress.waiting(130)
     assert whole == run.waiting
-    number = title("restart_others").split()[0]
+    number = get_step_title("restart_others").split()[0]
     short, _seconds = run.progress.waiting(len(number) + 87)
     assert short == f"{number} waits 0 s, at most 300 s more, for orders-1.example.com, orders-2.example.com to serve"
     cut, _seconds = run.progress.waiting(len(number) + 57)
@@ -103,7 +103,7 @@ def test_in_a_narrow_terminal_a_wait_keeps_its_times_whatever_its_nodes_are_call
 def test_a_wait_without_a_limit_and_one_outside_of_the_steps_are_said_too():
     run = Run()
     run.task("read", "timestamp_info", ["orders-1"])
-    assert run.waiting == f"{title('read')} waits 0 s for the store to answer"
+    assert run.waiting == f"{get_step_title('read')} waits 0 s for the store to answer"
     run.task(None, "client_config_info", ["orders-1"])
     assert run.waiting == "waits 0 s for a check of orders-1"
     run.task(None, "debug", ["orders-1"])
@@ -116,7 +116,7 @@ def test_a_task_without_words_of_its_own_is_named_once_it_takes_long():
     run.ends(9.9, "orders-1")
     assert run.waiting is None
     run.now = 12.0
-    assert run.waiting == f"{title('stop')} waits 12 s for the task Drain {{it}} of orders-2"
+    assert run.waiting == f"{get_step_title('stop')} waits 12 s for the task Drain {{it}} of orders-2"
     assert run.asked == []
 
 
@@ -159,7 +159,7 @@ def test_hosts_of_no_service_have_a_line_each_for_a_step():
 def test_a_look_that_waits_for_nothing_has_no_limit():
     run = Run()
     run.task("prepare", "kvs_sockets_info", ["orders-1"], 0.0)
-    assert run.waiting == f"{title('prepare')} waits 0 s for the store's hosts to say who is connected"
+    assert run.waiting == f"{get_step_title('prepare')} waits 0 s for the store's hosts to say who is connected"
 
 
 @pytest.mark.parametrize("module", sorted({*EFFECTS, *LOOKS}))

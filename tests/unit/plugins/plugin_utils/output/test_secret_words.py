@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.masking import hide_words
+from ansible_collections.atlasdb.timelock.plugins.module_utils.masking import mask_known_secrets
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.secret_words import Secrecy, find_secret_words
 
 
@@ -30,7 +30,7 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.secret_wor
     ],
 )
 def test_a_password_is_found_wherever_it_stands_in_a_value(name, value, repeated):
-    assert "hunter" not in hide_words(repeated, find_secret_words(name, value))
+    assert "hunter" not in mask_known_secrets(repeated, find_secret_words(name, value))
 
 
 @pytest.mark.parametrize(

@@ -10,7 +10,7 @@ from html.parser import HTMLParser
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import title
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import get_step_title
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.handover_report import report_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.journal import append
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.report_page import charts, words
@@ -275,11 +275,11 @@ def test_of_a_run_that_failed_the_page_says_where_and_how_the_service_was_left(t
     text = Page(page(report(tmp_path, runs.lines()[:7], end))).text
     for said in (
         "0 of 1 service migrated",
-        f"Failed in step {title('stop')}",
+        f"Failed in step {get_step_title('stop')}",
         "node-still-running: Process 7 is alive.",
         "How it was left: put back: the service runs as before.",
         "The service is not migrated.",
-        f"What belongs to steps that were not reached: {title('read')}",
+        f"What belongs to steps that were not reached: {get_step_title('read')}",
     ):
         assert said in text, said
     assert "nodes were proved" not in text, "two of three are not all"
@@ -332,7 +332,7 @@ def test_it_says_where_it_was_accepted(tmp_path, todo, where):
 
 
 def reported(service):
-    return words.Reported(ServicePlan.of(service), {}, service["end"])
+    return words.Reported(ServicePlan.from_result(service), {}, service["end"])
 
 
 @pytest.mark.parametrize("number", ["", "9,000,000", "many"])
@@ -366,7 +366,7 @@ def test_without_its_library_the_page_has_the_same_as_tables(tmp_path, monkeypat
     monkeypatch.setattr(charts, "pygal", None)
     made = Page(page(report(tmp_path)))
     assert "svg" not in made.tags
-    assert f"fresh from TimeLock 2,000,002 {title('fast_forward')}" in made.text
+    assert f"fresh from TimeLock 2,000,002 {get_step_title('fast_forward')}" in made.text
 
 
 def test_the_page_has_each_nodes_own_time_and_what_the_run_has_noticed(tmp_path):
@@ -386,7 +386,7 @@ def test_the_page_of_a_resumed_run_is_true_of_that_run(tmp_path):
         notes=[f"not checked: whether the running service writes to this very store. {why}"],
     )
     text = Page(page(report(tmp_path, plan=plan))).text
-    assert f"Seconds count from the beginning of this run's step {title('stop')}." in text
+    assert f"Seconds count from the beginning of this run's step {get_step_title('stop')}." in text
     assert "Store Cassandra, keyspace users, cluster cassandra " in text
     assert "held already, by an earlier run" in text and "the node's own configuration" not in text
     assert text.count("Whether the running service writes") == 1

@@ -10,16 +10,20 @@ import time
 from types import SimpleNamespace
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.masking import MASK, secrets_in, secrets_in_environment
+from ansible_collections.atlasdb.timelock.plugins.module_utils.masking import (
+    MASK,
+    find_environment_secrets,
+    find_secrets,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import info
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start import kernel_log
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.cause import (
-    Explanation,
-    excerpt,
+    StartDiagnosis,
+    excerpt_log,
     find_logged_cause,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.entries import entries_of
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.kinds import Reason
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.entries import parse_log
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.kinds import FailureCause
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.node.hosts import (
     LISTENING,
     OWN,
@@ -32,7 +36,7 @@ __all__ = ["host"]
 
 
 def cause_in(text: str, is_running: bool) -> str:
-    reason = find_logged_cause([entries_of(text)], set(), is_running)
+    reason = find_logged_cause([parse_log(text)], set(), is_running)
     return reason.line if reason else ""
 
 
@@ -55,34 +59,34 @@ def cause_in(text: str, is_running: bool) -> str:
     ],
 )
 def test_a_secret_of_the_configuration_is_masked_however_a_log_shows_it(configuration, printed):
-    assert excerpt(f"orders cannot use {printed} here", secrets_in(configuration)) == f"orders cannot use {MASK} here"
+    assert excerpt_log(f"orders cannot use {printed} here", find_secrets(configuration)) == f"orders cannot use {MASK} here"
 
 
 def test_a_secret_that_only_the_log_knows_is_masked_by_its_place():
-    assert excerpt("https://me:unknown@proxy/\ntoken=unknown", set()) == f"https://me:{MASK}@proxy/ | token={MASK}"
+    assert excerpt_log("https://me:unknown@proxy/\ntoken=unknown", set()) == f"https://me:{MASK}@proxy/ | token={MASK}"
 
 
 def test_of_the_environment_only_paths_and_short_words_are_shown():
     environment = {"JAVA_HOME": "/usr/lib/jvm", "STAGE": "prod", "ID": "0123-4567", "DB_PW": "abc", "K": "/x9Z/qq+A"}
-    line = excerpt(" ".join(environment.values()), secrets_in_environment(environment))
+    line = excerpt_log(" ".join(environment.values()), find_environment_secrets(environment))
     assert line == f"/usr/lib/jvm prod {MASK} {MASK} {MASK}"
 
 
 def test_the_cause_of_a_java_trace_is_not_pushed_out_by_its_frames_or_by_later_lines():
     frames = "".join(f"\tat com.example.Class.method(Class.java:{line})\n" for line in range(90))
     chatter = "".join(f"INFO closing {number}\n" for number in range(50))
-    shown = excerpt(f"Caused by: PKIX path building failed\n{frames}\t... 12 more\n{chatter}", set()).split(" | ")
+    shown = excerpt_log(f"Caused by: PKIX path building failed\n{frames}\t... 12 more\n{chatter}", set()).split(" | ")
     assert shown == ["Caused by: PKIX path building failed", *(f"INFO closing {number}" for number in range(40, 50))]
 
 
 def test_a_long_line_is_cut_after_its_secrets_are_masked_and_a_repeated_one_is_shown_once():
-    shown = excerpt(f"{'x' * 195}hunter22-and-more{'y' * 9000}\n" + "again\n" * 30, {"hunter22-and-more"})
+    shown = excerpt_log(f"{'x' * 195}hunter22-and-more{'y' * 9000}\n" + "again\n" * 30, {"hunter22-and-more"})
     assert len(shown) < 500 and "hunt" not in shown and shown.endswith("y | again")
 
 
 def test_a_private_key_that_an_entry_quotes_is_masked_to_its_end():
     text = "ERROR cannot read -----BEGIN PRIVATE KEY-----\nMIIEvQ\nQIBADA\n-----END PRIVATE KEY-----\n"
-    assert "MIIE" not in excerpt(text, set()) + cause_in(text, False)
+    assert "MIIE" not in excerpt_log(text, set()) + cause_in(text, False)
 
 
 # Logged by the client 0.905.0 at starts that went well, and shortened; but for the last two.
@@ -127,7 +131,7 @@ def written(layout: str, entry: tuple, at: float, zone: int = 0) -> str:
 def test_only_an_error_that_the_service_has_not_got_over_is_a_cause(layout, before, after, runs):
     def cause(*entries: tuple) -> str:
         text = "".join(written(layout, one, 1.8e9) for one in entries)
-        assert "a-customer" not in excerpt(text, set())
+        assert "a-customer" not in excerpt_log(text, set())
         return cause_in(text, runs)
 
     assert cause(*before, *after) == cause(*before, FAILS, IS_UP, *after) == cause(FAILS, STARTS, *after) == ""
@@ -204,7 +208,7 @@ def test_the_kernels_log_tells_that_the_process_was_killed_for_lack_of_memory(ho
     now = 10 * HOUR
     record = f"3,900,{(now - ago) * 10**6},-;Memory cgroup out of memory: Killed process {pid} (java) total-vm:9kB\n"
     (host.folder / "kmsg").write_text(record)
-    monkeypatch.setattr(kernel_log, "_PATH", str(host.folder / "kmsg"))
+    monkeypatch.setattr(kernel_log, "_KMSG_PATH", str(host.folder / "kmsg"))
     monkeypatch.setattr(kernel_log, "time", SimpleNamespace(time=time.time, monotonic=lambda: now))
     line = read(host, "logback", 0, {9: ORDINARY[0]}, None)["cause"]["line"]
     assert (line == "its last process was killed by the kernel for lack of memory; no cause in the log") is is_told
@@ -220,8 +224,8 @@ def test_a_wrapper_that_is_older_than_a_start_may_take_has_restarted_its_service
 
 @pytest.mark.parametrize(("logged", "named"), [("disk-full", "disk-full"), ("logged-error", "health-timeout")])
 def test_only_a_full_disk_explains_a_health_check_that_hangs(logged, named):
-    told = Explanation(Reason(logged, "what was found"), "")
-    assert told.name_cause(Reason("health-timeout", "no answer within 5 s")).kind == named
+    told = StartDiagnosis(FailureCause(logged, "what was found"), "")
+    assert told.choose_cause(FailureCause("health-timeout", "no answer within 5 s")).kind == named
 
 
 @pytest.mark.parametrize(

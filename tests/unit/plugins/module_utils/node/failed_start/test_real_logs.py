@@ -12,11 +12,11 @@ import re
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import info
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.cause import (
-    excerpt,
+    combine_log_and_exit,
+    excerpt_log,
     find_logged_cause,
-    weigh_end,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.entries import entries_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.entries import parse_log
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.interface import ended_by
 from ansible_collections.atlasdb.timelock.tests.lab.dropwizard import LAYOUTS, VERSIONS, read_logs
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.node.hosts import host
@@ -68,7 +68,7 @@ EVERY_LOG = pytest.mark.parametrize("name", [f"{version}-{layout}" for version i
 
 
 def cause_in(text: str, is_running: bool = False):
-    return find_logged_cause([entries_of(text)], set(), is_running)
+    return find_logged_cause([parse_log(text)], set(), is_running)
 
 
 def list_wrong(logs: dict[str, str], wanted: dict[str, tuple[str, str]]) -> dict:
@@ -111,8 +111,8 @@ def test_a_process_that_is_killed_among_requests_has_no_cause_in_its_log(name):
     for text in map(read_logs(name).get, KILLED):
         lines = text.splitlines(keepends=True)
         assert [cause_in("".join(lines[:end])) for end in range(len(lines) - 4, len(lines) + 1)] == [None] * 5
-        assert "HTTP/1.1\"" not in excerpt(text, set())
-        assert weigh_end(cause_in(text), ended_by(-9)) == ("ended", "its last process was killed by SIGKILL")
+        assert "HTTP/1.1\"" not in excerpt_log(text, set())
+        assert combine_log_and_exit(cause_in(text), ended_by(-9)) == ("ended", "its last process was killed by SIGKILL")
 
 
 @EVERY_LOG

@@ -32,7 +32,7 @@ def test_what_took_the_place_of_a_file_when_it_is_opened_is_refused_and_not_wait
 
 @pytest.mark.parametrize(("number", "code"), [(errno.EIO, "config-not-writable"), (errno.EACCES, "config-missing")])
 def test_a_broken_disk_is_a_fault_of_the_node_and_no_missing_file(monkeypatch, number, code):
-    monkeypatch.setattr(disk.sizes, "opened", Mock(side_effect=OSError(number, os.strerror(number))))
+    monkeypatch.setattr(disk.sizes, "open_regular_file", Mock(side_effect=OSError(number, os.strerror(number))))
     with pytest.raises(Refusal) as refused:
         disk.read("/etc/orders.yml")
     assert refused.value.code == code

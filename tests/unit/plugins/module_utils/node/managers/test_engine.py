@@ -36,7 +36,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Re
     ],
 )
 def test_a_client_stands_for_the_one_container_that_it_names(command, named):
-    found = command_lines.target_of_command(command.split())
+    found = command_lines.parse_container_command(command.split())
     assert (found and found[:2]) == named
 
 
@@ -70,12 +70,14 @@ def test_compose_is_about_the_containers_of_the_project_that_it_finds(tmp_path, 
         (tmp_path / name).mkdir(parents=True)
     (tmp_path / "shop/compose.yml").touch()
     (tmp_path / "with-env/.env").write_text("A=b\nCOMPOSE_FILE='../shop/compose.yml'\r\n")
-    named = command_lines.target_of_command(command.split(), str(tmp_path / folder), variables)
-    assert named.project.has(labels(tmp_path / "shop")) == is_ours
+    named = command_lines.parse_container_command(command.split(), str(tmp_path / folder), variables)
+    assert named.project.matches_labels(labels(tmp_path / "shop")) == is_ours
 
 
 def inspect(answer):
-    return engine.inspect(Mock(**{"ask.return_value": Answer(0, json.dumps(answer), "")}), "orders", Processes())
+    return engine.inspect_container(
+        Mock(**{"ask.return_value": Answer(0, json.dumps(answer), "")}), "orders", Processes()
+    )
 
 
 def of_docker(**state):
@@ -113,7 +115,7 @@ def test_an_engine_tells_the_restarts_and_how_the_container_ended(state, ended):
 )
 def test_systemd_tells_the_restarts_and_how_the_process_ended(monkeypatch, shown, ended):
     shown += " LoadState=loaded ActiveState=activating SubState=auto-restart MainPID=0 ControlGroup= NRestarts=4"
-    monkeypatch.setattr(systemd.Client, "ask", lambda *_asked: Answer(0, shown.replace(" ", "\n"), ""))
+    monkeypatch.setattr(systemd.ManagerCli, "run", lambda *_asked: Answer(0, shown.replace(" ", "\n"), ""))
     found = systemd.Systemd(Mock(unit="orders", manager_user="", manager_command=[]), Processes()).state(None)
     assert (found.restarts, found.ended.words if found.ended else "", found.coming) == (4, ended, True)
 

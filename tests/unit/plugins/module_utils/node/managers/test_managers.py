@@ -14,7 +14,7 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands import program
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands.program import Answer
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.by_name import manager_of
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.client import Client
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.client import ManagerCli
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.procfs import Processes
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service import Service
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
@@ -118,7 +118,7 @@ def test_a_unit_is_refused_if_it_does_not_show_which_container_is_the_service(ma
     machine.runs(command)
     machine.add("shop-other-1", "other")
     (slip,) = machine.manager("systemd", UNIT).slips()
-    assert slip.refuses and do in slip.do
+    assert slip.is_refusal and do in slip.do
 
 
 @pytest.mark.parametrize(("name", "is_grave"), [("postgres", True), ("exporter", False)])
@@ -130,7 +130,7 @@ def test_a_unit_whose_stop_ends_a_database_is_refused_and_another_container_is_n
     (machine.root / f"{OTHER + 9}/ns").mkdir()
     (machine.root / f"{OTHER + 9}/ns/mnt").symlink_to("mnt:[7]")
     (slip,) = machine.manager().slips()
-    assert slip.refuses == is_grave and "shop-other-1" in slip.found
+    assert slip.is_refusal == is_grave and "shop-other-1" in slip.found
 
 
 @pytest.mark.parametrize(
@@ -147,4 +147,10 @@ def test_a_users_manager_is_asked_with_that_users_groups_by_options_that_the_set
     monkeypatch.setattr(os, "geteuid", lambda: 0)
     monkeypatch.setattr(pwd, "getpwnam", lambda name: pwd.struct_passwd((name, "", 7, 8, "", "/home/app", "")))
     monkeypatch.setattr(os, "getgrouplist", lambda _name, group: [group, 999])
-    assert Client(["id"], "app").command()[:5] == ["setpriv", "--reuid=7", "--regid=8", "--groups=8,999", "env"]
+    assert ManagerCli(["id"], "app").build_command()[:5] == [
+        "setpriv",
+        "--reuid=7",
+        "--regid=8",
+        "--groups=8,999",
+        "env",
+    ]

@@ -8,14 +8,14 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import NOTE, REFUSAL, Finding
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.course import WHOLE
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.action_plan import WHOLE
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
-NO_ROUTE = Finding("timelock-unreachable", "No route to host", "Open the way.", REFUSAL).as_reach()
-SLOW = Finding("timelock-tls", "timed out", "Look.", NOTE).as_reach()
-EMPTY = Finding("config-tls-missing", "the trust store /t.jks is empty", "Copy it.", REFUSAL).as_reach()
+NO_ROUTE = Finding("timelock-unreachable", "No route to host", "Open the way.", REFUSAL).as_reachability_entry()
+SLOW = Finding("timelock-tls", "timed out", "Look.", NOTE).as_reachability_entry()
+EMPTY = Finding("config-tls-missing", "the trust store /t.jks is empty", "Copy it.", REFUSAL).as_reachability_entry()
 LISTED = {"refusals": [], "namespaces": ["orders"]}
 
 
@@ -95,4 +95,4 @@ def test_a_rehearsal_and_a_repair_are_refused_as_a_migration_is(settings, store,
 @pytest.mark.parametrize(("since", "todo"), [("0.905.0", "refused"), ("0.906.0", "migrate")])
 def test_what_only_an_older_client_loads_is_refused_for_a_newer_one(since, todo):
     finding = Finding("config-tls-missing", "it has a password", "Remove it.", NOTE, sure_since=since)
-    assert plan(findings=[finding.as_reach()])["todo"] == todo
+    assert plan(findings=[finding.as_reachability_entry()])["todo"] == todo

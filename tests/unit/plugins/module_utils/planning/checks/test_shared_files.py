@@ -13,9 +13,11 @@ import yaml
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.logins import NewLogin
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reversal import Former, to_embedded
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.transform import TimelockBlock, to_timelock
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.shared_files import shared_file_facts
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.shared_files import (
+    find_shared_runtime_files,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.workflow import workflow
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.workflow import build_workflow
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.waves import waves
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.client_config.conftest import LEADER, POSTGRES
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
@@ -27,7 +29,7 @@ def fleet(**files):
         name: {"probe": {"same_runtime_file": file}, "config": {"runtime_root": block}}
         for name, (file, block) in files.items()
     }
-    shared = shared_file_facts({name: [{"name": name, "look": look}] for name, look in looks.items()})
+    shared = find_shared_runtime_files({name: [{"name": name, "look": look}] for name, look in looks.items()})
     return {name: {"todo": "migrate", "nodes": [name], **shared[name]} for name in files}
 
 
@@ -43,7 +45,7 @@ def test_they_never_move_at_the_same_time_and_others_do_not_wait_for_them(per_wa
 def test_nor_in_jobs_of_a_workflow_that_run_at_once():
     settings = {"canary": "f", "group_size": 1, "jobs_at_once": 2}
     settings |= dict.fromkeys(("job_template", "organization", "plan_path"), "")
-    lines = workflow({"run_id": "1", "services": FLEET}, settings)["lines"][2:]
+    lines = build_workflow({"run_id": "1", "services": FLEET}, settings)["lines"][2:]
     assert [f"{line[0]}{line[-1]}" for line in lines] == ["3a", "3d", "4b", "4e", "5c"]
 
 

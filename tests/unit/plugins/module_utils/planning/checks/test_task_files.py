@@ -9,7 +9,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.failed_services import (
-    after_interruption,
+    list_commands_after_interruption,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
@@ -32,8 +32,8 @@ def planned(had, way_out=None, states=HELD, record=None, faults=(), **of_nodes):
     store = fleets.invalidated(record=fleets.record(**(record or {}), task_files=had))
     stores = {"orders": {**store, "sessions": store["sessions"][: states.count(SERVING[0])]}}
     if way_out:
-        return ServicePlan.of(fleets.way_out(nodes, stores, THERE, way_out=way_out)["services"]["orders"])
-    return ServicePlan.of(plan_fleet(nodes, stores, THERE, fleets.settings())["services"]["orders"])
+        return ServicePlan.from_result(fleets.way_out(nodes, stores, THERE, way_out=way_out)["services"]["orders"])
+    return ServicePlan.from_result(plan_fleet(nodes, stores, THERE, fleets.settings())["services"]["orders"])
 
 
 @pytest.mark.parametrize("way_out", ["resume", "abort"])
@@ -82,7 +82,7 @@ def test_the_next_command_names_a_file_on_record_if_that_is_a_plain_path_of_ever
 
 def test_the_commands_after_an_interruption_give_a_playbooks_hook_to_its_service_alone():
     own = planned(HAD, task_files={JOIN: "/join.yml"}, set_by_playbook=[JOIN])._replace(limit="orders")
-    assert [one.do for one in after_interruption([own, ServicePlan(limit="users")], "migrate.yml")] == [
+    assert [one.do for one in list_commands_after_interruption([own, ServicePlan(limit="users")], "migrate.yml")] == [
         f"resume.yml --limit orders -e {JOIN}=/join.yml",
         f"abort.yml --limit orders -e {JOIN}=/join.yml",
         "resume.yml --limit users",

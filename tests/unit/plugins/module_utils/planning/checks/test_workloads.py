@@ -10,7 +10,7 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.node_facts import diff_to_show
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.nodes import Node
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.sessions.pods import sockets_of_pods
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.sessions.pods import infer_pod_sockets
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
 PODS = [["10.0.0.1"], ["10.0.0.2"], ["10.0.0.3"]]
@@ -33,7 +33,7 @@ def refusals(node, store=None, **settings):
 def planned(node, store=None, **settings):
     store = store or fleets.store()
     seen = {**store, "view": {"names": NAMES}, "server": {"straight": ["10.0.9.9:5432"]}}
-    stores = {"orders": {**store, "pod_sockets": sockets_of_pods(seen, [Node.of(node)])}}
+    stores = {"orders": {**store, "pod_sockets": infer_pod_sockets(seen, [Node.of(node)])}}
     timelock = {**fleets.TIMELOCK, "namespaces": ["orders"] if store["backup"] else []}
     plan = plan_fleet([node], stores, timelock, fleets.settings(playing=["orders-1"], **settings))
     return plan["services"]["orders"]

@@ -5,8 +5,11 @@
 
 from __future__ import annotations
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.table import diff_lines
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan, service_plans
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.table import format_diff_lines
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import (
+    ServicePlan,
+    parse_service_plans,
+)
 
 ONE = "--- install before\n+++ install after\n-  leader: {}\n+  timelock: {}\n"
 
@@ -18,9 +21,9 @@ def test_nodes_whose_files_change_alike_stand_above_one_diff_in_plain_lines():
         "refused": {"diffs": {}},
     }
     change = ["--- install before", "+++ install after", "-  leader: {}", "+  timelock: {}"]
-    lines = diff_lines(service_plans(plans))
+    lines = format_diff_lines(parse_service_plans(plans))
     assert lines == ["orders-1, orders-3:", *change, "orders-2:", "-a", "+b", "users-1:", *change]
 
 
 def test_what_a_file_holds_does_not_steer_the_terminal():
-    assert diff_lines({"orders": ServicePlan(diffs={"orders-1": "+\x1b[2J\n"})})[1] == "+\\x1b[2J"
+    assert format_diff_lines({"orders": ServicePlan(diffs={"orders-1": "+\x1b[2J\n"})})[1] == "+\\x1b[2J"

@@ -10,7 +10,7 @@ import re
 from pathlib import Path
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import course
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import action_plan
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs import verdict
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.document import (
@@ -59,9 +59,15 @@ def _values(key):
 
 
 def test_every_word_for_what_is_to_be_done_and_for_how_it_ended_is_explained():
-    assert _values("todo") == {*course.MOVES, course.NOTHING, course.NEW, course.LEFT_ALONE, course.REFUSED}
+    assert _values("todo") == {
+        *action_plan.RUN_ACTIONS,
+        action_plan.NOTHING,
+        action_plan.NEW,
+        action_plan.LEFT_ALONE,
+        action_plan.REFUSED,
+    }
     ends = {*OUTCOMES, verdict.FAILED, verdict.NOT_BEGUN, verdict.LEFT_OUT}
-    assert _values("outcome") == ends | {course.NEW, course.LEFT_ALONE, course.REFUSED}
+    assert _values("outcome") == ends | {action_plan.NEW, action_plan.LEFT_ALONE, action_plan.REFUSED}
 
 
 def test_timestamps_are_text_that_no_reader_rounds():

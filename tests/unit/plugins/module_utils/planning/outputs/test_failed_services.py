@@ -6,22 +6,22 @@
 
 from __future__ import annotations
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.conditions import shortened
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.conditions import shorten_message
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.failed_services import (
-    Detail,
-    Failed,
-    last_screen,
-    plain_command_lines,
+    DetailLine,
+    FailedService,
+    format_failure_summary,
+    format_plain_command_hint,
 )
 
 
 def test_a_cause_that_services_share_is_spelt_out_once():
-    shared = Detail.of("Cause (timelock-unreachable)", "No server answers.")
-    advice = Detail.of("To do", "Check the addresses.")
-    own = Detail.of("Cause (node-lost)", "c-1 does not answer.")
+    shared = DetailLine.from_text("Cause (timelock-unreachable)", "No server answers.")
+    advice = DetailLine.from_text("To do", "Check the addresses.")
+    own = DetailLine.from_text("Cause (node-lost)", "c-1 does not answer.")
     details = {"a": [shared, advice], "b": [shared, advice], "c": [own]}
-    failed = [Failed(name, f"{name} is down.", lines, [], 2) for name, lines in details.items()]
-    assert [line.strip() for line in last_screen(failed, plain_command_lines)] == [
+    failed = [FailedService(name, f"{name} is down.", lines, [], 2) for name, lines in details.items()]
+    assert [line.strip() for line in format_failure_summary(failed, format_plain_command_hint)] == [
         *("a is down.", "Cause (timelock-unreachable): No server answers.", "To do: Check the addresses."),
         *("b is down.", "Cause (timelock-unreachable): as for a.", "To do: as for a."),
         *("c is down.", "Cause (node-lost): c-1 does not answer."),
@@ -30,5 +30,5 @@ def test_a_cause_that_services_share_is_spelt_out_once():
 
 def test_a_long_cause_is_cut_after_a_sentence_if_it_has_one():
     sentence = f"{'x' * 150}."
-    assert shortened(sentence) == shortened(f"{sentence} {sentence}") == sentence
-    assert shortened("x" * 999) == f"{'x' * 240}..."
+    assert shorten_message(sentence) == shorten_message(f"{sentence} {sentence}") == sentence
+    assert shorten_message("x" * 999) == f"{'x' * 240}..."

@@ -10,12 +10,14 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.node_state import (
     NodeState,
-    availability,
+    describe_availability,
     describe_nodes,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.nodes import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status, status_of
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.steadiness import seconds_to_wait
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.steadiness import (
+    get_remaining_steady_seconds,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.verdict import (
     Terminal,
     to_read_again,
@@ -91,7 +93,7 @@ def started(seconds_ago):
 def test_a_node_is_called_what_it_was_read_to_be(state, spoil, words):
     (node,) = fleets.nodes(state)
     spoil(node["look"])
-    assert NodeState.of(Node.of(node)).description == words
+    assert NodeState.from_node(Node.of(node)).description == words
 
 
 @pytest.mark.parametrize(
@@ -104,7 +106,7 @@ def test_a_node_is_called_what_it_was_read_to_be(state, spoil, words):
     ],
 )
 def test_a_service_is_down_only_if_every_node_was_read(states, service):
-    assert availability(dict(zip("ab", map(NodeState, states), strict=True))) == service
+    assert describe_availability(dict(zip("ab", map(NodeState, states), strict=True))) == service
 
 
 def test_nodes_are_grouped_by_their_state_and_many_are_counted():
@@ -118,8 +120,8 @@ def test_nodes_are_grouped_by_their_state_and_many_are_counted():
 )
 def test_a_run_waits_once_for_its_last_service_and_not_while_one_is_left_down(other, seconds):
     voices = {"orders": DONE, "users": other}
-    assert seconds_to_wait(voices, STEPS_ENDED + 10) == seconds
-    assert seconds_to_wait(voices, STEPS_ENDED + 99) == 0
+    assert get_remaining_steady_seconds(voices, STEPS_ENDED + 10) == seconds
+    assert get_remaining_steady_seconds(voices, STEPS_ENDED + 99) == 0
 
 
 def test_a_run_reads_again_what_it_was_to_move_and_what_was_not_up():
@@ -157,7 +159,7 @@ def test_a_service_whose_steps_have_all_passed_has_failed_if_it_is_read_otherwis
     end = told["services"]["orders"]
     assert (end["outcome"], end["failure"]["code"], told["not_migrated"]) == ("failed", code, ["orders"])
     assert told["last_screen"][0].startswith(headline)
-    assert end["now"] == (now and status_of(ServicePlan.of(now)))
+    assert end["now"] == (now and status_of(ServicePlan.from_result(now)))
 
 
 @pytest.mark.parametrize(
@@ -250,7 +252,7 @@ def test_a_workload_is_down_only_if_no_pod_serves(ready, headline):
     before = read(LEADERS, EMBEDDED)
     now = plan_fleet([node], {"orders": UNFINISHED}, fleets.TIMELOCK, fleets.settings())["services"]["orders"]
     node["look"]["probe"]["workload"] = {"replicas": 3, "ready": ready}
-    now["node_states"] = {"orders-1": NodeState.of(Node.of(node))._asdict()}
+    now["node_states"] = {"orders-1": NodeState.from_node(Node.of(node))._asdict()}
     told = verdict(
         run_of({"orders": before}), {"orders": LEFT_HELD}, {}, False, {"orders": {**now, "refusals": [], "drifted": []}}
     )

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.plan_lines import (
-    hook_warnings,
-    shown_table,
+    format_displayed_table,
+    format_hook_warnings,
 )
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
@@ -21,12 +21,12 @@ def plan(nodes, playing=None):
 
 def test_no_service_would_move_if_a_host_is_refused_for_its_name():
     nodes = [fleets.node(number) for number in (1, 2, 3)]
-    assert shown_table(plan(nodes))[1].endswith(" migrate")
+    assert format_displayed_table(plan(nodes))[1].endswith(" migrate")
     nodes[0]["name"] = "orders*"
     planned = plan(nodes)
     assert planned["reasons"][0].startswith("inventory-name-unusable: ")
-    assert shown_table(planned)[1].endswith(" refused")
-    assert shown_table(planned)[2:] == planned["table"][2:]
+    assert format_displayed_table(planned)[1].endswith(" refused")
+    assert format_displayed_table(planned)[2:] == planned["table"][2:]
 
 
 def test_a_limit_that_takes_a_host_for_its_group_is_told_to_name_every_node():
@@ -40,5 +40,5 @@ def test_a_hook_that_may_fail_is_said_once_and_only_of_a_service_that_would_move
     for node in nodes:
         node["look"]["hook_warnings"] = ["'pool' is undefined"]
     said = "Warning: a hook may fail on orders-1, orders-2: 'pool' is undefined."
-    assert hook_warnings(nodes, {"orders": {"todo": "migrate"}}) == [said]
-    assert hook_warnings(nodes, {"orders": {"todo": "nothing"}}) == []
+    assert format_hook_warnings(nodes, {"orders": {"todo": "migrate"}}) == [said]
+    assert format_hook_warnings(nodes, {"orders": {"todo": "nothing"}}) == []

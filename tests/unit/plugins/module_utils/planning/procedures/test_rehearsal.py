@@ -10,8 +10,8 @@ from datetime import datetime
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.expected import expected_times
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.time_estimates import estimate_durations
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
 LISTED = {"refusals": [], "namespaces": ["orders"]}
@@ -56,5 +56,7 @@ def test_the_plan_says_when_a_service_was_rehearsed_and_expects_what_was_measure
     planned = plan(store=fleets.store(record={"epoch": 1, "outcome": "rehearsed", "rehearsed": last}))
     (line,) = planned["rehearsal_lines"]
     assert line.startswith(f"orders: rehearsed at 2026-12-01T10:00:00Z, {how}")
-    times = expected_times(planned["services"], {"at_once": 1, "sizes": [3]}, [], {"orders": 60}, datetime(2026, 12, 2))
+    times = estimate_durations(
+        planned["services"], {"at_once": 1, "sizes": [3]}, [], {"orders": 60}, datetime(2026, 12, 2)
+    )
     assert times["outage_seconds"] == {"orders": estimate}

@@ -42,9 +42,9 @@ def test_nodes_with_another_list_get_the_new_one(lists, todo):
 def test_a_list_that_has_reached_only_some_nodes_is_finished_by_the_next_command():
     record = fleets.record(unfinished=False, holder=None, outcome="migrated", new_list=fleets.SERVERS)
     read = service(fleets.SERVERS, OLD, store=fleets.invalidated(record=record), direction="migrate")
-    status = status_of(ServicePlan.of(read))
+    status = status_of(ServicePlan.from_result(read))
     assert "config-nodes-disagree" in status["codes"] and status["first"] is None
-    typed = instructions(ServicePlan.of(read), status, after_failure=True)
+    typed = instructions(ServicePlan.from_result(read), status, after_failure=True)
     assert [one.do for one in typed] == ["resume.yml --limit orders-1,orders-2"]
 
 
@@ -102,7 +102,7 @@ def _down_beside(first, store):
 
 
 def test_no_node_is_started_beside_a_process_from_before_its_file_for_timelock(monkeypatch):
-    monkeypatch.setattr(timestamp_source_checks, "_is_connected", lambda _service, _node: False)
+    monkeypatch.setattr(timestamp_source_checks, "_is_connected_to_timelock", lambda _service, _node: False)
     old = fleets.look(1, "timelock")
     old["probe"]["process"]["older_than_file"] = True
     assert [one["code"] for one in _down_beside(old, fleets.invalidated())["refusals"]] == ["node-on-old-service"]

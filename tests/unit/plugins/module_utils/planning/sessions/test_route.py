@@ -13,17 +13,17 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet im
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.nodes import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.procedure import get_procedure
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.sessions.route import (
-    Asked,
-    follow_nodes_to_store,
+    RouteQuery,
+    trace_route_to_store,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.sessions.spare_poolers import (
-    Fleet,
-    SparePoolers,
+    FleetPoolerContext,
+    SparePoolerScanner,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import later_stamp, stamp_now
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.messages import ignore_entries
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.pgbouncer import Console
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.messages import format_ignore_entries
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.pgbouncer import PgBouncerConnections
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.sessions import sessions_of
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
@@ -86,11 +86,11 @@ def plan(
     members, sessions, *looks, ignore=(), server=None, store=None, console=unreachable, named=(), others=(), **settings
 ):
     read = {**fleets.store(**(store or {})), **sessions_of(Postgres(sessions, server or {}), list(ignore), [])}
-    asked = Asked(get_procedure(settings.get("direction", "migrate")), False, KVS, [], console)
+    asked = RouteQuery(get_procedure(settings.get("direction", "migrate")), False, KVS, [], console)
     own = [Node.of(one) for one in members]
-    read.update(follow_nodes_to_store(read, own, looks, asked))
-    fleet = Fleet([*own, *map(Node.of, others)], looks, settings.get("kept"))
-    read.update(SparePoolers("orders", read, own, fleet, asked).seen(named))
+    read.update(trace_route_to_store(read, own, looks, asked))
+    fleet = FleetPoolerContext([*own, *map(Node.of, others)], looks, settings.get("kept"))
+    read.update(SparePoolerScanner("orders", read, own, fleet, asked).scan(named))
     timelock = {"refusals": [], "namespaces": ["orders"] if read["record"] or read["backup"] else []}
     members = fleets.telling(members, settings)
     return plan_fleet(members, {"orders": read}, timelock, fleets.settings(**settings))["services"]["orders"]
@@ -232,7 +232,7 @@ def test_an_unfinished_run_goes_on_only_with_a_look_at_the_pooler_that_showed_it
 
 
 def listing(clients, pids=(41000,)):
-    return lambda *_asked: Console(clients, set(pids))
+    return lambda *_asked: PgBouncerConnections(clients, set(pids))
 
 
 def test_a_poolers_list_counts_only_if_it_has_the_nodes_and_leads_to_this_database():
@@ -259,7 +259,7 @@ SECOND, FORGOTTEN = "10.0.5.2:6433", "10.0.8.8:1"
 WAYS = {
     "straight": (DATABASE, DIRECT, [], {}),
     "by a pooler's host": (POOLER, IDLE, [BOUNCER], {}),
-    "by a pooler's list": (POOLER, IDLE, [], {POOLER: Console(DIRECT, {41000})}),
+    "by a pooler's list": (POOLER, IDLE, [], {POOLER: PgBouncerConnections(DIRECT, {41000})}),
 }
 each_way = pytest.mark.parametrize(("through", "sessions", "looks", "lists"), WAYS.values(), ids=WAYS)
 
@@ -285,7 +285,7 @@ def said(service):
 @pytest.mark.parametrize("how", ["named", "named, by its host", "found, by its list", "found, by its host"])
 def test_a_forgotten_node_behind_a_pooler_that_no_node_uses_is_found(through, sessions, looks, lists, how):
     for clients in ([], [FORGOTTEN]):
-        listed = {} if "host" in how else {SECOND: Console([session(one) for one in clients], set())}
+        listed = {} if "host" in how else {SECOND: PgBouncerConnections([session(one) for one in clients], set())}
         hosts = looks if how == "named" else [*looks, second(clients)]
         named = [SECOND] if "named" in how else []
         service = plan(nodes(through), sessions, *hosts, console=consoles({**lists, **listed}), named=named)
@@ -314,7 +314,7 @@ def test_a_pooler_that_is_named_does_not_stand_in_for_the_proof_that_the_nodes_u
 def test_a_pooler_of_the_group_that_serves_others_or_is_not_seen_refuses_nothing_and_the_plan_says_so():
     users = fleets.node(4, "users")
     theirs = users["look"]["probe"]["process"]["sockets"][0]["local"]
-    same_name = consoles({SECOND: Console([session(theirs)], set())})
+    same_name = consoles({SECOND: PgBouncerConnections([session(theirs)], set())})
     for look, more in (
         (second([theirs]), {"others": [users]}),
         (second([theirs]), {"others": [users], "console": same_name}),
@@ -434,6 +434,6 @@ def test_a_lock_of_a_node_is_not_in_the_way_and_that_of_a_prepared_transaction_i
 @pytest.mark.parametrize("name", ["", "no", "it's", "a: b, c]", "{{ 6 * 7 }}", "{% x", "two\nlines"])
 def test_the_line_to_paste_names_the_session_whatever_it_calls_itself(name, tmp_path):
     wanted = [{"user": "007", "application": name}]
-    (tmp_path / "vars.yml").write_text(f"pasted: {ignore_entries(wanted)}")
+    (tmp_path / "vars.yml").write_text(f"pasted: {format_ignore_entries(wanted)}")
     loaded = DataLoader().load_from_file(str(tmp_path / "vars.yml"), trusted_as_template=True)
     assert Templar(loader=DataLoader()).template(loaded["pasted"]) == wanted

@@ -8,7 +8,7 @@ import ssl
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.route import Route, using_route
+from ansible_collections.atlasdb.timelock.plugins.module_utils.route import Route, use_route
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import (
     connection as cassandra_connection,
 )
@@ -27,8 +27,8 @@ def test_by_way_of_another_host_our_own_clients_are_those_with_our_login_and_a_d
     connection = cassandra_connection.CassandraConnection.__new__(cassandra_connection.CassandraConnection)
     connection.user = "orders"
     elsewhere = Route()
-    elsewhere.is_straight = False
-    with using_route(elsewhere):
+    elsewhere.keeps_source_port = False
+    with use_route(elsewhere):
         is_own = connection.tells_own()
     clients = [
         {"user": user, "application": application, "address": "10.0.0.9", "port": 4711}

@@ -5,7 +5,10 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.replication import covers, together
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.replication import (
+    is_at_least_as_durable,
+    merge_replications,
+)
 
 LOCATOR = "org.apache.cassandra.locator."
 ONE, TWO = {"east": 6}, {"east": 6, "west": 6}
@@ -44,11 +47,13 @@ EAST, WEST, BOTH = by_datacentre(east=3), by_datacentre(west=3), by_datacentre(e
     ],
 )
 def test_records_have_as_many_copies_as_the_service_in_each_datacentre_or_are_at_risk(record, service, nodes, enough):
-    assert covers(record, service, nodes) == enough
-    assert covers(together([record, service], nodes), record, nodes)
-    assert covers(together([record, service], nodes), service, nodes)
+    assert is_at_least_as_durable(record, service, nodes) == enough
+    assert is_at_least_as_durable(merge_replications([record, service], nodes), record, nodes)
+    assert is_at_least_as_durable(merge_replications([record, service], nodes), service, nodes)
 
 
 def test_services_that_are_kept_alike_have_their_records_kept_in_the_same_words():
-    assert together([EAST, EAST], TWO) == EAST
-    assert together([by_datacentre(east=3, west=1), by_datacentre(west=2)], TWO) == by_datacentre(east=3, west=2)
+    assert merge_replications([EAST, EAST], TWO) == EAST
+    assert merge_replications([by_datacentre(east=3, west=1), by_datacentre(west=2)], TWO) == by_datacentre(
+        east=3, west=2
+    )

@@ -9,7 +9,7 @@ from __future__ import annotations
 from decimal import Decimal
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import MAX_LONG, StoreState
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres.search_path import schemas_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres.search_path import resolve_search_path
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres.table import Place, choose, classify
 from hypothesis import HealthCheck, given, settings, strategies as st
 
@@ -36,7 +36,7 @@ def tables(draw):
 
 
 def test_an_empty_search_path_is_one_that_nobody_knows():
-    assert schemas_of(None, "orders", "") is None
+    assert resolve_search_path(None, "orders", "") is None
 
 
 @PATIENT

@@ -1,0 +1,52 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Describes a service of which only some nodes serve: how far it has come, which nodes are missing, and why."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from ..grouping import abbreviate_names
+from ..node_state import SERVING, get_node_states
+from ..service_plan import ServicePlan
+from ..service_state import HandoverEvidence
+
+
+def explain_missing_nodes(now: ServicePlan, reasons: Mapping[str, str]) -> dict[str, str]:
+    """Return the reason why each node does not serve in the run's last reading, ``now``.
+
+    It is taken from the run's own ``reasons``, or else from what was read.
+    """
+    return {
+        node: reasons.get(node, "").replace(f"{node}: ", "", 1) or state.cause or state.description
+        for node, state in get_node_states(now).items()
+        if state.state != SERVING
+    }
+
+
+def describe_partial_success(planned: ServicePlan, now: ServicePlan) -> str | None:
+    """Return a sentence if some nodes serve on the run's target timestamp source and the rest are down, or None."""
+    states, achieved = get_node_states(now), planned.procedure.partial_result
+    serving = [node for node, state in states.items() if state.serves]
+    missing = {node: state for node, state in states.items() if state.state != SERVING}
+    if not (achieved and serving and missing) or not all(
+        _serves_on_target_source(planned, now, node) for node in serving
+    ):
+        return None
+    count = sum(state.pods[1] - state.pods[0] if state.pods else 1 for state in missing.values())
+    noun = "pod" if all(state.pods for state in missing.values()) else "node"
+    names = f": {abbreviate_names(list(missing))}" if noun == "node" else ""
+    return f"{achieved}, and {f'one {noun} is' if count == 1 else f'{count} {noun}s are'} missing{names}"
+
+
+def _serves_on_target_source(planned: ServicePlan, now: ServicePlan, node: str) -> bool:
+    """Return whether the serving ``node`` has the timestamp source on which the ``planned`` procedure ends."""
+    on_timelock = get_node_states(now)[node].on_timelock
+    if planned.procedure.ends_embedded:
+        return now.live and not on_timelock
+    if planned.procedure.enters_new_namespace:
+        is_renamed = node in now.renamed if now.resuming else now.namespace == planned.namespace
+        return on_timelock and is_renamed
+    return on_timelock and now.handover_evidence is not HandoverEvidence.NONE

@@ -1,0 +1,59 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The checks and the action plan for restoring a service whose unfinished run is before its point of no return."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from ...refusal import Refusal
+from ..action_plan import MIGRATE, NEW_SERVER_LIST, RENAME, ROLL_BACK, ActionPlan
+from ..checks import fence
+from ..checks.first_start import has_served_on_timelock
+from ..facts import Findings, ServiceFacts
+from ..nodes import HELD, TIMELOCK
+from . import migrate, rename, rollback, server_list
+from .rehearsal import TIMELOCK_CHECKS
+
+_PLANNERS_BY_DIRECTION = {MIGRATE: migrate, ROLL_BACK: rollback, RENAME: rename, NEW_SERVER_LIST: server_list}
+
+
+def plan_actions(service: ServiceFacts) -> ActionPlan:
+    """Return the action plan that undoes an unfinished run by restoring its held nodes.
+
+    The held nodes are proved stopped. No node that serves is stopped.
+    """
+    direction = service.request.direction
+    held = tuple(node.name for node in service.nodes if node.mode == HELD)
+    original_plan: ActionPlan = _PLANNERS_BY_DIRECTION[direction].plan_actions(service)
+    return replace(original_plan, todo=direction, stop=held, watched=(), turns=())
+
+
+def run_checks_of_unfinished_procedure(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
+    """Return the findings of the unfinished procedure's own checks, without those that only going forward needs.
+
+    TimeLock is not checked, and the fence is checked for letting the old login in again.
+    """
+    checks = [
+        check for check in _PLANNERS_BY_DIRECTION[service.request.direction].CHECKS if check not in TIMELOCK_CHECKS
+    ]
+    checks = [fence.lets_the_old_login_in if check is fence.shuts_out_the_old_login else check for check in checks]
+    return [finding for check in checks for finding in check(service, action_plan)]
+
+
+def check_can_restore(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
+    """Refuse to restore the nodes if the store alone does not show that they may safely start as they were."""
+    procedure, name = service.request.procedure, service.name
+    is_switched = any(node.own_mode == TIMELOCK for node in service.readable_nodes)
+    if procedure.starts_embedded and (service.record.client_may_self_migrate or is_switched):
+        found = f"The store of {name} is active, but a node was given its file for TimeLock, and may have used it."
+        return [Refusal("reverse-not-migrated", found, "Finish the migration. It can be rolled back then.")]
+    if procedure.enters_new_namespace and not has_served_on_timelock(service):
+        found = f"No node of {name} is known to have served with the namespace that its rename began with."
+        return [Refusal("rename-unfinished", found, "Finish the rename.")]
+    return []
+
+
+CHECKS = (run_checks_of_unfinished_procedure, check_can_restore)

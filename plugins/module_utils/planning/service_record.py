@@ -1,0 +1,120 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Interprets a service's record of earlier runs. stores/record.py defines its fields."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from ..stores.record import FlatRecord, RecordedTimestamps, RunLockHolder
+from .action_plan import MIGRATE, MIGRATED, REHEARSED, RENAMED, ROLLED_BACK, WAS_RESTORED
+from .old_texts import classify_old_outcome
+from .procedure import Procedure, get_procedure
+from .starts import EMBEDDED, UNKNOWN, format_timelock_source
+
+
+@dataclass(frozen=True)
+class ServiceRecord:
+    """A read-only view of the record that runs keep in a service's database: its lock, and what they have done."""
+
+    document: FlatRecord
+
+    @property
+    def has_unfinished_run(self) -> bool:
+        """Whether a run that did not finish is on record."""
+        return bool(self.document.get("unfinished"))
+
+    @property
+    def unfinished_direction(self) -> str | None:
+        """The direction of the unfinished run: MIGRATE, ROLL_BACK or RENAME. ``ServiceFacts.state`` says more."""
+        return self.document.get("direction", MIGRATE) if self.has_unfinished_run else None
+
+    @property
+    def procedure(self) -> Procedure:
+        """The procedure of the last run that has recorded its intent, finished or not."""
+        return get_procedure(self.document.get("direction", MIGRATE))
+
+    @property
+    def is_being_restored(self) -> bool:
+        """Whether abort.yml has begun to undo the unfinished run by restoring the nodes."""
+        return self.has_unfinished_run and bool(self.document.get("aborted"))
+
+    @property
+    def incomplete_rehearsal_kind(self) -> str | None:
+        """The kind of rehearsal (WHOLE or ROLLING) that the last run was, if it was one and has not ended well."""
+        return self.document.get("rehearsal")
+
+    @property
+    def outcome(self) -> str | None:
+        """How the last run has ended, as one of the outcomes in action_plan.py; None if the record does not say."""
+        text = self.document.get("outcome")
+        if not text or text in (MIGRATED, RENAMED, ROLLED_BACK, REHEARSED, WAS_RESTORED):
+            return text
+        # An earlier release replaces the text, and leaves the kind of the text before it.
+        kind = self.document.get("outcome_kind") if self.document.get("outcome_kind_of") == text else None
+        return kind or classify_old_outcome(str(text))
+
+    @property
+    def was_restored(self) -> bool:
+        """Whether the last run has ended by giving the nodes their previous configuration files back."""
+        return self.outcome == WAS_RESTORED
+
+    @property
+    def epoch(self) -> int:
+        return self.document.get("epoch", 0)
+
+    @property
+    def recorded_timestamps(self) -> RecordedTimestamps:
+        return self.document.get("numbers") or {}
+
+    @property
+    def namespaces(self) -> set[str | None]:
+        """The TimeLock namespaces that belong to the service: its current one, and both of its last rename."""
+        return {self.document.get("namespace"), self.document.get("rename_to"), self.document.get("renamed_from")}
+
+    def find_blocking_lock_holder(
+        self, take_over: str | None, holder_gone: Callable[[RunLockHolder], bool]
+    ) -> RunLockHolder | None:
+        """Return the holder of the service's lock, unless that run has exited or is the one to take over; else None."""
+        holder = self.document.get("holder")
+        if not holder or holder["run_id"] == take_over or holder_gone(holder):
+            return None
+        return holder
+
+    @property
+    def last_run_ended_embedded(self) -> bool:
+        """Whether the last run has ended with the service on its embedded timestamps.
+
+        That run was a rollback, or a migration that restored the service.
+        """
+        outcome = self.outcome
+        return not self.has_unfinished_run and (
+            outcome == ROLLED_BACK or (self.procedure.starts_embedded and outcome not in (None, MIGRATED))
+        )
+
+    @property
+    def sources_implied_by_outcome(self) -> dict[str, str]:
+        """Each node's timestamp source as the last run's outcome implies it; UNKNOWN unless a finished run had it.
+
+        This is the fallback for a record whose entry ``sides`` does not count.
+        """
+        document = self.document
+        final_source = EMBEDDED if self.last_run_ended_embedded else format_timelock_source(document.get("namespace"))
+        sources = dict.fromkeys((document.get("sides") or {}).get("nodes", ()), UNKNOWN)
+        return {
+            **sources,
+            **dict.fromkeys(document.get("nodes", ()), UNKNOWN if self.has_unfinished_run else final_source),
+        }
+
+    @property
+    def client_may_self_migrate(self) -> bool:
+        """Whether an unfinished run has started a node that migrates its service itself, and may do so at any time."""
+        return self.unfinished_direction == MIGRATE and bool(self.document.get("own_migration"))
+
+    def is_unfinished_handover_bound(self, number: int | None) -> bool:
+        """Return whether ``number`` is the handover bound (TS) that an unfinished migration has recorded."""
+        ts = self.recorded_timestamps.get("bound")
+        return self.unfinished_direction == MIGRATE and ts is not None and number is not None and int(ts) == int(number)

@@ -1,0 +1,230 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Finds the PostgreSQL sessions and locks that are not the nodes': those that block a run, and the ignored ones."""
+
+from __future__ import annotations
+
+from ...addresses import AddressSet, split
+from ...findings import Finding, note
+from ...refusal import Refusal
+from ...stores.clients.messages import (
+    TABLE_LOCK_ADVICE,
+    build_session_advice,
+    describe_lock_holders,
+    format_ignore_entries,
+    select_node_like_sessions,
+)
+from ...stores.clients.poolers import drop_spare_poolers
+from ...stores.clients.sessions import STORE
+from ...stores.session_names import SessionName, StoreSession, TableLockHolder, describe_sessions
+from ..action_plan import RUN_ACTIONS, ActionPlan
+from ..facts import ServiceFacts
+from ..nodes import Node
+from ..procedure import get_procedure
+from ..service_plan import BlockingSessions
+from ..store_snapshot import will_fence_old_login
+from .route import (
+    find_hidden_nodes,
+    get_application_name,
+    get_endpoint,
+    get_local_endpoints,
+    is_newer_than_snapshot,
+    list_db_connections,
+)
+
+_MAX_SHOWN = 5
+
+
+def is_postgres(service: ServiceFacts) -> bool:
+    """Return whether the store is PostgreSQL, which lists its sessions itself, with or without a pooler."""
+    view = service.store["view"]
+    return view["kind"] == STORE or "pooler" in view
+
+
+def list_database_sessions(service: ServiceFacts) -> list[StoreSession]:
+    """Return the sessions that PostgreSQL itself lists, without those that only a pooler's host shows."""
+    return [session for session in service.store["sessions"] if "at" not in session]
+
+
+def check_no_node_is_ignored(service: ServiceFacts) -> Refusal | None:
+    """Return a refusal if entries of timelock_ignore_sessions match the nodes' own sessions.
+
+    A node that is still shown has only a second pool under that name, and a forgotten one is shown as well.
+    """
+    if not is_postgres(service):
+        return None
+    hidden = find_hidden_nodes(list_database_sessions(service), service.nodes, service.store)
+    ends = get_local_endpoints(*hidden)
+    matches: list[SessionName] = [
+        session for session in service.store.get("ignored", []) if get_endpoint(session) in ends
+    ]
+    names = _list_node_logins(service)
+    if not any(map(list_db_connections, hidden)):
+        # Nodes that are down hide nothing. Only their configuration says what they called themselves.
+        own = set(map(get_application_name, hidden))
+        names = [name for name in names if name["application"] in own]
+    if hidden:
+        matches += select_node_like_sessions(service.store.get("ignore", []), names)
+    if not matches:
+        return None
+    found = f"timelock_ignore_sessions matches the nodes' own sessions with {format_ignore_entries(matches)}"
+    do = (
+        "Take that entry out of the variable. If a pooler's idle connections were the reason for it, the plan then"
+        " says what to add."
+    )
+    return Refusal("probe-blind", f"{found}, so that a forgotten node would be ignored too.", do)
+
+
+def find_blocking_sessions(service: ServiceFacts, action_plan: ActionPlan) -> BlockingSessions:
+    """Return other clients' ``sessions`` and ``locks`` that would make the run fail during its outage.
+
+    Those that the run itself may end are left out.
+    """
+    hooked = any(node.facts.get("has_stop_hook") for node in service.nodes)
+    if hooked or action_plan.turns or not _will_stop_postgres_service(service, action_plan):
+        return {"sessions": [], "locks": []}
+    foreign: BlockingSessions = {
+        "sessions": _find_foreign_sessions(service, action_plan),
+        "locks": _find_foreign_locks(service, action_plan),
+    }
+    return {
+        kind: [item for item in items if not _may_be_ended_by_run(service, item)] for kind, items in foreign.items()
+    }
+
+
+def note_other_sessions(service: ServiceFacts, action_plan: ActionPlan) -> list[Finding]:
+    """Return notes on other clients' sessions and locks that must be gone before the outage.
+
+    They may be gone by the service's turn, so the plan does not refuse.
+    """
+    if not _will_stop_postgres_service(service, action_plan):
+        return []
+    others, locks = _find_foreign_sessions(service, action_plan), _find_foreign_locks(service, action_plan)
+    lasting = [session for session in others if not _will_be_fenced_out(service, session)]
+    messages = []
+    if lasting:
+        shown = [_describe_session(session) for session in lasting[:_MAX_SHOWN]]
+        shown += [f"and {len(lasting) - _MAX_SHOWN} more"] if len(lasting) > _MAX_SHOWN else []
+        messages.append(
+            f"other clients use the store, and must disconnect before the outage: {'; '.join(shown)}. Is a node of the"
+            " service missing in the inventory?"
+            f" {build_session_advice(lasting, _list_node_logins(service), service.store.get('ignore', []))}"
+        )
+    if locks:
+        message = f"a lock on the timestamp table must be gone before the outage: {describe_lock_holders(locks)}."
+        messages.append(f"{message} {TABLE_LOCK_ADVICE}")
+    return [note(text) for text in messages]
+
+
+def note_ignored_sessions(service: ServiceFacts, action_plan: ActionPlan) -> list[Finding]:
+    """Return notes on the sessions and addresses that the inventory exempts from the proof that no client is left."""
+    if action_plan.todo not in RUN_ACTIONS:
+        return []
+    ignore, ignored = service.store.get("ignore"), service.store.get("ignored")
+    known = service.store.get("known_clients")
+    messages = []
+    if ignore:
+        messages.append(
+            f"ignored (timelock_ignore_sessions): {format_ignore_entries(ignore)},"
+            f" now {describe_sessions(ignored or []) or 'nobody'}"
+        )
+    if known and service.store["view"]["kind"] != STORE:
+        messages.append(f"ignored (timelock_kvs_known_clients): every connection from {', '.join(known)}")
+    return [note(text) for text in messages]
+
+
+def _will_stop_postgres_service(service: ServiceFacts, action_plan: ActionPlan) -> bool:
+    """Return whether the run will stop a running node of a service on PostgreSQL, to change its timestamp source."""
+    running = [node for node in service.nodes if node.running and node.name in action_plan.stop]
+    stops = get_procedure(action_plan.todo).changes_source and bool(running)
+    return stops and service.all_nodes_readable and "sessions" in service.store and is_postgres(service)
+
+
+def _list_node_logins(service: ServiceFacts) -> list[SessionName]:
+    """Return the logins and application names of the nodes' sessions, from the store and from their configuration."""
+    ends = get_local_endpoints(*service.nodes)
+    shown = [
+        session
+        for session in service.store["sessions"]
+        if get_endpoint(session) in ends and session["user"] and session["application"]
+    ]
+    return [*service.store["view"].get("names", []), *shown]
+
+
+def _find_foreign_sessions(service: ServiceFacts, action_plan: ActionPlan) -> list[StoreSession]:
+    """Return the store's sessions that belong to none of the service's nodes.
+
+    They do not count if nodes that an earlier run has started stay up.
+    """
+    if len(action_plan.stop) < len(service.nodes):
+        return []
+    nodes = [node for node in service.nodes if node.running]
+    known = AddressSet([*service.request.known_clients, *sum(service.request.other_clients.values(), [])])
+    sessions = [
+        session for session in service.store["sessions"] if "at" not in session or session["address"] not in known
+    ]
+    others = [session for session in sessions if not any(_may_own_session(node, session, service) for node in nodes)]
+    hidden = find_hidden_nodes(service.store["sessions"], nodes, service.store)
+    if not hidden:
+        return others
+    logins = {name["user"] for name in _list_node_logins(service)}
+    alike = select_node_like_sessions(others, _list_node_logins(service))
+    pooler = drop_spare_poolers(service.store["view"].get("pooler"))
+    if (pooler and "consoles" not in pooler) or {node.name for node in hidden} - set(service.store.get("shown", [])):
+        # Nobody can tell which of these are a pooler's.
+        return [
+            session
+            for session in others
+            if session not in alike and (session["application"] or session["user"] not in logins)
+        ]
+    old = [
+        session for session in alike if not any(is_newer_than_snapshot(session, node, service.store) for node in hidden)
+    ]
+    old.sort(key=lambda session: session["seconds"] or 0.0, reverse=True)
+    return [session for session in others if session not in alike] + old[
+        sum(len(list_db_connections(node)) for node in hidden) :
+    ]
+
+
+def _may_own_session(node: Node, session: StoreSession, service: ServiceFacts) -> bool:
+    """Return whether ``session`` is the node's, or may be one that the node has opened since it was inspected."""
+    ends = get_local_endpoints(node)
+    if get_endpoint(session) in ends or session["address"] not in {address for address, _port in ends}:
+        return get_endpoint(session) in ends
+    if "at" in session:
+        return not any(split(end)[1] == split(session["at"])[1] for end in node.process.connected_others)
+    return is_newer_than_snapshot(session, node, service.store)
+
+
+def _find_foreign_locks(service: ServiceFacts, action_plan: ActionPlan) -> list[TableLockHolder]:
+    """Return other clients' locks on the timestamp table, if the run changes that table. Ignored sessions count too."""
+    is_untouched = get_procedure(action_plan.todo).enters_new_namespace
+    locks = [] if is_untouched else service.store.get("server", {}).get("locks", [])
+    own = select_node_like_sessions(locks, _list_node_logins(service))
+    return [lock for lock in locks if lock not in own and not _will_be_fenced_out(service, lock)]
+
+
+def _will_be_fenced_out(service: ServiceFacts, session: SessionName) -> bool:
+    store = service.store
+    return will_fence_old_login(store, service.request.procedure) and session["user"] == store["fence"]["old"]
+
+
+def _may_be_ended_by_run(service: ServiceFacts, session: StoreSession | TableLockHolder) -> bool:
+    """Return whether the run itself may end ``session``: by the fence, or by a unit that stops along with a node."""
+    along = [node for node in service.nodes if node.probe.get("stops_along")]
+    addresses = {address for address, _port in get_local_endpoints(*along)}
+    # Behind a proxy every session has the proxy's address.
+    anywhere = not session["address"] or ("at" not in session and bool(service.store.get("shown")))
+    return _will_be_fenced_out(service, session) or (bool(along) and (anywhere or session["address"] in addresses))
+
+
+def _describe_session(session: StoreSession) -> str:
+    if "at" in session:
+        return f"a client of the pooler at {session['at']} from {session['address']} port {session['port']}"
+    port = "" if session["port"] in (None, -1) else f" port {session['port']}"
+    return (
+        f"{session['user']} ({session['application'] or 'no name'}) from {session['address'] or 'an unknown address'}"
+        f"{port} since {session.get('since') or '?'}"
+    )

@@ -1,0 +1,156 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Defines the snapshot that a plan reads of a service's store: its bound, record, sessions, punches and fence."""
+
+from __future__ import annotations
+
+from typing import Any, Mapping, Optional, TypedDict
+
+from ..findings import Finding, FindingData
+from ..identity import Identity
+from ..refusal import Refusal
+from ..run.journal_line import CorroboratingTimestamp
+from ..snapshot import SocketEndpoints
+from ..stores.clients.sessions import SeenSessions
+from ..stores.record import FlatRecord
+from .procedure import Procedure
+
+
+class PunchData(TypedDict):
+    """An AtlasDB punch: a ``timestamp`` that a client has recorded, and the wall-clock time ``at`` which it did.
+
+    The time is in milliseconds, by the clock of the client's lock service.
+    """
+
+    at: int
+    timestamp: int
+
+
+class PunchHistory(TypedDict, total=False):
+    """A sample of a store's punches (timestamps with their wall-clock time), as punches.read_punches returns it.
+
+    All times are milliseconds since 1970.
+    """
+
+    now: int
+    hours: int
+    """How far back the history was asked for."""
+    unread: str | None
+    """Why the punches could not be read."""
+    nodes: dict[str, PunchData | None]
+    """The latest punch by the clock of each running node."""
+    punches: list[PunchData]
+    """The latest punch at each sample time up to now, in order."""
+    before: list[PunchData]
+    """Some punches that are older than ``hours``."""
+    servers: dict[str, int]
+    """The time of each TimeLock server that reports it."""
+    of_servers: list[PunchData]
+    """Every punch of the last minutes, by the clocks of TimeLock's servers."""
+    bound_written: int | None
+    """When the live bound was written, if the store reports that."""
+
+
+class RecordElsewhere(TypedDict):
+    """A record that names the service's nodes, but belongs to another timestamp table than the one that was read.
+
+    See Store.records_elsewhere.
+    """
+
+    run_id: str
+    moved: bool
+    table: str
+
+
+class FenceSnapshot(TypedDict, total=False):
+    """What was read about a fence, which locks a service's ``old`` database login out in favour of a ``new`` one.
+
+    ``old`` is set if a configuration shows it, and ``new`` if the inventory names one.
+    """
+
+    old: str | None
+    new: str | None
+    state: dict[str, Any] | None
+    """The fields of the old login's LoginState; None if it does not exist."""
+    untried: str | None
+    """Why the lockout of the old login could not be verified."""
+    trial: dict[str, Any] | None
+    """What the new login sees: the ``identity`` and its ``missing`` rights, or a ``refusal``."""
+    refusal: Refusal
+    """The refusal if the store supports no fence, or does not show the old login."""
+
+
+class StoreSnapshot(SeenSessions, total=False):
+    """All that a plan has read of one service's store: the bound, the record, sessions, punches and the fence.
+
+    It is empty if no configuration says where the store is. With a ``refusal`` it has what was read until then.
+    """
+
+    refusal: Refusal
+    trust: str
+    known_clients: list[str]
+    """The other clients of the store that the inventory names for this service."""
+
+    # As the module timestamp_info returns them.
+    state: str | None
+    bound: int | None
+    backup: int | None
+    guarded: bool
+    code: str | None
+    reason: str
+    empty_table: bool
+    filled: str | None
+    corroboration: list[CorroboratingTimestamp]
+    identity: Identity
+    missing_rights: list[str]
+    record_at_risk: FindingData | None
+    replication: list[dict[str, Any]]
+    record: FlatRecord | None
+
+    # What lies between the nodes and PostgreSQL: see sessions/.
+    shown: list[str]
+    """The nodes that the view shows, though the database has no session of their own sockets."""
+    through: dict[str, list[str]]
+    """The endpoints to which each node that is not ``shown`` connects instead of the database."""
+    astray: bool
+    """Whether a pooler shows the nodes, and is not seen to lead to this database."""
+    closed: Refusal | None
+    """The refusal of a PgBouncer that could list the nodes' connections."""
+    unanswered: Refusal | None
+    """The refusal of a spare pooler that gives no list of its clients."""
+    pod_sockets: dict[str, list[SocketEndpoints]]
+    """The connections of each workload."""
+
+    punches: PunchHistory
+    elsewhere: list[RecordElsewhere]
+    fence: FenceSnapshot
+    """What was read about the fence, only if the inventory or the record has one."""
+
+
+StoreSnapshots = Mapping[str, Optional[StoreSnapshot]]
+"""The snapshot of each service's store, by the name of the service."""
+
+
+def has_never_held_bound(store: StoreSnapshot) -> bool:
+    """Return whether the store's timestamp table is empty, as it is if its client began on TimeLock.
+
+    ``store`` is a result of timestamp_info.
+    """
+    return store.get("code") == "bound-unreadable" and bool(store.get("empty_table"))
+
+
+def list_replication_findings(store: StoreSnapshot) -> list[Finding]:
+    """Return the findings about the replication of the ``store``: its standbys, subscribers and settings."""
+    return [Finding.from_data(data) for data in store.get("replication") or []]
+
+
+def is_fence_requested(store: StoreSnapshot) -> bool:
+    """Return whether the inventory names a new database login, so that a migration locks the old one out."""
+    return bool((store.get("fence") or {}).get("new"))
+
+
+def will_fence_old_login(store: StoreSnapshot, procedure: Procedure) -> bool:
+    """Return whether a run of this ``procedure`` locks the service's old database login out."""
+    return is_fence_requested(store) and procedure.may_fence

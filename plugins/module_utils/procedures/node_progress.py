@@ -1,0 +1,235 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Derives each node's state during a run from its task results so far.
+
+That state decides which nodes may start (planning/starts.py), and which timestamp sources go on record.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Sequence
+
+from ..node.failed_start.kinds import NODE_LOCAL_KINDS
+from ..planning.nodes import HELD, NOT_WRITABLE
+from ..planning.service_plan import ServicePlan
+from ..planning.starts import EMBEDDED, UNKNOWN, NodeStartFacts, StartDecision, decide_nodes_to_start
+from ..refusal import Refusal
+from ..run.operation import Result, went_wrong
+from ..stores.record import NodeTimestampSources, RecordDocument
+from .checks.migration import check_node_result, require_node_proofs, require_nodes_succeeded
+from .step_input import ServiceContext, StepInput
+
+_HOST_FAILURE_CODES = (None, NOT_WRITABLE)
+"""The codes of failures of one node's host or disk, which leave its hold valid. None stands for no answer."""
+
+_DAMAGED_FILE_CODES = ("config-changed", "config-missing")
+"""The failure codes that mean, on a node that is still held, that a staged or saved file is damaged."""
+
+_UNHEALTHY_CODE = "node-unhealthy"
+"""The failure code of a node that has its new configuration and no old process, but does not serve.
+
+After any other failure nobody knows what runs.
+"""
+
+_STILL_RUNNING_CODE = "node-still-running"
+
+_NUMBERS_AND_IDS = re.compile(r"\b[a-f]*\d[\da-f]*\b|\d+")
+"""Matches the parts of an error message that differ between nodes: addresses, ports, times, and Java's hex ids."""
+
+
+def was_task_sent(result: Result) -> bool:
+    """Return whether the task of this registered ``result`` was sent to its node, and not skipped."""
+    return bool(result) and not result.get("skipped")
+
+
+def find_dropped_nodes(inputs: StepInput) -> dict[str, Result]:
+    """Return the absent or failed nodes that the run continues without, each with its failure.
+
+    The record stands in for their proofs.
+    """
+    plan = inputs.plan
+    dropped = {node: plan.nodes_left_out[node] for node in plan.absent}
+    for node, result in (*inputs.map_to_nodes(inputs.staged).items(), *inputs.map_to_nodes(inputs.offline).items()):
+        if not went_wrong(result):
+            continue
+        is_switched = _is_switched_to_target(inputs, node)
+        harmless = (*_HOST_FAILURE_CODES, _STILL_RUNNING_CODE) if is_switched else _HOST_FAILURE_CODES
+        if (is_switched or node in plan.accounted_for) and result.get("code") in harmless:
+            dropped.setdefault(node, result)
+    return dropped
+
+
+def _is_switched_to_target(inputs: StepInput, node: str) -> bool:
+    """Return whether this run or the unfinished one proved ``node`` stopped, and then gave it its new configuration."""
+    start = inputs.map_to_nodes(inputs.online)[node]
+    if was_task_sent(start):
+        return "switched" in start and start.get("code") in (NOT_WRITABLE, _UNHEALTHY_CODE)
+    return node in inputs.plan.accounted_for and inputs.plan.sides.get(node) == inputs.context.target_source
+
+
+def list_unstaged_dropped_nodes(inputs: StepInput) -> list[str]:
+    """Return the nodes that the run continues without, and on which it has not even staged a file.
+
+    They may have obeyed an earlier run since the plan was made.
+    """
+    staged = inputs.map_to_nodes(inputs.staged)
+    return [node for node in find_dropped_nodes(inputs) if node in inputs.plan.absent or went_wrong(staged[node])]
+
+
+def exclude_dropped_nodes(inputs: StepInput, nodes: Iterable[str]) -> list[str]:
+    """Return the ``nodes`` except the absent or failed ones that the run continues without."""
+    dropped = find_dropped_nodes(inputs)
+    return [node for node in nodes if node not in dropped]
+
+
+def require_task_proofs(inputs: StepInput, nodes: Sequence[str], results: Sequence[Result]) -> list[Result]:
+    """Refuse unless the task with these ``results`` has succeeded on each of the ``nodes``; return their proofs."""
+    by_node = inputs.map_to_nodes(results)
+    return require_node_proofs(nodes, [by_node[node] for node in nodes])
+
+
+def prove_nodes_stopped(inputs: StepInput) -> list[Result]:
+    """Return the proofs that every node is held and stopped, or refuse.
+
+    Nodes that the record accounts for need none.
+    """
+    plan = inputs.plan
+    unproved = [node for node in plan.absent if plan.only_back or node not in plan.accounted_for]
+    require_nodes_succeeded(unproved, [plan.nodes_left_out[node] for node in unproved])
+    return require_task_proofs(inputs, exclude_dropped_nodes(inputs, plan.nodes_to_stop), inputs.offline)
+
+
+def fill_in_earlier_failures(inputs: StepInput, results: Sequence[Result]) -> list[Result]:
+    """Return a task's per-node ``results``, with the earlier failure in place of each node that it has skipped."""
+    failed = {node: result for node, result in inputs.map_to_nodes(inputs.configured).items() if went_wrong(result)}
+    earlier = {**failed, **inputs.plan.nodes_left_out, **find_dropped_nodes(inputs)}
+    return [
+        result if was_task_sent(result) else earlier.get(node, result)
+        for node, result in inputs.map_to_nodes(results).items()
+    ]
+
+
+def find_first_node_failure(inputs: StepInput, results: Sequence[Result]) -> Refusal | None:
+    """Return the refusal for the first node on which a task has not succeeded, or None.
+
+    A node that has failed comes before one that has only waited.
+    """
+    ordered = sorted(
+        zip(inputs.context.nodes, fill_in_earlier_failures(inputs, results)),
+        key=lambda pair: not was_task_sent(pair[1]),
+    )
+    return next(filter(None, (check_node_result(node, result) for node, result in ordered)), None)
+
+
+def compute_node_sources(inputs: StepInput) -> dict[str, str]:
+    """Return the timestamp source that each node may be using, from the plan and this run's results so far."""
+    target, sources = (
+        inputs.context.target_source,
+        {**dict.fromkeys(inputs.context.nodes, UNKNOWN), **inputs.plan.sides},
+    )
+    for node, stop in inputs.map_to_nodes(inputs.offline).items():
+        has_exited = any(proof["kind"] == "process" and proof.get("seen_before") for proof in stop.get("proofs") or [])
+        if has_exited and node not in list_unstaged_dropped_nodes(inputs):
+            sources[node] = HELD
+    for results in (inputs.configured, inputs.online):
+        for node, result in inputs.map_to_nodes(results).items():
+            if was_task_sent(result):
+                is_held = sources[node] == HELD and result.get("held")
+                harmless = (*_HOST_FAILURE_CODES, _UNHEALTHY_CODE, *(_DAMAGED_FILE_CODES if is_held else ()))
+                sources[node] = UNKNOWN if went_wrong(result) and result.get("code") not in harmless else target
+    return sources
+
+
+def assess_nodes(inputs: StepInput) -> dict[str, NodeStartFacts]:
+    """Return each node's timestamp source, serving state and failure, for deciding which nodes may start.
+
+    The stop must have been judged: each node is then stopped, accounted for, or on the target source already.
+    """
+    sources, assessed = compute_node_sources(inputs), {}
+    configured, started = inputs.map_to_nodes(inputs.configured), inputs.map_to_nodes(inputs.online)
+    for node, result in zip(inputs.context.nodes, fill_in_earlier_failures(inputs, inputs.online)):
+        failure = check_node_result(node, result) if went_wrong(result) else None
+        assessed[node] = NodeStartFacts(
+            source=sources[node] if was_task_sent(configured[node]) or was_task_sent(started[node]) else HELD,
+            serves=was_task_sent(result) and not failure,
+            fault=failure.summary if failure else None,
+            symptom=_normalize_start_failure(result),
+        )
+    return assessed
+
+
+def _normalize_start_failure(start: Result) -> str | None:
+    """Return the cause of a failed start without numbers and ids, so that it can be compared between nodes.
+
+    It begins with the cause's kind. It is None unless other nodes may share the cause.
+    """
+    if start.get("code") != _UNHEALTHY_CODE or start.get("cause_kind") in NODE_LOCAL_KINDS:
+        return None
+    return f"{start.get('cause_kind')}: {_NUMBERS_AND_IDS.sub('', start.get('cause', ''))}"
+
+
+def choose_nodes_to_start(inputs: StepInput) -> StartDecision:
+    """Return which nodes may get their new configuration and start with it now, and why the others must wait."""
+    context = inputs.context
+    return decide_nodes_to_start(
+        context.target_source, assess_nodes(inputs), context.has_staggered_start, context.plan.quorum
+    )
+
+
+def build_planned_sources(plan: ServicePlan) -> NodeTimestampSources:
+    """Return each node's timestamp source according to the ``plan``, as it is recorded when the lock is taken."""
+    return {
+        "nodes": dict(plan.sides),
+        "open": plan.opened_side,
+        "timeline": plan.identity.get("timeline"),
+        "confirmed_down": list(plan.confirmed_down),
+        "renamed": plan.may_be_renamed,
+    }
+
+
+def build_sources_update(
+    inputs: StepInput, nodes: Iterable[str] = (), source: str = HELD, is_open: bool = False
+) -> RecordDocument:
+    """Return the record update with each node's timestamp source, to write before ``nodes`` start on ``source``.
+
+    ``is_open`` says that all proofs for a start on the target source have been taken.
+    """
+    context = inputs.context
+    sources = compute_node_sources(inputs)
+    sources.update(
+        {node: context.target_source for node in _list_nodes_with_target_config(context) if sources[node] == HELD}
+    )
+    sources.update(dict.fromkeys(nodes, source))
+    opened = (
+        context.target_source
+        if is_open or context.plan.is_open or inputs.read_back.nodes or inputs.raised.nodes
+        else None
+    )
+    renamed = context.plan.may_be_renamed or (context.procedure.enters_new_namespace and opened is not None)
+    changes: NodeTimestampSources = {"nodes": sources, "open": opened, "epoch": context.epoch, "renamed": renamed}
+    return {"sides": {**build_planned_sources(context.plan), **changes}}
+
+
+def _list_nodes_with_target_config(context: ServiceContext) -> Sequence[str]:
+    """Return the nodes whose own configuration file is already for the run's target timestamp source.
+
+    None of them is HELD on record, which would let the others be restored. Such a node may have taken timestamps there,
+    and a later run that cannot read it would not know. A rehearsal starts it.
+    """
+    plan = context.plan
+    if context.procedure.enters_new_namespace:
+        return plan.renamed if (plan.record or {}).get("rename_to") == context.namespace else ()
+    read = [] if plan.embedded is None else [node for node in context.nodes if node not in plan.absent]
+    return [node for node in read if (node in (plan.embedded or ())) == (context.target_source == EMBEDDED)]
+
+
+def build_target_sources_update(inputs: StepInput, is_open: bool = False) -> RecordDocument:
+    """Return the record update that assigns the target timestamp source to every node that this run may switch."""
+    nodes = [
+        node for node in exclude_dropped_nodes(inputs, inputs.context.nodes) if node not in inputs.plan.nodes_left_out
+    ]
+    # The next node to try may have been dropped since it was named, and gets its start all the same.
+    return build_sources_update(inputs, [*nodes, *inputs.first_start.next], inputs.context.target_source, is_open)

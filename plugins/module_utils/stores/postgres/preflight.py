@@ -1,0 +1,194 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Tests a run's statements on PostgreSQL without committing them, and names the triggers that may block them.
+
+They take an exclusive lock on the timestamp table. Where a standby may replay that (see replayed_locks.py), they are
+tried on a temporary copy of the table, which nobody reads.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from contextlib import suppress
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from ...bound import INVALIDATED
+from ...findings import NOTE, Finding
+from ...printable import brief
+from ...refusal import Refusal
+from ..interface import (
+    ANY_RUN,
+    INVALIDATE,
+    LET_IN,
+    OPEN,
+    REJECTED,
+    RESTORE,
+    SHUT_OUT,
+    STORE_AWAY,
+    Obstacle,
+    Trial,
+    Untried,
+)
+from . import login as postgres_login, publications as postgres_publications, table as postgres_table
+from .connection import PostgresConnection
+from .replayed_locks import may_standby_replay_locks
+from .table import LEGACY, LIVE, Place
+from .withheld import query_optional_rows
+
+if TYPE_CHECKING:
+    from psycopg import Cursor
+
+# The store was opened before, which refuses without the library.
+with suppress(ImportError):
+    import psycopg
+    from psycopg import sql
+
+_TEMPORARY_SCHEMA = Place("pg_temp")
+_NO_OP_ALTER_SQL = f"ALTER TABLE IF EXISTS pg_temp._timestamp RENAME {LIVE} TO {LEGACY}"
+"""An ALTER TABLE of no table. It fires only event triggers that run before a statement, which see no table name."""
+
+
+class PreflightStatement(NamedTuple):
+    """An SQL statement to test in the preflight check, and the ``change`` that it is a part of.
+
+    One that ``may_differ`` can fail for the table's copy, although the change would work on the table itself.
+    """
+
+    change: str
+    text: str
+    may_differ: bool = False
+
+
+class _RecordingCursor:
+    """A stand-in for a cursor that records statements, as parts of the current ``change``, instead of running them."""
+
+    def __init__(self, cursor: Cursor) -> None:
+        self._as_text = psycopg.ClientCursor(cursor.connection).mogrify
+        self.change = ""
+        self.may_differ = False
+        self.statements: list[PreflightStatement] = []
+
+    def execute(self, statement: Any, parameters: Sequence[object] | None = None) -> None:
+        self.statements.append(PreflightStatement(self.change, self._as_text(statement, parameters), self.may_differ))
+
+
+def build_statements(cursor: Cursor, place: Place, name: str, trial: Trial) -> list[PreflightStatement]:
+    """Return the SQL statements for a preflight check, recorded from the functions that run them later. Writes nothing."""
+    recorder, state = _RecordingCursor(cursor), postgres_table.state(cursor, place, name)
+    login = postgres_login.state(cursor, trial.login) if trial.login else None
+    is_enabled, is_guarded = login is None or login.enabled, state.guarded
+    needs_copy, has_table_aware_trigger = may_standby_replay_locks(cursor), False
+    for change in trial.changes:
+        recorder.change, is_on_table = change, change not in (SHUT_OUT, LET_IN)
+        if needs_copy and is_on_table and place != _TEMPORARY_SCHEMA:
+            _record_table_copy(recorder, place, name)
+            place, has_table_aware_trigger = _TEMPORARY_SCHEMA, _has_table_aware_trigger(cursor)
+        recorder.may_differ = is_on_table and has_table_aware_trigger
+        if change == (SHUT_OUT if is_enabled else LET_IN):
+            is_enabled = not is_enabled
+            postgres_login.put(recorder, trial.login or "", is_enabled)
+        elif change == INVALIDATE:
+            postgres_table.invalidate(recorder, place, name, is_guarded)
+        elif change == RESTORE:
+            if state.state == INVALIDATED or INVALIDATE in trial.changes:
+                postgres_table.rename(recorder, place, name, LEGACY, LIVE)
+            for statement in postgres_publications.plan_replica_identity(cursor, place.oid):
+                recorder.execute(statement)
+            postgres_table.write(recorder, place, name, trial.bound, state.empty_table)
+            postgres_table.guard(recorder, place, name)
+            # A deferred trigger would run at the commit.
+            recorder.execute("SET CONSTRAINTS ALL IMMEDIATE")
+            recorder.execute(sql.SQL(f"SELECT {LIVE} FROM {{}}").format(sql.Identifier(place.schema or "", name)))
+        elif change == OPEN:
+            postgres_table.open_up(recorder, place, name)
+            is_guarded = False
+    return recorder.statements
+
+
+def _record_table_copy(recorder: _RecordingCursor, place: Place, name: str) -> None:
+    """Record the statements that make a temporary copy of the table, with its row and constraints but no triggers."""
+    copy, table = (sql.Identifier(location.schema or "", name) for location in (_TEMPORARY_SCHEMA, place))
+    recorder.may_differ = True
+    recorder.execute(sql.SQL("CREATE TABLE {} (LIKE {} INCLUDING CONSTRAINTS INCLUDING DEFAULTS)").format(copy, table))
+    recorder.execute(sql.SQL("INSERT INTO {} TABLE {}").format(copy, table))
+
+
+def _has_table_aware_trigger(cursor: Cursor) -> bool:
+    """Return whether an event trigger may see which table a statement has changed, and so reject only the copy."""
+    after_statements = "evtenabled IN ('O', 'A') AND evtevent IN ('ddl_command_end', 'sql_drop')"
+    return query_optional_rows(cursor, f"SELECT FROM pg_event_trigger WHERE {after_statements}") != []
+
+
+def find_first_failure(
+    connection: PostgresConnection, statements: list[PreflightStatement], bound: int
+) -> Obstacle | None:
+    """Test ``statements`` without committing, and return the first that fails as an Obstacle; None if all work.
+
+    See Store.try_changes. An error does not name its statement, so ever more of them are tested then.
+    """
+    if _test_statements(connection, statements, bound) is None:
+        return None
+    for count, last in enumerate(statements, 1):
+        refusal = _test_statements(connection, statements[:count], bound)
+        if refusal:
+            return _explain_failure(connection, last, refusal, bound)
+    return None
+
+
+def _explain_failure(
+    connection: PostgresConnection, failed: PreflightStatement, refusal: Refusal, bound: int
+) -> Obstacle:
+    """Return the Obstacle for a ``failed`` statement. Raises Untried if it may fail only on the table's temporary copy."""
+    if failed.may_differ:
+        for_any_table = PreflightStatement(failed.change, _NO_OP_ALTER_SQL)
+        general = _test_statements(connection, [for_any_table], bound)
+        if general is None:
+            found = f"For the standbys' sake the run has tried only a copy of the table: {failed.text}. {refusal.found}"
+            raise Untried(refusal.code, found)
+        failed, refusal = for_any_table, general
+    found = f"The run has tried {failed.text}, and kept nothing. {refusal.found}"
+    return Obstacle(failed.change, Refusal(refusal.code, found, refusal.do))
+
+
+def _test_statements(
+    connection: PostgresConnection, statements: list[PreflightStatement], bound: int
+) -> Refusal | None:
+    """Run ``statements`` without committing. Return a Refusal if they fail or read back another ``bound``, else None."""
+    try:
+        rows = connection.try_out([statement.text for statement in statements])
+    except Refusal as refusal:
+        if isinstance(refusal, Untried) or refusal.code == STORE_AWAY:
+            raise
+        return refusal
+    if rows in ([], [(bound,)]):
+        return None
+    read = ", ".join(str(value) for (value,) in rows)
+    return Refusal(REJECTED, f"It has written {bound} and read back {read}: a trigger or a rule interferes.")
+
+
+def check_triggers(cursor: Cursor, oid: int | None) -> list[Finding]:
+    """Return a note that names the enabled event triggers and the triggers of the table ``oid``. Writes nothing."""
+    event_triggers = query_optional_rows(
+        cursor,
+        "SELECT 'the event trigger ' || evtname FROM pg_event_trigger WHERE evtenabled IN ('O', 'A')"
+        " AND evtevent IN ('ddl_command_start', 'ddl_command_end', 'sql_drop')"
+        " AND (evttags IS NULL OR evttags && ARRAY['ALTER TABLE', 'CREATE TABLE', 'CREATE SCHEMA']) ORDER BY 1",
+    )
+    table_triggers = query_optional_rows(
+        cursor,
+        "SELECT 'the trigger ' || tgname FROM pg_trigger WHERE tgrelid = %s::oid AND tgenabled IN ('O', 'A')"
+        " AND NOT tgisinternal ORDER BY 1",
+        (oid,),
+    )
+    names = ", ".join(name for (name,) in (event_triggers or []) + (table_triggers or []))
+    if not names:
+        return []
+    do = "A run or a rehearsal tries them before it stops a node."
+    if may_standby_replay_locks(cursor):
+        do += (
+            " For the standbys' sake it uses a copy of the table, which misses the table's own triggers and those that"
+            " go by its name: see that these allow the statements."
+        )
+    return [Finding("", f"The run's statements may set off {brief(names)}.", do, NOTE, ANY_RUN)]
