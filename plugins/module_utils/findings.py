@@ -124,7 +124,8 @@ class Finding:
     def as_objection_entry(self) -> FindingData:
         """Return the finding as a dictionary for ``objections``, the reasons not to stop and start a node."""
         data: FindingData = {
-            "code": self.code, "found": printable(self.found), "do": printable(self.do or ""), "is_grave": self.is_refusal,
+            "code": self.code, "found": printable(self.found), "do": printable(self.do or ""),
+            "is_grave": self.is_refusal,
         }  # fmt: skip
         return {**data, "is_of_dry_run": True} if self.concerns == DRY_RUN else data
 

@@ -127,7 +127,7 @@ _MIN_SUBSTRING_LENGTH = 6
 
 
 def find_secrets(text: str) -> set[str]:
-    """Return the secret values that ``redact`` masks in ``text``, in each spelling in which a program may print them."""
+    """Return the secret values that ``redact`` masks in ``text``, in each spelling that a program may print."""
     secrets: set[str] = set()
     for line, shown in zip(text.splitlines(), _redact_lines(text).splitlines()):
         for hidden in _find_masked_parts(line, shown):

@@ -83,7 +83,7 @@ def resolve_names_from(viewpoint: DnsViewpoint | None) -> Iterator[None]:
 
 
 def add_route_obstacle(refusal: Refusal, endpoints: list[tuple[str, int]]) -> Refusal:
-    """Return the ``refusal`` of a failed connection, with the first known obstacle on the route to ``endpoints`` added."""
+    """Return a failed connection's ``refusal``, with the first known obstacle on the route to ``endpoints`` added."""
     for host, port in endpoints:
         if obstacle := get_current_route().find_obstacle(host, port):
             return Refusal(refusal.code, f"{refusal.found} {obstacle.found}", obstacle.do, obstacle.concerns)

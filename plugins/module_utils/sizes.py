@@ -48,7 +48,7 @@ class NotRegularFile(OSError):
 
 
 def open_regular_file(path: str, limit: FileSizeLimit | None) -> BinaryIO:
-    """Open ``path`` for reading if it is a regular file within ``limit``. Raises OSError, whose ``strerror`` says why."""
+    """Open ``path`` for reading if it is a regular file within ``limit``. Raises OSError; ``strerror`` says why."""
     # Without O_NONBLOCK, opening a pipe waits for its writer.
     descriptor = os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_CLOEXEC)
     try:

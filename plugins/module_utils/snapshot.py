@@ -214,7 +214,7 @@ class PreMigrationFiles(TypedDict):
 
 
 class ConfigPathMismatch(TypedDict):
-    """A file in the inventory that the service's command line does not name, and the similar one that it does. [0.2.0]"""
+    """A file in the inventory that the service's command line does not name, and the similar one it names. [0.2.0]"""
 
     path: str  # A file of the inventory that no process names.
     named: str  # The file of a similar name that one does name.
@@ -373,7 +373,7 @@ class NodeInfo(ConfigContents, StopConsequences, JarAndKeyStoreInfo, total=False
 
 
 class SharedServiceSettings(TypedDict):
-    """The settings on which all nodes of one service must agree. For a held node they are those of its original file."""
+    """The settings on which all nodes of one service must agree. A held node's are those of its original file."""
 
     namespace: str | None  # The effective one.
     store: str | None  # AtlasDB's type of the store.

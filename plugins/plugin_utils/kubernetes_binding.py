@@ -70,7 +70,10 @@ def bind_context(name: str, runner: CommandRunner) -> KubeContext:
     found = _read_kube_context(inherited.name, _stat_kubeconfig_files(), runner)
     if inherited.cluster and found.cluster not in ("", inherited.cluster):
         message = f"kubectl's context {found.name} leads to another cluster than the one that this command is for."
-        do = f"Use the kubeconfig of the run that has printed it. If only the address is new, leave out {CONTEXTS_VARIABLE}."
+        do = (
+            "Use the kubeconfig of the run that has printed it."
+            f" If only the address is new, leave out {CONTEXTS_VARIABLE}."
+        )
         raise Refusal("plan-stale", message, do)
     return KubeContext(
         *_bind_if_unset(_CONTEXT, name, found._replace(namespace=inherited.namespace or found.namespace))

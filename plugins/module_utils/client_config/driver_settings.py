@@ -187,7 +187,7 @@ def _read_jdbc_url(connection: Mapping, masker: _PlaceholderMasker) -> JdbcUrl:
 def _read_driver_properties(
     connection: Mapping, url: JdbcUrl, version: str | None
 ) -> tuple[list[KeyFinding], dict[str, DriverParameter]]:
-    """Return the findings about the names of the driver's properties, and the properties that the collection follows."""
+    """Return the findings about the driver's property names, and the properties that the collection follows."""
     hikari_properties = mapping_of(connection, "hikariProperties", "connection.hikariProperties")
     name = "connectionParameters" if hikari_properties is None else "hikariProperties"
     block = mapping_of(connection, name, f"connection.{name}")

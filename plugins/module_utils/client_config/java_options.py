@@ -65,7 +65,10 @@ def _sets_protected_block(name: str, pointers: Iterable[str]) -> bool:
 
 
 def _build_option_refusal(name: str, reason: str, decides: tuple[str, ...]) -> KeyFinding:
-    do = f"Start the nodes without it, or, if that changes neither store nor namespace, put {name} into {HARMLESS_KEYS_VARIABLE}."
+    do = (
+        "Start the nodes without it, or, if that changes neither store nor namespace,"
+        f" put {name} into {HARMLESS_KEYS_VARIABLE}."
+    )
     if decides:
         do = f"Give {decides[0]} with atlasdb_kvs_overrides, as it is for the service. {do}"
     return KeyFinding(name, Finding("config-invalid", f"The Java option {name} {reason}.", do), decides)

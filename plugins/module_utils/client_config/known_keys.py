@@ -91,7 +91,12 @@ def check_block_keys(block: Mapping, schema: BlockSchema, version: str | None, p
     for name in block.names():
         entry = block.entry(name)
         value = resolved(entry.value) if entry else None
-        if name in schema.followed and isinstance(value, Scalar) and is_null(value) and _reads_null_as_text(value, version):
+        if (
+            name in schema.followed
+            and isinstance(value, Scalar)
+            and is_null(value)
+            and _reads_null_as_text(value, version)
+        ):
             found = f"{path}{name} is {value.value}, which AtlasDB takes for a text before 0.107.0{at(value)}."
             yield KeyFinding(f"{path}{name}", Finding("config-invalid", found, _REMOVE_NULL_ADVICE))
         inner = schema.get_nested_schema(name, value) if isinstance(value, Mapping) else None
@@ -122,7 +127,10 @@ def check_key_names(
             is_note = schema.ignores_unknown and not is_unresolved(name)
             who = "PostgreSQL's driver 42.7 ignores" if is_note else "the collection does not know"
             found = f"The configuration has {shown}, a key that {who}{position}."
-            do = f"Correct its name. If the key decides neither store nor namespace, put {shown} into {HARMLESS_KEYS_VARIABLE}."
+            do = (
+                "Correct its name. If the key decides neither store nor namespace,"
+                f" put {shown} into {HARMLESS_KEYS_VARIABLE}."
+            )
             yield KeyFinding(key, Finding("config-invalid", found, do, NOTE if is_note else REFUSAL))
 
 
@@ -131,13 +139,17 @@ def report_unsupported_key(key: str, unsupported: UnsupportedKey) -> KeyFinding:
     do = f"If that changes neither store nor namespace, put {key} into {HARMLESS_KEYS_VARIABLE}."
     if unsupported.decides:
         do = f"Give {' and '.join(unsupported.decides)} with atlasdb_kvs_overrides, as it is for the service."
-    problem = Finding("config-store-unsupported", f"{key} {unsupported.reason}.", do, NOTE if unsupported.is_note else REFUSAL)
+    problem = Finding(
+        "config-store-unsupported", f"{key} {unsupported.reason}.", do, NOTE if unsupported.is_note else REFUSAL
+    )
     return KeyFinding(key, problem, unsupported.decides)
 
 
 # PostgreSQL
 
-_ENCRYPTED_CLIENT_KEY = UnsupportedKey("is for a client key that the collection cannot open", ("client_cert",), is_note=True)
+_ENCRYPTED_CLIENT_KEY = UnsupportedKey(
+    "is for a client key that the collection cannot open", ("client_cert",), is_note=True
+)
 
 DRIVER_PARAMETERS = BlockSchema(
     followed=(
@@ -165,7 +177,9 @@ DRIVER_PARAMETERS = BlockSchema(
         "PGDBNAME": UnsupportedKey("decides the database, whatever dbName says", ("database",)),
         "PGHOST": UnsupportedKey("decides the server, whatever host says", ("hosts",)),
         "PGPORT": UnsupportedKey("decides the port, whatever port says", ("port",)),
-        "authenticationPluginClassName": UnsupportedKey("gives the service another password", ("password",), is_note=True),
+        "authenticationPluginClassName": UnsupportedKey(
+            "gives the service another password", ("password",), is_note=True
+        ),
         "dbname": UnsupportedKey("decides the database, whatever dbName says", ("database",)),
         "host": UnsupportedKey("decides the server, whatever else names one", ("hosts",)),
         "port": UnsupportedKey("decides the port, whatever else names one", ("port",)),
@@ -257,7 +271,10 @@ CASSANDRA_RUNTIME_TYPES = ("cassandra", "CassandraKeyValueServiceRuntimeConfig")
 STORE_KEYS_BY_TYPE = {"cassandra": CASSANDRA_KEYS, "relational": RELATIONAL_KEYS}
 """The keys of ``keyValueService`` in the install configuration, by its ``type``."""
 
-RUNTIME_STORE_KEYS_BY_TYPE = {"relational": RELATIONAL_RUNTIME_KEYS, **dict.fromkeys(CASSANDRA_RUNTIME_TYPES, CASSANDRA_RUNTIME_KEYS)}
+RUNTIME_STORE_KEYS_BY_TYPE = {
+    "relational": RELATIONAL_RUNTIME_KEYS,
+    **dict.fromkeys(CASSANDRA_RUNTIME_TYPES, CASSANDRA_RUNTIME_KEYS),
+}
 """The keys of ``keyValueService`` in the runtime configuration, where a block of any other type is ignored."""
 
 # The enclosing blocks

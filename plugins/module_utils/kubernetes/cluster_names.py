@@ -43,7 +43,7 @@ class PodName(NamedTuple):
 
 
 class ConnectionTarget(NamedTuple):
-    """The host, port and pod at which a connection arrives. With no ``pod`` it is outside, and ``host`` may be a name."""
+    """The host, port and pod that a connection reaches. With no ``pod`` it is outside, and ``host`` may be a name."""
 
     host: str
     port: int

@@ -111,8 +111,9 @@ class Kubectl:
         review = {"apiVersion": "authorization.k8s.io/v1", "kind": "SelfSubjectAccessReview"}
         items = [{**review, "spec": {"resourceAttributes": request}} for request in requests]
         body = {"apiVersion": "v1", "kind": "List", "items": items}
-        answers = self._run_for_output("create", "--filename=-", "--validate=false", "--output=jsonpath={.status.allowed} ",
-                            body=body)  # fmt: skip
+        answers = self._run_for_output(
+            "create", "--filename=-", "--validate=false", "--output=jsonpath={.status.allowed} ", body=body
+        )
         return [answer == "true" for answer in answers.split()]
 
     def create(self, new: ApiObject) -> ApiObject:
@@ -161,7 +162,7 @@ class Kubectl:
         )
 
     def patch(self, manifest: ApiObject, patch: ApiObject) -> ApiObject:
-        """Apply a strategic merge patch if the object is unchanged since ``manifest`` was read, and return the result."""
+        """Apply a strategic merge patch if the object is unchanged since ``manifest`` was read; return the result."""
         metadata = {**patch.get("metadata", {}), "resourceVersion": manifest["metadata"]["resourceVersion"]}
         return self._run_write(
             "patch", get_kind_name(manifest), "--patch-file=/dev/stdin", body={**patch, "metadata": metadata}

@@ -206,7 +206,10 @@ def _watch_hold(workload: Workload, run: Run, planned: Mapping[str, str]) -> Non
 
 def _refuse_hold_undone_twice(workload: Workload) -> None:
     if len(workload.stop_progress.undoings) > 1:
-        found = f"{workload.stop_progress.undoings[-1]}. That has undone the hold twice, and would undo the new configuration."
+        found = (
+            f"{workload.stop_progress.undoings[-1]}. That has undone the hold twice,"
+            " and would undo the new configuration."
+        )
         paused = ", ".join(workload.settings.paused)
         check = f" See that what atlasdb_kubernetes_paused names is really paused: {paused}." if paused else ""
         raise Refusal("hold-impossible", found, _PAUSE_ADVICE + check)
@@ -254,7 +257,8 @@ def require_pods_ended(workload: Workload) -> None:
         found = f"The cluster has not acted on the stop of {workload.name} in {waited} s."
         raise Refusal("node-still-running", found, "See that kube-controller-manager runs.")
     if workload.pods_not_seen_to_end and not _may_skip_end_proof(workload):
-        found = f"Nobody has seen the end of {_join_names(workload.pods_not_seen_to_end.values())}, which may still issue timestamps."
+        names = _join_names(workload.pods_not_seen_to_end.values())
+        found = f"Nobody has seen the end of {names}, which may still issue timestamps."
         raise Refusal("proof-missing", found, f"{LOST_POD_ADVICE} If it only ends slowly, raise atlasdb_stop_timeout.")
 
 

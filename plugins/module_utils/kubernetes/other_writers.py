@@ -14,7 +14,10 @@ from .kubectl import FIELD_MANAGER, ApiObject, get_kind_name
 
 
 class _ReconcilingTool(NamedTuple):
-    """A tool such as Argo CD that undoes changes, known by its ``marks``: labels, annotations, managers, owner kinds."""
+    """A tool such as Argo CD that undoes changes.
+
+    It is known by its ``marks``: labels, annotations, managers and owner kinds.
+    """
 
     title: str
     marks: tuple[str, ...]
@@ -70,7 +73,10 @@ def check_tools_paused(objects: Sequence[ApiObject], paused: Sequence[str]) -> I
 
 
 def check_owners_paused(manifest: ApiObject, paused: Sequence[str]) -> Iterator[Refusal]:
-    """Yield a refusal for each owner of the object that is no known tool, and not in ``paused`` as KIND/NAME or KIND."""
+    """Yield a refusal for each owner of the object that is neither a known tool nor in ``paused``.
+
+    ``paused`` names an owner as KIND/NAME or KIND.
+    """
     declared = {name.lower() for name in paused}
     for owner in manifest["metadata"].get("ownerReferences", []):
         name = f"{owner['kind']}/{owner['name']}".lower()

@@ -118,7 +118,7 @@ def _find_config_read_time(workload: Workload, pod: Pod) -> float:
 
 
 def _find_key_write_time(workload: Workload, key: MountedKey) -> float | None:
-    """Return when ``key`` was written: the last change by its field manager. Of several, the earliest wrote the text."""
+    """Return when ``key`` was written: its field manager's last change. Of several, the earliest wrote the text."""
     managers = workload.objects[key.source]["metadata"].get("managedFields", [])
     owners = [
         manager for manager in managers if any(f"f:{key.key}" in part for part in manager.get("fieldsV1", {}).values())

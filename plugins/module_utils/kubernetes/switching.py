@@ -150,7 +150,7 @@ def _require_not_switched(workload: Workload, allow_timelock: bool) -> None:
 
 
 def _check_pods_not_seen_to_end(workload: Workload, allow_timelock: bool) -> None:
-    """Refuse a restore if a single embedded pod may still run. Otherwise stop awaiting those that a later stop finds."""
+    """Refuse a restore if a single embedded pod may still run. Else stop awaiting those that a later stop finds."""
     held = offline.require_held(workload)
     staying = {pod.uid for pod in workload.pods if not pod.is_deleted}
     leaving = [name for uid, name in workload.pods_not_seen_to_end.items() if uid not in staying]

@@ -28,7 +28,7 @@ def estimate_prestop_seconds(spec: ApiObject) -> int:
 
 
 def get_start_timeout(spec: ApiObject, timeout: int) -> int:
-    """Return the seconds to wait for a starting pod's next progress: ``timeout``, or what its probes allow if longer."""
+    """Return the seconds to wait for a starting pod to progress: ``timeout``, or what its probes allow if longer."""
     containers = (*spec.get("initContainers", []), *spec["containers"])
     return max(
         timeout,
@@ -40,7 +40,7 @@ def get_start_timeout(spec: ApiObject, timeout: int) -> int:
 
 
 def _get_probe_timeout(probe: ApiObject | None) -> int:
-    """Return the seconds that a ``probe`` allows: its initial delay and all its tries. The API fills in the defaults."""
+    """Return the seconds that a ``probe`` allows: its initial delay and all its tries. The API fills in defaults."""
     fields = probe or {}
     tries = max(fields.get("failureThreshold", 0), fields.get("successThreshold", 0))
     return int(fields.get("initialDelaySeconds", 0) + tries * fields.get("periodSeconds", 0))

@@ -206,7 +206,7 @@ class Workload:
 
     @property
     def replicas(self) -> int:
-        """The desired number of replicas, including those that a run skips for a moment by raising the first ordinal."""
+        """The desired number of replicas, including those that a run briefly skips by raising the first ordinal."""
         return int(self.manifest["spec"]["replicas"]) + self.skipped_ordinals
 
     @property
@@ -443,7 +443,7 @@ class Workload:
         self._patch_pods(pending, {"spec": {"activeDeadlineSeconds": KILL_DEADLINE_SECONDS}})
 
     def remove_finalizers_and_killed_pods(self) -> None:
-        """Remove the run's finalizers, and delete the pods that a kill deadline has ended: nothing else collects them."""
+        """Remove the run's finalizers, and delete the pods ended by a kill deadline: nothing else collects them."""
         kept = [pod for pod in self.pods if pod.has_finalizer]
         self._patch_pods(kept, {"metadata": {"$deleteFromPrimitiveList/finalizers": [GATE_AND_FINALIZER]}})
         if names := [pod.name for pod in self.pods if pod.has_kill_deadline and not (pod.may_run or pod.is_deleted)]:

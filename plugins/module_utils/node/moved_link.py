@@ -46,7 +46,7 @@ def check_moved_link(node: Node, run_id: str | None, is_staged_enough: bool = Fa
 
 
 def _list_other_releases(install: Beside) -> Iterator[tuple[str, str, Beside]]:
-    """Yield each link in the configuration's path, with each sibling of its target and the configuration's path there."""
+    """Yield each link in the configuration's path, with each sibling of its target and the file's path there."""
     names = install.folder.split("/")
     for link in filter(os.path.islink, ("/".join(names[:end]) for end in range(len(names), 1, -1))):
         target, below = os.path.realpath(link), os.path.relpath(install.path, link)

@@ -435,7 +435,8 @@ class Starting:
         if not self._user or not now or self._user["uid"] in now:
             return None
         was, name = logind.get_user_name(self._user["uid"]), self._node.service.name
-        return f"{name} ran as {was}, and runs as {logind.get_user_name(now[0])} now. Have its start command choose the user."
+        user = logind.get_user_name(now[0])
+        return f"{name} ran as {was}, and runs as {user} now. Have its start command choose the user."
 
     def _take_down(self) -> str:
         """Stop a service that may take its timestamps from the wrong place, and say how that went."""

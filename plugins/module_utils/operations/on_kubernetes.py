@@ -23,10 +23,10 @@ from ..kubernetes.dry_run.admission import check_admission
 from ..kubernetes.dry_run.recording import DryRunChange
 from ..kubernetes.info import inspect_workload
 from ..kubernetes.kubectl import CheckModeWrite, CommandRunner, RetryableRefusal
+from ..kubernetes.preflight.reach import check_timelock_reach
 from ..kubernetes.replaced_file import delete_pods_with_wrong_config
 from ..kubernetes.saved_state import Files
 from ..kubernetes.sharing import link_siblings, lock_shared_config, refresh_siblings
-from ..kubernetes.preflight.reach import check_timelock_reach
 from ..kubernetes.workload import Workload, WorkloadNotFound, WorkloadSettings
 from ..node.files.epoch import Run
 from ..node.files.switching import PUT_BACK
@@ -38,8 +38,9 @@ from ..run.operation import Result
 
 _STR_OPTION, _BOOL_OPTION = {"type": "str", "default": ""}, {"type": "bool", "default": False}
 _SERVICE_ARGUMENT_SPEC = {
-    "unit": _STR_OPTION, "context": _STR_OPTION, "namespace": _STR_OPTION, "container": _STR_OPTION, "accept_unproven": _STR_OPTION,
-    "host": _STR_OPTION, "uid": _STR_OPTION, "has_checker": _BOOL_OPTION, "fenced": _BOOL_OPTION, "may_try": _BOOL_OPTION,
+    "unit": _STR_OPTION, "context": _STR_OPTION, "namespace": _STR_OPTION, "container": _STR_OPTION,
+    "accept_unproven": _STR_OPTION, "host": _STR_OPTION, "uid": _STR_OPTION,
+    "has_checker": _BOOL_OPTION, "fenced": _BOOL_OPTION, "may_try": _BOOL_OPTION,
     "stop_timeout": {"type": "int", "default": 120},
     "start_timeout": {"type": "int", "default": 300},
     "watch_seconds": {"type": "int", "default": 5},

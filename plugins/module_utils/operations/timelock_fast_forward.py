@@ -37,8 +37,8 @@ def timelock_fast_forward(
     """Fast-forward the namespace where it is not above the timestamp already; see the module's RETURN.
 
     ``options`` are those of TIMELOCK and PROOF_SCOPE_OPTIONS.
-    Raises Refusal as ``fast_forward_above`` does, and ValueError for a timestamp that is not spelt in decimal digits, or if
-    only some of the proof's arguments are given.
+    Raises Refusal as ``fast_forward_above`` does, and ValueError for a timestamp that is not spelt in decimal digits,
+    or if only some of the proof's arguments are given.
     """
     number = parse_number(timestamp, "timestamp")
     given = read_proof_scope(options)

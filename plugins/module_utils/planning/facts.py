@@ -340,7 +340,7 @@ class ServiceFacts:
 
     @cached_property
     def embedded_node_names(self) -> list[str]:
-        """The names of the nodes whose own configuration, which a hold may have replaced, is for embedded timestamps."""
+        """The names of the nodes whose own configuration, which a hold may have replaced, uses embedded timestamps."""
         return [node.name for node in self.readable_nodes if node.own_mode != TIMELOCK]
 
     @property

@@ -53,7 +53,7 @@ class NextCommandAdvice(NamedTuple):
 
 
 class CandidateCommand(NamedTuple):
-    """A command that might be recommended: a playbook with its options, and the procedure that it asks the planner for."""
+    """A command that might be recommended: a playbook with its options, and the procedure to plan for it."""
 
     do: str
     choice: Choice

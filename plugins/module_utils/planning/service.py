@@ -78,7 +78,9 @@ def plan_service(service: ServiceFacts, inventory_refusals: Iterable[Finding]) -
     if todo == NEW:
         notes.append(new_service.NEW_SERVICE_NOTE)
     if todo in RUN_ACTIONS:
-        notes += node_checks.note_left_out_nodes(course) + note_confirmed_down(service) + note_fix_without_outage(course)
+        notes += (
+            node_checks.note_left_out_nodes(course) + note_confirmed_down(service) + note_fix_without_outage(course)
+        )
         stopped = [node for node in service.nodes if node.name in course.stop]
         notes += node_checks.note_units_stopped_too(stopped) + node_checks.note_unchecked_includes(stopped)
         notes += node_checks.note_inventory_mistakes(stopped) + node_checks.note_settings_lost_on_restart(stopped)
@@ -91,7 +93,9 @@ def plan_service(service: ServiceFacts, inventory_refusals: Iterable[Finding]) -
     return _with_procedure(_with_run(plan, present, course, todo), service, present)
 
 
-def _shown_by_absent(service: ServiceFacts, present: ServiceFacts, procedure: ModuleType, findings: Findings) -> list[Refusal]:
+def _shown_by_absent(
+    service: ServiceFacts, present: ServiceFacts, procedure: ModuleType, findings: Findings
+) -> list[Refusal]:
     """The refusals, besides those among the ``findings``, that come up with the absent nodes whose files were read.
 
     Such a node need not be ready, or reach TimeLock. What its files, its process and its epoch show still counts.

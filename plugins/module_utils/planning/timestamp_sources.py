@@ -141,7 +141,7 @@ def _may_start_with_unread_config(service: ServiceFacts, node: Node) -> bool:
 
 
 def is_target_cleared_for_starts(service: ServiceFacts) -> bool:
-    """Return whether the unfinished run has all proofs that let nodes start on its target source, and they still hold."""
+    """Return whether the unfinished run has all proofs, still valid, that let nodes start on its target source."""
     if service.request.procedure.reactivates_bound:
         return service.is_bound_live
     if not _was_target_cleared_for_starts(service):
@@ -157,7 +157,7 @@ def is_target_cleared_for_starts(service: ServiceFacts) -> bool:
 
 
 def find_relevant_node_sources(service: ServiceFacts) -> dict[str, str]:
-    """Return each node's possible timestamp source, without nodes that have left the inventory and take no timestamps."""
+    """Return each node's possible timestamp source, except for nodes that left the inventory and take no timestamps."""
     listed = (*service.node_names, *service.absent)
     return {
         **{name: source for name, source in find_node_sources(service).items() if name in listed},

@@ -68,7 +68,7 @@ def _list_files_by_suffix(folder: str, suffix: str) -> list[tuple[str, str]]:
 
 
 def _has_json_pair(path: str, key: str, value: str) -> bool:
-    """Return whether the start of the file at ``path`` contains this JSON key and value, as the collection writes it."""
+    """Return whether the start of the file at ``path`` has this JSON key and value, as the collection writes it."""
     try:
         with sizes.open_regular_file(path, None) as file:
             return json.dumps({key: value})[1:-1].encode() in file.read(_MAX_HEAD_BYTES)

@@ -32,7 +32,10 @@ class LivenessLock(TypedDict):
 
 
 class RunLockHolder(TypedDict, total=False):
-    """The run that holds a service's lock. A caller of handover_record may give any fields; ``run_id`` is always there."""
+    """The run that holds a service's lock.
+
+    A caller of handover_record may give any fields; ``run_id`` is always there.
+    """
 
     run_id: str
     """The run's name. Since 0.1.0."""
@@ -116,7 +119,7 @@ class NodeTimestampSources(TypedDict, total=False):
 
 
 class LaggingNamespace(TypedDict):
-    """The timestamps that plans have taken from a TimeLock namespace that is a little behind those known to be issued."""
+    """The timestamps that plans took from a TimeLock namespace that is a little behind those known to be issued."""
 
     first: str
     """The timestamp that the first plan got from the lagging namespace. Since 0.6.0."""

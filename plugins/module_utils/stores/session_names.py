@@ -26,7 +26,7 @@ class SessionName(TypedDict):
 
 
 class StoreSession(SessionName, total=False):
-    """Another client's session at a store. PostgreSQL and its poolers also report its start and its age in ``seconds``."""
+    """Another client's session at a store. PostgreSQL and its poolers also report its start and age in ``seconds``."""
 
     address: str
     port: int | None
@@ -83,7 +83,8 @@ def is_session_listed(session: SessionName, entries: Sequence[SessionName]) -> b
 def describe_sessions(sessions: Sequence[StoreSession]) -> str:
     """Describe ``sessions`` for a message: grouped and counted, with a client port that identifies the process."""
     names = [
-        f"of {session['user']} ({session['application'] or 'no name'}) from {session['address'] or 'an unknown address'}"
+        f"of {session['user']} ({session['application'] or 'no name'})"
+        f" from {session['address'] or 'an unknown address'}"
         if "at" not in session
         else f"from {session['address']} to {session['at']}"
         for session in sessions

@@ -161,7 +161,10 @@ def wait_out_idle_period(earlier: ClusterSnapshot, seconds: float) -> None:
 
 
 def is_namespace_idle(earlier: Mapping[str, Any], later: Mapping[str, Any]) -> bool:
-    """Return whether no other client took a timestamp between two snapshots: theirs are consecutive, under one leader."""
+    """Return whether no other client took a timestamp between two snapshots.
+
+    That is so if their timestamps are consecutive, under one leader.
+    """
     return bool(earlier["leader"] == later["leader"] and later["fresh_timestamp"] == earlier["fresh_timestamp"] + 1)
 
 

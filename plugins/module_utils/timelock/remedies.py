@@ -85,7 +85,7 @@ def choose_remedy(answers: list[Answer], quorum: int) -> str:
 
 
 def classify_refusal_cause(answers: list[Answer], quorum: int) -> str:
-    """Return CLOSED_PORT, as a refusal's ``concerns``, if that is the most frequent failure in ``answers``; else empty."""
+    """Return CLOSED_PORT, as a refusal's ``concerns``, if that is the commonest failure in ``answers``; else empty."""
     typical = _find_typical_failure(answers, quorum)
     return CLOSED_PORT if typical and isinstance(typical.error, ConnectionRefusedError) else ""
 

@@ -93,7 +93,7 @@ def patch_unreachable_to_fail(marker: str) -> None:
 
 
 def rewrite_included_blocks(marker: str, rewrite: Callable[[Block, Play], None]) -> None:
-    """Patch Ansible to pass each included block with the variable ``marker`` to ``rewrite``, before any host runs it."""
+    """Patch Ansible to pass each included block with the variable ``marker`` to ``rewrite``, before a host runs it."""
 
     def filter_and_rewrite_block(select: _OriginalMethod, block: Block, *args: Any, **kwargs: Any) -> Block:
         selected = select(block, *args, **kwargs)

@@ -168,7 +168,7 @@ def is_ignored_in_inventory(name: str) -> bool:
 
 
 def iterate_nested_strings(value: Any) -> Iterator[str]:
-    """Yield all strings in ``value`` and its nested lists and mappings. Vault values are skipped, and stay encrypted."""
+    """Yield all strings in ``value`` and its nested lists and mappings. Vault values are skipped, not decrypted."""
     if isinstance(value, str):
         yield value
     elif isinstance(value, Mapping):

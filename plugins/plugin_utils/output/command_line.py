@@ -229,7 +229,7 @@ def _build_tag_options(cli_args: Mapping[str, Any], playbook: str) -> list[str]:
 
 
 def _build_non_default_options(cli_args: Mapping[str, Any]) -> tuple[_CommandOptions, _CommandOptions]:
-    """Return the run's non-default options in two groups: those for access to hosts and vaults, and those for tuning."""
+    """Return the run's non-default options in two groups: for access to hosts and vaults, and for tuning."""
     access, tuning = _CommandOptions([], []), _CommandOptions([], [])
     options = _read_playbook_options()
     if options is None:

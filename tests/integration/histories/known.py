@@ -91,7 +91,8 @@ CASES = {
         [killed("migrate.yml", "read_back"), Event("replace", THREE)],
         Edit(
             _UNLISTED, "if elsewhere:",
-            "if elsewhere or (service.record.has_unfinished_run and set(service.node_names) - set(service.recorded_sources)):",
+            "if elsewhere or (service.record.has_unfinished_run"
+            " and set(service.node_names) - set(service.recorded_sources)):",
         ),
         Edit(_UNLISTED, " or not unlisted", ""),
     ),

@@ -87,7 +87,10 @@ class Machine(Manager):
                 (module, "locked", lambda *_: contextlib.nullcontext())
                 for module in (node_offline, node_online, node_stage)
             ),
-            *((saved_environment, name, _nothing) for name in ("save_environment", "move_to_tmpfs", "load_without_secrets", "is_owned_by_login")),
+            *(
+                (saved_environment, name, _nothing)
+                for name in ("save_environment", "move_to_tmpfs", "load_without_secrets", "is_owned_by_login")
+            ),
             *((launch, name, _nothing) for name in ("build_stop_options", "build_start_options", "start_needs_root")),
             *((module, "Command", self.run_command) for module in (offline, online)),
             *((module, "StartDiagnoser", lambda *_: cause) for module in (failure_cause, online)),

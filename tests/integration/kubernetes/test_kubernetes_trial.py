@@ -14,7 +14,9 @@ from pathlib import Path
 import pytest
 import yaml
 from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import NOTE, REFUSAL, UNCHECKED, Finding
-from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.preflight.script_runners import PREFLIGHT_LABEL
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.preflight.script_runners import (
+    PREFLIGHT_LABEL,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands.program import Answer
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.on_kubernetes import run_module_on_workload
 

@@ -15,7 +15,10 @@ from pathlib import Path
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import NOTE, REFUSAL, UNCHECKED, Finding
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.preflight.handshake import RelayedHandshake
-from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.preflight.pod_files import WITHHELD, PodStoreFiles
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.preflight.pod_files import (
+    WITHHELD,
+    PodStoreFiles,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.preflight.script import (
     PRINT_ALL,
     PRINT_CERTIFICATES,

@@ -229,7 +229,8 @@ GUARDS = {
         "node/online.py", "while look.running:", SWITCHING, "while False:",
     ),
     "the_store_is_the_one_that_the_running_service_has": Guard(
-        "client_config/java_options.py", "keys and keys[0] in _APPLIED_KEYS", f"{UNITS}/client_config/test_java_options.py"
+        "client_config/java_options.py", "keys and keys[0] in _APPLIED_KEYS",
+        f"{UNITS}/client_config/test_java_options.py",
     ),
     "the_store_is_the_one_of_the_install_configuration": Guard(
         "client_config/cassandra_address.py", "own = _listed(block, version)",
@@ -261,7 +262,8 @@ GUARDS = {
         "node/processes/procfs.py", 'str(user["uid"]), ', OWNERSHIP, "",
     ),
     "a_wrapper_is_the_parent_of_nothing_else": Guard(
-        "node/processes/ownership.py", "other = self._find_unrelated_descendant(pid, evident)", OWNERSHIP, "other = None",
+        "node/processes/ownership.py", "other = self._find_unrelated_descendant(pid, evident)",
+        OWNERSHIP, "other = None",
     ),
     "the_first_process_is_never_the_services_own": Guard("node/processes/ownership.py", "pid == 1", OWNERSHIP),
     "a_supervisor_is_never_the_services_own": Guard("node/processes/ownership.py", "names & _SUPERVISORS", OWNERSHIP),
@@ -332,10 +334,12 @@ GUARDS = {
         "planning/procedures/rollback.py", "above and not service.is_bound_live", f"{PLAN}/procedures/test_rollback.py",
     ),
     "several_embedded_nodes_have_a_leader_block": Guard(
-        "planning/procedures/rollback.py", "not service.nodes_without_leader_block", f"{PLAN}/procedures/test_rollback.py", "True",
+        "planning/procedures/rollback.py", "not service.nodes_without_leader_block",
+        f"{PLAN}/procedures/test_rollback.py", "True",
     ),
     "a_node_that_a_run_has_left_behind_may_have_joined_the_others": Guard(
-        "planning/timestamp_sources.py", "service.recorded_sources[name] in (HELD, EMBEDDED)", f"{PLAN}/test_nodes_on_record.py",
+        "planning/timestamp_sources.py", "service.recorded_sources[name] in (HELD, EMBEDDED)",
+        f"{PLAN}/test_nodes_on_record.py",
     ),
     "no_number_is_needed_only_if_every_node_is_still_held": Guard(
         "planning/checks/timelock_checks.py", " and held and ", f"{PLAN}/procedures/test_lost_timelock.py", " and ",
@@ -347,7 +351,8 @@ GUARDS = {
         "planning/procedures/rename.py", "name not in _serving_renamed(service)", f"{PLAN}/procedures/test_rename.py",
     ),
     "but_those_that_serve_after_its_read_back": Guard(
-        "planning/procedures/rename.py", "if is_target_cleared_for_starts(service)", f"{PLAN}/test_timestamp_sources.py", "if True",
+        "planning/procedures/rename.py", "if is_target_cleared_for_starts(service)",
+        f"{PLAN}/test_timestamp_sources.py", "if True",
     ),
     "a_repair_takes_no_node_for_gone_without_a_word": Guard(
         "planning/checks/manual_migration.py", "if not names:", f"{PLAN}/checks/test_manual_migration.py", "if True:",
@@ -365,12 +370,14 @@ GUARDS = {
     "a_node_that_serves_shows_its_session_now": Guard(
         "planning/sessions/visibility.py", "service.record.has_unfinished_run or node.is_down", NEXT, "True",
     ),
-    "only_a_namespace_that_was_opened_is_left_again": Guard("planning/facts.py", " and self.is_rename_target_forwarded", NEXT, ""),
+    "only_a_namespace_that_was_opened_is_left_again": Guard(
+        "planning/facts.py", " and self.is_rename_target_forwarded", NEXT, "",
+    ),
     "a_rename_back_is_not_undone_before_it_has_ended": Guard(
         "planning/facts.py", ' and (self.undo_waits_for_absent_node or not document.get("renames_back"))', NEXT, "",
     ),
     "a_rename_back_goes_above_the_new_namespace": Guard(
-        "planning/procedures/rename.py", "if service.requests_rename_back else", NEXT, "if False else",
+        "planning/procedures/rename.py", "if service.requests_rename_back\n", NEXT, "if False\n",
     ),
     "a_rollback_does_without_timelock_by_itself_only_if_no_node_was_on_it": Guard(
         "planning/procedures/rollback.py", " or prove_highest_timestamp(service) is None", NEXT, "",
@@ -427,7 +434,7 @@ GUARDS = {
         "node/online.py", "_require_as_looked_at(node, looked_at)", SWITCHING, "pass",
     ),
     "no_process_older_than_its_file_is_taken_for_the_new_one": Guard(
-        "node/online.py", "if old := self._older(look):", SWITCHING, "if False:",
+        "node/online.py", "if old := self._older(look):", SWITCHING, "if old := []:",
     ),
     "a_node_serves_with_a_process_younger_than_its_file": Guard(
         "node/online.py", "if self._older(look):", SWITCHING, "if False:",
@@ -457,7 +464,7 @@ GUARDS = {
         "stores/clients/poolers.py", "direct + pooled", f"{PLAN}/sessions/test_route.py", "pooled",
     ),
     "a_new_session_is_the_poolers_only_from_its_host": Guard(
-        "stores/clients/poolers.py", "return is_from_host and", f"{PLAN}/sessions/test_route.py", "return",
+        "stores/clients/poolers.py", "is_from_host and ", f"{PLAN}/sessions/test_route.py", "",
     ),
     "a_pooler_that_no_node_uses_is_asked": Guard(
         "planning/sessions/spare_poolers.py", "self._consoles or self._ports", f"{PLAN}/sessions/test_route.py"
@@ -586,7 +593,8 @@ GUARDS = {
         "procedures/node_progress.py", "plan.only_back or node not in plan.accounted_for", STEPS,
     ),
     "a_node_that_may_have_served_at_the_goal_is_not_held_on_record": Guard(
-        "procedures/node_progress.py", "in _list_nodes_with_target_config(context)", f"{UNITS}/procedures/test_node_progress.py", "in ()",
+        "procedures/node_progress.py", "in _list_nodes_with_target_config(context)",
+        f"{UNITS}/procedures/test_node_progress.py", "in ()",
     ),
     "none_is_put_back_beside_a_node_that_has_staged_nothing": Guard(
         "procedures/node_progress.py", " or went_wrong(staged[node])", f"{UNITS}/procedures/test_node_progress.py", "",
@@ -595,16 +603,20 @@ GUARDS = {
         "procedures/node_progress.py", ' and result.get("held")', f"{UNITS}/procedures/test_node_progress.py", "",
     ),
     "a_lost_node_of_a_migrated_service_was_seen_on_timelock": Guard(
-        "planning/timestamp_sources.py", " and service.handover_evidence is HandoverEvidence.FINISHED", f"{PLAN}/test_timestamp_sources.py", "",
+        "planning/timestamp_sources.py", " and service.handover_evidence is HandoverEvidence.FINISHED",
+        f"{PLAN}/test_timestamp_sources.py", "",
     ),
     "ts_speaks_only_for_the_nodes_of_its_own_migration": Guard(
-        "planning/timestamp_sources.py", " and service.handover_evidence is not HandoverEvidence.FINISHED", f"{PLAN}/test_timestamp_sources.py", "",
+        "planning/timestamp_sources.py", " and service.handover_evidence is not HandoverEvidence.FINISHED",
+        f"{PLAN}/test_timestamp_sources.py", "",
     ),
     "an_absent_node_has_no_unread_file_to_start_with": Guard(
-        "planning/timestamp_sources.py", "if _may_start_with_unread_config(service, node):", f"{PLAN}/test_timestamp_sources.py", "if False:",
+        "planning/timestamp_sources.py", "if _may_start_with_unread_config(service, node):",
+        f"{PLAN}/test_timestamp_sources.py", "if False:",
     ),
     "an_absent_node_is_on_the_same_cluster": Guard(
-        "planning/timestamp_sources.py", "not service.uses_recorded_timelock_cluster", f"{PLAN}/test_timestamp_sources.py", "False",
+        "planning/timestamp_sources.py", "not service.uses_recorded_timelock_cluster",
+        f"{PLAN}/test_timestamp_sources.py", "False",
     ),
     "an_absent_node_is_checked_as_far_as_it_was_read": Guard(
         "planning/service.py", "len(unread) == len(present.absent)", f"{PLAN}/test_timestamp_sources.py", "True",
@@ -620,10 +632,12 @@ GUARDS = {
         f"{PLAN}/test_resume_abort.py",
     ),
     "no_abort_puts_back_a_rollback_that_has_changed_a_file": Guard(
-        "planning/resume_abort.py", "service.is_bound_live or service.embedded_node_names or ", f"{PLAN}/test_resume_abort.py", "",
+        "planning/resume_abort.py", "service.is_bound_live or service.embedded_node_names or ",
+        f"{PLAN}/test_resume_abort.py", "",
     ),
     "the_sides_on_record_are_current": Guard(
-        "planning/facts.py", 'entry.get("epoch") == self.record.epoch or is_untouched', f"{PLAN}/test_timestamp_sources.py", "True",
+        "planning/facts.py", 'entry.get("epoch") == self.record.epoch or is_untouched',
+        f"{PLAN}/test_timestamp_sources.py", "True",
     ),
     "the_sides_on_record_are_of_this_timeline": Guard(
         "planning/facts.py", 'entry.get("timeline") != (self.store.get("identity") or {}).get("timeline")',
@@ -634,11 +648,12 @@ GUARDS = {
         "planning/checks/unlisted_nodes.py", "if elsewhere:", f"{PLAN}/test_nodes_on_record.py", "if False:",
     ),
     "a_rename_that_was_opened_is_renamed_back": Guard(
-        "planning/resume_abort.py", "if service.is_rename_target_forwarded", f"{PLAN}/test_nodes_on_record.py", "if service.renamed",
+        "planning/resume_abort.py", "if service.is_rename_target_forwarded",
+        f"{PLAN}/test_nodes_on_record.py", "if service.renamed_node_names",
     ),
     "a_rename_that_may_have_been_opened_is_not_put_back": Guard(
-        "planning/resume_abort.py", "puts_back=not service.may_have_used_rename_target", f"{PLAN}/test_nodes_on_record.py",
-        "puts_back=True",
+        "planning/resume_abort.py", "puts_back=not service.may_have_used_rename_target",
+        f"{PLAN}/test_nodes_on_record.py", "puts_back=True",
     ),
     "a_node_that_runs_is_not_confirmed_down": Guard(
         "planning/confirmation.py", "node.running or node.serves_unseen", f"{PLAN}/test_confirmation.py",
@@ -655,19 +670,22 @@ GUARDS = {
     "leave_to_go_back_is_on_record": Guard(
         "procedures/failure/recover.py", "inputs.bound.ts or inputs.idle.nodes or ", STEPS, "False and ",
     ),
-    "a_node_that_stays_held_is_proved_gone": Guard("procedures/rollback.py", "not set(stopped) <= set(starting)", STEPS),
+    "a_node_that_stays_held_is_proved_gone": Guard(
+        "procedures/rollback.py", "not set(stopped) <= set(starting)", STEPS,
+    ),
     "the_intent_is_on_record": Guard("procedures/prepare.py", "**_build_intent_record(context), ", STEPS, ""),
     "a_rehearsal_asks_timelock_nothing": Guard("procedures/prepare.py", "if plan.rehearsal:", STEPS, "if False:"),
     "every_node_is_proved_gone": Guard(
-        "procedures/node_progress.py", "require_task_proofs(inputs, exclude_dropped_nodes(inputs, plan.nodes_to_stop), inputs.offline)", STEPS,
-        "[]",
+        "procedures/node_progress.py",
+        "require_task_proofs(inputs, exclude_dropped_nodes(inputs, plan.nodes_to_stop), inputs.offline)", STEPS, "[]",
     ),
     "ts_is_read_when_nobody_uses_the_store": Guard(
         "procedures/migrate.py", "bound.proofs = prove_service_offline(caller, inputs)", STEPS, "pass",
     ),
     "ts_is_on_record": Guard("procedures/migrate.py", '"numbers": {"bound": bound.ts}, ', STEPS, ""),
     "the_sessions_are_checked_again_before_the_invalidation": Guard(
-        "procedures/migrate.py", "(proofs=prove_service_offline(caller, inputs))", STEPS, "(proofs=inputs.bound.proofs)",
+        "procedures/migrate.py", "(proofs=prove_service_offline(caller, inputs))",
+        STEPS, "(proofs=inputs.bound.proofs)",
     ),
     "the_read_back_checks_the_sessions": Guard(
         "procedures/migrate.py", "result.proofs = prove_no_other_sessions(caller, inputs)", STEPS,
@@ -734,7 +752,8 @@ GUARDS = {
         "procedures/failure/decision.py", "else plan.has_served", STEPS, "else False",
     ),
     "a_failed_rename_is_over_only_when_every_node_is_switched": Guard(
-        "procedures/failure/recover.py", " and _are_all_nodes_switched(inputs)", f"{UNITS}/procedures/test_failure.py", "",
+        "procedures/failure/recover.py", " and _are_all_nodes_switched(inputs)",
+        f"{UNITS}/procedures/test_failure.py", "",
     ),
     "a_rename_whose_namespace_does_not_move_is_not_over": Guard(
         "procedures/failure/recover.py", ' and any(start.get("failed") for start in inputs.online)',
@@ -748,7 +767,8 @@ GUARDS = {
     ),
     "a_client_that_did_not_migrate_is_invalidated_for": Guard(
         "procedures/failure/recover.py",
-        "invalidate(caller, replace(inputs, context=context, forwarded=FastForwardResult.from_registered(fresh)))", STEPS, "None",
+        "invalidate(caller, replace(inputs, context=context, forwarded=FastForwardResult.from_registered(fresh)))",
+        STEPS, "None",
     ),
     "no_node_is_put_back_once_another_may_be_on_timelock": Guard(
         "procedures/failure/decision.py", "if _may_any_node_use_timelock(plan, starts)",

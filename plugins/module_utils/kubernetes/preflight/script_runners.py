@@ -222,7 +222,8 @@ class ShortLivedPodRunner(PodScriptRunner):
             "ownerReferences": [owner],
         }  # fmt: skip
         pod_spec = {
-            **_pick_fields(spec, *self._COPIED_POD_FIELDS), "containers": [container], "volumes": volumes, "restartPolicy": "Never",
+            **_pick_fields(spec, *self._COPIED_POD_FIELDS),
+            "containers": [container], "volumes": volumes, "restartPolicy": "Never",
             "readinessGates": [{"conditionType": PREFLIGHT_LABEL}], "activeDeadlineSeconds": _TIMEOUT_SECONDS,
             "terminationGracePeriodSeconds": 0, "automountServiceAccountToken": False, "enableServiceLinks": False,
         }  # fmt: skip

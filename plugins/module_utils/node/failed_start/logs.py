@@ -86,7 +86,7 @@ class NodeLogs:
         return self.marks.at if self.marks else time.time() - _RECENT_SECONDS
 
     def read_log_files(self, began: float = 0.0) -> dict[str, list[LogEntry]]:
-        """Return the new entries of the most recently written log files, by path, leaving out those before ``began``."""
+        """Return the new entries of the most recently written log files, by path, except those before ``began``."""
         by_path = {}
         for path, found in self._find_log_files().items():
             if found.st_mtime >= began and (entries := _drop_older_entries(began, self._read_new_entries(path, found))):

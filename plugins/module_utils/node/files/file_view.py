@@ -46,7 +46,9 @@ def _translate_path(path: str, here: list[Mount], there: list[Mount]) -> dict[st
     ours = max(reversed(above), key=lambda mount: len(mount.point))
     source = os.path.normpath(f"{ours.source.rstrip('/')}/{_make_relative(ours.point, path)}")
     remainders = ((mount, _make_relative(mount.source, source)) for mount in there if mount.device == ours.device)
-    return {os.path.normpath(os.path.join(mount.point, rest)): not rest for mount, rest in remainders if rest is not None}
+    return {
+        os.path.normpath(os.path.join(mount.point, rest)): not rest for mount, rest in remainders if rest is not None
+    }
 
 
 def _make_relative(folder: str, path: str) -> str | None:
@@ -81,8 +83,13 @@ class ProcessFileView:
         """Return the paths at which the process sees a host's file through its folder, and so sees a rename over it."""
         real = os.path.realpath(host_path)
         below_root = _make_relative(os.path.realpath(self._root), real)
-        paths = {real, f"/{below_root or ''}", *_translate_path(real, self._read_host_mounts(), self._read_process_mounts())}
-        return sorted(path for path in paths if self.is_same_dir_entry(path, host_path) and _is_same_inode(self._root + path, host_path))
+        translated = _translate_path(real, self._read_host_mounts(), self._read_process_mounts())
+        paths = {real, f"/{below_root or ''}", *translated}
+        return sorted(
+            path
+            for path in paths
+            if self.is_same_dir_entry(path, host_path) and _is_same_inode(self._root + path, host_path)
+        )
 
     def find_file_mounts(self, host_path: str) -> list[str]:
         """Return the paths at which the process has a host's file bind-mounted by itself, without its folder.
@@ -96,7 +103,8 @@ class ProcessFileView:
         """Return the host's path of the file that is mounted for the process at ``path``; None if it is not mounted."""
         mounted = [mount for mount in self._read_process_mounts() if mount.point != "/"]
         candidates = _translate_path(self.resolve_path(path), mounted, self._read_host_mounts())
-        return next((candidate for candidate in sorted(candidates, key=len) if _is_same_inode(candidate, self.to_proc_path(path))), None)
+        same = (other for other in sorted(candidates, key=len) if _is_same_inode(other, self.to_proc_path(path)))
+        return next(same, None)
 
     def _read_host_mounts(self) -> list[Mount]:
         return parse_mountinfo(self._processes.mounts(os.getpid()))

@@ -48,7 +48,7 @@ class RewriteDetector:
         ]
 
     def find_rewritten_files(self) -> list[RewrittenFile]:
-        """Return the configuration files that were written since just before the start, each with the kind of change."""
+        """Return the configuration files written since just before the start, each with the kind of change."""
         written = [file for file in self._originals if _read_write_stamp(file.beside.path) != file.write_stamp]
         return [RewrittenFile(path=file.beside.path, how=self._classify_change(file)) for file in written]
 

@@ -159,8 +159,8 @@ class ContainerManager(Manager):
         if self._compose_pid is None:
             return []
         found = (
-            f"Process {self._compose_pid} of compose ends with the container {self._name}, and whatever runs that process"
-            " may then remove or restart the container."
+            f"Process {self._compose_pid} of compose ends with the container {self._name}, and whatever runs that"
+            " process may then remove or restart the container."
         )
         do = "If supervisord or a script does, name that as the service's manager."
         return [report_slip(found, do, is_grave=False)]

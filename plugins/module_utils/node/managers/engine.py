@@ -41,7 +41,7 @@ class ComposeContainer(NamedTuple):
 
 @dataclass(frozen=True)
 class ContainerDetails:
-    """A container's ``name``, ``labels``, ``status`` in the engine's terms, ``state``, and whether a stop removes it."""
+    """A container's ``name``, ``labels``, ``status`` (the engine's term), ``state``, and whether a stop removes it."""
 
     name: str
     labels: dict[str, str]

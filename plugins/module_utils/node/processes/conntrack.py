@@ -37,8 +37,10 @@ def read_nat_translations() -> dict[tuple[str, str], str]:
     found = {}
     try:
         for entry in _dump_conntrack_table():
-            if _parse_attributes(_parse_attributes(entry[_TUPLE_ORIGINAL])[_TUPLE_PROTO])[_PROTO_NUMBER][0] == socket.IPPROTO_TCP:
-                (local, remote), (_server, translated) = _parse_endpoints(entry[_TUPLE_ORIGINAL]), _parse_endpoints(entry[_TUPLE_REPLY])
+            protocol = _parse_attributes(_parse_attributes(entry[_TUPLE_ORIGINAL])[_TUPLE_PROTO])[_PROTO_NUMBER][0]
+            if protocol == socket.IPPROTO_TCP:
+                local, remote = _parse_endpoints(entry[_TUPLE_ORIGINAL])
+                _server, translated = _parse_endpoints(entry[_TUPLE_REPLY])
                 if translated != local:
                     found[local, remote] = translated
     except OSError:
@@ -49,7 +51,8 @@ def read_nat_translations() -> dict[tuple[str, str], str]:
 def _dump_conntrack_table() -> Iterator[dict[int, bytes]]:
     with socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, _NETLINK_NETFILTER) as kernel:
         kernel.settimeout(_TIMEOUT_SECONDS)
-        kernel.send(_MESSAGE_HEADER.pack(_MESSAGE_HEADER.size + _FAMILY_BYTES, _CONNTRACK_GET, _DUMP_FLAGS, 1, 0) + bytes(_FAMILY_BYTES))
+        header = _MESSAGE_HEADER.pack(_MESSAGE_HEADER.size + _FAMILY_BYTES, _CONNTRACK_GET, _DUMP_FLAGS, 1, 0)
+        kernel.send(header + bytes(_FAMILY_BYTES))
         while data := kernel.recv(1 << 16):
             while data:
                 length, kind = _MESSAGE_HEADER.unpack_from(data)[:2]
@@ -75,6 +78,7 @@ def _align_to_four(length: int) -> int:
 def _parse_endpoints(direction: bytes) -> tuple[str, str]:
     """Return the source and target ``address:port`` of one direction of a tracked connection."""
     parts = _parse_attributes(direction)
-    source, target = (str(ipaddress.ip_address(raw)) for _kind, raw in sorted(_parse_attributes(parts[_TUPLE_IP]).items()))
+    addresses = _parse_attributes(parts[_TUPLE_IP])
+    source, target = (str(ipaddress.ip_address(raw)) for _kind, raw in sorted(addresses.items()))
     ports = {kind: int.from_bytes(number, "big") for kind, number in _parse_attributes(parts[_TUPLE_PROTO]).items()}
     return endpoint(source, ports[_SOURCE_PORT]), endpoint(target, ports[_TARGET_PORT])

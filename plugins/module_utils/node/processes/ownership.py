@@ -97,7 +97,11 @@ class OwnershipJudge:
         configuration or folder, or a connection to a port that the service was connected to, such as the store's. A
         supervisor may listen for the service.
         """
-        if not self._before.get("pids") or pid <= 1 or self._list_program_names(pid) & (_SUPERVISORS | _PORT_FORWARDERS):
+        if (
+            not self._before.get("pids")
+            or pid <= 1
+            or self._list_program_names(pid) & (_SUPERVISORS | _PORT_FORWARDERS)
+        ):
             return False
         return pid in self.self_and_ancestors or not any(map(self._resembles_service, self._add_descendants({pid})))
 
@@ -149,9 +153,15 @@ class OwnershipJudge:
 
     def _find_rejection_reason(self, pid: int, evident: set[int]) -> str | None:
         if not evident:
-            return None if self._has_cwd_above_config(pid) else "holds no port, connection or configuration of the service"
+            return (
+                None if self._has_cwd_above_config(pid) else "holds no port, connection or configuration of the service"
+            )
         other = self._find_unrelated_descendant(pid, evident)
-        return None if other is None else f"has also started {self.describe_process(other)}, and that is no part of the service"
+        return (
+            None
+            if other is None
+            else f"has also started {self.describe_process(other)}, and that is no part of the service"
+        )
 
     def _find_unrelated_descendant(self, pid: int, evident: set[int]) -> int | None:
         """Return a descendant of ``pid`` that is no part of the service or of its wrapper script; else None.
@@ -161,7 +171,11 @@ class OwnershipJudge:
         if pid in evident:
             return None
         children = {process.pid for process in self._all_processes.values() if process.parent == pid}
-        leading = {child for child in children if self._add_descendants({child}) & evident and not self.find_exclusion_reason(child)}
+        leading = {
+            child
+            for child in children
+            if self._add_descendants({child}) & evident and not self.find_exclusion_reason(child)
+        }
         others = children - self._add_pipe_readers(self._add_descendants(leading), self._add_descendants({pid}))
         found = [child for child in others if not self._is_transient(child)]
         below = (self._find_unrelated_descendant(child, evident) for child in leading)
@@ -170,7 +184,8 @@ class OwnershipJudge:
     def _is_transient(self, pid: int) -> bool:
         """Return whether a process is transient: a short sleep in a wrapper's loop, just ended, or only just forked."""
         words = self._processes.command_line(pid)
-        is_fork = words == self._processes.command_line(self._all_processes[pid].parent) and self._add_descendants({pid}) == {pid}
+        parent_words = self._processes.command_line(self._all_processes[pid].parent)
+        is_fork = words == parent_words and self._add_descendants({pid}) == {pid}
         return is_fork or not any(words) or bool(_SHORT_SLEEP.fullmatch(" ".join(words)))
 
     def _add_pipe_readers(self, writers: set[int], among: set[int]) -> set[int]:
@@ -188,7 +203,11 @@ class OwnershipJudge:
         if any(self.listens_on_service_port(pid) or self._processes.is_apart(pid, "net") for pid in evident):
             return None
         others = [pid for pid in sorted(set(self._all_processes) - family) if not self.find_exclusion_reason(pid)]
-        found = [pid for pid in others if self.listens_on_service_port(pid) and not (evident and self.is_foreign_process(pid))]
+        found = [
+            pid
+            for pid in others
+            if self.listens_on_service_port(pid) and not (evident and self.is_foreign_process(pid))
+        ]
         if not found and not evident:
             found = [pid for pid in others if self._has_outgoing_connection(pid) and self.has_port_or_config(pid)]
         return f"is not the service: that is {self.describe_process(found[0])}" if found else None

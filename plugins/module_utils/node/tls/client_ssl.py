@@ -248,7 +248,8 @@ class _TrustStoreReader(_TlsStoreReader):
             f"{self._name} is PKCS12 that keytool has not made, and the client finds {visible}: they {encrypted}lack"
             " Java's trust attribute",
             f"Set trustStorePath in timelock_client_ssl to {new}, with no trustStoreType, and make that"
-            f" {self._store_files.location_phrase}{legacy}: {shlex.join(['openssl', 'pkcs12', '-nokeys', '-in', path, '-out', new])}",
+            f" {self._store_files.location_phrase}{legacy}:"
+            f" {shlex.join(['openssl', 'pkcs12', '-nokeys', '-in', path, '-out', new])}",
             has_hidden_certificates=True,
         )
 
@@ -263,8 +264,8 @@ class _TrustStoreReader(_TlsStoreReader):
         return TrustedCertificates(
             store.trusted,
             f"{self._name} is PKCS12, which the client opens without a password, and so finds {visible}",
-            f"Set trustStorePath in timelock_client_ssl to {new}, and make that {self._store_files.location_phrase}, with the store's"
-            f" password: {shlex.join(['keytool', '-importkeystore', *convert])}",
+            f"Set trustStorePath in timelock_client_ssl to {new}, and make that {self._store_files.location_phrase},"
+            f" with the store's password: {shlex.join(['keytool', '-importkeystore', *convert])}",
             has_hidden_certificates=True,
         )
 

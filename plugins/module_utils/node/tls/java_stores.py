@@ -173,7 +173,7 @@ class Pkcs12Store:
         ]
 
     def is_written_by_java(self) -> bool:
-        """Return whether Java has written the PKCS12 file, judged by the size of its salt: OpenSSL's has 8 or 16 bytes."""
+        """Return whether Java wrote the PKCS12 file, judged by the size of its salt: OpenSSL's has 8 or 16 bytes."""
         try:
             return len(der.parse_first(self._mac).read_sequence(2, 3)[1].body) == _JAVA_SALT_BYTES
         except RejectedByJava:

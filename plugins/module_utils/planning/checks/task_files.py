@@ -94,7 +94,7 @@ def _find_missing_task_files(nodes: Sequence[FleetNode], record: ServiceRecord) 
 
 
 def _find_failing_hook_task(nodes: Sequence[FleetNode], record: ServiceRecord) -> str | None:
-    """Return why a hook's task will fail, such as a missing variable, on a node that had a hook in the unfinished run."""
+    """Return why a hook's task will fail (a missing variable, say) on a node that had a hook in the unfinished run."""
     hooked = {
         name for option, paths in _get_recorded_files(record).items() if option != _CLEANUP_OPTION for name in paths
     }

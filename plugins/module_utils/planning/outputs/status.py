@@ -213,8 +213,8 @@ def _purpose_of(fallback: str) -> str:
     command = PlaybookCommand.parse(fallback)
     if command.extra_vars.get("timelock_highest_issued") == NUMBER_PLACEHOLDER:
         return (
-            f"If TimeLock is lost for good, find a {NUMBER_PLACEHOLDER} above every timestamp that it has issued (see 'TimeLock is"
-            " lost' in the runbook). Nothing can check it, and one that is too low corrupts the data. Then"
+            f"If TimeLock is lost for good, find a {NUMBER_PLACEHOLDER} above every timestamp that it has issued (see"
+            " 'TimeLock is lost' in the runbook). Nothing can check it, and one that is too low corrupts the data. Then"
         )
     if CONFIRMED_DOWN_OPTION in command.extra_vars:
         return _TO_CONFIRM

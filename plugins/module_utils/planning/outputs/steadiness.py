@@ -26,7 +26,7 @@ class SteadyPeriod(NamedTuple):
 
     @classmethod
     def from_results(cls, recorded: RegisteredResults) -> SteadyPeriod | None:
-        """Return the period that begins with the service's last step; None unless all nodes were started or restored."""
+        """Return the period since the service's last step; None unless all nodes were started or restored."""
         recovery = recorded.get("timelock_recovery")
         if recovery and (not recovery.get("as_it_was") or recovery.get("way") == "untouched"):
             return None

@@ -110,8 +110,8 @@ def check_one_timestamp_service(service: ServiceFacts, course: ActionPlan) -> li
     ):
         return []
     found = (
-        f"The embedded file of {', '.join(service.nodes_without_leader_block)} has no leader block, so each of the {count} nodes of"
-        f" {service.name} would issue timestamps of its own."
+        f"The embedded file of {', '.join(service.nodes_without_leader_block)} has no leader block, so each of the"
+        f" {count} nodes of {service.name} would issue timestamps of its own."
     )
     return [Refusal("reverse-multi-node", found, _KEEP_ONE)]
 

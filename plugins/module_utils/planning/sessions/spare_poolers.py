@@ -289,8 +289,8 @@ def note_spare_poolers(service: ServiceFacts, action_plan: ActionPlan) -> list[F
         notes.append(
             note_unchecked(
                 f"whether a forgotten node idles behind the pooler at {abbreviate_names(unasked)}"
-                f" ({POOLER_GROUP}), which serves others too, or could not be seen. If it leads to this database, name it in"
-                f" {POOLERS_OPTION}{fence}"
+                f" ({POOLER_GROUP}), which serves others too, or could not be seen. If it leads to this database,"
+                f" name it in {POOLERS_OPTION}{fence}"
             )
         )
     return notes + ([UNLISTED_POOLER_NOTE] if action_plan.todo == MIGRATE else [])

@@ -196,7 +196,8 @@ def _should_roll_back(inputs: StepInput) -> bool:
     if not context.reverse_on_failure or is_final:
         return False
     starts = {node: start for node, start in inputs.map_to_nodes(inputs.online).items() if was_task_sent(start)}
-    if not _may_start_on_original_source(inputs, [*plan.absent, *(node for node in starts if starts[node].get("unreachable"))]):
+    unreachable = [node for node in starts if starts[node].get("unreachable")]
+    if not _may_start_on_original_source(inputs, [*plan.absent, *unreachable]):
         return False
     if failure.step not in FIRST_START_STEPS:
         return failure.step == "read_back" and failure.code in AWAY
@@ -205,7 +206,9 @@ def _should_roll_back(inputs: StepInput) -> bool:
         return False
     failed = [start.get("failed") and not start.get("serves_in_part") for start in starts.values()]
     # If no node has failed with it, the code means that the namespace does not move.
-    is_namespace_unused = failure.code == _NOT_ON_TIMELOCK_CODE and all(start.get("code") != failure.code for start in starts.values())
+    is_namespace_unused = failure.code == _NOT_ON_TIMELOCK_CODE and all(
+        start.get("code") != failure.code for start in starts.values()
+    )
     return (bool(failed) and all(failed)) or is_namespace_unused
 
 

@@ -60,7 +60,8 @@ class CassandraRecord:
             f"The keyspace {RECORD_KEYSPACE}, which holds the records of runs, has fewer copies than {self._keyspace}: "
             f"{format_replication(there)} against {format_replication(own)}.",
             "While no playbook works on a service of this cluster, run: "
-            f"ALTER KEYSPACE {RECORD_KEYSPACE} WITH replication = {format_replication(merge_replications([there, own], nodes))}; "
+            f"ALTER KEYSPACE {RECORD_KEYSPACE} WITH replication = "
+            f"{format_replication(merge_replications([there, own], nodes))}; "
             f"then, on each of its nodes, since the new copies are empty: nodetool repair --full {RECORD_KEYSPACE}",
         )
 

@@ -56,7 +56,10 @@ def check_same_cluster(connection: CassandraConnection, hosts: Sequence[str], po
             f" uses, is {other}.",
             "Give the CQL port of the service's cluster (its native_transport_port) as port in atlasdb_kvs_overrides.",
         )
-    found = f"{NOT_CHECKED_PREFIX}whether Thrift on port {port} and CQL on port {connection.port} are one cluster: {reason}."
+    found = (
+        f"{NOT_CHECKED_PREFIX}whether Thrift on port {port} and CQL on port {connection.port} are one cluster:"
+        f" {reason}."
+    )
     do = "If these hosts have several clusters, see that port in atlasdb_kvs_overrides is that of the service's."
     return [] if (connection.port, port) == (CQL_PORT, THRIFT_PORT) else [Finding("", found, do, UNCHECKED, ANY_RUN)]
 

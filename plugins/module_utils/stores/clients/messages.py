@@ -37,7 +37,7 @@ _SessionT = TypeVar("_SessionT", bound=SessionName)
 
 
 def select_node_like_sessions(sessions: Sequence[_SessionT], names: Sequence[SessionName]) -> list[_SessionT]:
-    """Return the ``sessions`` that match one of the nodes' ``names``: by ``user``, and by the start of ``application``."""
+    """Return the ``sessions`` that match one of the nodes' ``names``, by ``user`` and the start of ``application``."""
     return [
         session
         for session in sessions

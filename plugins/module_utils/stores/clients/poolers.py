@@ -46,7 +46,7 @@ class ListenerProcessInfo(TypedDict):
 
 
 class HostSocketSnapshot(TypedDict, total=False):
-    """The sockets that kvs_sockets_info has read on a ``host`` of the inventory, or the reason why it has ``failed``."""
+    """The sockets that kvs_sockets_info has read on a ``host`` of the inventory, or the reason why it ``failed``."""
 
     host: str
     address: str
@@ -107,7 +107,7 @@ class PoolerHost(NamedTuple):
 
 
 class DatabaseClients(NamedTuple):
-    """A pooled database's client ``sessions``, the pooler ``hosts`` that were read, and messages on those ``unseen``."""
+    """A pooled database's client ``sessions``, the pooler ``hosts`` that were read, and messages on the ``unseen``."""
 
     sessions: list[StoreSession]
     hosts: list[PoolerHost]

@@ -75,7 +75,7 @@ class _RecordingCursor:
 
 
 def build_statements(cursor: Cursor, place: Place, name: str, trial: Trial) -> list[PreflightStatement]:
-    """Return the SQL statements for a preflight check, recorded from the functions that run them later. Writes nothing."""
+    """Return a preflight check's SQL statements, recorded from the functions that run them later. Writes nothing."""
     recorder, state = _RecordingCursor(cursor), postgres_table.state(cursor, place, name)
     login = postgres_login.state(cursor, trial.login) if trial.login else None
     is_enabled, is_guarded = login is None or login.enabled, state.guarded
@@ -140,7 +140,10 @@ def find_first_failure(
 def _explain_failure(
     connection: PostgresConnection, failed: PreflightStatement, refusal: Refusal, bound: int
 ) -> Obstacle:
-    """Return the Obstacle for a ``failed`` statement. Raises Untried if it may fail only on the table's temporary copy."""
+    """Return the Obstacle for a ``failed`` statement.
+
+    Raises Untried if it may fail only on the table's temporary copy.
+    """
     if failed.may_differ:
         for_any_table = PreflightStatement(failed.change, _NO_OP_ALTER_SQL)
         general = _test_statements(connection, [for_any_table], bound)
@@ -155,7 +158,7 @@ def _explain_failure(
 def _test_statements(
     connection: PostgresConnection, statements: list[PreflightStatement], bound: int
 ) -> Refusal | None:
-    """Run ``statements`` without committing. Return a Refusal if they fail or read back another ``bound``, else None."""
+    """Run ``statements`` without committing, and return a Refusal if they fail or read back another ``bound``."""
     try:
         rows = connection.try_out([statement.text for statement in statements])
     except Refusal as refusal:

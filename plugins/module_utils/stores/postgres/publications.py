@@ -164,12 +164,16 @@ def check_publications(cursor: Cursor, oid: int | None, is_empty: bool = False) 
         findings.append(Finding("", f"{found} It has stopped if it lacks that table.", do, NOTE, THE_STORE))
     if table and table_publications and unprepared:
         found = (
-            f"The publication {_join_publication_names(table_publications)} sends {table.name} to {_describe_subscribers(unprepared)}. In a rollback its"
-            f" rows have the columns {LIVE} and {LEGACY}, and a subscriber stops without both."
+            f"The publication {_join_publication_names(table_publications)} sends {table.name} to"
+            f" {_describe_subscribers(unprepared)}. In a rollback its rows have the columns {LIVE} and {LEGACY},"
+            " and a subscriber stops without both."
         )
         findings.append(Finding(PUBLISHED_CODE, found, do, concerns=WAY_BACK))
     if record_publications and not record and not slots:
-        found = f"The publication {_join_publication_names(record_publications)} has no subscriber at this server. One of a standby is not seen."
+        found = (
+            f"The publication {_join_publication_names(record_publications)} has no subscriber at this server."
+            " One of a standby is not seen."
+        )
         findings.append(Finding("", f"{found} If there is one, it needs the table {_RECORD_TABLE}.", do, NOTE, ANY_RUN))
     return findings + (_report_missing_identity(table) if table and table.refuses_updates else [])
 

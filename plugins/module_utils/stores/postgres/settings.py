@@ -60,8 +60,8 @@ def check_session_settings(cursor: Cursor, login: str, client_settings: dict[str
     # These are all the ways in which PostgreSQL lets one spell true.
     if read_only.lower().startswith(("on", "t", "y", "1")):
         found = (
-            f"The sessions of the login {login} have {_READ_ONLY_SETTING} on, as in a managed database whose disk is full."
-            " A node that is stopped would not start again."
+            f"The sessions of the login {login} have {_READ_ONLY_SETTING} on, as in a managed database whose disk is"
+            " full. A node that is stopped would not start again."
         )
         do = "Free space if that is the cause, and have the setting turned off."
         findings.append(Finding(REJECTED, found, do, concerns=ANY_RUN))
@@ -72,8 +72,8 @@ def check_session_settings(cursor: Cursor, login: str, client_settings: dict[str
         )
         role, database = ('"' + name.replace('"', '""') + '"' for name in (login, cursor.connection.info.dbname))
         do = (
-            f"For the time of the run, set: ALTER ROLE {role} IN DATABASE {database} SET {_IDLE_TIMEOUT_SETTING} = 0. That counts for"
-            " new sessions, so wait until each node has opened one."
+            f"For the time of the run, set: ALTER ROLE {role} IN DATABASE {database} SET {_IDLE_TIMEOUT_SETTING} = 0."
+            " That counts for new sessions, so wait until each node has opened one."
         )
         findings.append(Finding("", found, do, NOTE, IDLE_SESSIONS))
     return findings

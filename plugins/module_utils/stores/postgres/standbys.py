@@ -96,7 +96,7 @@ class ReplicationStatus:
         return self.describe_missing_standbys() or f"The synchronous standby has not confirmed a commit: {names}."
 
     def list_standby_states(self, position: int | None) -> list[Standby]:
-        """Return each standby and whether it has the WAL up to ``position``, just before which a commit was confirmed."""
+        """Return each standby and whether it has the WAL up to ``position``, which is just after a confirmed commit."""
         synchronous = self._list_synchronous()
         all_confirmed = len(synchronous) == self._parse_synchronous_setting()[0]
         states = []

@@ -74,20 +74,25 @@ USERS = group(["u1"], "users")
     {"apps": {"vars": {SERVICE_NAME_VARIABLE: "unnamed"}, "children": {"orders": ORDERS, "users": USERS}}},
     {"orders": group(["o1"], "orders", children={"users": USERS})},
     {"orders": group({"o1": None, "u1": {SERVICE_NAME_VARIABLE: "users"}}, "orders")},
-    {"app": group({"o1": {SERVICE_NAME_VARIABLE: "{{ 'orders' }}"}, "u1": {SERVICE_NAME_VARIABLE: "users"}}, "{{ 'app' }}")},
+    {"app": group({"o1": {SERVICE_NAME_VARIABLE: "{{ 'orders' }}"},
+                    "u1": {SERVICE_NAME_VARIABLE: "users"}}, "{{ 'app' }}")},
     {"orders": ORDERS, "users": USERS, "common": group(["o1", "u1"], "unnamed")},
     {"orders": group(["o1"]), "prod": group(["o1"], "{{ group_names[1] }}")},
-    {"nodes": group({"o1": {SERVICE_NAME_VARIABLE: "orders"}, "o2": {SERVICE_NAME_VARIABLE: "orders"}, "u1": {SERVICE_NAME_VARIABLE: "users"}})},
-    {"orders": {"children": {"eu": group(["o1"]), "us": group(["o2"])}, "vars": {SERVICE_NAME_VARIABLE: "orders"}}, "users": USERS},
+    {"nodes": group({"o1": {SERVICE_NAME_VARIABLE: "orders"}, "o2": {SERVICE_NAME_VARIABLE: "orders"},
+                     "u1": {SERVICE_NAME_VARIABLE: "users"}})},
+    {"orders": {"children": {"eu": group(["o1"]), "us": group(["o2"])}, "vars": {SERVICE_NAME_VARIABLE: "orders"}},
+     "users": USERS},
     {"orders": ORDERS, "users": USERS, "eu": group(["o1", "u1"], vars={"region": "eu"}), "us": group(["o2", "o3"])},
     {"orders": ORDERS, "again": group(["o1"], "orders")},
     {"search": group(["s1"], "search", children={"search_index": group(["s2"])}), "team": group(["s1", "s2"])},
     {"search": group({"s1": {SERVICE_NAME_VARIABLE: "search"}, "s2": {SERVICE_NAME_VARIABLE: "search-index"}})},
     {"search": {"children": {"main": group(["s1"], "search"), "search_index": group(["s2"], "search-index")}}},
     {"orders": group(["o1"], vars={"app": "orders"}), "eu": group(["o1"], vars={"region": "eu"}),
-     "apps": {"vars": {SERVICE_NAME_VARIABLE: "{{ app }}-{{ region }}", "region": "us"}, "children": {"orders": {}, "eu": {}}}},
+     "apps": {"vars": {SERVICE_NAME_VARIABLE: "{{ app }}-{{ region }}", "region": "us"},
+              "children": {"orders": {}, "eu": {}}}},
     {"orders": group(["o1"]), "eu": group(["o1"]),
-     "apps": {"vars": {SERVICE_NAME_VARIABLE: "{{ 'orders-eu' if 'eu' in group_names else 'orders-us' }}"}, "children": {"orders": {}}}},
+     "apps": {"vars": {SERVICE_NAME_VARIABLE: "{{ 'orders-eu' if 'eu' in group_names else 'orders-us' }}"},
+              "children": {"orders": {}}}},
 ])  # fmt: skip
 def test_an_ordinary_inventory_is_not_refused(refused, inventory):
     assert refused(inventory) == {}
@@ -108,12 +113,14 @@ CONSTRUCTED = {"plugin": "constructed", "groups": {"service3": "true", "service4
     BOTH,
     {**BOTH, "service4": {"children": {"deeper": {"children": {"deepest": group(["h1"], "service4")}}}}},
     {**BOTH, "service3": group(["h1", "h2"], vars={SERVICE_NAME_VARIABLE: "service3", "ansible_group_priority": 10})},
-    {"service3": group({"h1": {SERVICE_NAME_VARIABLE: "service3"}}), "service4": group({"h1": {SERVICE_NAME_VARIABLE: "service4"}})},
+    {"service3": group({"h1": {SERVICE_NAME_VARIABLE: "service3"}}),
+     "service4": group({"h1": {SERVICE_NAME_VARIABLE: "service4"}})},
     {"service3": group(["h1"], vars={"app": "service3"}), "service4": group(["h1"], vars={"app": "service4"}),
      "all_of_them": group(["h1"], "{{ app }}")},
     {"service3": group({"h1": {"app": "service3"}}), "service4": group({"h1": {"app": "service4"}}),
      "all_of_them": group(["h1"], "{{ app }}")},
-    {"service3": group({"h1": {SERVICE_NAME_VARIABLE: "service3"}}), "service4": group({"h1": {}, "h2": {SERVICE_NAME_VARIABLE: "service4"}})},
+    {"service3": group({"h1": {SERVICE_NAME_VARIABLE: "service3"}}),
+     "service4": group({"h1": {}, "h2": {SERVICE_NAME_VARIABLE: "service4"}})},
 ])  # fmt: skip
 def test_a_host_that_two_places_call_a_node_of_different_services_is_refused(refused, inventory):
     found = refused(inventory)
@@ -151,7 +158,8 @@ def test_a_name_may_be_overridden_wherever_ansible_allows_it(refused, more):
      {"sources": ["hosts.yml", "more.toml"], "more.toml": f"[x.hosts.h1]\n{SERVICE_NAME_VARIABLE} = 'service4'"}),
     ({"nodes": group({"h1": {"label": "both"}, "h2": {"label": ""}})},
      {"sources": ["hosts.yml", "constructed.yml"], "constructed.yml": CONSTRUCTED,
-      "group_vars/service3.yml": {SERVICE_NAME_VARIABLE: "service3"}, "group_vars/service4.yml": {SERVICE_NAME_VARIABLE: "service4"}}),
+      "group_vars/service3.yml": {SERVICE_NAME_VARIABLE: "service3"},
+      "group_vars/service4.yml": {SERVICE_NAME_VARIABLE: "service4"}}),
 ])  # fmt: skip
 def test_it_does_not_matter_in_which_files_the_two_groups_stand(refused, service, more):
     found = refused(service, **more)

@@ -59,7 +59,8 @@ def cause_in(text: str, is_running: bool) -> str:
     ],
 )
 def test_a_secret_of_the_configuration_is_masked_however_a_log_shows_it(configuration, printed):
-    assert excerpt_log(f"orders cannot use {printed} here", find_secrets(configuration)) == f"orders cannot use {MASK} here"
+    excerpt = excerpt_log(f"orders cannot use {printed} here", find_secrets(configuration))
+    assert excerpt == f"orders cannot use {MASK} here"
 
 
 def test_a_secret_that_only_the_log_knows_is_masked_by_its_place():
