@@ -28,10 +28,11 @@ ALLOWED = {
     "module_utils/planning/ansible_errors.py": ["_BECOME_TIMED_OUT.search(str(result.get('msg', '')))"],
     "module_utils/timelock/transport.py": ["_MEDIA_TYPE.match(found)"],
     # These texts are names, and are stored: of a number's source, of the objects that we have made in AWX.
-    "module_utils/planning/checks/manual_migration.py": ["one['source'] == MANUAL_BACKUP"],
+    "module_utils/planning/checks/manual_migration.py": ["entry['source'] == MANUAL_BACKUP"],
     "module_utils/planning/outputs/workflow.py": ["other['description'] != DESCRIPTION"],
     # These variables hold no message.
     "module_utils/kubernetes/mounts.py": ["self.source.startswith('secret/')"],
+    "module_utils/planning/checks/unlisted_nodes.py": ["source.partition(':')"],
     "module_utils/planning/node_state.py": ["UNKNOWN in found"],
 }
 """By file, the tests of a text that are no such decision."""

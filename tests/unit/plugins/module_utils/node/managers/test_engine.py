@@ -76,7 +76,7 @@ def test_compose_is_about_the_containers_of_the_project_that_it_finds(tmp_path, 
 
 def inspect(answer):
     return engine.inspect_container(
-        Mock(**{"ask.return_value": Answer(0, json.dumps(answer), "")}), "orders", Processes()
+        Mock(**{"run.return_value": Answer(0, json.dumps(answer), "")}), "orders", Processes()
     )
 
 

@@ -168,7 +168,7 @@ def test_a_service_with_mounts_of_its_own_is_held_only_if_its_next_start_sees_th
         (host.root / f"{pid}/ns/mnt").symlink_to("mnt:[9]")
         (host.root / f"{pid}/mountinfo").write_text("")
 
-    in_a_container(OWN, matches_labels=(LISTENING,))
+    in_a_container(OWN, has=(LISTENING,))
     assert "mounts of its own" in host.refuses_the_hold().found
     (host.root / f"{OWN}/mountinfo").write_text(f"2 1 8:1 {host.config} /etc/install.yml rw\n")
     in_a_container(OTHER)
