@@ -2,11 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""No file of plugins/ imports itself by way of others, not even inside a function or only for types."""
+"""The structure of plugins/: imports go one way, also inside a function or for types, and class names are unique."""
 
 from __future__ import annotations
 
 import ast
+from collections import defaultdict
 from collections.abc import Iterator
 from graphlib import CycleError, TopologicalSorter
 from importlib.util import resolve_name
@@ -54,3 +55,15 @@ def test_imports_between_the_folders_of_the_domain_go_one_way() -> None:
         folders = {name.removeprefix(domain).partition(".")[0] for name in imported_by(path) if name.startswith(domain)}
         upward += [f"{'/'.join(own)} imports {folder}" for folder in sorted(folders.intersection(above))]
     assert upward == []
+
+
+CLASSES_NAMED_BY_ANSIBLE = {"ActionModule", "CallbackModule", "FilterModule", "ModuleDocFragment"}
+
+
+def test_no_two_classes_share_a_name() -> None:
+    files_by_name = defaultdict(list)
+    for path in (ROOT / "plugins").rglob("*.py"):
+        for node in ast.walk(ast.parse(path.read_bytes())):
+            if isinstance(node, ast.ClassDef) and node.name not in CLASSES_NAMED_BY_ANSIBLE:
+                files_by_name[node.name.lstrip("_")].append(str(path.relative_to(ROOT)))
+    assert {name: files for name, files in files_by_name.items() if len(files) > 1} == {}

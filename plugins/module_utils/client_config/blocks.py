@@ -15,7 +15,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from ..refusal import Refusal
-from .documents import Document, Mapping, Node, Scalar, is_null, parse
+from .documents import Document, DocumentNode, Mapping, Scalar, is_null, parse
 
 
 def parse_pointer(text: str) -> tuple:
@@ -130,7 +130,7 @@ def _mappings(document: Document, wanted: Callable[[Block], bool]) -> list:
     """All nested blocks that are ``wanted``. A null counts, since a service may name a block and leave it empty."""
     found = []
 
-    def visit(node: Node, path: tuple, above: list) -> None:
+    def visit(node: DocumentNode, path: tuple, above: list) -> None:
         if isinstance(node, Mapping) or is_null(node):
             block = Block(document, path, node if isinstance(node, Mapping) else None, above)
             found.extend(filter(wanted, [block]))

@@ -14,7 +14,7 @@ from dataclasses import dataclass
 
 from ..findings import Finding
 from ..refusal import Refusal
-from .documents import Mapping, Node, Scalar, Sequence, at
+from .documents import DocumentNode, Mapping, Scalar, Sequence, at
 from .known_keys import CASSANDRA_RUNTIME_TYPES, KeyFinding, UnsupportedKey, report_unsupported_key
 from .store_settings import (
     Options,
@@ -150,7 +150,7 @@ def _split(block: Mapping, key: str, usual: str) -> tuple:
     return list(dict.fromkeys(host for host, _port in pairs)), ports[0] if ports else usual
 
 
-def _server(item: Node, key: str) -> tuple:
+def _server(item: DocumentNode, key: str) -> tuple:
     """Host and port of an entry. AtlasDB wants both (InetSocketAddress, as Jackson reads it)."""
     entry = told_by(item, "an entry", key)
     if isinstance(entry, Finding):

@@ -41,7 +41,7 @@ DEEPEST = 100
 
 
 @dataclass(eq=False)
-class Node:
+class DocumentNode:
     """``start`` and ``end`` are offsets into the document's text: of the first character, and after the last."""
 
     start: int
@@ -54,7 +54,7 @@ class Node:
 
 
 @dataclass(eq=False)
-class Scalar(Node):
+class Scalar(DocumentNode):
     """``value`` is the text as YAML reads it; ``plain`` tells that it is not quoted, so that it may be a number
     or null.
     """
@@ -64,26 +64,26 @@ class Scalar(Node):
 
 
 @dataclass(eq=False)
-class Sequence(Node):
+class Sequence(DocumentNode):
     flow: bool
     items: list = field(default_factory=list)
 
 
 @dataclass(eq=False)
-class Alias(Node):
+class Alias(DocumentNode):
     """``*name``; ``anchor`` is the name, ``target`` the node that it stands for."""
 
-    target: Node
+    target: DocumentNode
 
 
 @dataclass(eq=False)
 class Entry:
-    key: Node
-    value: Node
+    key: DocumentNode
+    value: DocumentNode
 
 
 @dataclass(eq=False)
-class Mapping(Node):
+class Mapping(DocumentNode):
     flow: bool
     entries: list = field(default_factory=list)
 
@@ -103,7 +103,7 @@ class Mapping(Node):
         """The scalar keys. AtlasDB's options have no other kind."""
         return list(self._named)
 
-    def get(self, name: str) -> Node | None:
+    def get(self, name: str) -> DocumentNode | None:
         """The value of ``name`` with aliases followed; None where the key is absent or its value is null."""
         entry = self.entry(name)
         value = resolved(entry.value) if entry else None
@@ -121,7 +121,7 @@ class Document:
 
     text: str
     bom: str
-    root: Node | None
+    root: DocumentNode | None
     end: int
     aliases: list
     name: str = "The file"
@@ -152,23 +152,23 @@ class Document:
         return [self.text[start:end] for start, end in zip(self._starts, [*self._starts[1:], None])]
 
 
-def is_null(node: Node) -> bool:
+def is_null(node: DocumentNode) -> bool:
     """Whether the client reads ``node`` as null, which for its options is the same as absent."""
     return isinstance(node, Scalar) and node.plain and node.tag is None and node.value in _NULLS
 
 
-def is_placeholder(node: Node | None) -> bool:
+def is_placeholder(node: DocumentNode | None) -> bool:
     """Whether the whole of ``node`` is one placeholder, which the service may replace with a list."""
     found = _PLACEHOLDER.fullmatch(node.value) if isinstance(node, Scalar) else None
     return bool(found and found[1])
 
 
-def at(node: Node | None) -> str:
+def at(node: DocumentNode | None) -> str:
     """Where ``node`` stands, as the end of a sentence without its full stop."""
     return f" ({node.place})" if node is not None and node.place else ""
 
 
-def resolved(node: Node) -> Node:
+def resolved(node: DocumentNode) -> DocumentNode:
     """``node``, or what it is an alias of."""
     return node.target if isinstance(node, Alias) else node
 

@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 from ..refusal import Refusal
-from .documents import Alias, Document, Mapping, Node, Scalar, Sequence, parse
+from .documents import Alias, Document, DocumentNode, Mapping, Scalar, Sequence, parse
 from .edits import edited, flow, lines_of
 from .plans import Plan, unsafe
 
@@ -35,7 +35,7 @@ def proved(plan: Plan, text: str) -> Document:
     return result
 
 
-def _meaning(node: Node | None, plan: Plan) -> tuple:
+def _meaning(node: DocumentNode | None, plan: Plan) -> tuple:
     """A comparable form of ``node`` after ``plan`` is applied."""
     root = node is plan.document.root
     if root and plan.appended and not isinstance(node, Mapping):
@@ -60,7 +60,7 @@ def _meaning(node: Node | None, plan: Plan) -> tuple:
     return "mapping", node.anchor, node.tag, tuple(pairs)
 
 
-def _key(node: Node, plan: Plan) -> tuple:
+def _key(node: DocumentNode, plan: Plan) -> tuple:
     return ("key", node.anchor, node.value) if isinstance(node, Scalar) else _meaning(node, plan)
 
 

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from ..refusal import Refusal
 from ..sizes import CONFIG_LIMIT
 from .blocks import Block, find_install, find_runtime
-from .documents import DEEPEST, Mapping, Node, Scalar, Sequence, at, is_null, parse, resolved
+from .documents import DEEPEST, DocumentNode, Mapping, Scalar, Sequence, at, is_null, parse, resolved
 from .edits import Unquoted
 from .logins import NewLogin, login_in, login_of, put_login, put_password_back
 from .plans import Plan, unsafe
@@ -163,7 +163,7 @@ def _remove_switch(plan: Plan, block: Block | None) -> None:
         plan.replace(outer, outer.node, block.path[-1], {})
 
 
-def _require_writable(node: Node) -> None:
+def _require_writable(node: DocumentNode) -> None:
     """Refuse a ``node`` that cannot be written out: its aliases may multiply each other, or contain themselves."""
     waiting, size = [(node, 0)], 0
     while waiting:
@@ -181,7 +181,7 @@ def _require_writable(node: Node) -> None:
         waiting += [(part, depth + 1) for part in inner]
 
 
-def _plain(node: Node):
+def _plain(node: DocumentNode):
     """``node`` as a value for a Plan. Unquoted numbers, booleans and nulls keep their type."""
     node = resolved(node)
     if isinstance(node, Mapping):

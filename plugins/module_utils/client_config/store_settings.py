@@ -16,7 +16,7 @@ from dataclasses import dataclass
 from ..findings import Finding
 from ..printable import key_name
 from ..refusal import Refusal
-from .documents import Alias, Mapping, Node, Scalar, at, is_null, resolved
+from .documents import Alias, DocumentNode, Mapping, Scalar, at, is_null, resolved
 from .redaction import is_secret
 from .values import text_read
 
@@ -40,7 +40,7 @@ class Replaced(Scalar):
     option: str
 
     @classmethod
-    def by(cls, option: str, at: Node) -> Replaced:
+    def by(cls, option: str, at: DocumentNode) -> Replaced:
         """A value that ``option`` sets, at the position of the node ``at``."""
         return cls(at.start, at.end, None, None, f"${{-D{option}}}", False, option)
 
@@ -88,7 +88,7 @@ def told_number(block: Mapping, key: str, name: str) -> str | Finding | None:
     return str(int(value)) if isinstance(value, str) and _QUOTED_NUMBER.match(value) else value
 
 
-def told_by(node: Node, key: str, name: str) -> str | Finding:
+def told_by(node: DocumentNode, key: str, name: str) -> str | Finding:
     """Like ``told``, for a node, which may be a list item."""
     value = resolved(node)
     if not isinstance(value, Scalar):
@@ -106,7 +106,7 @@ def told_by(node: Node, key: str, name: str) -> str | Finding:
     return _misread(key, name, "is not quoted" if is_secret(key) else f"is {value.value} without quotes", value)
 
 
-def _misread(key: str, name: str, how: str, node: Node) -> Finding:
+def _misread(key: str, name: str, how: str, node: DocumentNode) -> Finding:
     return Finding(
         "config-invalid",
         f"{key} in {name} {how}, which AtlasDB reads as a different text{at(node)}.",

@@ -11,7 +11,7 @@ from collections.abc import Collection, Iterator
 
 from ..refusal import Refusal
 from .differences import build_unified_diff
-from .documents import Document, Mapping, Node, Scalar, Sequence, parse
+from .documents import Document, DocumentNode, Mapping, Scalar, Sequence, parse
 from .logins import NewLogin
 from .reading import TIMELOCK, ClientConfig, read_config
 from .redaction import mask, masked
@@ -88,7 +88,7 @@ def without_comments(rendered: str) -> str:
     return "".join([document.bom, *parts, _COMMENT.sub("", document.text[end:])])
 
 
-def _scalars(node: Node | None) -> Iterator[Scalar]:
+def _scalars(node: DocumentNode | None) -> Iterator[Scalar]:
     if isinstance(node, Scalar):
         yield node
     elif isinstance(node, Sequence):

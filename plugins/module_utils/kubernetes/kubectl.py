@@ -13,12 +13,12 @@ from collections.abc import Iterator, Sequence
 from typing import Any, Callable, Dict, List, NamedTuple
 
 from ..findings import NO_PROGRAM
-from ..node.commands.program import Answer
+from ..node.commands.program import ProgramResult
 from ..refusal import Refusal
 
 ApiObject = Dict[str, Any]
 """A Kubernetes API object, or a part of one, as parsed from JSON."""
-CommandRunner = Callable[[List[str], str, float], Answer]
+CommandRunner = Callable[[List[str], str, float], ProgramResult]
 """A function that runs a command with a standard input and a timeout. It raises TimeoutError or another OSError.
 
 The action provides it, since ansible-test forbids ``subprocess`` in ``module_utils``.
@@ -201,7 +201,9 @@ class Kubectl:
             raise _convert_error_to_refusal(call, answer.words, body)
         return answer.output
 
-    def _run_unchecked(self, call: str, arguments: Sequence[str], body: ApiObject | None, seconds: float) -> Answer:
+    def _run_unchecked(
+        self, call: str, arguments: Sequence[str], body: ApiObject | None, seconds: float
+    ) -> ProgramResult:
         try:
             return self._runner([*self.command, *arguments], json.dumps(body) if body else "", seconds)
         except TimeoutError:

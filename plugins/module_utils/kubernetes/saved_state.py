@@ -175,7 +175,7 @@ def _serialize_record(record: Any) -> ApiObject:
 
 
 def _deserialize_record(kind: Any, serialized: ApiObject) -> Any:
-    names = {one.name for one in fields(kind)} - {"later", "kept"}
+    names = {declared.name for declared in fields(kind)} - {"later", "kept"}
     known = {key: value for key, value in serialized.items() if key in names}
     for key, value in known.items():
         for name in _RECORD_CLASSES.keys() & (value if isinstance(value, dict) else ()):

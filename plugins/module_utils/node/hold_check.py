@@ -13,7 +13,7 @@ from ..snapshot import ProcessSnapshot
 from . import offline
 from .commands.command import Command
 from .files import disk, hold
-from .node import Node
+from .node import LocalNode
 from .online import Starting
 
 _POLL_SECONDS = 0.1
@@ -23,7 +23,7 @@ _PROCESS_GRACE_SECONDS = 5.0
 _ENOUGH_FAILED_STARTS = 2
 
 
-def verify_hold_blocks_start(node: Node) -> None:
+def verify_hold_blocks_start(node: LocalNode) -> None:
     """Start a held node on purpose to verify that the hold keeps it down, and leave it held and stopped.
 
     Raises Refusal config-rewritten or hold-impossible if the hold does not hold. Call under the node's lock, and only
@@ -55,7 +55,7 @@ def verify_hold_blocks_start(node: Node) -> None:
         raise Refusal("hold-impossible", found, "Name the file that the service reads in atlasdb_config_path.")
 
 
-def _watch_for_startup(node: Node, snapshot: ProcessSnapshot, command: Command) -> str | None:
+def _watch_for_startup(node: LocalNode, snapshot: ProcessSnapshot, command: Command) -> str | None:
     """Watch a start, and return the evidence that the service has come up, as text; None if the start fails."""
     began = last_busy = time.monotonic()
     mains: set[int] = set()

@@ -38,7 +38,7 @@ from .files.epoch import read_epoch
 from .files.jars_and_stores import inspect_jars_and_stores
 from .files.names import Beside
 from .moved_link import check_moved_link
-from .node import Node
+from .node import LocalNode
 from .processes.java import list_override_options, list_routing_options
 from .processes.port_holders import describe_port_holders
 from .processes.probe import Look
@@ -46,7 +46,11 @@ from .service import Service
 
 
 def look(
-    node: Node, library_paths: list[str], required_files: list[str], timelock: dict | None = None, log_path: str = ""
+    node: LocalNode,
+    library_paths: list[str],
+    required_files: list[str],
+    timelock: dict | None = None,
+    log_path: str = "",
 ) -> NodeInfo:
     """The result of node_info. Raises Refusal where it cannot look, or the service could not be stopped or started."""
     if node.service.manager == "command":
@@ -109,7 +113,12 @@ def look(
 
 
 def _course(
-    node: Node, seen: Look, process: ProcessSnapshot, health: HealthCheckResult | None, log_path: str, is_told: bool
+    node: LocalNode,
+    seen: Look,
+    process: ProcessSnapshot,
+    health: HealthCheckResult | None,
+    log_path: str,
+    is_told: bool,
 ) -> NodeInfo:
     """``cause``, why the node does not serve, if it ``is_told``; how its last process ``ended``; and its restarts."""
     closed = sorted(set(node.service.ports) - set(process["listening_own"]))
@@ -139,13 +148,13 @@ def _course(
     return {**course, "cause": {"kind": kind, "line": line, "evidence": evidence}, "ended": told.ended or None}
 
 
-def _of_moved_link(node: Node, seen: Look) -> list[FindingData]:
+def _of_moved_link(node: LocalNode, seen: Look) -> list[FindingData]:
     """It is not grave: the operator may go on with the new release, and once that runs the old hold does not matter."""
     moved = None if seen.running else check_moved_link(node, None)
     return [moved.copy_with(kind=NOTE).as_objection_entry()] if moved else []
 
 
-def _how_to_start(node: Node) -> str:
+def _how_to_start(node: LocalNode) -> str:
     """The arguments of the inventory's own commands may hold a secret."""
     if node.service.manager_command:
         return f"run atlasdb_manager_command with start {shlex.quote(node.service.unit)}"
@@ -153,7 +162,7 @@ def _how_to_start(node: Node) -> str:
 
 
 def _reach(
-    node: Node, seen: Look, marker: HoldMarker | LastConfigSwitch | None, timelock: dict
+    node: LocalNode, seen: Look, marker: HoldMarker | LastConfigSwitch | None, timelock: dict
 ) -> TimelockReachability:
     # A node compiles what it imports at each call, and the last reading and the status do not try TimeLock.
     from .commands.as_service import ExecutionContext
@@ -184,14 +193,14 @@ def _require_commands(service: Service) -> None:
             raise Refusal("probe-blind", f"{name} cannot be run on this node.", do)
 
 
-def _holds(node: Node, marker: HoldMarker, seen: Look) -> bool:
+def _holds(node: LocalNode, marker: HoldMarker, seen: Look) -> bool:
     """Whether the hold is intact, or was interrupted before it was in place and the original service still runs."""
     if hold.is_intact(node.install, marker):
         return True
     return hold.is_original(node.install, marker) and bool(node.probe.of_before(seen.processes, marker["seen"]))
 
 
-def _embedded(node: Node) -> PreMigrationFiles | None:
+def _embedded(node: LocalNode) -> PreMigrationFiles | None:
     """The kept files from before the node's last switch to TimeLock; None if there was no such switch."""
     record = switching.read_record(node.install)
     if not record or not record.get("embedded"):
@@ -205,7 +214,7 @@ def _kept(beside: Beside | None, sha256: str | None) -> str | None:
     return base64.b64encode(content).decode() if content is not None else None
 
 
-def _which_file(node: Node, beside: Beside) -> str | None:
+def _which_file(node: LocalNode, beside: Beside) -> str | None:
     """An id of a configuration file that is unique across machines: boot, device and inode."""
     try:
         status = os.stat(beside.path)

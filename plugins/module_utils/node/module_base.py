@@ -18,7 +18,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ..refusal import Refusal
 from .files import disk
 from .files.epoch import Run
-from .files.lock import WARNINGS, Call, node_lock
+from .files.lock import WARNINGS, NodeModuleCall, node_lock
 from .files.names import Beside
 from .managers.by_name import MANAGERS
 
@@ -90,7 +90,7 @@ def locked(beside: Beside, module: AnsibleModule, result: dict) -> Iterator[bool
     work = " ".join(str(parameters.get(name)) for name in ("epoch", "state", "start"))
     detach = None if parameters.get("wait", True) else partial(_detach, module)
     run_id, epoch = parameters["run_id"], parameters["epoch"]
-    call = Call(run_id, parameters["lock_timeout"], parameters.get("call_id"), work, detach, epoch)
+    call = NodeModuleCall(run_id, parameters["lock_timeout"], parameters.get("call_id"), work, detach, epoch)
     try:
         with node_lock(beside, call, result) as is_done:
             yield is_done

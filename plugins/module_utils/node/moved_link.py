@@ -17,10 +17,10 @@ from collections.abc import Iterator
 from ..refusal import Refusal
 from .files.epoch import read_epoch
 from .files.names import Beside
-from .node import Node
+from .node import LocalNode
 
 
-def check_moved_link(node: Node, run_id: str | None, is_staged_enough: bool = False) -> Refusal | None:
+def check_moved_link(node: LocalNode, run_id: str | None, is_staged_enough: bool = False) -> Refusal | None:
     """Return a refusal if a symbolic link in the configuration's path was repointed since the node was held.
 
     Only the hold of the run ``run_id`` counts, or that of any run with None. A file that is only staged counts too if

@@ -22,7 +22,7 @@ from .service import Service
 
 
 @dataclass(frozen=True)
-class Node:
+class LocalNode:
     """One node of a service: its configuration file, optional runtime file, service manager and probe.
 
     ``before`` describes the service before its last hold; it is empty if there was none.
@@ -45,7 +45,7 @@ class Node:
         return look.main is None and (look.state.published is not None or self.before.get("own_root", False))
 
     @classmethod
-    def from_parameters(cls, parameters: dict) -> Node:
+    def from_parameters(cls, parameters: dict) -> LocalNode:
         """From the options that all node modules share. Raises Refusal."""
         service = Service.from_options(parameters["service_name"], parameters["service"])
         processes = Processes()

@@ -20,7 +20,7 @@ from .commands import launch, saved_environment
 from .commands.command import Command
 from .files import hold, switching
 from .files.epoch import Run
-from .node import Node
+from .node import LocalNode
 from .processes.port_holders import describe_port_holders
 from .processes.probe import Look
 from .processes.procfs import Process
@@ -42,7 +42,7 @@ PAUSE_IT = (
 class Restarts:
     """The processes that something has started although the node was held. Each may be ended, as in a stop."""
 
-    def __init__(self, node: Node):
+    def __init__(self, node: LocalNode):
         self.pids: list[int] = []
         self._node = node
         self._asked: set[Process] = set()
@@ -64,7 +64,7 @@ class Restarts:
         return Refusal("node-still-running", f"{self.found} Its manager says: {look.state.words}.", PAUSE_IT)
 
 
-def would_change(node: Node, stop: bool, planned: list[ProcessOrPod]) -> bool:
+def would_change(node: LocalNode, stop: bool, planned: list[ProcessOrPod]) -> bool:
     """Whether ``go_offline`` would hold or stop anything. Raises the same early refusals, and writes nothing."""
     marker = hold.read_marker(node.install)
     _require_staged_fits(node, marker)
@@ -74,7 +74,7 @@ def would_change(node: Node, stop: bool, planned: list[ProcessOrPod]) -> bool:
 
 
 def go_offline(
-    node: Node, run: Run, progress: dict, stop: bool, planned: list[ProcessOrPod], version: AtlasdbVersion | None,
+    node: LocalNode, run: Run, progress: dict, stop: bool, planned: list[ProcessOrPod], version: AtlasdbVersion | None,
     restarts: Restarts | None = None,
 ) -> None:  # fmt: skip
     """Hold the node if it is not held, and with ``stop`` stop its service if it runs and wait until it is gone.
@@ -103,7 +103,7 @@ def go_offline(
         stop_service(node, seen, planned, restarts)
 
 
-def _look_before(node: Node, marker: HoldMarker | None, planned: list[ProcessOrPod]) -> Look:
+def _look_before(node: LocalNode, marker: HoldMarker | None, planned: list[ProcessOrPod]) -> Look:
     """A look at the service. Raises Refusal if a hold and a stop would not do what they are for."""
     look = node.probe.look(marker["seen"] if marker else None)
     doubt = node.probe.doubt(look, planned)
@@ -112,7 +112,7 @@ def _look_before(node: Node, marker: HoldMarker | None, planned: list[ProcessOrP
     return look
 
 
-def kept_sight(node: Node, look: Look) -> LastConfigSwitch | None:
+def kept_sight(node: LocalNode, look: Look) -> LastConfigSwitch | None:
     """The record whose ``seen`` and ``was_running`` stand for a node that is down with the file that a run gave it.
 
     None for any other node: it is described as it is now.
@@ -121,20 +121,20 @@ def kept_sight(node: Node, look: Look) -> LastConfigSwitch | None:
     return record if record and record.get("seen") else None
 
 
-def recall(node: Node, progress: dict) -> None:
+def recall(node: LocalNode, progress: dict) -> None:
     """Fill ``progress`` for a held node as ``go_offline`` did. Changes nothing on the node."""
     marker = hold.read_marker(node.install)
     if marker is not None:
         progress.update(held=True, seen=marker["seen"])
 
 
-def _require_staged_fits(node: Node, marker: HoldMarker | None) -> None:
+def _require_staged_fits(node: LocalNode, marker: HoldMarker | None) -> None:
     staging.require_source_unchanged(node.install, marker)
     if node.runtime is not None:
         staging.require_source_unchanged(node.runtime, None)
 
 
-def _take_again(node: Node, marker: HoldMarker, look: Look, progress: dict) -> None:
+def _take_again(node: LocalNode, marker: HoldMarker, look: Look, progress: dict) -> None:
     record = switching.read_record(node.install)
     switched = switching.is_done(node.install, record, (switching.SWITCHED, switching.REVERSED), marker)
     if hold.retake(node.install, marker, record["sha256"] if switched else None):
@@ -147,7 +147,7 @@ def _take_again(node: Node, marker: HoldMarker, look: Look, progress: dict) -> N
 
 
 def stop_service(
-    node: Node, seen: ProcessSnapshot, planned: list[ProcessOrPod] | None = None, restarts: Restarts | None = None
+    node: LocalNode, seen: ProcessSnapshot, planned: list[ProcessOrPod] | None = None, restarts: Restarts | None = None
 ) -> None:
     """Stop the service through its manager.
 
@@ -187,7 +187,7 @@ def stop_service(
     raise still_running(node, look, seen, f" The stop command{said}.{unproved}", restarts, do)
 
 
-def _ask_to_stop(node: Node, seen: ProcessSnapshot, deadline: float) -> Command:
+def _ask_to_stop(node: LocalNode, seen: ProcessSnapshot, deadline: float) -> Command:
     """Begin the stop command. An engine takes no note of a stop between two restarts, so that is asked again."""
     while True:
         command = Command(
@@ -201,7 +201,7 @@ def _ask_to_stop(node: Node, seen: ProcessSnapshot, deadline: float) -> Command:
         time.sleep(_LAST_POLL_SECONDS)
 
 
-def end_restarts(node: Node, seen: ProcessSnapshot, restarts: Restarts) -> None:
+def end_restarts(node: LocalNode, seen: ProcessSnapshot, restarts: Restarts) -> None:
     """Stop a held service that its manager starts over and over, as after a reboot.
 
     It may never be seen gone, or come up by itself with the next file while its socket stays down.
@@ -212,7 +212,7 @@ def end_restarts(node: Node, seen: ProcessSnapshot, restarts: Restarts) -> None:
             stop_service(node, seen, None, restarts)
 
 
-def _is_gone(node: Node, seen: ProcessSnapshot, command: Command, deadline: float, restarts: Restarts) -> bool:
+def _is_gone(node: LocalNode, seen: ProcessSnapshot, command: Command, deadline: float, restarts: Restarts) -> bool:
     """Whether the stop command ends and the service is gone in time. Raises Refusal if it is restarted without end."""
     pause = _FIRST_POLL_SECONDS
     while time.monotonic() < deadline:
@@ -231,7 +231,7 @@ def _is_gone(node: Node, seen: ProcessSnapshot, command: Command, deadline: floa
     return False
 
 
-def _sleep_while_alive(node: Node, processes: Collection[Process], seconds: float) -> None:
+def _sleep_while_alive(node: LocalNode, processes: Collection[Process], seconds: float) -> None:
     """A look reads every process of the host. Asking for a known one is cheap, and notices its end sooner."""
     until = time.monotonic() + seconds
     time.sleep(_FIRST_POLL_SECONDS)
@@ -245,12 +245,12 @@ def _end_restarted(look: Look, restarts: Restarts) -> None:
         raise restarts.refusal(look)
 
 
-def _send(node: Node, seen: ProcessSnapshot, planned: list[ProcessOrPod] | None, number: signal.Signals) -> None:
+def _send(node: LocalNode, seen: ProcessSnapshot, planned: list[ProcessOrPod] | None, number: signal.Signals) -> None:
     """Send the signal to each live process that is proved to be the service's own."""
     _signal(node, node.probe.proved(node.probe.look(seen), planned), number)
 
 
-def _signal(node: Node, processes: Iterable[Process], number: signal.Signals) -> None:
+def _signal(node: LocalNode, processes: Iterable[Process], number: signal.Signals) -> None:
     for process in processes:
         with contextlib.suppress(ProcessLookupError):  # it ended meanwhile
             if (now := node.processes.get(process.pid)) and now.start == process.start:
@@ -258,7 +258,7 @@ def _signal(node: Node, processes: Iterable[Process], number: signal.Signals) ->
 
 
 def still_running(
-    node: Node, look: Look, seen: ProcessSnapshot, more: str, restarts: Restarts, do: str | None
+    node: LocalNode, look: Look, seen: ProcessSnapshot, more: str, restarts: Restarts, do: str | None
 ) -> Refusal:
     """The refusal for a held node that has a process. ``do`` is the advice for one that is only slow to end."""
     if node.probe.is_restarted(look, seen):
@@ -267,14 +267,14 @@ def still_running(
     return _still_running(node, look, more, do)
 
 
-def _still_running(node: Node, look: Look, more: str, do: str | None = None) -> Refusal:
+def _still_running(node: LocalNode, look: Look, more: str, do: str | None = None) -> Refusal:
     who = f"Process {_list(look.pids)} of {node.service.name} is" if look.pids else f"{node.service.name} may be"
     suspended = " ".join(map(str, node.probe.suspended(look)))
     do = f"It is suspended: kill -CONT {suspended} lets it end." if suspended else do
     return Refusal("node-still-running", f"{who} alive; its manager says: {look.state.words}.{more}", do)
 
 
-def require_held(node: Node, marker: HoldMarker | None) -> HoldMarker:
+def require_held(node: LocalNode, marker: HoldMarker | None) -> HoldMarker:
     """As ``hold.require_intact``, and says so if the node runs again with its old file."""
     if marker is not None and hold.is_original(node.install, marker):
         look = node.probe.look(marker["seen"])
@@ -288,7 +288,7 @@ def require_held(node: Node, marker: HoldMarker | None) -> HoldMarker:
     return hold.require_intact(node.install, marker)
 
 
-def prove(node: Node, store: Endpoints | None, restarts: Restarts | None = None) -> list[dict]:
+def prove(node: LocalNode, store: Endpoints | None, restarts: Restarts | None = None) -> list[dict]:
     """The proofs that the node is down and stays down. Raises Refusal.
 
     With ``store``, the key-value service's endpoints, also prove that nothing on the host is connected to them.
@@ -325,7 +325,7 @@ def prove(node: Node, store: Endpoints | None, restarts: Restarts | None = None)
     ]
 
 
-def _prove_unconnected(node: Node, store: Endpoints, seen: ProcessSnapshot) -> dict:
+def _prove_unconnected(node: LocalNode, store: Endpoints, seen: ProcessSnapshot) -> dict:
     deadline = time.monotonic() + _PORT_SECONDS
     left = node.probe.connected(store)
     while left:

@@ -23,7 +23,7 @@ from .files.epoch import Run
 from .files.lock import is_wanted
 from .files.names import is_hold
 from .files.rewriting import SAME, UNDONE, RewriteDetector
-from .node import Node
+from .node import LocalNode
 from .offline import Restarts
 from .processes.port_holders import describe_port_holders
 from .processes.probe import Look
@@ -74,7 +74,7 @@ def require_handover(handover: dict, run: Run) -> None:
 
 
 def switch_in(
-    node: Node, run: Run, effects: bool, looked_at: ConfigHashes | None = None, restarts: Restarts | None = None
+    node: LocalNode, run: Run, effects: bool, looked_at: ConfigHashes | None = None, restarts: Restarts | None = None
 ) -> bool:
     """Put the staged files in place, and return whether that was needed.
 
@@ -98,7 +98,7 @@ def switch_in(
     return True
 
 
-def put_back(node: Node, run: Run, effects: bool, kept: bool = False, restarts: Restarts | None = None) -> bool:
+def put_back(node: LocalNode, run: Run, effects: bool, kept: bool = False, restarts: Restarts | None = None) -> bool:
     """Restore the kept file, and return whether that was needed. A node that is not held needs nothing.
 
     With ``kept``, the file may be a TimeLock configuration that was switched in before the hold.
@@ -131,13 +131,13 @@ def put_back(node: Node, run: Run, effects: bool, kept: bool = False, restarts: 
     return True
 
 
-def _require_hold_or_original(node: Node, marker: HoldMarker) -> None:
+def _require_hold_or_original(node: LocalNode, marker: HoldMarker) -> None:
     if not (hold.is_intact(node.install, marker) or hold.is_original(node.install, marker)):
         found = f"{node.install.path} has been rewritten while the node was held."
         raise Refusal("hold-impossible", found, hold.GIVE_BACK)
 
 
-def prove_configured(node: Node, restarts: Restarts | None = None) -> dict:
+def prove_configured(node: LocalNode, restarts: Restarts | None = None) -> dict:
     """Prove that the switched-in file is in place and no older process lives. Raises Refusal.
 
     What was started while the node was held is ended first.
@@ -150,7 +150,7 @@ def prove_configured(node: Node, restarts: Restarts | None = None) -> dict:
     return {"kind": "configured", "how": record["how"], "seen_before": record["was_running"], "detail": detail}
 
 
-def _require_as_looked_at(node: Node, looked_at: ConfigHashes) -> None:
+def _require_as_looked_at(node: LocalNode, looked_at: ConfigHashes) -> None:
     """Raise Refusal config-changed unless the files are the ones that were found to be for TimeLock."""
     for beside, sha256 in ((node.install, looked_at["install"]), (node.runtime, looked_at["runtime"])):
         current = disk.read(beside.path) if beside is not None else None
@@ -159,20 +159,20 @@ def _require_as_looked_at(node: Node, looked_at: ConfigHashes) -> None:
             raise Refusal("config-changed", f"{path} is not what it was when this run looked at it.", _WHO_CHANGED_IT)
 
 
-def _another_is_staged(node: Node, record: LastConfigSwitch) -> bool:
+def _another_is_staged(node: LocalNode, record: LastConfigSwitch) -> bool:
     about = staging.read_about(node.install)
     return about is not None and about["sha256"] != record["sha256"]
 
 
-def _clear(node: Node, effects: bool) -> bool:
+def _clear(node: LocalNode, effects: bool) -> bool:
     return switching.clear(node) if effects else not switching.is_clear(node)
 
 
-def _patience(node: Node) -> float:
+def _patience(node: LocalNode) -> float:
     return min(_END_SHARE * node.service.stop_timeout, _END_SECONDS)
 
 
-def _await_end(node: Node, marker: HoldMarker, effects: bool, restarts: Restarts) -> bool:
+def _await_end(node: LocalNode, marker: HoldMarker, effects: bool, restarts: Restarts) -> bool:
     """Wait until the processes that the service has now are gone, and return whether there was a wait.
 
     Those that were started since the stop are ended. Their successors are not waited for, since there may always be
@@ -198,7 +198,7 @@ def _await_end(node: Node, marker: HoldMarker, effects: bool, restarts: Restarts
     return waited
 
 
-def wants_start(node: Node, state: str) -> bool:
+def wants_start(node: LocalNode, state: str) -> bool:
     """Whether the service should run now. A node that was put back runs only if it ran before the hold."""
     record = switching.read_record(node.install)
     if state == "timelock":
@@ -221,8 +221,8 @@ class Starting:
     """
 
     def __init__(
-        self, node: Node, endpoints: list[str], log_path: str = "", restarts: Restarts | None = None, epoch: int = 0,
-        was_healthy: bool = False,
+        self, node: LocalNode, endpoints: list[str], log_path: str = "", restarts: Restarts | None = None,
+        epoch: int = 0, was_healthy: bool = False,
     ):  # fmt: skip
         self._epoch = epoch
         self._health = partial(node.probe.health, was_accepted=was_healthy)

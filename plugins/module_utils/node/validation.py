@@ -24,7 +24,7 @@ from .failed_start.cause import excerpt_log
 from .files import disk, switching
 from .files.file_view import ProcessFileView
 from .files.names import Beside
-from .node import Node
+from .node import LocalNode
 from .processes import java
 from .processes.probe import Look
 
@@ -58,7 +58,7 @@ def parse_validate_command(command: str) -> list[str]:
     return words
 
 
-def validate_new_config(node: Node, marker: HoldMarker | None, command: str, new: NewConfigFiles) -> None:
+def validate_new_config(node: LocalNode, marker: HoldMarker | None, command: str, new: NewConfigFiles) -> None:
     """Run the validation ``command`` on copies of the ``new`` files; raise Refusal ``config-invalid`` if it fails."""
     words = parse_validate_command(command)
     if node.runtime is None and "%r" in _PLACEHOLDER.findall(command):
@@ -82,7 +82,7 @@ def validate_new_config(node: Node, marker: HoldMarker | None, command: str, new
         _run_validate_command(node, arguments, folder, launch, [text.decode("utf-8", "replace") for text in texts])
 
 
-def _is_known_valid(node: Node, new: NewConfigFiles) -> bool:
+def _is_known_valid(node: LocalNode, new: NewConfigFiles) -> bool:
     """Return whether the node has run with the new configuration before, or it has passed validation already.
 
     No outage waits for the validation then.
@@ -102,7 +102,7 @@ def _build_copy_path(beside: Beside) -> str:
 
 
 def _run_validate_command(
-    node: Node, arguments: list[str], folder: str, launch: LaunchOptions, texts: list[str]
+    node: LocalNode, arguments: list[str], folder: str, launch: LaunchOptions, texts: list[str]
 ) -> None:
     running = Command(arguments, folder, False, launch)
     outcome = running.poll(node.service.start_timeout)
@@ -127,7 +127,7 @@ def _run_validate_command(
     )
 
 
-def _choose_folder_and_launch(node: Node, probe: Look, marker: HoldMarker | None) -> tuple[str, LaunchOptions]:
+def _choose_folder_and_launch(node: LocalNode, probe: Look, marker: HoldMarker | None) -> tuple[str, LaunchOptions]:
     """Return the service's working directory, user and environment, with which the validation command is run.
 
     The variables may fill the placeholders of its configuration.

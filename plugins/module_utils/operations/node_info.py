@@ -12,7 +12,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ..node.info import look
 from ..node.module_base import Operation, node_arguments
-from ..node.node import Node
+from ..node.node import LocalNode
 from ..node.processes.health import leads
 
 ARGUMENT_SPEC = {
@@ -35,7 +35,7 @@ ARGUMENT_SPEC = {
 def node_info(module: AnsibleModule, result: dict[str, Any]) -> None:
     """Inspect the node's configuration files, process and health, and write the findings into ``result``."""
     parameters = module.params
-    node = Node.from_parameters(parameters)
+    node = LocalNode.from_parameters(parameters)
     files = parameters["library_paths"], parameters["required_files"]
     result.update(look(node, *files, parameters["timelock"], parameters["log_path"] or ""))
     if parameters["local_server"]:

@@ -16,7 +16,7 @@ from ..node.files.epoch import MIGRATE, REHEARSE, RENAME, REPAIR, REVERSE, SERVE
 from ..node.files.lock import WARNINGS
 from ..node.module_base import Operation, effect_arguments, locked, run_of
 from ..node.moved_link import check_moved_link
-from ..node.node import Node
+from ..node.node import LocalNode
 from ..node.offline import PAUSE_IT, Restarts, go_offline, prove, recall, would_change
 from ..snapshot import ProcessOrPod
 
@@ -50,7 +50,7 @@ def node_offline(module: AnsibleModule, result: dict[str, Any]) -> None:
         except ValueError as error:
             module.fail_json(msg=str(error))
     result["noticed"] = []
-    node, run, state = Node.from_parameters(parameters), run_of(parameters), parameters["state"]
+    node, run, state = LocalNode.from_parameters(parameters), run_of(parameters), parameters["state"]
     stop = state == "offline"
     planned = [ProcessOrPod(pid=process.get("pid"), start=process.get("start")) for process in parameters["planned"]]
     if moved := check_moved_link(node, run.run_id, is_staged_enough=True):

@@ -18,7 +18,7 @@ from ..node.files.lock import WARNINGS
 from ..node.files.rewriting import REWRITE_ADJECTIVES
 from ..node.module_base import Operation, effect_arguments, locked, run_of
 from ..node.moved_link import check_moved_link
-from ..node.node import Node
+from ..node.node import LocalNode
 from ..node.offline import PAUSE_IT, Restarts
 from ..node.online import Starting, prove_configured, put_back, require_handover, switch_in, wants_start
 from ..refusal import Refusal
@@ -43,7 +43,7 @@ def node_online(module: AnsibleModule, result: dict[str, Any]) -> None:
     """Give the held node its new or its old configuration, start it if asked, and wait until it serves."""
     began = time.monotonic()
     parameters = module.params
-    node, run = Node.from_parameters(parameters), run_of(parameters)
+    node, run = LocalNode.from_parameters(parameters), run_of(parameters)
     if parameters["state"] == "timelock":
         require_handover(parameters["handover"], run)
     if moved := check_moved_link(node, run.run_id):
@@ -82,7 +82,7 @@ def node_online(module: AnsibleModule, result: dict[str, Any]) -> None:
 
 
 def _switch_or_restore_config(
-    node: Node, run: Run, parameters: dict[str, Any], restarts: Restarts, effects: bool
+    node: LocalNode, run: Run, parameters: dict[str, Any], restarts: Restarts, effects: bool
 ) -> bool:
     if parameters["state"] == "timelock":
         return switch_in(node, run, effects, parameters["looked_at"], restarts)
@@ -90,7 +90,7 @@ def _switch_or_restore_config(
 
 
 def _start_and_await_service(
-    node: Node, parameters: dict[str, Any], began: float, result: dict[str, Any], restarts: Restarts
+    node: LocalNode, parameters: dict[str, Any], began: float, result: dict[str, Any], restarts: Restarts
 ) -> None:
     endpoints = parameters["timelock_endpoints"] if parameters["state"] == "timelock" else []
     log_path = parameters["log_path"] or ""

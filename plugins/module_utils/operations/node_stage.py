@@ -16,7 +16,7 @@ from ..node import staging
 from ..node.files import disk, hold
 from ..node.files.epoch import Run, obey, require_current
 from ..node.module_base import Operation, effect_arguments, locked, run_of
-from ..node.node import Node
+from ..node.node import LocalNode
 from ..node.validation import NewConfigFiles, validate_new_config
 
 ARGUMENT_SPEC = {
@@ -40,7 +40,7 @@ def node_stage(module: AnsibleModule, result: dict[str, Any]) -> None:
         runtime_content = None if runtime is None else base64.b64decode(runtime, validate=True)
     except binascii.Error:
         module.fail_json(msg="content_b64 and runtime_content_b64 must be Base64.")
-    node, run = Node.from_parameters(parameters), run_of(parameters)
+    node, run = LocalNode.from_parameters(parameters), run_of(parameters)
     if runtime_content is not None and node.runtime is None:
         module.fail_json(msg="runtime_content_b64 needs runtime_path, which must differ from path.")
     if module.check_mode:
@@ -53,7 +53,7 @@ def node_stage(module: AnsibleModule, result: dict[str, Any]) -> None:
 
 
 def _stage_config_files(
-    module: AnsibleModule, node: Node, run: Run, new: NewConfigFiles, result: dict[str, Any]
+    module: AnsibleModule, node: LocalNode, run: Run, new: NewConfigFiles, result: dict[str, Any]
 ) -> None:
     parameters, effects, (content, runtime_content) = module.params, not module.check_mode, new
     marker = hold.read_marker(node.install)

@@ -49,9 +49,9 @@ def timelock_info(
     """The cluster's state, and the next timestamp of a namespace if requested; see the module's RETURN.
 
     ``options`` are those of TIMELOCK and PROOF_SCOPE_OPTIONS.
-    Raises Refusal as ``look`` does, and ``timelock-not-quiet``. Raises ValueError for ``fresh_timestamp`` without a
-    namespace, for ``quiet_since`` or ``moved_since`` without ``fresh_timestamp``, for both of them together, and if
-    only some of the proof's arguments are given.
+    Raises Refusal as ``inspect_cluster`` does, and ``timelock-not-quiet``. Raises ValueError for ``fresh_timestamp``
+    without a namespace, for ``quiet_since`` or ``moved_since`` without ``fresh_timestamp``, for both of them together,
+    and if only some of the proof's arguments are given.
     """
     if namespace is not None:
         require_namespace(namespace)

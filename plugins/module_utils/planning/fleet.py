@@ -42,7 +42,7 @@ from .store_snapshot import StoreSnapshots
 
 
 class Settings(TypedDict, total=False):
-    """The options of fleet_plan that hold for the whole fleet, and the functions of a Request."""
+    """The options of fleet_plan that hold for the whole fleet, and the functions of an OperatorRequest."""
 
     playing: list[str]
     servers: list[str]
@@ -72,8 +72,9 @@ class Settings(TypedDict, total=False):
 def plan_fleet(nodes: list[FleetNode], stores: StoreSnapshots, timelock: dict, settings: Settings) -> FleetPlan:
     """What would be done with every service that is in the play.
 
-    ``nodes`` are in the order of their group. ``timelock`` has the fields of a Timelock. With a ``way_out`` each
-    service is planned for what ``choices`` has for it, as in ``choice_of``. A service whose planning fails is refused.
+    ``nodes`` are in the order of their group. ``timelock`` has the fields of a TimelockSnapshot. With a
+    ``way_out`` each service is planned for what ``choices`` has for it, as in ``choice_of``. A service whose planning
+    fails is refused.
     """
 
     def plan(nodes: list[FleetNode], stores: StoreSnapshots) -> FleetPlan:

@@ -78,7 +78,7 @@ class FleetNode(TypedDict, total=False):
     """Those of its ``host``, where they are needed: it has no connection, and its store may be shared."""
 
 
-class Process(NamedTuple):
+class NodeProcess(NamedTuple):
     """The process of a node: see ProcessInfo. ``seen`` is False where nobody could look."""
 
     seen: bool
@@ -93,7 +93,7 @@ class Process(NamedTuple):
     suspended: Sequence[int] = ()
 
     @classmethod
-    def of(cls, info: Mapping[str, Any]) -> Process:
+    def of(cls, info: Mapping[str, Any]) -> NodeProcess:
         return cls(bool(info), **{key: info[key] for key in cls._fields[1:] if info.get(key)})
 
 
@@ -108,13 +108,13 @@ class Node:
 
     name: str
     facts: NodeSnapshot
-    process: Process
+    process: NodeProcess
     addresses: tuple[str, ...] = ()
 
     @classmethod
     def of(cls, node: FleetNode) -> Node:
         facts = node["look"] or {}
-        process = Process.of((facts.get("probe") or {}).get("process") or {})
+        process = NodeProcess.of((facts.get("probe") or {}).get("process") or {})
         return cls(node["name"], facts, process, tuple(node.get("addresses") or ()))
 
     @property

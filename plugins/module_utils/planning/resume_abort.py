@@ -24,7 +24,10 @@ RESUME, ABORT = "resume", "abort"
 
 
 class Choice(NamedTuple):
-    """The part of a Request that selects a procedure. Every other playbook makes the same one for all services."""
+    """The part of an OperatorRequest that selects a procedure.
+
+    Every other playbook makes the same one for all services.
+    """
 
     direction: str = MIGRATE
     repair: bool = False

@@ -150,11 +150,11 @@ class Store:
         raise NotImplementedError
 
     def punches(self, times: list) -> list:
-        """The latest Punch, or None, at each of ``times``; see ``rows_at``."""
+        """The latest punch, or None, at each of ``times``; see ``rows_at``."""
         return [merge_punch_rows(rows) for rows in self.rows_at(times, ROWS_PER_LOOKUP)]
 
     def punch_rows(self, until: int) -> list[PunchEntry]:
-        """Each single Punch of the minutes before ``until``, the latest first; see ``rows_at``."""
+        """Each single punch of the minutes before ``until``, the latest first; see ``rows_at``."""
         return [
             PunchEntry(decode_punch_key(key), number)
             for key, number in sorted(self.rows_at([until], RECENT_ROWS_LIMIT)[0])

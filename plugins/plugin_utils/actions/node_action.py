@@ -16,7 +16,7 @@ from collections.abc import Mapping
 
 from ansible import constants
 
-from ...module_utils.node.commands.program import Answer
+from ...module_utils.node.commands.program import ProgramResult
 from ...module_utils.node.files.disk import FREE_SPACE
 from ...module_utils.refusal import Refusal
 from ...modules.node_call import NODE_MODULES
@@ -90,7 +90,7 @@ def call_workload(module: str, arguments: Mapping, check_mode: bool) -> dict:
     except Refusal as refusal:
         return {**refusal.result(), "changed": False}
 
-    def run_kubectl(command: list[str], standard_input: str, seconds: float) -> Answer:
+    def run_kubectl(command: list[str], standard_input: str, seconds: float) -> ProgramResult:
         kubeconfig = build_kubeconfig_option(context, run_on_controller)
         return run_on_controller([command[0], *kubeconfig, *command[1:]], standard_input, seconds)
 
@@ -107,7 +107,7 @@ def call_workload(module: str, arguments: Mapping, check_mode: bool) -> dict:
     return result
 
 
-def run_on_controller(command: list[str], standard_input: str, seconds: float) -> Answer:
+def run_on_controller(command: list[str], standard_input: str, seconds: float) -> ProgramResult:
     """Run ``command`` in the operator's folder and environment. Raises TimeoutError, or OSError if it cannot be run."""
     try:
         ended = subprocess.run(
@@ -116,7 +116,7 @@ def run_on_controller(command: list[str], standard_input: str, seconds: float) -
         )  # fmt: skip
     except subprocess.TimeoutExpired:
         raise TimeoutError from None
-    return Answer(ended.returncode, ended.stdout, ended.stderr)
+    return ProgramResult(ended.returncode, ended.stdout, ended.stderr)
 
 
 def call_of(module: str, arguments: dict) -> dict:

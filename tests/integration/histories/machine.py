@@ -20,7 +20,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files import disk, hold
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.names import Beside
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.interface import Manager, State
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.node import Node
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.node import LocalNode
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.procfs import Process
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service import Service
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import node_offline, node_online, node_stage
@@ -65,7 +65,7 @@ class Machine(Manager):
 
     def replacements(self):
         """Return each name by which the node modules reach the operating system, with what stands in for it."""
-        node = Node(_Beside(CONFIG), None, _SERVICE, self, self, self, {})
+        node = LocalNode(_Beside(CONFIG), None, _SERVICE, self, self, self, {})
         cause = SimpleNamespace(
             observe_processes=_nothing,
             ignore_previous_exit=_nothing,
@@ -75,7 +75,7 @@ class Machine(Manager):
         jars = {"atlasdb_version": None, "missing_files": [], "unreadable_files": []}
         of_disk = ("read", "read_json", "write_json", "changed_at", "prepare", "move", "discard")
         return [
-            (Node, "from_parameters", lambda _parameters: node),
+            (LocalNode, "from_parameters", lambda _parameters: node),
             *((disk, name, getattr(self, name)) for name in of_disk),
             (disk.Ownership, "of", lambda _path: _OWNERSHIP),
             *((module, "require_plain", _nothing) for module in (hold, staging)),

@@ -17,7 +17,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import N
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.preflight.script_runners import (
     PREFLIGHT_LABEL,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands.program import Answer
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands.program import ProgramResult
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.on_kubernetes import run_module_on_workload
 
 from lab.kubernetes import programs
@@ -71,7 +71,7 @@ def found(workload, servers, calls=None, may_try=True, check_mode=False, before=
         done = subprocess.run(command, input=given, env=environment, capture_output=True, text=True, check=False)
         if calls is not None:
             calls.append((command, given, done.stdout))
-        return Answer(done.returncode, done.stdout, done.stderr)
+        return ProgramResult(done.returncode, done.stdout, done.stderr)
 
     arguments = {
         "path": f"{CONF}/{INSTALL}", "service_name": workload.name,

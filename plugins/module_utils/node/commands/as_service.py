@@ -17,7 +17,7 @@ from typing import Callable, TypeVar, cast
 
 from ...snapshot import HoldMarker, LastConfigSwitch, ProcessUser
 from ..files.file_view import ProcessFileView
-from ..node import Node
+from ..node import LocalNode
 from ..processes import linux_namespaces
 from ..processes.probe import Look
 from ..processes.procfs import Processes
@@ -45,7 +45,7 @@ class ExecutionContext:
     is_container_down: bool = False
 
     @classmethod
-    def from_probe(cls, node: Node, probe: Look, marker: HoldMarker | LastConfigSwitch | None) -> ExecutionContext:
+    def from_probe(cls, node: LocalNode, probe: Look, marker: HoldMarker | LastConfigSwitch | None) -> ExecutionContext:
         """Return the user, folder and main pid of the probed service; of a held node, the user in its ``marker``."""
         main = sorted(probe.state.main & set(probe.pids))
         if not main:
@@ -113,7 +113,7 @@ def run_as_service(context: ExecutionContext, work: Callable[[], _Result], secon
     return cast("_Result", outcome["result"])
 
 
-def resolve_as_service(node: Node, probe: Look, endpoints: list[str]) -> set[str]:
+def resolve_as_service(node: LocalNode, probe: Look, endpoints: list[str]) -> set[str]:
     """Resolve each ``host:port`` to all its addresses as the service would: a container has names of its own."""
     return set(run_in_container(ExecutionContext.from_probe(node, probe, None), lambda: sorted(resolve(endpoints))))
 

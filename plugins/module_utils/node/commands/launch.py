@@ -17,7 +17,7 @@ from typing import NamedTuple
 from ...findings import Finding, FindingData
 from ...snapshot import ProcessUser, StopConsequences
 from ..files import disk
-from ..node import Node
+from ..node import LocalNode
 from ..processes.probe import Look
 from . import logind, saved_environment
 from .program import Setting, variables_of
@@ -72,7 +72,7 @@ class LaunchOptions(NamedTuple):
     opens_session: bool = False
 
 
-def build_start_options(node: Node, user: ProcessUser | None, as_login: bool = False) -> LaunchOptions:
+def build_start_options(node: LocalNode, user: ProcessUser | None, as_login: bool = False) -> LaunchOptions:
     """Return the user, environment and systemd scope with which to run the service's start command.
 
     The service ran as ``user``. With ``as_login`` the command runs as Ansible's login, even if that user might run it.
@@ -87,7 +87,7 @@ def build_start_options(node: Node, user: ProcessUser | None, as_login: bool = F
     )
 
 
-def build_stop_options(node: Node, user: ProcessUser | None) -> LaunchOptions:
+def build_stop_options(node: LocalNode, user: ProcessUser | None) -> LaunchOptions:
     """Return how to run the stop command: as the login, with the service's variables, which its script may need."""
     saved = None if node.manager.start_ends else saved_environment.load_environment(node)
     if saved is None:
@@ -97,7 +97,7 @@ def build_stop_options(node: Node, user: ProcessUser | None) -> LaunchOptions:
     )
 
 
-def start_needs_root(node: Node, launch: LaunchOptions, printed: str | None) -> bool:
+def start_needs_root(node: LocalNode, launch: LaunchOptions, printed: str | None) -> bool:
     """Return whether a start command that was run as the service's user, on a guess, has failed for lack of root.
 
     ``printed`` is its output, or None if it could not be run.
@@ -110,7 +110,7 @@ def _is_login_user(user: ProcessUser | None) -> bool:
     return user is None or user["uid"] == os.geteuid()
 
 
-def _starts_as_service_user(node: Node, saved: ProcessEnvironment | None, scripts: str) -> bool:
+def _starts_as_service_user(node: LocalNode, saved: ProcessEnvironment | None, scripts: str) -> bool:
     """Return whether the start command is meant to be run by the service's user, not by root who switches to it."""
     if node.manager.starts_as_caller:
         return True
@@ -178,7 +178,7 @@ def _is_unsafe_for_root(name: str) -> bool:
     return bool(_UNSAFE_FOR_ROOT.fullmatch(name))
 
 
-def predict_stop(node: Node, probe: Look) -> StopConsequences:
+def predict_stop(node: LocalNode, probe: Look) -> StopConsequences:
     """Predict the consequences of stopping the service: whether it can be started again, and what it would lose.
 
     This is the manager's prediction, with what a start from this login adds to it: ``not_carried``.
@@ -188,7 +188,7 @@ def predict_stop(node: Node, probe: Look) -> StopConsequences:
     return {**prediction, "why_not_startable": refusal, "not_carried": _list_restart_losses(node, probe)}
 
 
-def _check_survives_logout(node: Node) -> FindingData | None:
+def _check_survives_logout(node: LocalNode) -> FindingData | None:
     """Return a finding if logind would kill the restarted service when Ansible logs out, and else None."""
     if node.manager.start_ends or logind.can_create_scope() or not logind.is_killed_at_logout(os.getpid()):
         return None
@@ -203,7 +203,7 @@ def _check_survives_logout(node: Node) -> FindingData | None:
     return Finding("probe-blind", found, do).as_advice()
 
 
-def _list_restart_losses(node: Node, probe: Look) -> list[str]:
+def _list_restart_losses(node: LocalNode, probe: Look) -> list[str]:
     """List what the running service has and would lose in a restart by the collection, such as limits or agents.
 
     No value of a variable is named.

@@ -27,7 +27,7 @@ from ...snapshot import ProcessUser
 
 
 @dataclass(frozen=True)
-class Answer:
+class ProgramResult:
     """A program's exit status (from ``wait``), standard output and standard error."""
 
     status: int
@@ -139,7 +139,7 @@ def wait(pid: int) -> int:
     return os.WEXITSTATUS(status) if os.WIFEXITED(status) else -os.WTERMSIG(status)
 
 
-def ask(arguments: list[str], seconds: float, user: ProcessUser | None = None) -> Answer:
+def ask(arguments: list[str], seconds: float, user: ProcessUser | None = None) -> ProgramResult:
     """Run a program with ``begin``, and capture its output.
 
     Raises OSError as ``begin`` does. Kills the program and raises TimeoutError if its output has not ended after
@@ -163,7 +163,7 @@ def ask(arguments: list[str], seconds: float, user: ProcessUser | None = None) -
                 said[reader] += data
                 if not data:
                     talking.remove(reader)
-        return Answer(wait(pid), *(text.decode("utf-8", "replace") for text in said.values()))
+        return ProgramResult(wait(pid), *(text.decode("utf-8", "replace") for text in said.values()))
 
 
 def _pipe(readers: contextlib.ExitStack, writers: contextlib.ExitStack) -> tuple[int, int]:

@@ -23,7 +23,7 @@ from ... import masking
 from ...refusal import Refusal
 from ...snapshot import LastConfigSwitch, SavedEnvironmentData
 from ..files import disk
-from ..node import Node
+from ..node import LocalNode
 from ..processes.probe import Look
 from .program import Setting
 
@@ -58,7 +58,7 @@ def read_proc_file(pid: int, name: str) -> str:
         return ""
 
 
-def read_live_environment(node: Node, probe: Look) -> ProcessEnvironment | None:
+def read_live_environment(node: LocalNode, probe: Look) -> ProcessEnvironment | None:
     """Return the variables, limits and umask of the service's main process; None if the service does not run."""
     pid = probe.main
     if pid is None:
@@ -91,7 +91,7 @@ def _read_owner_uid(path: str) -> int | None:
     return None
 
 
-def save_environment(node: Node, probe: Look) -> None:
+def save_environment(node: LocalNode, probe: Look) -> None:
     """Save the running service's variables, limits and umask for its next start.
 
     If it does not run, as after a failed start, what was saved before stays.
@@ -110,12 +110,12 @@ def _read_saved_file(path: str) -> SavedEnvironmentData | None:
     return disk.read_json(path, (*Setting._fields, "own_pid_file")) if is_owned_by_login(path) else None
 
 
-def _get_tmpfs_path(node: Node) -> str:
+def _get_tmpfs_path(node: LocalNode) -> str:
     folder = "/run" if os.geteuid() == 0 else "/dev/shm"
     return f"{folder}/atlasdb-timelock-heritage-{disk.sha256(os.fsencode(node.install.path))[:16]}"
 
 
-def _find_saved_data(node: Node) -> SavedEnvironmentData | None:
+def _find_saved_data(node: LocalNode) -> SavedEnvironmentData | None:
     if (saved := _read_saved_file(node.install.heritage)) is not None:
         return saved
     record: LastConfigSwitch | None = (
@@ -125,7 +125,7 @@ def _find_saved_data(node: Node) -> SavedEnvironmentData | None:
     return (_read_saved_file(_get_tmpfs_path(node)) or recorded) if recorded else None
 
 
-def load_without_secrets(node: Node) -> SavedEnvironmentData | None:
+def load_without_secrets(node: LocalNode) -> SavedEnvironmentData | None:
     """Return the service's saved environment without the variables that may be secrets; None if none was saved."""
     saved = _find_saved_data(node)
     if saved is None:
@@ -138,7 +138,7 @@ def load_without_secrets(node: Node) -> SavedEnvironmentData | None:
     return {**saved, "environment": plain}
 
 
-def load_environment(node: Node) -> ProcessEnvironment | None:
+def load_environment(node: LocalNode) -> ProcessEnvironment | None:
     """Return the variables, limits and umask that were saved for the service's next start; None if none were."""
     saved = _find_saved_data(node)
     if saved is None:
@@ -147,7 +147,7 @@ def load_environment(node: Node) -> ProcessEnvironment | None:
     return ProcessEnvironment(Setting(saved["environment"], limits, saved["umask"]), saved["own_pid_file"])
 
 
-def move_to_tmpfs(node: Node) -> None:
+def move_to_tmpfs(node: LocalNode) -> None:
     """Move the saved environment, which has secrets, from the configuration's folder to a file system in memory."""
     if os.path.lexists(node.install.heritage):
         with contextlib.suppress(Refusal, OSError):  # then only the part without secrets is left

@@ -18,7 +18,7 @@ from ...refusal import Refusal
 from ..commands import saved_environment
 from ..files import disk, plain_file
 from ..managers.interface import OUT_OF_MEMORY, Ending
-from ..node import Node
+from ..node import LocalNode
 from ..processes.probe import Look
 from . import kinds
 from .entries import WARN, LogEntry, parse_log
@@ -69,7 +69,7 @@ class StartDiagnosis(NamedTuple):
 class StartDiagnoser:
     """Finds why a node does not serve, from its ``logs`` since its start, its disks and how its last process ended."""
 
-    def __init__(self, node: Node, log_path: str):
+    def __init__(self, node: LocalNode, log_path: str):
         self.logs = NodeLogs(node, log_path)
         self._node = node
         saved = saved_environment.load_environment(node)

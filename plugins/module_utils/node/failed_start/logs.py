@@ -17,7 +17,7 @@ from collections import Counter
 from typing import NamedTuple
 
 from ..files import switching
-from ..node import Node
+from ..node import LocalNode
 from .entries import LogEntry, parse_log
 
 _MAX_TAIL_BYTES = 65536
@@ -47,7 +47,7 @@ class NodeLogs:
     ``log_path`` is a file, a folder or a pattern, or empty.
     """
 
-    def __init__(self, node: Node, log_path: str):
+    def __init__(self, node: LocalNode, log_path: str):
         self.locations = [location for location in (log_path, node.manager.log_folder) if location]
         noted = (switching.read_record(node.install) or {}).get("log_marks")
         self.marks = LogMarks(*noted) if noted else None

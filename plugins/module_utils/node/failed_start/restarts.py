@@ -8,13 +8,13 @@ from __future__ import annotations
 
 import time
 
-from ..node import Node
+from ..node import LocalNode
 from ..processes.probe import Look
 from .log_analysis import count_crashes
 from .logs import NodeLogs
 
 
-def estimate_restarts(node: Node, probe: Look, log_path: str) -> tuple[int | None, float | None]:
+def estimate_restarts(node: LocalNode, probe: Look, log_path: str) -> tuple[int | None, float | None]:
     """Return the service's least number of restarts and its present process's Unix start time; each None if unknown.
 
     A wrapper outlives the service that it restarts, so the process that counts is the first that listens. Without the

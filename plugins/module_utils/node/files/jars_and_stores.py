@@ -10,7 +10,7 @@ import os
 import re
 
 from ...snapshot import AtlasdbVersion, JarAndKeyStoreInfo
-from ..node import Node
+from ..node import LocalNode
 from ..processes.probe import Look
 from .file_view import ProcessFileView
 from .plain_file import unreadable
@@ -19,7 +19,9 @@ _ATLASDB_JAR = re.compile(r"atlasdb-([a-z][a-z0-9-]*?)-([0-9]+\.[0-9]+\.[0-9]+(?
 _NON_LIBRARY_SUFFIXES = ("-sources", "-javadoc", "-tests")
 
 
-def inspect_jars_and_stores(node: Node, probe: Look, folders: list[str], required: list[str]) -> JarAndKeyStoreInfo:
+def inspect_jars_and_stores(
+    node: LocalNode, probe: Look, folders: list[str], required: list[str]
+) -> JarAndKeyStoreInfo:
     """Return the AtlasDB version of the service's jars, and which ``required`` files are missing or unreadable.
 
     The ``folders`` of the jars may be a container's or the host's. While a container is down, the version is the one

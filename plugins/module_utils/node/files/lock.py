@@ -28,7 +28,7 @@ _CARRIED = ("changed", "switched", "started", "rewritten", "held", "seen", "noti
 """The keys of a module's result that say what it has done and met. Proofs are always taken anew."""
 
 
-class Call(NamedTuple):
+class NodeModuleCall(NamedTuple):
     """A call of a node module."""
 
     run_id: str
@@ -44,7 +44,7 @@ class Call(NamedTuple):
 
 
 @contextlib.contextmanager
-def node_lock(beside: Beside, call: Call, result: dict) -> Iterator[bool]:
+def node_lock(beside: Beside, call: NodeModuleCall, result: dict) -> Iterator[bool]:
     """Hold the node's lock, and remove the half-written files of a killed module.
 
     Waits up to the call's ``lock_timeout``, then raises Refusal operator-locked. The lock belongs to the open file, so
@@ -95,7 +95,7 @@ def _signature(descriptor: int) -> dict:
     return {}
 
 
-def _earlier_attempt(descriptor: int, call: Call) -> dict:
+def _earlier_attempt(descriptor: int, call: NodeModuleCall) -> dict:
     """The lock's signature if it is one of the same call, or of the same work in the background; else nothing."""
     signature = _signature(descriptor)
     is_repeated = call.id and signature.get("call_id") == call.id
@@ -111,7 +111,7 @@ def _sign(descriptor: int, beside: Beside, signature: dict) -> None:
         raise disk.not_writable(beside.lock, error) from error
 
 
-def _acquire(beside: Beside, call: Call) -> int:
+def _acquire(beside: Beside, call: NodeModuleCall) -> int:
     timeout = call.lock_timeout
     deadline = time.monotonic() + timeout
     while True:

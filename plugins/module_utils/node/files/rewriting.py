@@ -12,7 +12,7 @@ from collections.abc import Iterable
 from typing import NamedTuple
 
 from ...snapshot import RewrittenFile
-from ..node import Node
+from ..node import LocalNode
 from . import disk, hold, switching
 from .names import Beside
 
@@ -37,7 +37,7 @@ class _FileBeforeStart(NamedTuple):
 class RewriteDetector:
     """Remembers a node's configuration files just before a start, to detect and undo a rewrite by that start."""
 
-    def __init__(self, node: Node):
+    def __init__(self, node: LocalNode):
         self._node = node
         self._originals = [
             _FileBeforeStart(

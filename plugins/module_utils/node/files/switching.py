@@ -13,7 +13,7 @@ from ...refusal import Refusal
 from ...snapshot import ConfigHashes, HoldMarker, LastConfigSwitch, StagedFileInfo
 from .. import staging
 from ..commands import saved_environment
-from ..node import Node
+from ..node import LocalNode
 from ..processes.procfs import GRAIN_SECONDS
 from . import disk, hold
 from .epoch import Run
@@ -65,7 +65,7 @@ def is_done(beside: Beside, record: LastConfigSwitch | None, how: tuple[str, ...
     return current is not None and disk.sha256(current) == record["sha256"]
 
 
-def since(node: Node) -> int:
+def since(node: LocalNode) -> int:
     """When the node got its current configuration, in ticks of this boot; at most 0 if that was in an earlier boot.
 
     This is the time of the switch or, if the files are not the switched-in ones, of their last change.
@@ -75,7 +75,7 @@ def since(node: Node) -> int:
     return node.processes.ticks_at(max(disk.changed_at(beside.path) for beside in node.files))
 
 
-def while_held(node: Node) -> range:
+def while_held(node: LocalNode) -> range:
     """The ticks of this boot in which the hold lay in the place of the current file."""
     record = in_place(node.install)
     if record is None or record["boot_id"] != node.processes.boot_id():
@@ -83,7 +83,7 @@ def while_held(node: Node) -> range:
     return range(record.get("held_ticks", record["ticks"]), record["ticks"])
 
 
-def plan_switch(node: Node, marker: HoldMarker | None) -> tuple[StagedFileInfo, StagedFileInfo | None]:
+def plan_switch(node: LocalNode, marker: HoldMarker | None) -> tuple[StagedFileInfo, StagedFileInfo | None]:
     """The notes of the staged files. Raises Refusal if the files cannot be switched in."""
     marker = hold.require_intact(node.install, marker)
     hold.read_kept(node.install, marker["sha256"])
@@ -97,7 +97,7 @@ def plan_switch(node: Node, marker: HoldMarker | None) -> tuple[StagedFileInfo, 
     return about, _plan_runtime(node, about)
 
 
-def _plan_runtime(node: Node, about: StagedFileInfo) -> StagedFileInfo | None:
+def _plan_runtime(node: LocalNode, about: StagedFileInfo) -> StagedFileInfo | None:
     """The note of the runtime file that is still to be switched in; None if there is none."""
     wanted = about["with_runtime"]
     if wanted is None:
@@ -121,7 +121,9 @@ def _plan_runtime(node: Node, about: StagedFileInfo) -> StagedFileInfo | None:
     return runtime
 
 
-def switch(node: Node, run: Run, marker: HoldMarker, about: StagedFileInfo, runtime: StagedFileInfo | None) -> None:
+def switch(
+    node: LocalNode, run: Run, marker: HoldMarker, about: StagedFileInfo, runtime: StagedFileInfo | None
+) -> None:
     """Switch in what was planned: the runtime file first, since nothing reads it while the node is held."""
     if runtime is not None:
         old = disk.read(node.runtime.path)
@@ -135,7 +137,7 @@ def switch(node: Node, run: Run, marker: HoldMarker, about: StagedFileInfo, runt
         disk.move(node.install.next, node.install.path)
 
 
-def put_back(node: Node, run: Run, marker: HoldMarker) -> None:
+def put_back(node: LocalNode, run: Run, marker: HoldMarker) -> None:
     """Replace the hold with the kept file. Restore the runtime file too, if the new one was switched in already."""
     original = hold.read_kept(node.install, marker["sha256"])
     runtime = staging.read_about(node.runtime) if node.runtime is not None else None
@@ -151,7 +153,7 @@ def put_back(node: Node, run: Run, marker: HoldMarker) -> None:
         disk.move(node.install.next, node.install.path)
 
 
-def _record(node: Node, run: Run, how: str, about: StagedFileInfo, marker: HoldMarker) -> None:
+def _record(node: LocalNode, run: Run, how: str, about: StagedFileInfo, marker: HoldMarker) -> None:
     if how == SWITCHED and not about.get("from_timelock"):
         runtime = staging.read_about(node.runtime) if node.runtime is not None else None
         embedded = ConfigHashes(install=marker["sha256"], runtime=runtime["source_sha256"] if runtime else None)
@@ -171,7 +173,7 @@ def _record(node: Node, run: Run, how: str, about: StagedFileInfo, marker: HoldM
     disk.write_json(node.install.switched, record)
 
 
-def is_clear(node: Node) -> bool:
+def is_clear(node: LocalNode) -> bool:
     """Whether the handover's temporary files are all gone."""
     names = [node.install.marker, node.install.staged, node.install.staged_about]
     if node.runtime is not None:
@@ -179,7 +181,7 @@ def is_clear(node: Node) -> bool:
     return not any(os.path.lexists(name) for name in names)
 
 
-def clear(node: Node) -> bool:
+def clear(node: LocalNode) -> bool:
     """Remove the handover's temporary files, and return whether there were any.
 
     The marker goes last, so that a rerun finishes an interrupted cleanup.

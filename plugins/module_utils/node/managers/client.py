@@ -32,7 +32,7 @@ class ManagerCli:
     def build_command(self, *arguments: str) -> list[str]:
         return [*self._command, *arguments]
 
-    def run(self, *arguments: str) -> program.Answer:
+    def run(self, *arguments: str) -> program.ProgramResult:
         """Run the manager's client, and return its exit status and output, even if it fails.
 
         Raises Refusal probe-blind if it cannot be run or does not answer in time.
@@ -58,7 +58,7 @@ class ManagerCli:
             return ""
         return "" if answer.status else answer.output + answer.words
 
-    def build_refusal(self, verb: str, answer: program.Answer, do: str | None = None) -> Refusal:
+    def build_refusal(self, verb: str, answer: program.ProgramResult, do: str | None = None) -> Refusal:
         """Return the refusal for a failed call of the manager's client, with its exit status and its message."""
         message = (answer.words.strip() or answer.output.strip())[:_MAX_MESSAGE_LENGTH].rstrip(".")
         found = f"{self._name} {verb} failed with status {answer.status}: {message}."

@@ -29,7 +29,7 @@ _PARTIAL_CHAIN = 0x80000
 """OpenSSL's flag by which an intermediate authority will do. Python names it from 3.10 on."""
 
 
-class _Answer(NamedTuple):
+class _HealthResponse(NamedTuple):
     status: int
     location: str
     body: bytes
@@ -146,7 +146,7 @@ def port_of(parts: SplitResult) -> int:
     return parts.port or (443 if parts.scheme == "https" else 80)
 
 
-def _get(parts: SplitResult, headers: dict[str, str], ca_path: str, length: int, timeout: float) -> _Answer:
+def _get(parts: SplitResult, headers: dict[str, str], ca_path: str, length: int, timeout: float) -> _HealthResponse:
     """The answer, with the first ``length`` bytes of its body."""
     # Without a port, the client would take the end of an IPv6 address for one.
     host, port = parts.hostname or "", port_of(parts)
@@ -157,7 +157,7 @@ def _get(parts: SplitResult, headers: dict[str, str], ca_path: str, length: int,
         path = (parts.path or "/") + (f"?{parts.query}" if parts.query else "")
         connection.request("GET", path, headers={name: value.encode() for name, value in headers.items()})
         response = connection.getresponse()
-        return _Answer(response.status, response.getheader("Location", ""), response.read(length))
+        return _HealthResponse(response.status, response.getheader("Location", ""), response.read(length))
     finally:
         connection.close()
 

@@ -139,7 +139,7 @@ class _TlsStoreReader:
 
     @contextlib.contextmanager
     def _refuse_if_damaged(self, path: str, do: str) -> Iterator[None]:
-        """Turn a Damaged error within the ``with`` block into a refusal that names the file and the remedy."""
+        """Turn a RejectedByJava error within the ``with`` block into a refusal that names the file and the remedy."""
         try:
             yield
         except RejectedByJava as error:

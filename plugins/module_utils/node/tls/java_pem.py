@@ -5,7 +5,7 @@
 """Parses PEM as an AtlasDB client does: more strictly than OpenSSL, with other rules for keys than for certificates.
 
 Sources: sun.security.provider.X509Factory of Java 17, and KeyStores of conjure-java-runtime, which has the same rules
-from 6.16.0 to 8.16.0. Everything here raises Damaged or NotUnderstood.
+from 6.16.0 to 8.16.0. Everything here raises RejectedByJava or UnsupportedFormat.
 """
 
 from __future__ import annotations
@@ -147,7 +147,7 @@ def _split_blocks(content: bytes) -> Iterator[tuple[str, bytes]]:
 
 
 def _decode_base64(text: bytes) -> bytes:
-    """Decode Base64 whose padding is either right or absent. Raises Damaged otherwise."""
+    """Decode Base64 whose padding is either right or absent. Raises RejectedByJava otherwise."""
     found = _BASE64.fullmatch(text)
     lacking = -len(found[1]) % 4 if found else 0
     if found is None or lacking == 3 or len(found[2]) not in (0, lacking):

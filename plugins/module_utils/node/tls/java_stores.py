@@ -203,7 +203,7 @@ class Pkcs12Store:
         return hmac.digest(key, self._signed, name) == expected.read_octets()
 
     def require_java_ciphers(self) -> None:
-        """Raise Damaged if a key or a part of the PKCS12 file is encrypted with a cipher that Java does not have."""
+        """Raise RejectedByJava if a key or a part of the PKCS12 file is encrypted with a cipher that Java lacks."""
         identifiers = [der.parse_first(key.content).read_children(2)[0] for key in self.keys]
         identifiers += [part.read_sequence(2, 3)[1].read_sequence(3)[1] for part in self._encrypted]
         for cipher, parameters in map(parse_algorithm, identifiers):
@@ -247,7 +247,7 @@ def find_key_certificate(key: Pkcs12Bag, certificates: list[Pkcs12Bag]) -> Pkcs1
 def parse_binary_store(content: bytes) -> JksStore | Pkcs12Store | None:
     """Parse ``content`` as JKS or PKCS12, whichever it is, as Java does for either type; None if it is neither.
 
-    Raises Damaged or NotUnderstood, as the methods of a store do.
+    Raises RejectedByJava or UnsupportedFormat, as the methods of a store do.
     """
     if content.startswith(_JKS_MAGIC):
         return JksStore(content)
@@ -257,7 +257,7 @@ def parse_binary_store(content: bytes) -> JksStore | Pkcs12Store | None:
 
 
 def extract_certificate(content: bytes) -> bytes:
-    """Return the DER certificate at the start of a key store's entry. Raises Damaged if it is not valid."""
+    """Return the DER certificate at the start of a key store's entry. Raises RejectedByJava if it is not valid."""
     try:
         return parse_certificate(der.parse_first(content).encoded).encoded
     except RejectedByJava as error:

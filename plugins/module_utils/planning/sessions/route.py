@@ -73,7 +73,8 @@ class RouteQuery(NamedTuple):
     """The run's inputs for tracing how a service's nodes connect to PostgreSQL.
 
     ``kvs`` has the collection's own connection settings. The ``local_nodes`` run where the collection's connections
-    begin, so their loopback network is the collection's too. ``read_console`` is as pgbouncer.read_console.
+    begin, so their loopback network is the collection's too. ``read_console`` is as
+    pgbouncer.read_pgbouncer_connections.
     """
 
     procedure: Procedure

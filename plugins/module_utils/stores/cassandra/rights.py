@@ -22,7 +22,7 @@ _EVERY = "<all keyspaces>"
 
 
 @dataclass(frozen=True)
-class Place:
+class Resource:
     """A resource: ``name`` is its form in GRANT and REVOKE; ``on`` lists it and its parents as in LIST PERMISSIONS."""
 
     name: str
@@ -40,7 +40,7 @@ def missing_rights(connection: CassandraConnection, keyspace: str, has_keyspace:
         return []
 
     def lacking(rights: tuple, resources: list, statement: str) -> list:
-        return _lacking(connection.user, held, rights, Place(statement, resources))
+        return _lacking(connection.user, held, rights, Resource(statement, resources))
 
     missing = lacking(
         _WRITING,
@@ -84,26 +84,26 @@ def missing_power(connection: CassandraConnection, login: str, roles: list, righ
     return list(dict.fromkeys(missing))
 
 
-def place(resource: str) -> Place:
+def place(resource: str) -> Resource:
     """The place that system_auth spells ``data``, ``data/orders``, ``data/orders/*`` (since 4.1) or
     ``data/orders/_timestamp``.
     """
     _data, keyspace, table = [*resource.split("/", 2), "", ""][:3]
     if not keyspace:
-        return Place("ALL KEYSPACES", [_EVERY])
+        return Resource("ALL KEYSPACES", [_EVERY])
     if not table:
-        return Place(f"KEYSPACE {quoted(keyspace)}", [_EVERY, f"<keyspace {keyspace}>"])
+        return Resource(f"KEYSPACE {quoted(keyspace)}", [_EVERY, f"<keyspace {keyspace}>"])
     if table == "*":
-        return Place(f"ALL TABLES IN KEYSPACE {quoted(keyspace)}", [_EVERY, *_tables(keyspace)])
+        return Resource(f"ALL TABLES IN KEYSPACE {quoted(keyspace)}", [_EVERY, *_tables(keyspace)])
     name = f"TABLE {quoted(keyspace)}.{quoted(table)}"
-    return Place(name, [_EVERY, *_tables(keyspace), f"<table {keyspace}.{table}>"])
+    return Resource(name, [_EVERY, *_tables(keyspace), f"<table {keyspace}.{table}>"])
 
 
-def _role(name: str) -> Place:
-    return Place(f"ROLE {quoted(name)}", ["<all roles>", f"<role {name}>"])
+def _role(name: str) -> Resource:
+    return Resource(f"ROLE {quoted(name)}", ["<all roles>", f"<role {name}>"])
 
 
-def _lacking(user: str, held: dict, rights: tuple, where: Place) -> list:
+def _lacking(user: str, held: dict, rights: tuple, where: Resource) -> list:
     granted = {right for resource in where.on for right in held.get(resource, ())}
     return [f"GRANT {right} ON {where.name} TO {quoted(user)}" for right in rights if right not in granted]
 

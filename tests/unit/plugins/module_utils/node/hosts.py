@@ -16,7 +16,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files import
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.epoch import Run
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.names import Beside
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.pid_command import PidCommand
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.node import Node
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.node import LocalNode
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.probe import Probe
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.procfs import Processes
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.sockets import Sockets
@@ -67,7 +67,7 @@ class Host:
     def names(self, pid: int) -> None:
         (self.folder / "pid").write_text(str(pid))
 
-    def node(self, commands: tuple = (), **more) -> Node:
+    def node(self, commands: tuple = (), **more) -> LocalNode:
         options = {
             "manager": "command", "unit": "orders", "start_command": "false", "pid_file": str(self.folder / "pid"),
             "stop_command": f"touch {self.folder / 'stopped'}", "ports": [8080], "health_url": "", "stop_timeout": 0.02,
@@ -77,7 +77,7 @@ class Host:
         manager = PidCommand(service, processes)
         probe = Probe(service, [str(self.config)], manager, processes, Sockets(str(self.root)), {"commands": commands})
         runtime = self.runtime and Beside(str(self.runtime))
-        return Node(Beside(str(self.config)), runtime, service, manager, processes, probe, {})
+        return LocalNode(Beside(str(self.config)), runtime, service, manager, processes, probe, {})
 
     def proved(self, planned: list | None = None, commands: tuple = ()) -> list[int]:
         probe = self.node(commands).probe

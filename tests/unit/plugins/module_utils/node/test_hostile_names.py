@@ -13,13 +13,13 @@ import pytest
 import yaml
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import info
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands import program
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands.program import Answer
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands.program import ProgramResult
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files import hold
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.epoch import Run
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.names import Beside
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers import systemd
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.by_name import manager_class
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.node import Node
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.node import LocalNode
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service import Service
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from hypothesis import example, given, strategies as st
@@ -40,9 +40,9 @@ def _options(manager: str, unit: str, **more: object) -> dict:
     }  # fmt: skip
 
 
-def _node(path: str) -> Node:
+def _node(path: str) -> LocalNode:
     given = {"path": path, "runtime_path": None, "service_name": "orders", "service": _options("sls", "/opt/orders")}
-    return Node.from_parameters(given)
+    return LocalNode.from_parameters(given)
 
 
 def _path(pieces: list[str]) -> str:
@@ -109,7 +109,7 @@ def test_an_escaped_name_is_known_as_each_systemctl_shows_it(monkeypatch, tmp_pa
     ui = shown.format("ui", "1.service")
     lines = f"DropInPaths=/run/other.conf {drop_in}\nBoundBy=all.target {ui}\nActiveState=active\n"
     monkeypatch.setattr(systemd, "UNIT_FOLDER", str(tmp_path))
-    monkeypatch.setattr(program, "ask", lambda _arguments, _seconds: Answer(0, lines, ""))
+    monkeypatch.setattr(program, "ask", lambda _arguments, _seconds: ProgramResult(0, lines, ""))
     service = Service.from_options("o", _options("systemd", r"orders\x2dapi"))
     manager = manager_class("systemd")(service, SimpleNamespace())
     manager.install_barrier("/etc/orders/.held")

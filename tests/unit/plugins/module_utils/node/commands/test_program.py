@@ -20,7 +20,7 @@ def shell(script, seconds=120):
 
 def test_an_answer_is_whole_and_told_from_the_words_beside_it():
     answer = shell("i=0; while [ $i -lt 20000 ]; do echo 0123456789; i=$((i+1)); done; echo sorry >&2; exit 3")
-    assert answer == program.Answer(3, "0123456789\n" * 20000, "sorry\n")
+    assert answer == program.ProgramResult(3, "0123456789\n" * 20000, "sorry\n")
 
 
 def test_a_program_that_a_signal_ended_has_its_negative_number_as_status():

@@ -25,10 +25,12 @@ def test_only_the_same_call_waits_beyond_the_timeout_and_reports_what_the_attemp
                 attempt.close()
 
         monkeypatch.setattr(lock, "time", SimpleNamespace(monotonic=lambda: clock.now, sleep=sleep))
-        attempt.enter_context(lock.node_lock(beside, lock.Call("run", 60, "first"), {"changed": True, "started": True}))
+        first = lock.NodeModuleCall("run", 60, "first")
+        attempt.enter_context(lock.node_lock(beside, first, {"changed": True, "started": True}))
         if call != "first":
-            with pytest.raises(Refusal, match="after 60 s"), lock.node_lock(beside, lock.Call("run", 60, call), result):
+            second = lock.NodeModuleCall("run", 60, call)
+            with pytest.raises(Refusal, match="after 60 s"), lock.node_lock(beside, second, result):
                 pass
-        with lock.node_lock(beside, lock.Call("run", 600 if call != "first" else 60, call), result):
+        with lock.node_lock(beside, lock.NodeModuleCall("run", 600 if call != "first" else 60, call), result):
             assert clock.now == 300
     assert result == ({"changed": True, "started": True} if call == "first" else {"changed": False})

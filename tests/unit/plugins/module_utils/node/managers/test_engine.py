@@ -11,7 +11,7 @@ import os
 from unittest.mock import Mock
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands.program import Answer
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands.program import ProgramResult
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers import command_lines, engine, systemd
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.procfs import Processes
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
@@ -76,7 +76,7 @@ def test_compose_is_about_the_containers_of_the_project_that_it_finds(tmp_path, 
 
 def inspect(answer):
     return engine.inspect_container(
-        Mock(**{"run.return_value": Answer(0, json.dumps(answer), "")}), "orders", Processes()
+        Mock(**{"run.return_value": ProgramResult(0, json.dumps(answer), "")}), "orders", Processes()
     )
 
 
@@ -115,7 +115,7 @@ def test_an_engine_tells_the_restarts_and_how_the_container_ended(state, ended):
 )
 def test_systemd_tells_the_restarts_and_how_the_process_ended(monkeypatch, shown, ended):
     shown += " LoadState=loaded ActiveState=activating SubState=auto-restart MainPID=0 ControlGroup= NRestarts=4"
-    monkeypatch.setattr(systemd.ManagerCli, "run", lambda *_asked: Answer(0, shown.replace(" ", "\n"), ""))
+    monkeypatch.setattr(systemd.ManagerCli, "run", lambda *_asked: ProgramResult(0, shown.replace(" ", "\n"), ""))
     found = systemd.Systemd(Mock(unit="orders", manager_user="", manager_command=[]), Processes()).state(None)
     assert (found.restarts, found.ended.words if found.ended else "", found.coming) == (4, ended, True)
 

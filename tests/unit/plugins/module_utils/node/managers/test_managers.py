@@ -12,7 +12,7 @@ import pwd
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands import program
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands.program import Answer
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands.program import ProgramResult
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.by_name import manager_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.client import ManagerCli
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.procfs import Processes
@@ -52,13 +52,13 @@ class Machine(Host):
 
     def _answer(self, words):
         if words[0] == "supervisorctl":
-            return Answer(0, self.logs[words[-1]], "")
+            return ProgramResult(0, self.logs[words[-1]], "")
         if words[0] == "systemctl":
-            return Answer(0, "".join(f"{key}={value}\n" for key, value in self.unit.items()), "")
+            return ProgramResult(0, "".join(f"{key}={value}\n" for key, value in self.unit.items()), "")
         if words[1] == "ps":
-            return Answer(0, "\n".join(self.containers), "")
+            return ProgramResult(0, "\n".join(self.containers), "")
         found = [self.containers[name] for name in words[3:] if name in self.containers]
-        return Answer(0, json.dumps(found), "") if found else Answer(1, "[]", "Error: No such container")
+        return ProgramResult(0, json.dumps(found), "") if found else ProgramResult(1, "[]", "Error: No such container")
 
 
 @pytest.fixture
