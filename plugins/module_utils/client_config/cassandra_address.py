@@ -167,7 +167,8 @@ def _server(item: DocumentNode, key: str) -> tuple:
 
 def _judged(block: Mapping, servers: _Servers, version: str | None) -> Iterator[KeyFinding]:
     """Objections to keys whose values the collection cannot follow."""
-    if isinstance(servers.hosts, list) and servers.cql_hosts and set(servers.cql_hosts) != set(servers.hosts):
+    hosts, cql_hosts = servers.hosts, servers.cql_hosts
+    if isinstance(hosts, list) and cql_hosts and (isinstance(cql_hosts, Finding) or set(cql_hosts) != set(hosts)):
         other = UnsupportedKey("names other hosts than thriftHosts, and AtlasDB passes it over", ("hosts", "port"))
         yield report_unsupported_key("keyValueService.servers.cqlHosts", other)
     translated = mapping_of(block, "addressTranslation", "keyValueService.addressTranslation")

@@ -50,6 +50,15 @@ def test_every_shape_of_the_servers_is_read(cassandra, servers, expected):
     assert (config.kvs["hosts"], config.kvs["port"], config.kvs["thrift_port"]) == expected
 
 
+@pytest.mark.parametrize("cql_hosts", ['"${CQL_HOSTS}"', "[a]"])
+def test_cql_hosts_that_cannot_be_read_are_refused_until_they_are_overridden(cassandra, cql_hosts):
+    servers = f"    servers: {{type: cqlCapable, thriftHosts: ['a:9160'], cqlHosts: {cql_hosts}}}\n"
+    text = cassandra.replace(SERVERS, servers)
+    assert any("cqlHosts" in problem.found for problem in read_config(text).problems)
+    config = read_config(text, overrides={"hosts": ["a"], "port": 9042})
+    assert (config.problems, config.kvs["hosts"]) == ([], ["a"])
+
+
 def test_before_0_159_1_cql_had_a_port_of_its_own_and_no_hosts(cassandra):
     servers = "    servers: {type: cqlCapable, hosts: [a, b], cqlPort: 9043, thriftPort: 9161}\n"
     text = cassandra.replace(SERVERS, servers)
