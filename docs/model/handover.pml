@@ -807,7 +807,7 @@ inline configure_old(n) {
     config[n] = old
 }
 
-/* prove_highest_timestamp: nobody can have had a timestamp of TimeLock. */
+/* find_proven_highest_timestamp: nobody can have had a timestamp of TimeLock. */
 #ifdef NO_NEVER_SWITCHED
 #define NEVER_ON_TIMELOCK   true
 #else

@@ -66,7 +66,7 @@ end:
 #define MAY_GO_BACK         ALLOWS(1 - goal)
 #endif
 
-/* build_sources_update: a node that was read with its own file for the goal keeps that side, though it is gone. */
+/* build_node_sources_update: a node that was read with its own file for the goal keeps that side, though it is gone. */
 #define SO_FAR(n)           (side[n] == HELD && n != unread && file[n] == goal -> goal : side[n])
 
 /* An earlier release knows nothing of the sides on record. */

@@ -16,7 +16,7 @@ from ..module_utils.client_config.transform import SSL_OPTIONS
 from ..module_utils.findings import NOTE, UNCHECKED, Finding
 from ..module_utils.operations.client_config_info import ARGUMENT_SPEC, CONFIG, TARGET, TIMELOCK_BLOCK
 from ..module_utils.operations.kvs_login_info import check_login_from_node
-from ..module_utils.planning.reachability_request import build_first_reachability_request, resolve_reachability
+from ..module_utils.planning.reachability_request import build_default_reachability_request, get_or_retest_reachability
 from ..module_utils.printable import key_name
 from ..module_utils.proofs import stamp_now
 from ..module_utils.refusal import Refusal
@@ -25,11 +25,11 @@ from ..module_utils.run.operation import went_wrong
 from ..module_utils.snapshot import NodeInfo, NodeSnapshot, RenderedTemplate
 from ..plugin_utils.actions.node_action import NodeAction, call_workload, is_workload
 from ..plugin_utils.actions.preload import preload_plugins
-from ..plugin_utils.ansible_insides.features import describe_missing_names
+from ..plugin_utils.ansible_insides.features import describe_missing_private_apis
 from ..plugin_utils.hooks.rendering import Rendering
 from ..plugin_utils.hooks.task_files import find_moved_names, has_all_variables, runs_hooks, try_task_files
 from ..plugin_utils.inventory.options import refuse_options
-from ..plugin_utils.kubernetes_binding import begin_binding
+from ..plugin_utils.kubernetes_binding import start_pinning_for_new_run
 
 preload_plugins("filter.fleet")
 
@@ -104,7 +104,9 @@ class ActionModule(Rendering, NodeAction):
         except Refusal as refusal:
             return refusal.result()
         if _is_first_look(task_vars) and (is_workload(self._task.args) or task_vars.get(VIA_KUBERNETES_VARIABLE)):
-            begin_binding(task_vars["hostvars"].raw_get("localhost").get("timelock_plan", {}).get("run_id", ""))
+            start_pinning_for_new_run(
+                task_vars["hostvars"].raw_get("localhost").get("timelock_plan", {}).get("run_id", "")
+            )
         hooked = bool(self._templar.template(task_vars.get("atlasdb_before_stop_tasks", "")))
         look = cast("NodeSnapshot", {"taken": stamp_now(), **super().run(tmp, task_vars)})
         faults = [finding for finding in hooks if finding.is_refusal]
@@ -118,11 +120,11 @@ class ActionModule(Rendering, NodeAction):
         look["unseen_tasks"] = [finding.found for finding in hooks if finding.kind is UNCHECKED]
         hook_warnings = [finding.found for finding in warnings]
         if moved and self._would_stop(look, task_vars) and not self._is_resume_or_abort(task_vars):
-            found = f"{describe_missing_names(moved)}. So a hook that fails could end the run with nodes down."
+            found = f"{describe_missing_private_apis(moved)}. So a hook that fails could end the run with nodes down."
             refusal = Refusal("controller-requirements", found, "Install an earlier release of ansible-core.")
             look["problems"] = [*look["problems"], refusal.as_data()]
         elif moved:
-            hook_warnings.append(f"{describe_missing_names(moved)}, so its failure could end the run")
+            hook_warnings.append(f"{describe_missing_private_apis(moved)}, so its failure could end the run")
         return {**look, "hook_warnings": hook_warnings, "has_stop_hook": hooked}
 
     def _is_resume_or_abort(self, task_vars: dict) -> bool:
@@ -140,7 +142,7 @@ class ActionModule(Rendering, NodeAction):
         target = {key: params[key] for key in TARGET if params[key] is not None}
         answer = call_workload("dry_run", {**target, "change": change}, self._task.check_mode)
         if went_wrong(answer):
-            return [Refusal.from_data(answer).as_objection_entry()]
+            return [Refusal.from_data(answer).as_stop_check_entry()]
         return answer["objections"]
 
     def act(self, params: dict, task_vars: dict) -> NodeSnapshot:
@@ -150,7 +152,7 @@ class ActionModule(Rendering, NodeAction):
         def look_at_node(question: dict | None) -> NodeInfo:
             return self.on_node("node_info", {**target, "timelock": question}, task_vars)
 
-        probe = look_at_node(build_first_reachability_request(params))
+        probe = look_at_node(build_default_reachability_request(params))
         if went_wrong(probe):
             return probe
         leaving = params["reverse"] or params["rename_to"]
@@ -174,7 +176,7 @@ class ActionModule(Rendering, NodeAction):
             "ports": [int(port) for port in check_type_list(params["service"].get("ports") or [])],
             "unit": params["service"].get("unit") or "",
             "servers": params["timelock"]["servers"] if params["timelock"] else [],
-            "reach": resolve_reachability(
+            "reach": get_or_retest_reachability(
                 params, config, look, rendered, lambda question: look_at_node(question).get("reach")
             ),
             "login_tried": check_login_from_node(

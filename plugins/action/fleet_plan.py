@@ -13,17 +13,17 @@ from ansible.utils.display import Display
 from ..module_utils.findings import NODE_REACH
 from ..module_utils.operations.fleet_plan import fleet_plan, viewpoint_of
 from ..module_utils.planning.checks.workflow_job import JOB_VARIABLE, check_workflow_job
-from ..module_utils.planning.outputs.plan_lines import format_displayed_table, format_hook_warnings
+from ..module_utils.planning.outputs.plan_lines import format_fleet_plan_table, format_hook_warnings
 from ..module_utils.planning.plan_file import SavedPlan, get_saved_service_plan, parse_plan
 from ..module_utils.planning.service_plan import PlanResult, ServicePlan, parse_service_plans
 from ..module_utils.planning.waves import waves
 from ..module_utils.printable import printable
 from ..module_utils.proofs import boot_id
 from ..module_utils.refusal import Refusal
-from ..module_utils.route import DnsViewpoint
+from ..module_utils.route import KubernetesDnsViewpoint
 from ..module_utils.run.operation import Call
 from ..plugin_utils.actions.operation_action import OperationAction
-from ..plugin_utils.ansible_insides.features import SIDE_BY_SIDE, describe_missing_names
+from ..plugin_utils.ansible_insides.features import SIDE_BY_SIDE, describe_missing_private_apis
 from ..plugin_utils.inventory.internal_variables import refuse_internal, refuse_left_in_the_inventory
 from ..plugin_utils.inventory.misspelt_options import (
     find_misspelt_options,
@@ -37,7 +37,7 @@ from ..plugin_utils.inventory.options import (
     report_warnings,
     version_warnings,
 )
-from ..plugin_utils.inventory.service_names import add_service_assignments
+from ..plugin_utils.inventory.service_names import annotate_nodes_with_services
 from ..plugin_utils.inventory.task_variables import TaskVariables
 from ..plugin_utils.inventory.variable_origins import (
     EXTRA_VARS_ORIGIN,
@@ -84,9 +84,9 @@ class ActionModule(OperationAction):
         ]
         warnings += report_warnings(task_vars, self._value_of)
         warnings += format_hook_warnings(self._task.args.get("nodes") or [], result["services"])
-        return {**result, "table": [*format_displayed_table(result, bool(self._task.args.get("way_out"))), *warnings]}
+        return {**result, "table": [*format_fleet_plan_table(result, bool(self._task.args.get("way_out"))), *warnings]}
 
-    def viewpoint(self, task_vars: dict) -> DnsViewpoint:
+    def viewpoint(self, task_vars: dict) -> KubernetesDnsViewpoint:
         """That of the first workload, whichever host runs the task."""
         return viewpoint_of(self._task.args.get("nodes") or []) or super().viewpoint(task_vars)
 
@@ -101,7 +101,7 @@ class ActionModule(OperationAction):
         moved, wanted = SIDE_BY_SIDE.find_missing_names(), self._value_of(task_vars.get("timelock_side_by_side", 1))
         if not moved or waves(plan["services"], 1, int(wanted), task_vars.get("ansible_forks"))["at_once"] == 1:
             return plan
-        found = f"timelock_side_by_side cannot be used, since {describe_missing_names(moved)}."
+        found = f"timelock_side_by_side cannot be used, since {describe_missing_private_apis(moved)}."
         if self._task.args.get("way_out"):
             warning = f"Warning: {found} The services move in waves."
             return {**plan, "in_waves": True, "table": [*plan["table"], warning]}
@@ -120,7 +120,9 @@ class ActionModule(OperationAction):
         places = VariableOriginReader(
             self._task.get_play(), self._loader, task_vars.get("ansible_inventory_sources", [])
         )
-        named = add_service_assignments(nodes, places, TaskVariables(task_vars["hostvars"], self._task), self._templar)
+        named = annotate_nodes_with_services(
+            nodes, places, TaskVariables(task_vars["hostvars"], self._task), self._templar
+        )
         self._task.args = {**self._task.args, "nodes": named}
         return places.list_origins(*map(places.inventory.get_host, fleet))
 

@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from ansible.plugins.action import ActionBase
 
-from ..module_utils.planning.checks.workflow_job import JOB_VARIABLE, build_success_stats
+from ..module_utils.planning.checks.workflow_job import JOB_VARIABLE, build_job_success_artifact
 from ..module_utils.report.handover_report import ARGUMENT_SPEC, RULES, file_of, patches_of, summary, with_earlier
-from ..plugin_utils.output.last_screen import remember_verdict
+from ..plugin_utils.output.last_screen import save_verdict_for_exit
 from ..plugin_utils.output.run_reports import build_report, write_killed_runs_reports, write_report
 
 
@@ -32,9 +32,9 @@ class ActionModule(ActionBase):
         screen = params["verdict"].get("last_screen", []) if own else []
         try:
             if own:
-                remember_verdict(screen)
+                save_verdict_for_exit(screen)
                 told = summary(build_report(params) if self._task.check_mode else write_report(params))
-                remember_verdict(screen and [f"The report of this run: {result['page']}", *screen])
+                save_verdict_for_exit(screen and [f"The report of this run: {result['page']}", *screen])
                 data["timelock_run"] = with_earlier(told, (task_vars or {}).get("timelock_run"))
                 result["summary"] = told
                 result["patches"] = patches_of(params)
@@ -46,4 +46,4 @@ class ActionModule(ActionBase):
 
     def _for_later_jobs(self, params: dict, task_vars: dict) -> dict:
         failed = params["plan"].get("refused") or params["verdict"].get("not_migrated")
-        return {} if failed else build_success_stats(self._templar.template(task_vars.get(JOB_VARIABLE)))
+        return {} if failed else build_job_success_artifact(self._templar.template(task_vars.get(JOB_VARIABLE)))

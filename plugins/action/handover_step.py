@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ..module_utils.procedures.arguments import collect_store_socket_snapshots, gather_step_arguments
+from ..module_utils.procedures.arguments import collect_database_host_sockets, gather_step_arguments
 from ..module_utils.procedures.handover_step import ARGUMENT_SPEC, handover_step
 from ..module_utils.refusal import Refusal
 from ..plugin_utils.actions.operation_action import OperationAction
@@ -44,5 +44,5 @@ def _collect_registered_results(task_vars: dict[str, Any]) -> dict[str, Any]:
     others = (hostvars.raw_get(host) for host in task_vars["ansible_play_batch"] if host not in settings["nodes"])
     return {
         **gather_step_arguments(settings, nodes, others),
-        "host_looks": collect_store_socket_snapshots(settings, nodes, hostvars),
+        "host_looks": collect_database_host_sockets(settings, nodes, hostvars),
     }

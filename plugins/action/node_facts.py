@@ -14,12 +14,12 @@ from ansible.plugins.action.gather_facts import ActionModule as GatherFactsActio
 
 from ..plugin_utils.actions.preload import preload_plugins
 from ..plugin_utils.actions.reconnecting import ReconnectingAction
-from ..plugin_utils.hooks.containment import contain_hook_failures
+from ..plugin_utils.hooks.containment import limit_hook_failures_to_host
 from ..plugin_utils.hooks.task_files import OPTIONS, runs_hooks
 
 preload_plugins()
 # The run's own process loads this file before any hook runs, and its workers inherit the change.
-contain_hook_failures()
+limit_hook_failures_to_host()
 
 
 class ActionModule(ReconnectingAction, GatherFactsAction):  # type: ignore[misc]

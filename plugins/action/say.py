@@ -13,7 +13,7 @@ from ansible.utils.display import Display
 
 from ..module_utils.printable import printable
 from ..modules.say import ARGUMENT_SPEC
-from ..plugin_utils.output.last_screen import remember_success_verdict, uses_default_stdout_callback
+from ..plugin_utils.output.last_screen import save_success_summary_for_exit, uses_default_stdout_callback
 
 
 class ActionModule(ActionBase):  # type: ignore[misc]
@@ -33,6 +33,6 @@ class ActionModule(ActionBase):  # type: ignore[misc]
             lines = [printable(part) for line in params["lines"] for part in line.split("\n")]
             Display().display("\n".join(lines))
             if params["is_good_verdict"]:
-                remember_success_verdict(lines)
+                save_success_summary_for_exit(lines)
         # With -v the callback would print the lines again.
         return {**result, "_ansible_verbose_override": True}

@@ -19,17 +19,17 @@ from ansible.plugins.action import ActionBase
 from ..module_utils.planning.outputs.verdict import FAILED, outcome, recorded_results
 from ..module_utils.planning.service_plan import ServicePlan
 from ..module_utils.printable import printable
-from ..module_utils.procedures.table import get_steps_for_role
+from ..module_utils.procedures.table import get_task_file_and_step_titles
 from ..modules.service_play import ARGUMENT_SPEC
 from ..plugin_utils.actions.preload import preload_plugins
-from ..plugin_utils.inner_play import install_call_receiver, run_inner_play
+from ..plugin_utils.inner_play import install_worker_call_receiver, run_inner_play
 from ..plugin_utils.inventory.task_variables import collect_inherited_variables
 
 if TYPE_CHECKING:
     from ansible.playbook.task import Task
 
 preload_plugins("action.handover_step")
-install_call_receiver()
+install_worker_call_receiver()
 
 _INHERITED_PLAY_KEYWORDS = ("gather_facts", "strategy", "timeout", "debugger")
 """The keywords that a service's play inherits from the outer play, besides the variables."""
@@ -55,9 +55,9 @@ class ActionModule(ActionBase):  # type: ignore[misc]
         _validated, params = self.validate_argument_spec(ARGUMENT_SPEC)
         if _FAILED_SERVICE_FLAGS[:].count(1) > params["max_failed"]:
             return {**result, "changed": False, "voice": {}}
-        return {**result, **self._run_service(params["plan"], (task_vars or {})["hostvars"])}
+        return {**result, **self._run_play_and_collect_results(params["plan"], (task_vars or {})["hostvars"])}
 
-    def _run_service(self, plan: dict[str, Any], hostvars: Mapping[str, Any]) -> dict[str, Any]:
+    def _run_play_and_collect_results(self, plan: dict[str, Any], hostvars: Mapping[str, Any]) -> dict[str, Any]:
         """Run one service's play, and return whether it changed anything and the results that it registered.
 
         An exception is reported as a failure of this service alone. Otherwise it would end the run without a verdict.
@@ -80,7 +80,7 @@ class ActionModule(ActionBase):  # type: ignore[misc]
         """
         if not procedure:
             return False
-        (entry_point,) = get_steps_for_role(procedure)["files"]
+        (entry_point,) = get_task_file_and_step_titles(procedure)["files"]
         outer_play = self._task.get_play()
         role = {"name": "atlasdb.timelock.timelock", "tasks_from": f"{entry_point}.yml", "rolespec_validate": False}
         marker_vars = {"timelock_service_nodes": plan.nodes}
@@ -101,12 +101,12 @@ class ActionModule(ActionBase):  # type: ignore[misc]
             ],
         }
 
-        def flag_failure(task: Task) -> None:
-            """Mark the service as failed for the other workers, if ``task`` is the one that notes its failure.
+        def flag_service_if_failed(task: Task) -> None:
+            """Tell the parallel workers that this service has failed, if ``task`` sets the role's failure variable.
 
             So they learn of it before the service is restored.
             """
             if any(name.startswith(_FAILURE_VARIABLE_PREFIX) for name in task.args):
                 _FAILED_SERVICE_FLAGS[plan.number] = 1
 
-        return run_inner_play(outer_play, play_data, marker_vars, flag_failure)
+        return run_inner_play(outer_play, play_data, marker_vars, flag_service_if_failed)

@@ -11,7 +11,7 @@ from typing import Any
 from ..module_utils.operations.timelock_server_lock import ARGUMENT_SPEC
 from ..module_utils.run.holder import holder_gone, holder_of_worker
 from ..plugin_utils.actions.node_action import NodeAction
-from ..plugin_utils.output.last_screen import remember_servers_failure, remember_servers_lock
+from ..plugin_utils.output.last_screen import save_server_failure_for_exit, save_server_lock_state_for_exit
 
 
 class ActionModule(NodeAction):
@@ -20,18 +20,18 @@ class ActionModule(NodeAction):
     argument_spec = ARGUMENT_SPEC
 
     def act(self, params: dict[str, Any], task_vars: dict[str, Any]) -> dict[str, Any]:
-        """Run the lock module on the server, with this run as the holder unless another is given.
+        """Take, check or release the lock on a TimeLock server, by default with this run as its holder.
 
         Take the lock over from a dead run of this machine and user.
         """
         has_failed = len(task_vars["ansible_play_hosts"]) < len(task_vars["ansible_play_hosts_all"])
         if has_failed:
-            remember_servers_failure()
+            save_server_failure_for_exit()
         arguments = {**params, "holder": params["holder"] or holder_of_worker(params["run_id"])}
         result = self.on_node("timelock_server_lock", arguments, task_vars)
         if result.get("code") == "operator-locked" and holder_gone(result["holder"]):
             arguments["take_over"] = result["holder"]["run_id"]
             result = self.on_node("timelock_server_lock", arguments, task_vars)
         if not (has_failed or result.get("failed")):
-            remember_servers_lock(params["state"] != "released")
+            save_server_lock_state_for_exit(params["state"] != "released")
         return result

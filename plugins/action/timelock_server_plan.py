@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 from ..module_utils.operations.timelock_server_plan import timelock_server_plan
-from ..module_utils.planning.ansible_errors import refuse_unreadable_host
+from ..module_utils.planning.ansible_errors import refuse_failed_or_unreachable_host
 from ..module_utils.refusal import Refusal
 from ..module_utils.run.operation import went_wrong
 from ..plugin_utils.actions.operation_action import OperationAction
@@ -18,7 +18,7 @@ def _unread_server(task_vars: dict) -> Refusal | None:
     """One such server ends the first play for all, so that the others would seem to be left out."""
     for name in task_vars["groups"].get("timelock_servers", []):
         if went_wrong(look := task_vars["hostvars"][name].get("timelock_server_look", {})):
-            return refuse_unreadable_host(name, look)
+            return refuse_failed_or_unreachable_host(name, look)
     return None
 
 

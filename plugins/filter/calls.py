@@ -12,7 +12,7 @@ from typing import Any
 
 from ..module_utils.planning.plan_file import require_readable_plan_file
 from ..module_utils.refusal import Refusal
-from ..plugin_utils.selection import build_failed_hosts_refusal, require_whole_playbook
+from ..plugin_utils.selection import build_earlier_failure_refusal, refuse_partial_playbook_run
 
 _REFUSALS_BY_MISTAKE = {
     "no entry point": Refusal(
@@ -61,7 +61,7 @@ def selection_refusal(
     ``result`` is the variable that the first task of the plan registers on ``hosts``.
     """
     try:
-        require_whole_playbook({host: hostvars[host].get(result) for host in hosts}, has_first_play)
+        refuse_partial_playbook_run({host: hostvars[host].get(result) for host in hosts}, has_first_play)
     except Refusal as refusal:
         return str(refusal)
     return ""
@@ -69,7 +69,7 @@ def selection_refusal(
 
 def failed_before(hosts: Sequence[str]) -> dict[str, object]:
     """Return a failed task result that refuses the run, since ``hosts`` have failed in an earlier play."""
-    return build_failed_hosts_refusal(hosts).result()
+    return build_earlier_failure_refusal(hosts).result()
 
 
 def _require_valid_invocation(changes_services: bool, localhost: Mapping[str, object]) -> None:

@@ -44,8 +44,8 @@ from ..module_utils.procedures.results import select_registered_results
 from ..module_utils.procedures.table import (
     choose_service_procedures,
     get_playbook_name,
-    get_procedure_for_role,
-    get_steps_for_role,
+    get_procedure_attributes,
+    get_task_file_and_step_titles,
 )
 from ..module_utils.refusal import Refusal
 from ..module_utils.report.handover_report import earlier_reports
@@ -60,8 +60,8 @@ from ..plugin_utils.output.command_line import (
     add_omitted_options_field,
     append_plan_file_option,
     build_playbook_command,
+    describe_options_to_add,
     format_command_hint,
-    lacking_options,
 )
 from ..plugin_utils.output.maker import made_by, now
 
@@ -353,7 +353,7 @@ def known_so_far(settings: Mapping, hostvars: Mapping) -> dict:
 def node_results(settings: Mapping, hostvars: Mapping) -> dict:
     """The task results of each node of a service, and the nodes' looks at the hosts of its store."""
     nodes = [hostvars[node] for node in settings["nodes"]]
-    looks = step_arguments.collect_store_socket_snapshots(settings, nodes, hostvars)
+    looks = step_arguments.collect_database_host_sockets(settings, nodes, hostvars)
     return {**step_arguments.build_node_results(settings, nodes), "host_looks": looks}
 
 
@@ -411,7 +411,7 @@ def run_verdict(plan: RunPlan, hostvars, journal_path, check_mode, playbook="mig
         lines = journal.read(journal_path)
     times = ends_of(journal.by_service(lines), plan["services"], os.path.dirname(journal_path))
     terminal = verdict.Terminal(
-        append_plan_file_option(playbook), build_playbook_command, format_command_hint, lacking_options()
+        append_plan_file_option(playbook), build_playbook_command, format_command_hint, describe_options_to_add()
     )
     return verdict.verdict(plan, voices, times, check_mode, _reading(plan, hostvars), terminal)
 
@@ -420,9 +420,9 @@ def last_reading(plan: RunPlan, hostvars: Mapping) -> dict:
     """The ``nodes`` to read at the end of a run, the ``seconds`` to wait before, and whether it ``is_urgent``."""
     services = {name: ServicePlan.from_result(plan["services"][name]) for name in verdict.to_read_again(plan)}
     voices = {name: _voice(service, hostvars) for name, service in services.items()}
-    seconds = steadiness.get_remaining_steady_seconds(voices, time.time())
+    seconds = steadiness.get_seconds_until_uptime_reached(voices, time.time())
     nodes = [node for service in services.values() for node in service.nodes]
-    return {"nodes": nodes, "seconds": ceil(seconds), "is_urgent": steadiness.has_unrestored_service(voices)}
+    return {"nodes": nodes, "seconds": ceil(seconds), "is_urgent": steadiness.has_unrestored_failed_service(voices)}
 
 
 def _reading(plan: RunPlan, hostvars: Mapping) -> dict | None:
@@ -435,7 +435,7 @@ def _reading(plan: RunPlan, hostvars: Mapping) -> dict | None:
 
 def _voice(service: ServicePlan, hostvars):
     """The recorded outcome of a service, from its own play if it had one, else from the run's play."""
-    played = hostvars[service.coordinator].get("timelock_service_play")
+    played = hostvars[service.coordinator].get("timelock_played")
     return mask_secrets_in_result(
         verdict.recorded_results(service, hostvars) if played is None else played.get("voice", {})
     )
@@ -443,7 +443,7 @@ def _voice(service: ServicePlan, hostvars):
 
 def fleet_status(plan: FleetPlan):
     """Where every service is now, and what to type."""
-    return status.fleet_status(plan, build_playbook_command, lacking_options())
+    return status.fleet_status(plan, build_playbook_command, describe_options_to_add())
 
 
 def run_document(plan, kind):
@@ -485,10 +485,10 @@ class FilterModule:
             "service_waves": service_waves,
             "expected_times": expected_times,
             "failed_services": failed_services,
-            "handover_steps": get_steps_for_role,
+            "handover_steps": get_task_file_and_step_titles,
             "service_ways": choose_service_procedures,
             "called_as": get_playbook_name,
-            "get_procedure": get_procedure_for_role,
+            "get_procedure": get_procedure_attributes,
             "plan_lines": partial(
                 format_plan_lines, to_type=lambda do, purpose: format_command_hint(append_plan_file_option(do), purpose)
             ),

@@ -21,7 +21,7 @@ def plan_workflow(path: str, settings: workflow.WorkflowSettings, found: workflo
         workflow.require_usable_awx_setup(found, settings)
     except Refusal as refusal:
         raise AnsibleFilterError(str(refusal)) from None
-    return {**wanted, "is_there": workflow.matches_workflow(wanted["nodes"], found)}
+    return {**wanted, "is_there": workflow.is_awx_workflow_up_to_date(wanted["nodes"], found)}
 
 
 class FilterModule:

@@ -79,7 +79,10 @@ class FindingData(TypedDict, total=False):
 
 @dataclass(unsafe_hash=True)
 class Finding:
-    """What a check has found, and what to do about it. refusal.Refusal is the finding that can be raised."""
+    """The result of a check: a problem or a remark, its severity, and advice on what to do.
+
+    Its subclass refusal.Refusal can be raised.
+    """
 
     code: str
     """The refusal code, a key of refusal.CODES; empty if no run could be refused for the finding."""
@@ -117,12 +120,15 @@ class Finding:
         data: FindingData = {"code": self.code, "found": self.found}
         return {**data, "do": self.do} if self.do else data
 
-    def as_advice(self) -> FindingData:
-        """Return only the finding's text and advice as a dictionary, for a result's key that implies the code."""
+    def as_text_and_advice(self) -> FindingData:
+        """Return the finding as a dictionary with only its text and its advice, without its code."""
         return {"found": self.found, "do": self.do or ""}
 
-    def as_objection_entry(self) -> FindingData:
-        """Return the finding as a dictionary for ``objections``, the reasons not to stop and start a node."""
+    def as_stop_check_entry(self) -> FindingData:
+        """Return the finding as a dictionary for a module's list of reasons not to stop and start a node.
+
+        That list is the result ``objections``.
+        """
         data: FindingData = {
             "code": self.code, "found": printable(self.found), "do": printable(self.do or ""),
             "is_grave": self.is_refusal,
@@ -134,26 +140,29 @@ class Finding:
         return {
             "weight": _WEIGHT_BY_KIND[self.kind],
             "code": self.code,
-            **self.as_advice(),
+            **self.as_text_and_advice(),
             "sure_since": self.sure_since,
         }
 
     def as_replication_entry(self) -> dict[str, str | None]:
-        """Return the finding as a dictionary for a store's ``replication`` list, with null for what is missing."""
+        """Return the finding as a dictionary for a module's list of findings on the database's replication.
+
+        That list is a store's ``replication``. A missing code or advice is null.
+        """
         data = {"concerns": self.concerns, "found": self.found, "do": self.do, "code": self.code or None}
         return {**data, "kind": self.kind.value} if self.kind is UNCHECKED else data
 
 
-def note(found: str, concerns: str = "") -> Finding:
+def build_note(found: str, concerns: str = "") -> Finding:
     """Return a finding that the operator should know of, and that stops no run."""
     return Finding("", found, kind=NOTE, concerns=concerns)
 
 
-def note_unchecked(what: str, concerns: str = "") -> Finding:
+def build_unchecked_note(what: str, concerns: str = "") -> Finding:
     """Return the finding that ``what`` was not checked."""
     return Finding("", f"{NOT_CHECKED_PREFIX}{what}", kind=UNCHECKED, concerns=concerns)
 
 
-def note_accepted(reason: str | None, what: str) -> Finding:
+def build_accepted_risk_note(reason: str | None, what: str) -> Finding:
     """Return the finding that the operator has accepted ``what`` without a proof, for this ``reason``."""
     return Finding("", f"accepted unproven ({reason}): {what}", kind=ACCEPTED)

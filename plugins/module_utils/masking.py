@@ -37,7 +37,7 @@ _INDENT = re.compile(r"([ +\-\t]*)(#[# +\-\t]*)?")
 
 
 @functools.lru_cache(maxsize=1000)
-def is_secret(key: str) -> bool:
+def is_secret_name(key: str) -> bool:
     """Return whether the name of a configuration ``key`` suggests that its value is a secret."""
     name = re.sub("[^a-z0-9]", "", key.lower())
     return name.endswith(_SECRET_SUFFIXES) or any(word in name for word in _SECRET_WORDS)
@@ -96,7 +96,7 @@ def _redact_line(body: str) -> tuple[str, bool, bool]:
             break
         parts.append(body[position : match.end()])
         position = match.end()
-        if not is_secret((match["key"] or match["option"]).strip("\"'")):
+        if not is_secret_name((match["key"] or match["option"]).strip("\"'")):
             continue
         if match["option"] and position == len(body):
             ends_in_option = True
@@ -136,12 +136,14 @@ def find_secrets(text: str) -> set[str]:
                 continue
             alias = _YAML_ALIAS.match(hidden)
             anchored = re.search(rf"&{alias[1]}\s+(.+)", text) if alias else None
-            secrets.update(_list_spellings(anchored[1] if anchored else hidden))
+            secrets.update(_list_secret_spellings(anchored[1] if anchored else hidden))
             # A value without quotes hides the rest of its line, which may have more secrets.
             later = (
-                key for key in _KEY_OR_OPTION.finditer(hidden) if is_secret((key["key"] or key["option"]).strip("\"'"))
+                key
+                for key in _KEY_OR_OPTION.finditer(hidden)
+                if is_secret_name((key["key"] or key["option"]).strip("\"'"))
             )
-            secrets.update(spelt for key in later for spelt in _list_spellings(hidden[key.end() :]))
+            secrets.update(spelt for key in later for spelt in _list_secret_spellings(hidden[key.end() :]))
     return {secret for secret in secrets if any(map(str.isalnum, secret))}
 
 
@@ -155,7 +157,7 @@ def _find_masked_parts(line: str, shown: str) -> Iterator[str]:
         start = end + len(after)
 
 
-def _list_spellings(value: str) -> set[str]:
+def _list_secret_spellings(value: str) -> set[str]:
     quoted = _QUOTED_VALUE.match(value)
     if quoted:
         values = {quoted[0][1:-1], quoted[0][1:-1].replace("''", "'")}
@@ -180,12 +182,12 @@ def find_environment_secrets(environment: Mapping[str, str]) -> set[str]:
         secrets |= find_secrets(value)
         if value.startswith("/") and os.path.exists(os.path.dirname(value.partition(":")[0]).rstrip("/") or value):
             continue
-        if is_secret(name) or (len(value) >= _MIN_SUSPECT_LENGTH and not _HARMLESS_VARIABLES.fullmatch(name)):
+        if is_secret_name(name) or (len(value) >= _MIN_SUSPECT_LENGTH and not _HARMLESS_VARIABLES.fullmatch(name)):
             secrets.update(value.splitlines())
     return secrets
 
 
-def hide_secrets(text: str, secrets: Iterable[str]) -> str:
+def mask_known_and_likely_secrets(text: str, secrets: Iterable[str]) -> str:
     """Return ``text`` with the given ``secrets`` masked, and also all that looks like a secret to ``redact``."""
     return redact(mask_known_secrets(text, secrets))
 

@@ -19,7 +19,7 @@ VIA_KUBERNETES_VARIABLE = "timelock_via_kubernetes"
 """The name of the Ansible variable that lists the Kubernetes namespaces into which connections are forwarded."""
 
 
-class DnsViewpoint(NamedTuple):
+class KubernetesDnsViewpoint(NamedTuple):
     """The Kubernetes context and namespace in which a workload's pods resolve host names.
 
     An empty text stands for kubectl's default. A host has no namespace.
@@ -29,7 +29,7 @@ class DnsViewpoint(NamedTuple):
     namespace: str | None
 
 
-class Route:
+class NetworkRoute:
     """The direct network route, which uses every address as given. Forwarding routes derive from it."""
 
     keeps_source_port = True
@@ -43,26 +43,29 @@ class Route:
         """Return the IP addresses of ``host``, a name or an address, on this route; empty if it does not resolve."""
         return addresses.addresses_of(host)
 
-    def find_obstacle(self, host: str, port: int) -> Finding | None:
-        """Return a known reason why this route cannot reach ``port`` of ``host``, with the failed connection's code."""
+    def diagnose_unreachable(self, host: str, port: int) -> Finding | None:
+        """Return the reason why this network route cannot reach ``port`` of ``host``, or None if none is known.
+
+        The reason takes the code of the failed connection's refusal.
+        """
         return None
 
-    def adapt_to_viewpoint(self, viewpoint: DnsViewpoint | None) -> Route:
-        """Return a route that resolves names as the workload at ``viewpoint`` does, or with None as a host does."""
+    def adapt_to_dns_viewpoint(self, viewpoint: KubernetesDnsViewpoint | None) -> NetworkRoute:
+        """Return a route that resolves names as pods in a given Kubernetes namespace do; with None, as a host does."""
         return self
 
 
-_process_route = Route()
+_process_route = NetworkRoute()
 _thread_state = threading.local()
 
 
-def get_current_route() -> Route:
-    """Return the network route in use: this thread's own if it has a viewpoint, otherwise that of the process."""
+def get_current_route() -> NetworkRoute:
+    """Return the network route in use: this thread's own if it has set one, otherwise that of the process."""
     return getattr(_thread_state, "route", None) or _process_route
 
 
 @contextmanager
-def use_route(route: Route) -> Iterator[None]:
+def use_route(route: NetworkRoute) -> Iterator[None]:
     """Make ``route`` the network route of the whole process inside the ``with`` block."""
     global _process_route
     before, _process_route = _process_route, route
@@ -73,18 +76,18 @@ def use_route(route: Route) -> Iterator[None]:
 
 
 @contextmanager
-def resolve_names_from(viewpoint: DnsViewpoint | None) -> Iterator[None]:
-    """Make this thread resolve host names as the workload at ``viewpoint`` does, inside the ``with`` block."""
-    _thread_state.route = _process_route.adapt_to_viewpoint(viewpoint)
+def use_dns_viewpoint(viewpoint: KubernetesDnsViewpoint | None) -> Iterator[None]:
+    """Make this thread resolve host names as pods in a given Kubernetes namespace do, inside the ``with`` block."""
+    _thread_state.route = _process_route.adapt_to_dns_viewpoint(viewpoint)
     try:
         yield
     finally:
         _thread_state.route = None
 
 
-def add_route_obstacle(refusal: Refusal, endpoints: list[tuple[str, int]]) -> Refusal:
-    """Return a failed connection's ``refusal``, with the first known obstacle on the route to ``endpoints`` added."""
+def add_route_diagnosis(refusal: Refusal, endpoints: list[tuple[str, int]]) -> Refusal:
+    """Return a failed connection's ``refusal``, extended by why the network route cannot reach ``endpoints``."""
     for host, port in endpoints:
-        if obstacle := get_current_route().find_obstacle(host, port):
+        if obstacle := get_current_route().diagnose_unreachable(host, port):
             return Refusal(refusal.code, f"{refusal.found} {obstacle.found}", obstacle.do, obstacle.concerns)
     return refusal

@@ -29,7 +29,7 @@ class FileSizeLimit(NamedTuple):
         return self.mebibytes * _MIB
 
     def describe_excess(self, size: int) -> str:
-        """Return the end of a message, without its full stop, that says that ``size`` bytes exceed this limit."""
+        """Return a phrase for an error message, which says that ``size`` bytes exceed this file size limit."""
         return f"has {size} bytes, and {self.file_kind} may have {self.mebibytes} MiB"
 
 

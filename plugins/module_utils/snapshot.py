@@ -39,7 +39,7 @@ class SocketEndpoints(TypedDict):
     remote: str  # The other end.
 
 
-class PortHolder(TypedDict):
+class OtherProcessOnPort(TypedDict):
     """A process that listens on a port of the service, and is not among the service's processes. [0.5.0]"""
 
     port: int  # The port.
@@ -66,7 +66,7 @@ class ServiceManagerFacts(TypedDict, total=False):
 
 
 class ProcessSnapshot(TypedDict, total=False):
-    """A service's processes, ports and connections at one moment. A hold keeps the last such snapshot."""
+    """A service's processes, ports and connections at one moment. The last one before a stop is kept on the node."""
 
     pids: list[ProcessOrPod]  # All that may be the service's.
     listening: list[int]  # The inventory's ports on which any process listens.
@@ -93,11 +93,11 @@ class ProcessInfo(ProcessSnapshot, total=False):
     older_than_file: bool  # Whether it began before the configuration was last changed.
     started_at: float | None  # When the newest main process began, by ``clock``. [0.2.0]
     main: int | None  # The pid of the first main process. [0.4.0]
-    port_holders: list[PortHolder]  # Who else has its ports. [0.5.0]
+    port_holders: list[OtherProcessOnPort]  # Who else has its ports. [0.5.0]
     lost_ports: list[int]  # Its ports on which only foreign processes listen. [0.5.0]
 
 
-class RunEpoch(TypedDict, total=False):
+class RunIdAndLockEpoch(TypedDict, total=False):
     """The ID and the lock epoch of a run, as they are stored on a node."""
 
     service: str  # The service's name in that run.
@@ -106,8 +106,8 @@ class RunEpoch(TypedDict, total=False):
     playbook: str  # What to run again if it has died. [0.4.0 in the file of the epoch]
 
 
-class HoldMarker(RunEpoch, total=False):
-    """The marker file of a held node: which run took the hold, and what the original configuration was.
+class HoldMarker(RunIdAndLockEpoch, total=False):
+    """The marker file of a node that is held (kept from starting): by which run, and its original configuration.
 
     A workload has the fields of the hold in its saved state instead.
     """
@@ -144,7 +144,7 @@ class ConfigHashes(TypedDict):
     runtime: str | None  # That of the runtime configuration.
 
 
-class RewrittenFile(TypedDict):
+class ConfigRewrittenAtStart(TypedDict):
     """A configuration file that was rewritten while the service started. [0.3.0]"""
 
     path: str  # The file.
@@ -160,8 +160,8 @@ class SavedEnvironmentData(TypedDict):
     own_pid_file: bool  # Whether its own user wrote its pid file.
 
 
-class LastConfigSwitch(RunEpoch, total=False):
-    """The record of the last time that a run replaced a node's hold with a configuration file.
+class LastConfigSwitch(RunIdAndLockEpoch, total=False):
+    """The record of the last time that a run gave a held (blocked from starting) node a configuration file.
 
     A workload has only ``how``, ``run_id`` and ``sha256``.
     """
@@ -174,7 +174,7 @@ class LastConfigSwitch(RunEpoch, total=False):
     seen: ProcessSnapshot  # The service before the hold.
     was_running: bool  # Whether it ran then.
     embedded: ConfigHashes | None  # The files before the last switch to TimeLock.
-    rewritten: list[RewrittenFile]  # What the last start did to the files. [0.3.0]
+    rewritten: list[ConfigRewrittenAtStart]  # What the last start did to the files. [0.3.0]
     heritage: SavedEnvironmentData | None  # The environment for a start, without secrets. It stays on the node. [0.3.0]
     held_ticks: int  # Since when the hold had lain there untouched. [0.4.0]
     log_marks: Any  # The log positions of node/failed_start/logs.py, as a list. It stays on the node. [0.4.0]
@@ -214,7 +214,7 @@ class PreMigrationFiles(TypedDict):
 
 
 class ConfigPathMismatch(TypedDict):
-    """A file in the inventory that the service's command line does not name, and the similar one it names. [0.2.0]"""
+    """A mismatch between the inventory's configuration path and a similar one on the service's command line. [0.2.0]"""
 
     path: str  # A file of the inventory that no process names.
     named: str  # The file of a similar name that one does name.
@@ -246,7 +246,7 @@ class TimelockReachability(TypedDict, total=False):
     unchecked: str | None  # Only in NodeSnapshot: the operator's reason for not trying the servers.
 
 
-class InitTemplateInfo(TypedDict):
+class InitContainerTemplate(TypedDict):
     """The template from which an init container renders a workload's configuration file. [0.6.0]"""
 
     key: str  # Where it is, as in "install.yml of configmap/orders".
@@ -263,8 +263,8 @@ class PodRenderedConfig(TypedDict):
     environment: dict[str, str]  # The service's variables that they name.
 
 
-class ReplacedConfigPods(TypedDict):
-    """The pods of a workload whose configuration file was replaced since a run wrote it. [0.6.0]"""
+class PodsAfterConfigOverwrite(TypedDict):
+    """A workload's pods, split by whether they began before or after others overwrote the run's config file. [0.6.0]"""
 
     earlier: list[str]  # Those in which the service has run since before the present file came.
     serving: int  # How many of them are ready.
@@ -273,7 +273,7 @@ class ReplacedConfigPods(TypedDict):
     costs_outage: bool  # Whether it ends the earlier pod first, lest two embedded ones run at once.
 
 
-class SiblingWorkload(TypedDict):
+class ConfigSharingWorkload(TypedDict):
     """Another workload of the same service that mounts the same configuration file as the target workload. [0.6.0]"""
 
     settings: dict[str, Any]  # Its ``settings``, as in WorkloadInfo.
@@ -298,8 +298,8 @@ class WorkloadInfo(TypedDict, total=False):
     can_surge: bool  # Whether a rollout starts a second pod beside its only one. [0.5.0]
     autoscalers: dict[str, int]  # The highest number of replicas that each may ask for. [0.6.0]
     uid: str  # What tells it from another workload of that name. [0.6.0]
-    template: InitTemplateInfo | None  # None unless an init container makes its file. [0.6.0]
-    replaced: ReplacedConfigPods | None  # None if its file is as a run has left it, or nothing tells. [0.6.0]
+    template: InitContainerTemplate | None  # None unless an init container makes its file. [0.6.0]
+    replaced: PodsAfterConfigOverwrite | None  # None if its file is as a run has left it, or nothing tells. [0.6.0]
     shared_with: list[str]  # The other workloads that mount its file. [0.6.0]
     ready_beside: int  # How many of their pods are ready. [0.6.0]
     namespace_id: str  # Its context and namespace. [0.6.0]
@@ -347,7 +347,7 @@ class NodeInfo(ConfigContents, StopConsequences, JarAndKeyStoreInfo, total=False
     staged: StagedFileInfo | None  # None unless a file is staged.
     switched: LastConfigSwitch | None  # None if no run has replaced a hold.
     as_switched: bool  # The file is the one that a run switched in for TimeLock.
-    epoch: RunEpoch | None  # The last run that the node has obeyed.
+    epoch: RunIdAndLockEpoch | None  # The last run that the node has obeyed.
     process: ProcessInfo  # The service now.
     manager_state: str  # What its manager says, in words.
     health: HealthCheckResult | None  # None without a health URL.
@@ -373,7 +373,7 @@ class NodeInfo(ConfigContents, StopConsequences, JarAndKeyStoreInfo, total=False
 
 
 class SharedServiceSettings(TypedDict):
-    """The settings on which all nodes of one service must agree. A held node's are those of its original file."""
+    """The settings on which all nodes of one service must agree; for a held node, from its saved original file."""
 
     namespace: str | None  # The effective one.
     store: str | None  # AtlasDB's type of the store.
@@ -386,13 +386,13 @@ class SharedServiceSettings(TypedDict):
     service_user: str | None  # Its login, apart from ``kvs``, since a fence changes that. [0.2.0]
 
 
-class TimelockInConfig(TypedDict):
+class ConfiguredTimelockServers(TypedDict):
     servers: list[str]  # The list that counts.
     client: str | None  # The ``client`` in the block timelock.
     shape: str  # Which block has that list: ``install`` or ``runtime``.
 
 
-class ServiceRoute(TypedDict):
+class ServicePostgresSettings(TypedDict):
     """The servers, database and TLS settings with which the service itself connects to PostgreSQL. [0.3.0]
 
     What only the service can resolve is left out, or None.
@@ -414,7 +414,7 @@ class NodeConfigSummary(TypedDict, total=False):
     namespace: str | None  # The one that the client would ask TimeLock for.
     namespace_explicit: bool  # Whether the file names it, and it is not the database's name.
     login: str | None  # The one in the file; None if it is encrypted.
-    timelock: TimelockInConfig | None  # None unless the files are for TimeLock.
+    timelock: ConfiguredTimelockServers | None  # None unless the files are for TimeLock.
     shared: SharedServiceSettings  # What the nodes must agree on.
     version: str  # That of AtlasDB; empty if it is not known.
     former: bool  # Whether the files from before the last switch to TimeLock are kept.
@@ -422,7 +422,7 @@ class NodeConfigSummary(TypedDict, total=False):
     runtime_root: str | None  # The JSON pointer of the runtime block.
     punch_interval: str | None  # ``punchIntervalMillis`` as it is written. [0.2.0]
     harmless_keys: list[str]  # Those that would be problems without the operator's confirmation. [0.2.0]
-    way: ServiceRoute | None  # None for Cassandra. [0.3.0]
+    way: ServicePostgresSettings | None  # None for Cassandra. [0.3.0]
     remarks: list[str]  # Sentences on keys that are not followed, and cannot lead to another store. [0.3.0]
     leaders_back: int | None  # Only for a rollback: how many leaders the planned file has. [0.3.0]
     own_digest: str | None  # A hash of the files and the planned ones, without what others write. [0.3.0]

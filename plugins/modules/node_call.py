@@ -78,10 +78,10 @@ class _CompileOnceZipImporter(zipimport.zipimporter):
 
 
 class _UnknownOptionsError(Exception):
-    """Raised, with the task's arguments, if they include options that node_call itself does not declare."""
+    """Raised if a task passes options that the module node_call does not declare. It carries the task's arguments."""
 
 
-class _ArgumentReader(AnsibleModule):  # type: ignore[misc]  # Ansible has no types.
+class _TaskArgumentReader(AnsibleModule):  # type: ignore[misc]  # Ansible has no types.
     """An AnsibleModule that only reads the task's arguments, and raises an exception instead of failing the task.
 
     The options of the named module end its check, before any of them is logged.
@@ -94,7 +94,7 @@ class _ArgumentReader(AnsibleModule):  # type: ignore[misc]  # Ansible has no ty
 def _read_module_name() -> object:
     """Return the name of the node module to run, from the task's option ``module``; None if it is not given."""
     try:
-        return _ArgumentReader(ARGUMENT_SPEC, supports_check_mode=True).params["module"]
+        return _TaskArgumentReader(ARGUMENT_SPEC, supports_check_mode=True).params["module"]
     except _UnknownOptionsError as error:
         return error.args[0].get("module")
 

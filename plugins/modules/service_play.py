@@ -41,7 +41,7 @@ EXAMPLES = r"""
   atlasdb.timelock.service_play:
     plan: "{{ plan.services[atlasdb_service_name] }}"
   throttle: 4
-  register: timelock_service_play
+  register: timelock_played
 """
 
 RETURN = r"""

@@ -46,7 +46,7 @@ from ..module_utils.run.operation import run_module
 
 
 def main() -> None:
-    """Run the Ansible module that opens a closed store to AtlasDB's own migration."""
+    """Run the Ansible module that unblocks a store, so that an AtlasDB client may migrate it to TimeLock by itself."""
     run_module(ARGUMENT_SPEC, timestamp_open)
 
 

@@ -86,8 +86,8 @@ def run_inner_play(
     inner = worker_play.InnerPlayQueueManager(outer_play, play_data, forward_callback_event)
     inventory = inner.get_inventory()
     inventory.restrict_to_hosts([inventory.get_host(name) for name in play_data["hosts"]])
-    state = worker_play.get_persistent_state(inner)
-    with _CallSender(worker_play.CallbackPickler(inner.play, marker_vars)) as sender:
+    state = worker_play.get_state_shared_across_plays(inner)
+    with _WorkerCallSender(worker_play.CallbackPickler(inner.play, marker_vars)) as sender:
         for part, methods in STATE_CHANGES.items():
             for method in methods:
                 sender.mirror_method_calls(part, state[part], method.attribute)
@@ -105,7 +105,7 @@ def _exit_with_parent(parent_pid: int) -> None:
     os._exit(1)
 
 
-class _CallSender:
+class _WorkerCallSender:
     """Sends a worker's calls to the main process, in their order and from a background thread.
 
     Meanwhile it stands in for the queue of this process's Display.
@@ -123,7 +123,7 @@ class _CallSender:
             target=contextvars.copy_context().run, args=(self._send_until_closed,), daemon=True
         )
 
-    def __enter__(self) -> _CallSender:
+    def __enter__(self) -> _WorkerCallSender:
         self._thread.start()
         Display().set_queue(self)
         return self
@@ -179,7 +179,7 @@ class _CallSender:
         self._pending_sends.put(partial(self._main_queue.send_prompt, **prompt))
 
 
-class _CallReceiver:
+class _WorkerCallReceiver:
     """Receives the workers' calls in the main process, and merges them with that process's own callback events.
 
     It replaces the queue manager's ``send_callback`` until the run's next play.
@@ -205,15 +205,15 @@ class _CallReceiver:
         with _DISPATCH_LOCK:
             # The main thread reads the state without a lock, so no other may change it.
             if threading.current_thread() is threading.main_thread():
-                self._apply_pending_changes()
+                self._apply_queued_state_changes()
             if method in (_PLAY_START, "v2_playbook_on_stats"):
                 del self._queue_manager.send_callback
                 worker_play.UNPICKLED_OBJECTS.clear()
             self._notify_callbacks(_ForwardedCall(_CALLBACKS, method, args, kwargs))
         _flush_stdout()
 
-    def _apply_pending_changes(self) -> None:
-        state = worker_play.get_persistent_state(self._queue_manager)
+    def _apply_queued_state_changes(self) -> None:
+        state = worker_play.get_state_shared_across_plays(self._queue_manager)
         changes, self._pending_changes = self._pending_changes, []
         for call in changes:
             try:
@@ -230,18 +230,18 @@ class _CallReceiver:
             self._last_started = get_task_id(call.args[0])
             self._task_starts[self._last_started] = call
         # The polls of an async task are results of a task that never starts.
-        elif "async" not in call.method and (task := _get_result_task(call)):
+        elif "async" not in call.method and (task := _get_task_of_result_event(call)):
             start = _ForwardedCall(_CALLBACKS, _TASK_START, (task,), {"is_conditional": False})
             if get_task_id(task) != self._last_started:
                 self._notify_callbacks(self._task_starts.get(get_task_id(task), start))
         self._send_callback(call.method, *call.args, **call.kwargs)
 
 
-def _get_result_task(call: _ForwardedCall) -> Task | None:
+def _get_task_of_result_event(call: _ForwardedCall) -> Task | None:
     return getattr(call.args[0], "task", None) if call.args else None
 
 
-def install_call_receiver() -> None:
+def install_worker_call_receiver() -> None:
     """Prepare the main process to receive calls from nested plays in its workers. Call it before any fork."""
     setattr(Display(), _RECEIVER_METHOD, _receive_pickled_call)
     worker_play.hold_lock_while_forking(_DISPATCH_LOCK)
@@ -251,8 +251,8 @@ def _receive_pickled_call(packed: bytes) -> None:
     with _DISPATCH_LOCK:
         try:
             queue_manager = worker_play.get_main_queue_manager()
-            if not isinstance(queue_manager.send_callback, _CallReceiver):
-                queue_manager.send_callback = _CallReceiver(queue_manager)
+            if not isinstance(queue_manager.send_callback, _WorkerCallReceiver):
+                queue_manager.send_callback = _WorkerCallReceiver(queue_manager)
             queue_manager.send_callback.dispatch_call(pickle.loads(packed))
         except Exception as error:  # It would end the thread that reads the workers' results, and the run would hang.
             Display().warning(_describe_lost_event(error))

@@ -39,7 +39,7 @@ Ansible loads this module in its main process, together with the first action.
 
 
 class KubeContext(NamedTuple):
-    """A kubectl context as the run first read it. An empty field is left to kubectl's default."""
+    """A snapshot of a kubectl context, taken when a run first uses it. An empty field means kubectl's default."""
 
     name: str
     namespace: str = ""
@@ -51,22 +51,22 @@ class KubeContext(NamedTuple):
     """The inode, change time and size of the operator's kubeconfig files when the context was read."""
 
 
-def begin_binding(previous_run: str) -> None:
-    """Start pinning kubectl contexts and workloads, and forget those of an earlier playbook in this process."""
+def start_pinning_for_new_run(previous_run: str) -> None:
+    """Start a new run's record of the kubectl contexts and workloads it uses, and forget an earlier playbook's."""
     append_json_line(_BINDINGS_FILE, [_RUN, previous_run, "", ""])
 
 
-def bind_context(name: str, runner: CommandRunner) -> KubeContext:
+def pin_kubectl_context(name: str, runner: CommandRunner) -> KubeContext:
     """Return the kubectl context ``name`` as this run first read it, and pin it on first use.
 
     An empty name is the current context. Raises Refusal ``plan-stale`` if it leads to another cluster than
     CONTEXTS_VARIABLE says.
     """
-    if bound := _read_bindings(_CONTEXT).get(name):
+    if bound := _read_pinned_values(_CONTEXT).get(name):
         return KubeContext(*bound)
     if not read_whole_file(_BINDINGS_FILE):  # a module is called outside the playbooks
         return KubeContext(name)
-    inherited = _parse_contexts_variable().get(name, KubeContext(name))
+    inherited = _parse_pinned_contexts_env_var().get(name, KubeContext(name))
     found = _read_kube_context(inherited.name, _stat_kubeconfig_files(), runner)
     if inherited.cluster and found.cluster not in ("", inherited.cluster):
         message = f"kubectl's context {found.name} leads to another cluster than the one that this command is for."
@@ -76,14 +76,14 @@ def bind_context(name: str, runner: CommandRunner) -> KubeContext:
         )
         raise Refusal("plan-stale", message, do)
     return KubeContext(
-        *_bind_if_unset(_CONTEXT, name, found._replace(namespace=inherited.namespace or found.namespace))
+        *_pin_value_if_unset(_CONTEXT, name, found._replace(namespace=inherited.namespace or found.namespace))
     )
 
 
 def build_kubeconfig_option(context: KubeContext, runner: CommandRunner) -> list[str]:
-    """Return a --kubeconfig option for the run's saved copy, if the operator's no longer leads to the same cluster.
+    """Return a --kubeconfig option for a saved kubeconfig, if the user's own no longer leads to the same cluster.
 
-    As long as it does, the list is empty and the operator's kubeconfig is used: it may have a newer login.
+    While it does, the list is empty and the operator's kubeconfig is used: it may have a newer login.
     """
     files = _stat_kubeconfig_files()
     if (
@@ -95,28 +95,31 @@ def build_kubeconfig_option(context: KubeContext, runner: CommandRunner) -> list
     return [f"--kubeconfig=/proc/{os.getpid()}/fd/{_write_memory_file(context.kubeconfig)}"]
 
 
-def bind_workload(key: str, uid: str) -> None:
+def pin_workload_uid(key: str, uid: str) -> None:
     """Record the UID of the Kubernetes workload ``key``, unless this run has recorded one already."""
     if read_whole_file(_BINDINGS_FILE):
-        _bind_if_unset(_WORKLOAD, key, uid)
+        _pin_value_if_unset(_WORKLOAD, key, uid)
 
 
-def find_bound_workload_uid(key: str) -> str:
+def find_pinned_workload_uid(key: str) -> str:
     """Return the UID that this run first recorded for the Kubernetes workload ``key``; empty if there is none."""
-    return str(_read_bindings(_WORKLOAD).get(key, ""))
+    return str(_read_pinned_values(_WORKLOAD).get(key, ""))
 
 
-def format_contexts_variable() -> str:
+def format_pinned_contexts_env_var() -> str:
     """Return the value of TIMELOCK_KUBE_CONTEXTS that pins another run to this run's clusters and namespaces."""
-    bound = {name: KubeContext(*context) for name, context in _read_bindings(_CONTEXT).items()}
-    known = {**_parse_contexts_variable(), **{name: context for name, context in bound.items() if context.cluster}}
+    bound = {name: KubeContext(*context) for name, context in _read_pinned_values(_CONTEXT).items()}
+    known = {
+        **_parse_pinned_contexts_env_var(),
+        **{name: context for name, context in bound.items() if context.cluster},
+    }
     return ",".join(
         f"{'' if name else '*'}{context.name}:{context.namespace}:{context.cluster}"
         for name, context in sorted(known.items())
     )
 
 
-def _parse_contexts_variable() -> dict[str, KubeContext]:
+def _parse_pinned_contexts_env_var() -> dict[str, KubeContext]:
     entries = _CONTEXT_ENTRY.findall(os.environ.get(CONTEXTS_VARIABLE, ""))
     return {"" if star else name: KubeContext(name, namespace, cluster) for star, name, namespace, cluster in entries}
 
@@ -156,23 +159,23 @@ def _write_memory_file(text: str) -> int:
     return descriptor
 
 
-def _read_binding_log() -> tuple[str, list[list[Any]]]:
-    """Return the marker of the current run, and all entries of the shared file of pinned contexts and workloads."""
+def _read_log_of_pinned_values() -> tuple[str, list[list[Any]]]:
+    """Read the log of kubectl contexts and workloads that runs have used: return this run's key, and all entries."""
     entries = read_json_lines(_BINDINGS_FILE)
     return next((run for kind, run, _key, _value in reversed(entries) if kind == _RUN), ""), entries
 
 
-def _read_bindings(wanted_kind: str) -> Mapping[str, Any]:
-    """Return the current run's pinned contexts, or its pinned workloads, by their keys.
+def _read_pinned_values(wanted_kind: str) -> Mapping[str, Any]:
+    """Return the kubectl contexts, or the workload UIDs, that this run has recorded at their first use, by key.
 
     Of two workers that have recorded a key, the first counts.
     """
-    current, entries = _read_binding_log()
+    current, entries = _read_log_of_pinned_values()
     return {key: value for kind, run, key, value in reversed(entries) if (kind, run) == (wanted_kind, current)}
 
 
-def _bind_if_unset(kind: str, key: str, value: object) -> Any:
-    """Record ``value`` for ``key`` unless this run has one already, and return the value that was recorded first."""
-    if key not in _read_bindings(kind):
-        append_json_line(_BINDINGS_FILE, [kind, _read_binding_log()[0], key, value])
-    return _read_bindings(kind)[key]
+def _pin_value_if_unset(kind: str, key: str, value: object) -> Any:
+    """Record a kubectl context or workload UID under ``key`` unless this run has one there; return the first one."""
+    if key not in _read_pinned_values(kind):
+        append_json_line(_BINDINGS_FILE, [kind, _read_log_of_pinned_values()[0], key, value])
+    return _read_pinned_values(kind)[key]

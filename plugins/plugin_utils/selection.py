@@ -27,7 +27,7 @@ _VOLATILE_CONDITION_WARNING = (
 )
 
 
-def require_whole_playbook(results: Mapping[str, Mapping[str, Any] | None], has_first_play: bool) -> None:
+def refuse_partial_playbook_run(results: Mapping[str, Mapping[str, Any] | None], has_first_play: bool) -> None:
     """Raise a Refusal if --start-at-task or a condition skips part of the playbook; warn if one may do so later.
 
     ``results`` has what the first task of the plan has registered on each host.
@@ -47,7 +47,7 @@ def require_whole_playbook(results: Mapping[str, Mapping[str, Any] | None], has_
         Display().display(_VOLATILE_CONDITION_WARNING, color=constants.COLOR_WARN, stderr=True)
 
 
-def build_failed_hosts_refusal(hosts: Sequence[str]) -> Refusal:
-    """Return the refusal for ``hosts`` that Ansible has dropped before the playbook began."""
+def build_earlier_failure_refusal(hosts: Sequence[str]) -> Refusal:
+    """Return the error for ``hosts`` that Ansible skips because they failed or were unreachable in an earlier play."""
     found = f"Ansible leaves out {abbreviate_names(hosts)}: it failed, or was not reached, in an earlier play."
     return Refusal("node-unreachable", found, "Fix what that play says above, or run this playbook without it.")

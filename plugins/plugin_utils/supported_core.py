@@ -13,19 +13,19 @@ MIN_CORE_VERSION = "2.19"
 """The oldest supported version of ansible-core, the same as in meta/runtime.yml."""
 
 
-def require_supported_core() -> None:
+def require_supported_ansible_core() -> None:
     """Raise AnsibleError if ansible-core is too old.
 
     The actions' base modules call this on import, since the next import would fail on an older ansible-core. Every
     playbook loads one of them before it changes anything.
     """
-    if not is_core_at_least(MIN_CORE_VERSION):
+    if not is_ansible_core_at_least(MIN_CORE_VERSION):
         raise AnsibleError(
             f"The collection atlasdb.timelock needs ansible-core {MIN_CORE_VERSION} or later, not {__version__}."
         )
 
 
-def is_core_at_least(release: str) -> bool:
+def is_ansible_core_at_least(release: str) -> bool:
     """Return whether the installed ansible-core is ``release``, such as 2.21, or a later one."""
     return _parse_major_minor(__version__) >= _parse_major_minor(release)
 

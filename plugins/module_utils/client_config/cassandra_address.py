@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from ..findings import Finding
 from ..refusal import Refusal
 from .documents import DocumentNode, Mapping, Scalar, Sequence, at
-from .known_keys import CASSANDRA_RUNTIME_TYPES, KeyFinding, UnsupportedKey, report_unsupported_key
+from .known_keys import CASSANDRA_RUNTIME_TYPES, ConfigKeyFinding, UnsupportedKey, build_unsupported_key_finding
 from .store_settings import (
     Options,
     StoreAddress,
@@ -165,16 +165,16 @@ def _server(item: DocumentNode, key: str) -> tuple:
     return found[1].strip("[]"), str(int(found[2]))
 
 
-def _judged(block: Mapping, servers: _Servers, version: str | None) -> Iterator[KeyFinding]:
+def _judged(block: Mapping, servers: _Servers, version: str | None) -> Iterator[ConfigKeyFinding]:
     """Objections to keys whose values the collection cannot follow."""
     hosts, cql_hosts = servers.hosts, servers.cql_hosts
     if isinstance(hosts, list) and cql_hosts and (isinstance(cql_hosts, Finding) or set(cql_hosts) != set(hosts)):
         other = UnsupportedKey("names other hosts than thriftHosts, and AtlasDB passes it over", ("hosts", "port"))
-        yield report_unsupported_key("keyValueService.servers.cqlHosts", other)
+        yield build_unsupported_key_finding("keyValueService.servers.cqlHosts", other)
     translated = mapping_of(block, "addressTranslation", "keyValueService.addressTranslation")
     if translated and translated.entries and version and parse_version(version) < NO_TRANSLATION:
         elsewhere = UnsupportedKey("leads to other addresses than those that Cassandra names", ("hosts",), is_note=True)
-        yield report_unsupported_key("keyValueService.addressTranslation", elsewhere)
+        yield build_unsupported_key_finding("keyValueService.addressTranslation", elsewhere)
 
 
 def _flag(block: Mapping, key: str, option: str) -> bool | Finding | None:

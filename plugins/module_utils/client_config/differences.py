@@ -47,7 +47,11 @@ class _PatienceMatcher(difflib.SequenceMatcher):  # type: ignore[type-arg]  # Py
     def get_matching_blocks(self) -> list[difflib.Match]:
         old, new = self.a, self.b
         blocks, old_at, new_at = [], 0, 0
-        for old_end, new_end in [(0, 0), *_find_longest_increasing(_pair_unique_lines(old, new)), (len(old), len(new))]:
+        for old_end, new_end in [
+            (0, 0),
+            *_find_longest_increasing_subsequence(_pair_unique_lines(old, new)),
+            (len(old), len(new)),
+        ]:
             if old_end < old_at or new_end < new_at:
                 continue
             back = 0
@@ -68,7 +72,7 @@ def _pair_unique_lines(old: list[str], new: list[str]) -> list[tuple[int, int]]:
     return [(number, numbers[line]) for number, line in enumerate(old) if line in numbers]
 
 
-def _find_longest_increasing(pairs: list[tuple[int, int]]) -> list[tuple[int, int]]:
+def _find_longest_increasing_subsequence(pairs: list[tuple[int, int]]) -> list[tuple[int, int]]:
     """Return the longest subsequence of ``pairs`` whose second numbers increase."""
     lowest_ends: list[int] = []
     lengths = []

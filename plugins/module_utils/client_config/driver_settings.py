@@ -18,10 +18,10 @@ from .documents import Mapping, Scalar, at, is_null
 from .known_keys import (
     DRIVER_PARAMETERS,
     URL_ONLY_PARAMETERS,
-    KeyFinding,
+    ConfigKeyFinding,
     UnsupportedKey,
+    build_unsupported_key_finding,
     check_key_names,
-    report_unsupported_key,
 )
 from .store_settings import is_unresolved, told, told_number, unresolved, with_placeholders
 from .values import mapping_of, text_read
@@ -111,7 +111,7 @@ class DriverSettings:
     hosts: list[tuple[str | Finding, str | Finding]]
     database: str | Finding | None
     parameters: dict[str, DriverParameter]
-    key_findings: list[KeyFinding]
+    key_findings: list[ConfigKeyFinding]
 
     def get(self, name: str) -> str | Finding | None:
         """Return the value of the driver parameter ``name``, or None if it is not set."""
@@ -145,7 +145,7 @@ def read_driver_settings(connection: Mapping, runtime: Mapping | None, version: 
                 (name for name in query if not is_unresolved(name)), DRIVER_PARAMETERS, f"{CONNECTION_KEY_PREFIX}url."
             ),
             *(
-                report_unsupported_key(f"{CONNECTION_KEY_PREFIX}url.{name}", _PLACEHOLDER_AS_KEY)
+                build_unsupported_key_finding(f"{CONNECTION_KEY_PREFIX}url.{name}", _PLACEHOLDER_AS_KEY)
                 for name in query
                 if is_unresolved(name)
             ),
@@ -155,7 +155,10 @@ def read_driver_settings(connection: Mapping, runtime: Mapping | None, version: 
 
 
 def _fill_in_port(host: str | Finding, port: str | Finding | None) -> tuple[str | Finding, str | Finding]:
-    """Return host and port, by default 5432. A missing port is unknown if a placeholder for the host may hold it."""
+    """Return a database server's host and port, with 5432 for a missing port.
+
+    If the host is a placeholder, a missing port is unknown instead, since the placeholder may include one.
+    """
     return host, port or (unresolved("port", "port") if is_unresolved(host) else DEFAULT_PORT)
 
 
@@ -186,8 +189,11 @@ def _read_jdbc_url(connection: Mapping, masker: _PlaceholderMasker) -> JdbcUrl:
 
 def _read_driver_properties(
     connection: Mapping, url: JdbcUrl, version: str | None
-) -> tuple[list[KeyFinding], dict[str, DriverParameter]]:
-    """Return the findings about the driver's property names, and the properties that the collection follows."""
+) -> tuple[list[ConfigKeyFinding], dict[str, DriverParameter]]:
+    """Read a connection block's JDBC properties. Return findings on bad names, and the values that matter here.
+
+    Those are the properties that the collection follows when it connects.
+    """
     hikari_properties = mapping_of(connection, "hikariProperties", "connection.hikariProperties")
     name = "connectionParameters" if hikari_properties is None else "hikariProperties"
     block = mapping_of(connection, name, f"connection.{name}")
@@ -196,14 +202,14 @@ def _read_driver_properties(
     properties: dict[str, DriverParameter] = {}
     for key in names:
         value = _read_property_value(block, key, name) if block and key in DRIVER_PARAMETERS.followed else None
-        if hikari_properties is None and (key, value) == ("ssl", "true") and _treats_ssl_as_require(version):
+        if hikari_properties is None and (key, value) == ("ssl", "true") and _maps_ssl_to_sslmode_require(version):
             properties["sslmode"] = DriverParameter(f"{CONNECTION_KEY_PREFIX}{name}.ssl", "require")
         elif value is not None:
             properties[key] = DriverParameter(f"{CONNECTION_KEY_PREFIX}{name}.{key}", value)
     return list(check_key_names(names, DRIVER_PARAMETERS, f"{CONNECTION_KEY_PREFIX}{name}.", block)), properties
 
 
-def _treats_ssl_as_require(version: str | None) -> bool:
+def _maps_ssl_to_sslmode_require(version: str | None) -> bool:
     return not version or parse_version(version) >= SSL_IS_REQUIRE_SINCE
 
 
@@ -272,7 +278,10 @@ class _PlaceholderMasker:
         return with_placeholders(text, self._create_mark)
 
     def unmask_unknowns(self, text: str) -> str | Finding:
-        """Return ``text`` with each mark replaced by its original value, or the first Finding among these values."""
+        """Undo the masking: return ``text`` with its original placeholders and values in place of the marks.
+
+        If one of these values could not be read, return the Finding that says why.
+        """
         values = [self._values[int(number)] for number in self._MARK.findall(text)]
         problem = next((value for value in values if isinstance(value, Finding)), None)
         return problem or self._MARK.sub(lambda found: str(self._values[int(found[1])]), text)

@@ -18,7 +18,7 @@ from ..findings import Finding
 from ..node.processes.java import REDIRECTING_OPTIONS
 from .blocks import parse_pointer
 from .documents import Entry, Mapping, Scalar, resolved
-from .known_keys import HARMLESS_KEYS_VARIABLE, INSTALL_KEYS, KeyFinding
+from .known_keys import HARMLESS_KEYS_VARIABLE, INSTALL_KEYS, ConfigKeyFinding
 from .namespaces import OVERRIDE
 from .store_settings import Replaced
 
@@ -33,13 +33,13 @@ _PROTECTED_KEYS = ("leader", "lock", "timelock", "timelockRuntime", "timestamp",
 def apply_java_options(block: Mapping, pointer: str, names: Iterable[str]) -> Mapping:
     """Return the configuration ``block`` with the Java options ``names`` applied. ``pointer`` is its JSON pointer."""
     for name in names:
-        keys = _find_keys_below(name, pointer)
+        keys = _find_option_path_in_block(name, pointer)
         if keys and keys[0] in _APPLIED_KEYS:
-            block = _set_option_value(block, keys, name)
+            block = _mark_value_set_by_option(block, keys, name)
     return block
 
 
-def check_java_options(names: Iterable[str], pointers: Iterable[str], store: str | None) -> Iterator[KeyFinding]:
+def check_java_options(names: Iterable[str], pointers: Iterable[str], store: str | None) -> Iterator[ConfigKeyFinding]:
     """Yield a finding for each Java option that may redirect connections, or sets a block that a migration depends on.
 
     These are options that ``apply_java_options`` leaves out.
@@ -52,26 +52,28 @@ def check_java_options(names: Iterable[str], pointers: Iterable[str], store: str
             yield _build_option_refusal(
                 name, "may lead the service's connections elsewhere", (REDIRECTING_OPTIONS[redirect],)
             )
-        elif not redirect and _sets_protected_block(name, pointers):
+        elif not redirect and _overrides_protected_config(name, pointers):
             yield _build_option_refusal(name, "adds to AtlasDB's configuration, or replaces what the file says", ())
 
 
-def _sets_protected_block(name: str, pointers: Iterable[str]) -> bool:
-    inner_keys = next((keys for keys in (_find_keys_below(name, pointer) for pointer in pointers) if keys), None)
+def _overrides_protected_config(name: str, pointers: Iterable[str]) -> bool:
+    inner_keys = next(
+        (keys for keys in (_find_option_path_in_block(name, pointer) for pointer in pointers) if keys), None
+    )
     if inner_keys:
         return inner_keys[0] in _PROTECTED_KEYS
     # Either key turns its parent into an AtlasDB block.
     return bool({"keyValueService", "timelockRuntime"} & set(_split_option_name(name)))
 
 
-def _build_option_refusal(name: str, reason: str, decides: tuple[str, ...]) -> KeyFinding:
+def _build_option_refusal(name: str, reason: str, decides: tuple[str, ...]) -> ConfigKeyFinding:
     do = (
         "Start the nodes without it, or, if that changes neither store nor namespace,"
         f" put {name} into {HARMLESS_KEYS_VARIABLE}."
     )
     if decides:
         do = f"Give {decides[0]} with atlasdb_kvs_overrides, as it is for the service. {do}"
-    return KeyFinding(name, Finding("config-invalid", f"The Java option {name} {reason}.", do), decides)
+    return ConfigKeyFinding(name, Finding("config-invalid", f"The Java option {name} {reason}.", do), decides)
 
 
 def _split_option_name(name: str) -> list[str]:
@@ -79,7 +81,7 @@ def _split_option_name(name: str) -> list[str]:
     return [_LIST_INDEX.sub("", part.strip().replace("\\.", ".")) for part in _UNESCAPED_DOT.split(name)]
 
 
-def _find_keys_below(name: str, pointer: str) -> list[str]:
+def _find_option_path_in_block(name: str, pointer: str) -> list[str]:
     """Return the keys that a Java option names inside the block at ``pointer``; empty if it points elsewhere.
 
     A prefix other than ``dw`` may have several parts, or none.
@@ -89,11 +91,13 @@ def _find_keys_below(name: str, pointer: str) -> list[str]:
     return next((keys[start + len(path) :] for start in starts if keys[start : start + len(path)] == path), [])
 
 
-def _set_option_value(block: Mapping, keys: list[str], option: str) -> Mapping:
+def _mark_value_set_by_option(block: Mapping, keys: list[str], option: str) -> Mapping:
     """Return a copy of ``block`` in which the value at the path ``keys`` is marked as set by the Java ``option``."""
     entry = block.entry(keys[0])
     current = resolved(entry.value) if entry else Mapping(block.start, block.end, None, None, False)
-    inner = _set_option_value(current, keys[1:], option) if len(keys) > 1 and isinstance(current, Mapping) else None
+    inner = (
+        _mark_value_set_by_option(current, keys[1:], option) if len(keys) > 1 and isinstance(current, Mapping) else None
+    )
     key = entry.key if entry else Scalar(block.start, block.end, None, None, keys[0], False)
     others = [other for other in block.entries if other is not entry]
     return replace(block, entries=[*others, Entry(key, inner or Replaced.by(option, block))])

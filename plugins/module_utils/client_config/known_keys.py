@@ -67,7 +67,7 @@ class BlockSchema:
 
 
 @dataclass(frozen=True)
-class KeyFinding:
+class ConfigKeyFinding:
     """A refusal or a note about one configuration ``key``, which is a full dotted path.
 
     It holds until the operator declares the key harmless or gives all options that the key ``decides``.
@@ -77,12 +77,14 @@ class KeyFinding:
     problem: Finding
     decides: tuple[str, ...] = ()
 
-    def is_overridden(self, overrides: dict[str, Any]) -> bool:
-        """Return whether the operator's ``overrides`` give every connection option that this key decides."""
+    def is_settled_by_overrides(self, overrides: dict[str, Any]) -> bool:
+        """Return whether the operator has overridden every connection option that this configuration key affects."""
         return bool(self.decides) and set(self.decides) <= set(given_of(overrides))
 
 
-def check_block_keys(block: Mapping, schema: BlockSchema, version: str | None, path: str = "") -> Iterator[KeyFinding]:
+def check_keys_recursively(
+    block: Mapping, schema: BlockSchema, version: str | None, path: str = ""
+) -> Iterator[ConfigKeyFinding]:
     """Yield a finding for each unknown, unsupported or misread key of ``block`` and its nested blocks.
 
     ``path`` is the block's path with a trailing dot. ``version`` is the client's, None for the newest.
@@ -98,10 +100,10 @@ def check_block_keys(block: Mapping, schema: BlockSchema, version: str | None, p
             and _reads_null_as_text(value, version)
         ):
             found = f"{path}{name} is {value.value}, which AtlasDB takes for a text before 0.107.0{at(value)}."
-            yield KeyFinding(f"{path}{name}", Finding("config-invalid", found, _REMOVE_NULL_ADVICE))
+            yield ConfigKeyFinding(f"{path}{name}", Finding("config-invalid", found, _REMOVE_NULL_ADVICE))
         inner = schema.get_nested_schema(name, value) if isinstance(value, Mapping) else None
         if isinstance(value, Mapping) and inner is not None:
-            yield from check_block_keys(value, inner, version, f"{path}{name}.")
+            yield from check_keys_recursively(value, inner, version, f"{path}{name}.")
 
 
 def _reads_null_as_text(null: Scalar, version: str | None) -> bool:
@@ -111,7 +113,7 @@ def _reads_null_as_text(null: Scalar, version: str | None) -> bool:
 
 def check_key_names(
     names: Iterable[str], schema: BlockSchema, path: str, block: Mapping | None = None
-) -> Iterator[KeyFinding]:
+) -> Iterator[ConfigKeyFinding]:
     """Yield a finding for each unknown or unsupported key in ``names``. ``block`` is their mapping, if any."""
     for name in names:
         key = path + name
@@ -119,9 +121,9 @@ def check_key_names(
         position = at(entry.key) if entry else ""
         if name == "<<":
             found = f"The configuration has {key}, and AtlasDB does not merge what it stands for{position}."
-            yield KeyFinding(key, Finding("config-invalid", found, _INLINE_MERGE_ADVICE))
+            yield ConfigKeyFinding(key, Finding("config-invalid", found, _INLINE_MERGE_ADVICE))
         elif name in schema.refused:
-            yield report_unsupported_key(key, schema.refused[name])
+            yield build_unsupported_key_finding(key, schema.refused[name])
         elif schema.is_closed and name not in schema.followed and name not in schema.ignored:
             shown = path + key_name(name)
             is_note = schema.ignores_unknown and not is_unresolved(name)
@@ -131,10 +133,10 @@ def check_key_names(
                 "Correct its name. If the key decides neither store nor namespace,"
                 f" put {shown} into {HARMLESS_KEYS_VARIABLE}."
             )
-            yield KeyFinding(key, Finding("config-invalid", found, do, NOTE if is_note else REFUSAL))
+            yield ConfigKeyFinding(key, Finding("config-invalid", found, do, NOTE if is_note else REFUSAL))
 
 
-def report_unsupported_key(key: str, unsupported: UnsupportedKey) -> KeyFinding:
+def build_unsupported_key_finding(key: str, unsupported: UnsupportedKey) -> ConfigKeyFinding:
     """Return the finding, with its advice, for a configuration ``key`` that the collection does not support."""
     do = f"If that changes neither store nor namespace, put {key} into {HARMLESS_KEYS_VARIABLE}."
     if unsupported.decides:
@@ -142,7 +144,7 @@ def report_unsupported_key(key: str, unsupported: UnsupportedKey) -> KeyFinding:
     problem = Finding(
         "config-store-unsupported", f"{key} {unsupported.reason}.", do, NOTE if unsupported.is_note else REFUSAL
     )
-    return KeyFinding(key, problem, unsupported.decides)
+    return ConfigKeyFinding(key, problem, unsupported.decides)
 
 
 # PostgreSQL

@@ -15,7 +15,14 @@ from typing import cast
 from ..findings import Finding, FindingData
 from ..node.files.switching import SWITCHED
 from ..refusal import CODES, Refusal
-from ..snapshot import ConfigContents, ConfigFiles, NodeInfo, NodeSnapshot, PlannedConfigChange, TimelockInConfig
+from ..snapshot import (
+    ConfigContents,
+    ConfigFiles,
+    ConfiguredTimelockServers,
+    NodeInfo,
+    NodeSnapshot,
+    PlannedConfigChange,
+)
 from .blocks import runtime_block_text
 from .logins import NewLogin
 from .reading import EMBEDDED, LEADER, TIMELOCK, ClientConfig, read_config
@@ -238,7 +245,7 @@ def describe(probe: NodeInfo, options: dict, rendered: str | None = None) -> Nod
             "namespace_explicit": config.namespace_explicit,
             "login": config.login,
             "way": (node.filled or config).way,
-            "timelock": cast(TimelockInConfig, asdict(config.timelock)) if config.timelock else None,
+            "timelock": cast(ConfiguredTimelockServers, asdict(config.timelock)) if config.timelock else None,
             "shared": config.shared(),
             "version": node.version,
             "from_template": rendered is not None,

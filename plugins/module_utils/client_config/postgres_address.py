@@ -20,7 +20,7 @@ from .driver_settings import (
     DriverSettings,
     read_driver_settings,
 )
-from .known_keys import KeyFinding, UnsupportedKey, report_unsupported_key
+from .known_keys import ConfigKeyFinding, UnsupportedKey, build_unsupported_key_finding
 from .store_settings import Options, StoreAddress, given_of, is_unresolved, told, wants_all_verified, wrong_port
 from .versions import parse_version
 
@@ -140,7 +140,7 @@ def _is_on(ssl: str) -> bool:
 
 def _judged(
     connection: Mapping, settings: DriverSettings, mode: object, overrides: dict, version: str | None
-) -> Iterator[KeyFinding]:
+) -> Iterator[ConfigKeyFinding]:
     """Objections to keys whose values the collection cannot follow."""
     is_strict = mode in MODES[3:] and not {"sslmode", "validate_certs"} & set(given_of(overrides))
     target = settings.parameters.get("targetServerType")
@@ -183,7 +183,7 @@ def _judged(
         if name in judgements and setting.value is not None:
             speaks_against, refused = judgements[name]
             if isinstance(setting.value, Finding) or speaks_against(setting.value):
-                yield report_unsupported_key(setting.key, refused)
+                yield build_unsupported_key_finding(setting.key, refused)
 
 
 def _is_required(value: str) -> bool:

@@ -12,15 +12,15 @@ from dataclasses import dataclass, field, replace
 from ..findings import Finding
 from ..node.files.names import is_hold
 from ..refusal import Refusal
-from ..snapshot import ServiceRoute, SharedServiceSettings
+from ..snapshot import ServicePostgresSettings, SharedServiceSettings
 from ..timelock.servers import majority
 from .blocks import Block, find_install, find_runtime
 from .documents import Mapping, at, is_placeholder, parse
 from .java_options import apply_java_options, check_java_options
-from .known_keys import INSTALL_KEYS, RUNTIME_KEYS, check_block_keys
+from .known_keys import INSTALL_KEYS, RUNTIME_KEYS, check_keys_recursively
 from .logins import login_of
 from .namespaces import namespace_of
-from .service_route import read_service_route
+from .service_route import read_service_postgres_settings
 from .store_address import store_address
 from .store_settings import drop_repeated
 from .values import mapping_of, text_of, texts_of
@@ -70,7 +70,7 @@ class ClientConfig:
     store: str | None = None
     login: str | None = None
     kvs: dict | None = field(default=None, repr=False)
-    way: ServiceRoute | None = None
+    way: ServicePostgresSettings | None = None
     harmless_keys: list = field(default_factory=list)
     remarks: list[str] = field(default_factory=list)
     timelock: ConfiguredTimelock | None = None
@@ -189,19 +189,19 @@ def _read(
     found["problems"] += address.problems
     found["punch_interval"] = text_of(install, "punchIntervalMillis", "the AtlasDB block")
     against = [
-        *check_block_keys(install, INSTALL_KEYS, version),
-        *(check_block_keys(runtime, RUNTIME_KEYS, version) if runtime else ()),
+        *check_keys_recursively(install, INSTALL_KEYS, version),
+        *(check_keys_recursively(runtime, RUNTIME_KEYS, version) if runtime else ()),
         *address.objections,
         *check_java_options(options, in_file, found["store"]),
     ]
     found["harmless_keys"] = [one.key for one in against if one.key in harmless_keys]
     found["harmless_keys"] += [name for name in java_options if name in harmless_keys]
-    unsettled = [one for one in against if one.key not in harmless_keys and not one.is_overridden(overrides)]
+    unsettled = [one for one in against if one.key not in harmless_keys and not one.is_settled_by_overrides(overrides)]
     found["remarks"] = [one.problem.found for one in unsettled if not one.problem.is_refusal]
     open_ = [one.problem for one in unsettled if one.problem.is_refusal]
     found["problems"] += open_
     found["kvs"] = None if open_ else address.kvs
-    found["way"] = read_service_route(kvs, of_runtime, version) if found["kvs"] else None
+    found["way"] = read_service_postgres_settings(kvs, of_runtime, version) if found["kvs"] else None
 
 
 def _runtime(found: dict, document, runtime_text, name, runtime_root) -> Mapping | None:

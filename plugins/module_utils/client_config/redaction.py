@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from ..masking import MASK, is_secret, redact
+from ..masking import MASK, is_secret_name, redact
 from ..refusal import Refusal
 from .documents import Document, Mapping, Scalar, Sequence, is_null, parse, resolved
 
@@ -34,7 +34,9 @@ def masked(document: Document) -> str:
             hidden.add(node)
         if isinstance(node, Mapping):
             for entry in node.entries:
-                waiting.append((entry.value, secret or (isinstance(entry.key, Scalar) and is_secret(entry.key.value))))
+                waiting.append(
+                    (entry.value, secret or (isinstance(entry.key, Scalar) and is_secret_name(entry.key.value)))
+                )
         elif isinstance(node, Sequence):
             waiting += [(item, secret) for item in node.items]
         elif secret and not is_null(node):

@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from ..snapshot import ServiceRoute
+from ..snapshot import ServicePostgresSettings
 from .documents import Mapping, Scalar, resolved
 from .driver_settings import read_driver_settings
 from .store_settings import is_unresolved, wrong_port
@@ -19,7 +19,9 @@ _APPLICATION_NAME_KEY = "ApplicationName"
 _MAX_NAME_LENGTH = 63
 
 
-def read_service_route(block: Mapping, runtime: Mapping | None, version: str | None) -> ServiceRoute | None:
+def read_service_postgres_settings(
+    block: Mapping, runtime: Mapping | None, version: str | None
+) -> ServicePostgresSettings | None:
     """Return the servers, database and TLS settings with which the service connects to PostgreSQL; None for Cassandra.
 
     ``block`` is a ``keyValueService`` block that store_address has read without a problem.
@@ -35,7 +37,7 @@ def read_service_route(block: Mapping, runtime: Mapping | None, version: str | N
     name = _read_application_name(connection) if name is None else name
     default_mode = "verify-full" if ssl is not None and str(ssl).lower() != "false" else "prefer"
     mode = _get_resolved_text(settings.get("sslmode") or default_mode)
-    return ServiceRoute(
+    return ServicePostgresSettings(
         hosts=[(_get_resolved_text(host) or "").strip("[]") or None for host, _port in servers],
         ports=[int(str(port)) for _host, port in servers],
         database=_get_resolved_text(settings.get("user") if settings.database is None else settings.database),

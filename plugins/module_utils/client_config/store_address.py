@@ -11,7 +11,7 @@ from dataclasses import replace
 from ..findings import Finding
 from .cassandra_address import cassandra_address
 from .documents import Mapping, at
-from .known_keys import UnsupportedKey, report_unsupported_key
+from .known_keys import UnsupportedKey, build_unsupported_key_finding
 from .postgres_address import postgres_address
 from .store_settings import StoreAddress, is_unresolved
 from .values import mapping_of, text_of
@@ -60,7 +60,8 @@ def store_address(
     address = postgres_address(connection, ddl, runtime, overrides, version)
     if block.get(_SHARED) and connection.get("hikariProperties"):
         return replace(
-            address, objections=(*address.objections, report_unsupported_key(f"keyValueService.{_SHARED}", _OF_ANOTHER))
+            address,
+            objections=(*address.objections, build_unsupported_key_finding(f"keyValueService.{_SHARED}", _OF_ANOTHER)),
         )
     return address
 

@@ -17,7 +17,7 @@ from ..findings import Finding
 from ..printable import key_name
 from ..refusal import Refusal
 from .documents import Alias, DocumentNode, Mapping, Scalar, at, is_null, resolved
-from .redaction import is_secret
+from .redaction import is_secret_name
 from .values import text_read
 
 _TLS = ("ca_path", "client_cert", "client_key", "validate_certs")
@@ -103,7 +103,7 @@ def told_by(node: DocumentNode, key: str, name: str) -> str | Finding:
         return value.value if node.anchor == value.value else _misread(key, name, f"is the alias *{node.anchor}", node)
     if text_read(value) == value.value:
         return value.value
-    return _misread(key, name, "is not quoted" if is_secret(key) else f"is {value.value} without quotes", value)
+    return _misread(key, name, "is not quoted" if is_secret_name(key) else f"is {value.value} without quotes", value)
 
 
 def _misread(key: str, name: str, how: str, node: DocumentNode) -> Finding:

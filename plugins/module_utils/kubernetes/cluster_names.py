@@ -22,7 +22,7 @@ ObjectLister = Callable[[str, str, str], Sequence[ApiObject]]
 
 
 class ClusterRouteError(Finding, Exception):
-    """Why a connection into the cluster cannot be made, and what to do, both as sentences.
+    """Raised if a connection into the Kubernetes cluster cannot be made. It has the reason and advice.
 
     It has no code: that depends on who wanted the connection.
     """
@@ -43,7 +43,10 @@ class PodName(NamedTuple):
 
 
 class ConnectionTarget(NamedTuple):
-    """The host, port and pod that a connection reaches. With no ``pod`` it is outside, and ``host`` may be a name."""
+    """The host, port and pod at which a connection arrives.
+
+    ``pod`` is None for a target outside the cluster, whose ``host`` may be a name.
+    """
 
     host: str
     port: int
@@ -81,7 +84,7 @@ class ClusterResolver:
         resolved = self._resolve_host(host, home)
         return resolved if isinstance(resolved, str) else resolved.addresses
 
-    def find_targets(self, host: str, port: int, home: Callable[[], str | None]) -> list[ConnectionTarget]:
+    def find_connection_targets(self, host: str, port: int, home: Callable[[], str | None]) -> list[ConnectionTarget]:
         """Return the targets at which a pod's connection to ``host`` and ``port`` may arrive; never empty."""
         resolved = self._resolve_host(host, home)
         if isinstance(resolved, str):
@@ -108,7 +111,9 @@ class ClusterResolver:
         raise ClusterRouteError(f"The Services of type ExternalName lead in a circle, through {host}.", "Correct them.")
 
     def _resolve_ip_address(self, address: str) -> _ResolvedHost:
-        services = (service for namespace in self._domains for service in self._list_cached("services", namespace))
+        services = (
+            service for namespace in self._domains for service in self._list_objects_cached("services", namespace)
+        )
         return _ResolvedHost(
             [address], next((service for service in services if address in _get_cluster_ips(service)), None)
         )
@@ -125,9 +130,9 @@ class ClusterResolver:
                     yield from self._resolve_service_name(name[: -len(suffix)].split("."), namespace)
 
     def _resolve_service_name(self, labels: Sequence[str], namespace: str) -> Iterator[_ResolvedHost | str]:
-        """Yield what a Service's name resolves to. ``labels`` are that name, alone or after one of its pods'."""
+        """Yield the addresses or the external name for a DNS name SERVICE or POD.SERVICE, split into ``labels``."""
         *member, name = labels
-        for service in self._list_cached("services", namespace) if len(member) <= 1 else ():
+        for service in self._list_objects_cached("services", namespace) if len(member) <= 1 else ():
             if service["metadata"]["name"] != name:
                 continue
             if service["spec"].get("externalName") and not member:
@@ -144,7 +149,10 @@ class ClusterResolver:
                 yield _ResolvedHost(sorted({spelled(endpoint["addresses"][0]) for endpoint in named}))
 
     def _list_service_targets(self, service: ApiObject, port: int) -> Iterator[ConnectionTarget]:
-        """Yield the ready endpoints behind a Service's ``port``. Its slices have a named target port's number."""
+        """Yield the address, port and pod of each ready endpoint behind a Service's ``port``.
+
+        The port's number is taken from the EndpointSlices, since the Service may only name its target port.
+        """
         ports = {
             entry["port"]: entry.get("name", "") for entry in service["spec"]["ports"] if entry["protocol"] == "TCP"
         }
@@ -165,14 +173,16 @@ class ClusterResolver:
         for namespace in self._domains:
             for endpoint in (
                 ready
-                for part in self._list_cached("endpointslices", namespace)
+                for part in self._list_objects_cached("endpointslices", namespace)
                 for ready in _list_ready_endpoints(part)
             ):
                 pod = endpoint.get("targetRef", {})
                 if pod.get("kind") == "Pod" and address in map(spelled, endpoint["addresses"]):
                     return PodName(pod.get("namespace", namespace), pod["name"])
         for namespace in self._domains:
-            for running_pod in self._list_cached("pods", namespace, f"status.podIP={address},status.phase=Running"):
+            for running_pod in self._list_objects_cached(
+                "pods", namespace, f"status.podIP={address},status.phase=Running"
+            ):
                 return PodName(namespace, running_pod["metadata"]["name"])
         return None
 
@@ -180,11 +190,11 @@ class ClusterResolver:
         metadata = service["metadata"]
         return [
             endpoint_slice
-            for endpoint_slice in self._list_cached("endpointslices", metadata["namespace"])
+            for endpoint_slice in self._list_objects_cached("endpointslices", metadata["namespace"])
             if endpoint_slice["metadata"].get("labels", {}).get("kubernetes.io/service-name") == metadata["name"]
         ]
 
-    def _list_cached(self, resource: str, namespace: str, selector: str = "") -> Sequence[ApiObject]:
+    def _list_objects_cached(self, resource: str, namespace: str, selector: str = "") -> Sequence[ApiObject]:
         with self._lock:
             lists, key = self._lists, (resource, namespace, selector)
             if key not in lists:

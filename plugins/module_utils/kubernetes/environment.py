@@ -50,7 +50,7 @@ def read_container_environment(workload: Workload, container: ApiObject | None =
     return {name: variable for name, variable in environment.items() if variable}
 
 
-def read_renderer_variables(workload: Workload) -> dict[str, ContainerVariable]:
+def read_config_renderer_variables(workload: Workload) -> dict[str, ContainerVariable]:
     """Return the variables of the init containers that render the configuration. They override the service's own."""
     containers = workload.templates.renderers.values()
     return {

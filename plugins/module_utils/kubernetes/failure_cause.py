@@ -11,12 +11,12 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from .. import masking
-from ..node.failed_start.cause import StartDiagnosis, combine_log_and_exit, excerpt_log, find_logged_cause
+from ..node.failed_start.cause import StartDiagnosis, choose_log_or_exit_cause, excerpt_log, find_logged_cause
 from ..node.failed_start.entries import parse_log
 from ..node.failed_start.kinds import NOT_SERVING, OUT_OF_MEMORY, FailureCause
 from ..node.managers.interface import Ending, ended_by
 from ..refusal import Refusal
-from .environment import read_container_environment, read_renderer_variables
+from .environment import read_config_renderer_variables, read_container_environment
 from .kubectl import ApiObject
 from .pods import Pod
 from .workload import Workload
@@ -52,9 +52,9 @@ def diagnose_failure(workload: Workload) -> WorkloadFailureCause:
     # The error of a container that runs is newer than the end of the one before it.
     current = find_logged_cause(entries[:1], secrets, True) if "running" in container.get("state", {}) else None
     logged = current or find_logged_cause(entries, secrets, not (ended or container.get("restartCount")))
-    reason = current or combine_log_and_exit(logged, ended)
+    reason = current or choose_log_or_exit_cause(logged, ended)
     explanation = StartDiagnosis(reason, "", ended.words if ended else "", any(entries) and not logged)
-    symptom = masking.hide_secrets(warnings, secrets).rpartition("\n")[2] or workload.readiness_text
+    symptom = masking.mask_known_and_likely_secrets(warnings, secrets).rpartition("\n")[2] or workload.readiness_text
     kind, line = explanation.choose_cause(FailureCause(NOT_SERVING, symptom))
     line = f"{_OOM_KILLED}: {line}" if kind == OUT_OF_MEMORY else line
     return WorkloadFailureCause(kind, line, " ".join([f"{workload.readiness_text}.", *evidence]))
@@ -72,7 +72,10 @@ def _find_failing_container(workload: Workload, pod: Pod | None) -> ApiObject:
 
 
 def _find_last_failure(container: ApiObject) -> Ending | None:
-    """Return how an unready container has last failed, in the form used for a host's process; or None."""
+    """Return the exit status or OOM kill with which an unready container last failed, or None.
+
+    It has the form that is used for a host's process.
+    """
     ended = container.get("state", {}).get("terminated") or container.get("lastState", {}).get("terminated")
     if not ended or container["ready"] or not (ended["exitCode"] or ended.get("reason") == _OOM_KILLED):
         return None
@@ -103,8 +106,8 @@ def _read_cluster_warnings(workload: Workload, pod: Pod | None) -> Iterator[str]
 
 def _collect_secrets_to_mask(workload: Workload) -> set[str]:
     """Return the secrets in all versions of the configuration, and in the variables that the login may read."""
-    environment = {**read_container_environment(workload), **read_renderer_variables(workload)}
-    files = [*map(workload.get_content, workload.config_keys), *workload.saved.kept.values()]
+    environment = {**read_container_environment(workload), **read_config_renderer_variables(workload)}
+    files = [*map(workload.get_config_content, workload.config_keys), *workload.saved.kept.values()]
     texts = [content.decode(errors="replace") for content in files]
     variables = {name: variable.value for name, variable in environment.items()}
     secrets = masking.find_environment_secrets(variables).union(*map(masking.find_secrets, texts))

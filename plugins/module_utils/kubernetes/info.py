@@ -17,24 +17,24 @@ from typing import cast
 from ..findings import NOTE, Finding
 from ..node.files.disk import sha256
 from ..node.files.switching import SWITCHED
-from ..node.processes.java import parse_override_options
+from ..node.processes.java import parse_config_override_options
 from ..refusal import Refusal
 from ..snapshot import (
     ConfigFileInfo,
     HoldMarker,
-    InitTemplateInfo,
+    InitContainerTemplate,
     NodeInfo,
     PodRenderedConfig,
     PreMigrationFiles,
     ProcessInfo,
 )
-from .environment import join_command_and_variables, read_container_environment, read_renderer_variables
+from .environment import join_command_and_variables, read_config_renderer_variables, read_container_environment
 from .failure_cause import diagnose_failure
 from .mounts import MountedKey
 from .pods import parse_api_time
 from .replaced_file import inspect_overwritten_config
-from .saved_state import SavedState, get_known_fields, get_state_secret_name
-from .sharing import count_ready_sharing_pods
+from .saved_state import SavedState, get_known_record_fields, get_state_secret_name
+from .sharing import count_ready_pods_sharing_config
 from .stop_checks import check_stoppable
 from .switching import get_last_switch_kind
 from .timeouts import estimate_prestop_seconds, get_start_timeout
@@ -52,8 +52,11 @@ _NO_READINESS_PROBE_NOTE = Finding(
 
 
 def inspect_workload(workload: Workload) -> NodeInfo:
-    """Return a workload's facts as the result of node_info, without ``reach``, and with the extra key ``workload``."""
-    saved, settings, original = workload.saved, workload.settings, workload.original_hashes
+    """Gather the facts of a Kubernetes workload, in the form in which the module node_info reports a host's.
+
+    The result lacks ``reach``, and has the extra key ``workload``.
+    """
+    saved, settings, original = workload.saved, workload.settings, workload.original_config_hashes
     hold, switch, live = saved.hold, saved.switch, workload.live_pods
     cause = None if workload.is_fully_ready or (hold and not live) else diagnose_failure(workload)
     refusals, autoscalers, shared_with = check_stoppable(workload)
@@ -62,13 +65,13 @@ def inspect_workload(workload: Workload) -> NodeInfo:
     texts = b"".join(workload.get_file_by_hash(digest) for digest in original)
     variables = {
         **environment,
-        **{name: variable.value for name, variable in read_renderer_variables(workload).items()},
+        **{name: variable.value for name, variable in read_config_renderer_variables(workload).items()},
     }
     replaced = inspect_overwritten_config(workload)
     template, in_pod = _read_rendered_config(workload, environment, replaced["earlier"] if replaced else ())
     return {
         "files": {
-            "install": _build_file_info(settings.path, workload.get_content(workload.install)),
+            "install": _build_file_info(settings.path, workload.get_config_content(workload.install)),
             "runtime": _build_file_info(str(settings.runtime_path), workload.get_file_by_hash(original.runtime))
             if original.runtime
             else None,
@@ -79,7 +82,7 @@ def inspect_workload(workload: Workload) -> NodeInfo:
         "embedded": _find_saved_embedded_config(workload, shared_with),
         "in_pod": in_pod,
         "environment": {name: value for name, value in variables.items() if f"${{{name}".encode() in texts},
-        "hold": cast(HoldMarker, get_known_fields(hold)) if hold else None,
+        "hold": cast(HoldMarker, get_known_record_fields(hold)) if hold else None,
         "hold_intact": bool(hold) and workload.is_hold_intact,
         "hold_undone": bool(hold) and not workload.is_hold_intact and workload.can_overwrite_config,
         "seen_before": workload.has_or_had_pods,
@@ -90,8 +93,10 @@ def inspect_workload(workload: Workload) -> NodeInfo:
         "clock": time.time(),
         "start_timeout": get_start_timeout(workload.pod_spec, settings.start_timeout),
         "restarts": max((pod.count_failures(workload.container["name"]) for pod in live), default=0),
-        "java_options": parse_override_options(join_command_and_variables(workload.container, environment.values())),
-        "objections": [finding.as_objection_entry() for finding in findings],
+        "java_options": parse_config_override_options(
+            join_command_and_variables(workload.container, environment.values())
+        ),
+        "objections": [finding.as_stop_check_entry() for finding in findings],
         "start_command": shlex.join(
             [*workload.kubectl.command, "scale", workload.name, f"--replicas={workload.target_replicas}"]
         ),
@@ -116,15 +121,15 @@ def inspect_workload(workload: Workload) -> NodeInfo:
             "can_surge": workload.can_surge,
             "autoscalers": autoscalers,
             "rollout": workload.ongoing_rollout,
-            "ending": [pod.name for pod in live if pod.is_deleted],
+            "ending": [pod.name for pod in live if pod.is_terminating],
             "lost": sorted(
-                name for uid, name in workload.pods_not_seen_to_end.items() if uid not in {pod.uid for pod in live}
+                name for uid, name in workload.pods_not_confirmed_ended.items() if uid not in {pod.uid for pod in live}
             ),
             "is_secret": any(key.is_secret for key in workload.config_keys),
             "template": template,
             "replaced": replaced,
             "shared_with": list(shared_with),
-            "ready_beside": count_ready_sharing_pods(workload, shared_with),
+            "ready_beside": count_ready_pods_sharing_config(workload, shared_with),
             "namespace_id": f"{settings.context}/{workload.manifest['metadata']['namespace']}",
             "settings": {
                 **{name: getattr(settings, name) for name in _PER_SIBLING_SETTINGS},
@@ -147,7 +152,10 @@ def _encode_saved_file(workload: Workload, digest: str | None) -> str | None:
 
 
 def _find_saved_embedded_config(workload: Workload, shared_with: Sequence[str]) -> PreMigrationFiles | None:
-    """Return the configuration from before the last switch to TimeLock. A workload added since takes a sibling's."""
+    """Return the saved configuration files from before the last migration to TimeLock, or None.
+
+    A workload that was added since then takes them from another workload that shares its configuration.
+    """
     states = [workload.saved]
     if shared_with and not (workload.saved.switch and workload.saved.switch.embedded):
         with contextlib.suppress(Refusal):
@@ -167,7 +175,7 @@ def _encode_base64(content: bytes) -> str:
 
 def _read_rendered_config(
     workload: Workload, environment: dict[str, str], earlier: Sequence[str]
-) -> tuple[InitTemplateInfo | None, PodRenderedConfig | None]:
+) -> tuple[InitContainerTemplate | None, PodRenderedConfig | None]:
     """Return facts about the configuration's template, and the files rendered from it in a ready pod.
 
     ``earlier`` are the pods that began before the file of a run was replaced. That run has had the proof.
@@ -178,7 +186,7 @@ def _read_rendered_config(
     paths = [posixpath.normpath(path) for path in (settings.path, settings.runtime_path) if path]
     key, renderer = next((key, renderers[path]) for key, path in zip(workload.config_keys, paths) if path in renderers)
     pod = next((pod.name for pod in workload.ready_pods if pod.name not in earlier), None)
-    template: InitTemplateInfo = {"key": str(key), "container": renderer["name"], "pod": pod, "why_unread": None}
+    template: InitContainerTemplate = {"key": str(key), "container": renderer["name"], "pod": pod, "why_unread": None}
     if pod is None or workload.saved.hold:
         return {**template, "why_unread": None if workload.saved.epoch else "none serves."}, None
     try:

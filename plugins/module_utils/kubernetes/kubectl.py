@@ -49,7 +49,7 @@ class RetryableRefusal(Refusal):
     """A failed call whose effect is unknown, or whose object has changed. The caller must read again and retry."""
 
 
-class CheckModeWrite(Exception):
+class WriteBlockedInCheckMode(Exception):
     """Raised in check mode in place of the first write to the cluster."""
 
 
@@ -70,7 +70,7 @@ class DryRunRejection(NamedTuple):
     printed: str
 
 
-def get_kind_name(manifest: ApiObject) -> str:
+def get_kind_and_name(manifest: ApiObject) -> str:
     """Return an object's name in kubectl's form KIND/NAME, such as ``deployment/orders``."""
     return f"{manifest['kind'].lower()}/{manifest['metadata']['name']}"
 
@@ -90,12 +90,12 @@ class Kubectl:
     def get(self, names: Sequence[str]) -> dict[str, ApiObject]:
         """Return those of the named objects that exist, by KIND/NAME. They are read in the given order."""
         return {
-            get_kind_name(manifest): manifest
-            for manifest in self._run_for_objects("get", *names, "--ignore-not-found", *_JSON_OPTIONS)
+            get_kind_and_name(manifest): manifest
+            for manifest in self._run_and_parse_objects("get", *names, "--ignore-not-found", *_JSON_OPTIONS)
         }
 
     def list_objects(self, kinds: str, *selectors: str) -> list[ApiObject]:
-        return self._run_for_objects("get", kinds, *selectors, "--output=json")
+        return self._run_and_parse_objects("get", kinds, *selectors, "--output=json")
 
     def read_log(self, pod: str, container: str, *options: str) -> str:
         return self._run_for_output(
@@ -120,8 +120,8 @@ class Kubectl:
         return self._run_write("create", "--filename=-", "--validate=false", body=new)
 
     def dry_run_create(self, new: ApiObject) -> ApiObject:
-        """Return the object as the cluster would store it after admission, without creating it."""
-        return self._run_for_objects(
+        """Create an object as a server-side dry run, and return it as it would be stored after admission."""
+        return self._run_and_parse_objects(
             "create", "--filename=-", "--validate=false", "--dry-run=server", *_JSON_OPTIONS, body=new
         )[0]
 
@@ -133,7 +133,7 @@ class Kubectl:
         names = () if write.verb == "create" else write.names
         arguments = (write.verb, *names, *_WRITE_OPTIONS[write.verb], "--dry-run=server")
         call = f"kubectl {write.verb} {' '.join(write.names)}"
-        answer = self._run_unchecked(call, arguments, write.body, _TIMEOUT_SECONDS)
+        answer = self._run_ignoring_exit_status(call, arguments, write.body, _TIMEOUT_SECONDS)
         if answer.status and answer.words.startswith(("Unable to connect", "The connection to the server")):
             raise _convert_error_to_refusal(call, answer.words, write.body)
         if answer.status:
@@ -153,7 +153,10 @@ class Kubectl:
     def add_ephemeral_container(
         self, pod: str, name: str, target: ApiObject, command: Sequence[str], fields: ApiObject
     ) -> None:
-        """Add an ephemeral container with these ``fields``, and with the image and the processes of the ``target``."""
+        """Add an ephemeral container to a pod, with the image and process namespace of the ``target`` container.
+
+        ``fields`` are further fields of its spec.
+        """
         self._raise_in_check_mode()
         named = {"container": name, "target": target["name"], "image": target["image"], "profile": "baseline"}
         options = [f"--{option}={value}" for option, value in named.items()]
@@ -165,7 +168,7 @@ class Kubectl:
         """Apply a strategic merge patch if the object is unchanged since ``manifest`` was read; return the result."""
         metadata = {**patch.get("metadata", {}), "resourceVersion": manifest["metadata"]["resourceVersion"]}
         return self._run_write(
-            "patch", get_kind_name(manifest), "--patch-file=/dev/stdin", body={**patch, "metadata": metadata}
+            "patch", get_kind_and_name(manifest), "--patch-file=/dev/stdin", body={**patch, "metadata": metadata}
         )
 
     def patch_objects(self, names: Sequence[str], patch: ApiObject) -> None:
@@ -178,13 +181,13 @@ class Kubectl:
 
     def _raise_in_check_mode(self) -> None:
         if self._check_mode:
-            raise CheckModeWrite
+            raise WriteBlockedInCheckMode
 
     def _run_write(self, *arguments: str, body: ApiObject) -> ApiObject:
         self._raise_in_check_mode()
-        return self._run_for_objects(*arguments, f"--field-manager={FIELD_MANAGER}", *_JSON_OPTIONS, body=body)[0]
+        return self._run_and_parse_objects(*arguments, f"--field-manager={FIELD_MANAGER}", *_JSON_OPTIONS, body=body)[0]
 
-    def _run_for_objects(self, *arguments: str, body: ApiObject | None = None) -> list[ApiObject]:
+    def _run_and_parse_objects(self, *arguments: str, body: ApiObject | None = None) -> list[ApiObject]:
         try:
             answer = json.loads(self._run_for_output(*arguments, body=body).strip() or '{"items": []}')
         except ValueError:
@@ -196,12 +199,12 @@ class Kubectl:
     def _run_for_output(self, *arguments: str, body: ApiObject | None = None, seconds: float = _TIMEOUT_SECONDS) -> str:
         words = itertools.takewhile(lambda word: word != "--", arguments)
         call = f"kubectl {' '.join(word for word in words if not word.startswith('-'))}"
-        answer = self._run_unchecked(call, arguments, body, seconds)
+        answer = self._run_ignoring_exit_status(call, arguments, body, seconds)
         if answer.status:
             raise _convert_error_to_refusal(call, answer.words, body)
         return answer.output
 
-    def _run_unchecked(
+    def _run_ignoring_exit_status(
         self, call: str, arguments: Sequence[str], body: ApiObject | None, seconds: float
     ) -> ProgramResult:
         try:

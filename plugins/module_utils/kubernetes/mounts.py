@@ -41,7 +41,7 @@ class MountedKey(NamedTuple):
         return {field: {self.key: (base64.b64encode(content) if is_encoded else content).decode()}}
 
     def find_data_field(self, source: ApiObject) -> tuple[str, bool]:
-        """Return the field of ``source`` that has this key, and whether its values are in base64."""
+        """Return the field of ``source`` with this key, ``data`` or ``binaryData``, and whether it is base64."""
         return ("binaryData", True) if self.key in source.get("binaryData", {}) else ("data", self.is_secret)
 
 
@@ -58,7 +58,7 @@ def find_service_container(spec: ApiObject, path: str, named: str) -> ApiObject:
     raise Refusal("probe-blind", found, "Name the one with the service in atlasdb_kubernetes_container.")
 
 
-def find_keys_at_path(spec: ApiObject, container: ApiObject, path: str) -> list[MountedKey]:
+def find_keys_mounted_at(spec: ApiObject, container: ApiObject, path: str) -> list[MountedKey]:
     """Return the ConfigMap and Secret keys that may be mounted at ``path``. Raises Refusal.
 
     Of those that exist, the last one counts.
@@ -80,7 +80,7 @@ def find_keys_at_path(spec: ApiObject, container: ApiObject, path: str) -> list[
     return keys
 
 
-def mounts_key(spec: ApiObject, key: MountedKey) -> bool:
+def is_key_mounted_in_pod(spec: ApiObject, key: MountedKey) -> bool:
     """Return whether a container of the pod ``spec`` mounts ``key`` as a file."""
     containers = [*spec.get("initContainers", []), *spec["containers"]]
     for volume in spec.get("volumes", []):

@@ -16,13 +16,13 @@ from ..node.files.epoch import Run
 from ..node.files.names import HOLD_FIRST_LINE, is_hold
 from ..proofs import TAKE_AGAIN
 from ..refusal import Refusal
-from .mounts import mounts_key
+from .mounts import is_key_mounted_in_pod
 from .other_writers import describe_last_writer
 from .pods import parse_api_time
 from .revisions import find_ungated_replica_sets
 from .saved_state import Hold
-from .sharing import refresh_siblings, require_no_other_config_reader
-from .stale_plan import refuse_added_replicas, refuse_replaced_pods
+from .sharing import refresh_config_siblings, require_no_other_config_reader
+from .stale_plan import refuse_if_pods_replaced, refuse_if_scaled_up_from_one
 from .timeouts import get_start_timeout, get_stop_timeout
 from .workload import Workload
 
@@ -46,11 +46,11 @@ def place_hold(workload: Workload, run: Run, planned: Mapping[str, str], is_sibl
     """
     saved, progress = workload.saved, workload.stop_progress
     if saved.hold:
-        _detect_undone_hold(workload, saved.hold)
+        _warn_if_hold_was_removed(workload, saved.hold)
     # A pod that has come and been deleted since the last reading takes no finalizer, and may leave unseen. If the hold
     # has lasted, it has read that.
-    has_lasted = progress.has_hold_text or (saved.stopped and is_hold(workload.get_content(workload.install)))
-    seen = {pod.uid: pod.name for pod in workload.live_pods if not (has_lasted and pod.is_deleted)}
+    has_lasted = progress.has_hold_text or (saved.stopped and is_hold(workload.get_config_content(workload.install)))
+    seen = {pod.uid: pod.name for pod in workload.live_pods if not (has_lasted and pod.is_terminating)}
     held = saved.hold or _build_hold_record(workload, run, planned)
     vanished = {} if saved.hold else _find_vanished_pods(workload, planned)
     workload.add_finalizers()
@@ -62,7 +62,7 @@ def place_hold(workload: Workload, run: Run, planned: Mapping[str, str], is_sibl
     if workload.can_overwrite_config and held.key == str(workload.install):
         if not workload.is_on_timelock:
             workload.set_recreate_strategy()
-        if not is_hold(workload.get_content(workload.install)):
+        if not is_hold(workload.get_config_content(workload.install)):
             progress.uids_to_kill = None
         if not is_sibling:
             _write_hold_text(workload, run, held)
@@ -72,21 +72,27 @@ def place_hold(workload: Workload, run: Run, planned: Mapping[str, str], is_sibl
 
 
 def _write_hold_text(workload: Workload, run: Run, held: Hold) -> None:
-    """Write the hold's text, once each workload that shares the file has saved its pods and its original."""
+    """Overwrite the configuration file with the hold, a text that keeps new pods from starting.
+
+    Before that, each workload that shares the file saves its list of pods and the original file.
+    """
     signature = f"run {json.dumps(run.run_id)}, epoch {run.epoch}\n".encode()
-    if workload.siblings and signature in workload.get_content(workload.install):
+    if workload.siblings and signature in workload.get_config_content(workload.install):
         return
-    for sibling in refresh_siblings(workload):
+    for sibling in refresh_config_siblings(workload):
         place_hold(sibling, run, {} if sibling.saved.was_switched_by(run) else sibling.planned_pods, is_sibling=True)
     workload.write_config_key(workload.install, _format_hold_text(workload, run, held))
 
 
-def _detect_undone_hold(workload: Workload, held: Hold) -> None:
-    """Record and warn if somebody has removed the hold's text or gate, and watch anew, as it may happen again."""
+def _warn_if_hold_was_removed(workload: Workload, held: Hold) -> None:
+    """Warn if somebody has removed what keeps the pods down: the blocking configuration or the scheduling gate.
+
+    The event is recorded, and the hold is watched anew, as it may happen again.
+    """
     progress, staged, key = workload.stop_progress, workload.saved.staged, workload.install
-    if (progress.has_hold_text or workload.saved.stopped) and not is_hold(workload.get_content(key)):
+    if (progress.has_hold_text or workload.saved.stopped) and not is_hold(workload.get_config_content(key)):
         # Who puts there the very file that the run is about to switch in does not work against it.
-        is_ahead = staged and staged.new.install == workload.current_hashes.install
+        is_ahead = staged and staged.new.install == workload.current_config_hashes.install
         undoing = (
             None if is_ahead else f"{describe_last_writer(workload.objects[key.source], key.key)} has overwritten {key}"
         )
@@ -106,15 +112,15 @@ def _detect_undone_hold(workload: Workload, held: Hold) -> None:
 
 def _build_hold_record(workload: Workload, run: Run, planned: Mapping[str, str]) -> Hold:
     staged, key = workload.saved.staged, workload.install
-    if is_hold(workload.get_content(key)):
+    if is_hold(workload.get_config_content(key)):
         found = f"{key} is a hold, and {workload.state_secret} does not have its original."
         raise Refusal("hold-impossible", found, "Restore that Secret from a backup.")
-    if staged and staged.source != workload.current_hashes:
+    if staged and staged.source != workload.current_config_hashes:
         raise Refusal("config-changed", f"The configuration in {key.source} has changed since the new one was staged.")
-    refuse_added_replicas(workload, planned)
-    if not _may_skip_end_proof(workload):
-        refuse_replaced_pods(workload, planned)
-    if (vanished := _find_vanished_pods(workload, planned)) and not _may_skip_end_proof(workload):
+    refuse_if_scaled_up_from_one(workload, planned)
+    if not _may_skip_pod_exit_proof(workload):
+        refuse_if_pods_replaced(workload, planned)
+    if (vanished := _find_vanished_pods(workload, planned)) and not _may_skip_pod_exit_proof(workload):
         found = f"The API has lost {_join_names(vanished.values())} since the plan, and nobody has seen the end."
         raise Refusal("proof-missing", found, LOST_POD_ADVICE)
     since = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
@@ -122,7 +128,7 @@ def _build_hold_record(workload: Workload, run: Run, planned: Mapping[str, str])
         since,
         run.epoch,
         str(key),
-        workload.current_hashes.install,
+        workload.current_config_hashes.install,
         workload.replicas_before_stop,
         workload.has_or_had_pods,
     )
@@ -154,7 +160,7 @@ def stop_workload(workload: Workload, run: Run, planned: Mapping[str, str], insi
     progress = workload.stop_progress
     if progress.began_at is None:
         if workload.ready_pods and not (insists or workload.saved.stopped):
-            _watch_hold(workload, run, planned)
+            _place_and_watch_hold(workload, run, planned)
         progress.began_at = time.monotonic()
     timeout = get_stop_timeout(workload.pod_spec, workload.settings.stop_timeout)
     limit = progress.began_at + _MAX_STOP_ROUNDS * timeout + _MAX_WATCH_FACTOR * workload.settings.watch_seconds
@@ -171,17 +177,17 @@ def stop_workload(workload: Workload, run: Run, planned: Mapping[str, str], insi
             ]
             raise Refusal("hold-impossible", f"{again[0]} again and again.", _PAUSE_ADVICE)
         workload.sleep_and_refresh()
-    awaited = {**workload.pods_not_seen_to_end, **{pod.uid: pod.name for pod in workload.live_pods}}
+    awaited = {**workload.pods_not_confirmed_ended, **{pod.uid: pod.name for pod in workload.live_pods}}
     workload.save_state(
         replace(workload.saved, awaited=awaited, given_up=sorted(awaited), stopped=workload.is_hold_intact)
     )
     require_pods_ended(workload)
     workload.remove_finalizers_and_killed_pods()
     if not insists:
-        _refuse_hold_undone_twice(workload)
+        _refuse_if_hold_removed_twice(workload)
 
 
-def _watch_hold(workload: Workload, run: Run, planned: Mapping[str, str]) -> None:
+def _place_and_watch_hold(workload: Workload, run: Run, planned: Mapping[str, str]) -> None:
     """Place the hold, and watch for a while whether something overwrites it, before any pod is stopped.
 
     A pod that runs has read its file. So whoever reacts to the hold at once is found at no cost to the service.
@@ -194,17 +200,17 @@ def _watch_hold(workload: Workload, run: Run, planned: Mapping[str, str]) -> Non
         place_hold(workload, run, planned)
         if is_new and not workload.can_overwrite_config:
             workload.save_state(replace(workload.saved, hold=None, staged=None))
-            workload.stop_awaiting_listed_pods()
+            workload.prune_awaited_pods()
             undoing = progress.undoings[-1:] or [f"Somebody has overwritten {workload.install}"]
             raise Refusal("config-changed", f"{undoing[0]} with another configuration.", _PAUSE_ADVICE)
-        _refuse_hold_undone_twice(workload)
+        _refuse_if_hold_removed_twice(workload)
         if workload.read_at >= progress.watched_until:
             return
         time.sleep(min(max(0.0, progress.watched_until - time.monotonic()), _WATCH_POLL_SECONDS))
         workload.refresh()
 
 
-def _refuse_hold_undone_twice(workload: Workload) -> None:
+def _refuse_if_hold_removed_twice(workload: Workload) -> None:
     if len(workload.stop_progress.undoings) > 1:
         found = (
             f"{workload.stop_progress.undoings[-1]}. That has undone the hold twice,"
@@ -218,22 +224,22 @@ def _refuse_hold_undone_twice(workload: Workload) -> None:
 def _advance_pod_shutdown(workload: Workload, run: Run, timeout: float) -> bool:
     """Take the next step in ending the pods: gate, scale to 0, delete. Return whether the waiting is over."""
     progress = workload.stop_progress
-    if not (workload.is_gated or _end_single_pod_first(workload, timeout)):
+    if not (workload.is_gated or _kill_sole_pod_before_scale_down(workload, timeout)):
         return False
     was_scaled = workload.set_replicas_and_gate(0, held_by=f"run {run.run_id}, epoch {run.epoch}")
     if not progress.has_gate:
         progress.has_gate, progress.deadline = True, time.monotonic() + timeout
     if was_scaled:
         return False
-    given_up = workload.saved.given_up if _may_skip_end_proof(workload) else ()
-    is_down = all(pod.uid in given_up and pod.is_deleted for pod in workload.live_pods)
+    given_up = workload.saved.given_up if _may_skip_pod_exit_proof(workload) else ()
+    is_down = all(pod.uid in given_up and pod.is_terminating for pod in workload.live_pods)
     # A StatefulSet would end one pod after the other, and none while another is not ready.
     workload.delete_pods(workload.live_pods)
     return (workload.is_generation_observed and is_down) or time.monotonic() > progress.deadline
 
 
-def _end_single_pod_first(workload: Workload, timeout: float) -> bool:
-    """End a Deployment's only embedded pod without deleting it. Return whether the stop may go on.
+def _kill_sole_pod_before_scale_down(workload: Workload, timeout: float) -> bool:
+    """Kill the only pod of a Deployment not on TimeLock, without deleting it. Return whether the stop may go on.
 
     A Deployment replaces a deleted pod at once if somebody puts template, replicas and file back while it ends. So that
     pod ends before it is deleted. Its successor finds the hold, or else is alone.
@@ -247,17 +253,17 @@ def _end_single_pod_first(workload: Workload, timeout: float) -> bool:
         progress.uids_to_kill = {pod.uid for pod in workload.live_pods if pod.spec.get("nodeName")}
         progress.deadline = time.monotonic() + timeout
     pods = [pod for pod in workload.live_pods if pod.uid in progress.uids_to_kill]
-    workload.set_kill_deadline([pod for pod in pods if not pod.is_deleted])
+    workload.set_kill_deadline([pod for pod in pods if not pod.is_terminating])
     return not pods or time.monotonic() > progress.deadline
 
 
 def require_pods_ended(workload: Workload) -> None:
     waited = get_stop_timeout(workload.pod_spec, workload.settings.stop_timeout)
-    if not workload.is_generation_observed or not all(pod.is_deleted for pod in workload.live_pods):
+    if not workload.is_generation_observed or not all(pod.is_terminating for pod in workload.live_pods):
         found = f"The cluster has not acted on the stop of {workload.name} in {waited} s."
         raise Refusal("node-still-running", found, "See that kube-controller-manager runs.")
-    if workload.pods_not_seen_to_end and not _may_skip_end_proof(workload):
-        names = _join_names(workload.pods_not_seen_to_end.values())
+    if workload.pods_not_confirmed_ended and not _may_skip_pod_exit_proof(workload):
+        names = _join_names(workload.pods_not_confirmed_ended.values())
         found = f"Nobody has seen the end of {names}, which may still issue timestamps."
         raise Refusal("proof-missing", found, f"{LOST_POD_ADVICE} If it only ends slowly, raise atlasdb_stop_timeout.")
 
@@ -269,7 +275,7 @@ def require_replica_sets_gated(workload: Workload) -> None:
         raise Refusal("hold-impossible", found, "Stop whatever pauses the Deployment or scales its ReplicaSets.")
 
 
-def _may_skip_end_proof(workload: Workload) -> bool:
+def _may_skip_pod_exit_proof(workload: Workload) -> bool:
     return workload.settings.fenced or bool(workload.settings.accept_unproven)
 
 
@@ -284,21 +290,21 @@ def require_held(workload: Workload) -> Hold:
     return held
 
 
-def prove_offline(workload: Workload) -> list[dict[str, Any]]:
+def prove_workload_stopped(workload: Workload) -> list[dict[str, Any]]:
     """Return the proofs that the workload's pods have ended and no new one can start. Raises Refusal."""
     workload.refresh_if_stale()
     held = require_held(workload)
     if not workload.is_hold_intact:
-        _detect_undone_hold(workload, held)
+        _warn_if_hold_was_removed(workload, held)
         undoing = workload.stop_progress.undoings[-1:] or [f"The hold of {workload.name} is not in place"]
         raise Refusal("hold-impossible", f"{undoing[0]}.", _PAUSE_ADVICE)
     require_pods_ended(workload)
     require_replica_sets_gated(workload)
     require_no_other_config_reader(workload)
     ended = "the containers of every pod were seen to have ended" if held.seen else "no pod was seen"
-    if workload.pods_not_seen_to_end:
+    if workload.pods_not_confirmed_ended:
         reason = "the fence stands in for it" if workload.settings.fenced else "accepted unproven"
-        ended = f"the end of {_join_names(workload.pods_not_seen_to_end.values())} was NOT seen: {reason}"
+        ended = f"the end of {_join_names(workload.pods_not_confirmed_ended.values())} was NOT seen: {reason}"
     gated = f"{workload.install} is held since {held.since}, and new pods are gated"
     return [
         {"kind": "hold", "detail": gated, "is_perishable": True},
@@ -307,7 +313,10 @@ def prove_offline(workload: Workload) -> list[dict[str, Any]]:
 
 
 def verify_hold_blocks_start(workload: Workload, run: Run) -> None:
-    """Test the hold: start one pod without the gate, see that it fails, and stop it. Only while the store is active."""
+    """Verify that no pod can start with the blocking configuration: start one, see it fail, and stop it again.
+
+    The pod is started without the scheduling gate. Call this only while the store is active.
+    """
     require_held(workload)
     seconds = get_start_timeout(workload.pod_spec, workload.settings.start_timeout)
     deadline, spec = time.monotonic() + seconds, workload.pod_spec
@@ -318,13 +327,13 @@ def verify_hold_blocks_start(workload: Workload, run: Run) -> None:
     }
     readers = [
         workload.container["name"],
-        *(name for name, pod_spec in init_specs.items() if mounts_key(pod_spec, workload.install)),
+        *(name for name, pod_spec in init_specs.items() if is_key_mounted_in_pod(pod_spec, workload.install)),
     ]
     workload.save_state(replace(workload.saved, stopped=False))
     workload.stop_progress.has_hold_text = True
     workload.set_replicas_and_gate(1, held_by=None)
     symptom = f"its container has not ended in {seconds} s"
-    while symptom and time.monotonic() < deadline and is_hold(workload.get_content(workload.install)):
+    while symptom and time.monotonic() < deadline and is_hold(workload.get_config_content(workload.install)):
         workload.sleep_and_refresh()
         if workload.ready_pods and "readinessProbe" in workload.container:
             symptom = "it is ready"

@@ -16,7 +16,7 @@ from ..node.files.switching import SWITCHED
 from ..refusal import FailedStart, Refusal
 from . import offline
 from .failure_cause import diagnose_failure
-from .kubectl import FIELD_MANAGER, get_kind_name
+from .kubectl import FIELD_MANAGER, get_kind_and_name
 from .other_writers import describe_last_writer
 from .pods import is_gated
 from .replaced_file import delete_pods_stuck_on_hold
@@ -45,11 +45,16 @@ def wait_until_ready(workload: Workload, run: Run) -> dict[str, Any]:
     ``config-rewritten``.
     """
     timeout = get_start_timeout(workload.pod_spec, workload.settings.start_timeout)
-    expected_hash, replicas, furthest, since = workload.current_hashes.install, workload.replicas, 0, time.monotonic()
+    expected_hash, replicas, furthest, since = (
+        workload.current_config_hashes.install,
+        workload.replicas,
+        0,
+        time.monotonic(),
+    )
     workload.refresh_if_stale()
     while True:
-        if workload.saved.hold or workload.current_hashes.install != expected_hash:
-            raise _handle_rewritten_config(workload, run)
+        if workload.saved.hold or workload.current_config_hashes.install != expected_hash:
+            raise _stop_after_config_overwrite(workload, run)
         if (progress := sum(pod.start_progress for pod in workload.live_pods)) > furthest:
             furthest, since = progress, time.monotonic()
         waited = (time.monotonic() - since) / max(timeout, 1)
@@ -65,7 +70,7 @@ def wait_until_ready(workload: Workload, run: Run) -> dict[str, Any]:
             continue
         failing = sum(pod.is_crash_looping(workload.container["name"]) for pod in workload.live_pods)
         if waited > 1 or (not workload.ready_pods and failing >= min(_CRASHING_PODS_TO_FAIL, replicas)):
-            skip_to_ordinal(workload, replicas, 0)
+            set_statefulset_start_ordinal(workload, replicas, 0)
             cause = diagnose_failure(workload)
             found = f"{cause.line}. {workload.name} does not serve after its start. {cause.evidence}"
             raise FailedStart(
@@ -80,7 +85,7 @@ def wait_until_ready(workload: Workload, run: Run) -> dict[str, Any]:
         ):
             ordinals = {pod.name.rpartition("-")[2] for pod in workload.pods}
             missing = [index for index in range(replicas) if str(workload.first_ordinal + index) not in ordinals]
-            skip_to_ordinal(workload, replicas, max(missing, default=0))
+            set_statefulset_start_ordinal(workload, replicas, max(missing, default=0))
         workload.sleep_and_refresh()
     return {
         "kind": "serving",
@@ -105,7 +110,7 @@ def _may_be_awaiting_quorum(workload: Workload) -> bool:
     return bool(waiting) and get_last_switch_kind(workload) != SWITCHED
 
 
-def skip_to_ordinal(workload: Workload, replicas: int, index: int) -> None:
+def set_statefulset_start_ordinal(workload: Workload, replicas: int, index: int) -> None:
     """Raise a StatefulSet's first ordinal by ``index``, so that it creates that pod without waiting for earlier ones.
 
     It ends no pod below that ordinal until all the others are ready. With 0 it counts as it did.
@@ -114,7 +119,7 @@ def skip_to_ordinal(workload: Workload, replicas: int, index: int) -> None:
         workload.set_replicas_and_gate(replicas, held_by=None, skipped=index)
 
 
-def _handle_rewritten_config(workload: Workload, run: Run) -> Refusal:
+def _stop_after_config_overwrite(workload: Workload, run: Run) -> Refusal:
     """Stop the workload again, as its configuration was rewritten during its start, and return the refusal.
 
     It is neither held nor stopped if the run has only written its file again under pods that serve.
@@ -134,20 +139,20 @@ def clean_up_after_start(workload: Workload) -> None:
     ``rollout undo`` must find no revision with the gate, and a deployment no other owner of the replicas.
     """
     workload.remove_finalizers_and_killed_pods()
-    _restore_strategy_if_safe(workload)
+    _restore_update_strategy_if_safe(workload)
     saved, metadata = workload.saved, workload.manifest["metadata"]
     if saved.switch and not saved.switch.served:
-        awaited = {} if workload.settings.accept_unproven else workload.pods_not_seen_to_end
+        awaited = {} if workload.settings.accept_unproven else workload.pods_not_confirmed_ended
         saved = replace(saved, switch=replace(saved.switch, served=True), awaited=awaited)
     workload.save_state(replace(saved, former={}))
-    if gated := [get_kind_name(revision) for revision in read_revisions(workload) if is_revision_gated(revision)]:
+    if gated := [get_kind_and_name(revision) for revision in read_revisions(workload) if is_revision_gated(revision)]:
         workload.kubectl.delete(gated)
     managers = metadata.get("managedFields", [])
     if (others := [manager for manager in managers if manager["manager"] != FIELD_MANAGER]) != managers:
         workload.kubectl.patch(workload.manifest, {"metadata": {"managedFields": others or [{}]}})
 
 
-def _restore_strategy_if_safe(workload: Workload) -> None:
+def _restore_update_strategy_if_safe(workload: Workload) -> None:
     """Give a Deployment its original update strategy back if it is on TimeLock, or else warn that Recreate stays.
 
     On TimeLock a second pod does no harm. Otherwise nobody can tell when the last reaction to the run's writes has

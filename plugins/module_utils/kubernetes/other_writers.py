@@ -10,7 +10,7 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from ..refusal import Refusal
-from .kubectl import FIELD_MANAGER, ApiObject, get_kind_name
+from .kubectl import FIELD_MANAGER, ApiObject, get_kind_and_name
 
 
 class _ReconcilingTool(NamedTuple):
@@ -54,16 +54,16 @@ _RECONCILING_TOOLS = {
 }  # fmt: skip
 
 
-def check_tools_paused(objects: Sequence[ApiObject], paused: Sequence[str]) -> Iterator[Refusal]:
+def check_reconcilers_paused(objects: Sequence[ApiObject], paused: Sequence[str]) -> Iterator[Refusal]:
     """Yield a refusal for each tool, such as Argo CD, that manages one of the ``objects`` and is not ``paused``.
 
     Such a tool may wait minutes to act.
     """
     for name, tool in _RECONCILING_TOOLS.items():
         marked = [
-            get_kind_name(manifest)
+            get_kind_and_name(manifest)
             for manifest in objects
-            if _collect_tool_marks(manifest["metadata"]).intersection(tool.marks)
+            if _collect_ownership_markers(manifest["metadata"]).intersection(tool.marks)
         ]
         if marked and name not in paused:
             found = f"{tool.title} manages {', '.join(marked)}, and would undo what the run does."
@@ -72,29 +72,29 @@ def check_tools_paused(objects: Sequence[ApiObject], paused: Sequence[str]) -> I
             )
 
 
-def check_owners_paused(manifest: ApiObject, paused: Sequence[str]) -> Iterator[Refusal]:
-    """Yield a refusal for each owner of the object that is neither a known tool nor in ``paused``.
+def check_owning_operators_paused(manifest: ApiObject, paused: Sequence[str]) -> Iterator[Refusal]:
+    """Yield a refusal for each Kubernetes operator that owns the object and is not declared as ``paused``.
 
-    ``paused`` names an owner as KIND/NAME or KIND.
+    ``paused`` names an owner as KIND/NAME or KIND. Known tools are left to ``check_reconcilers_paused``.
     """
     declared = {name.lower() for name in paused}
     for owner in manifest["metadata"].get("ownerReferences", []):
         name = f"{owner['kind']}/{owner['name']}".lower()
         is_known = any(owner["kind"] in tool.marks for tool in _RECONCILING_TOOLS.values())
         if not is_known and declared.isdisjoint({name, owner["kind"].lower()}):
-            ownership = f"{get_kind_name(manifest)} belongs to {owner['kind']} {owner['name']}"
+            ownership = f"{get_kind_and_name(manifest)} belongs to {owner['kind']} {owner['name']}"
             do = f"Pause that operator, or scale it to 0. Then add {name} to atlasdb_kubernetes_paused."
             yield Refusal("workload-managed", f"{ownership}, whose operator would undo the hold.", do)
 
 
-def _collect_tool_marks(metadata: ApiObject) -> set[str]:
+def _collect_ownership_markers(metadata: ApiObject) -> set[str]:
     managers = (entry.get("manager") for entry in metadata.get("managedFields", []))
     owners = (owner["kind"] for owner in metadata.get("ownerReferences", []))
     return {*metadata.get("labels", {}), *metadata.get("annotations", {}), *managers, *owners}
 
 
 def describe_last_writer(manifest: ApiObject, field: str) -> str:
-    """Return which other field manager has last written ``field``, as the subject of a sentence.
+    """Return who else last wrote an object's ``field``, as words for a message: "The field manager helm".
 
     The field lies one level down in the object.
     """

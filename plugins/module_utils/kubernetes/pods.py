@@ -9,7 +9,7 @@ from __future__ import annotations
 from datetime import datetime
 from typing import NamedTuple
 
-from .kubectl import ApiObject, get_kind_name
+from .kubectl import ApiObject, get_kind_and_name
 
 GATE_AND_FINALIZER = "atlasdb.timelock/held"
 """The name of the scheduling gate, and of the finalizer that keeps a pod in the API until its end was seen."""
@@ -36,7 +36,7 @@ class Pod(NamedTuple):
 
     @property
     def name(self) -> str:
-        return get_kind_name(self.manifest)
+        return get_kind_and_name(self.manifest)
 
     @property
     def uid(self) -> str:
@@ -56,7 +56,7 @@ class Pod(NamedTuple):
         return [*self.status.get("initContainerStatuses", []), *self.status.get("containerStatuses", [])]
 
     @property
-    def is_deleted(self) -> bool:
+    def is_terminating(self) -> bool:
         return "deletionTimestamp" in self.manifest["metadata"]
 
     @property
@@ -82,7 +82,7 @@ class Pod(NamedTuple):
         have been restarted, and a sandbox may have come later.
         """
         if not self.spec.get("nodeName"):
-            return not (self.is_deleted or is_gated(self.spec))
+            return not (self.is_terminating or is_gated(self.spec))
         states = [container.get("state", {}) for container in self.container_statuses]
         if self.status.get("phase") not in ("Succeeded", "Failed") or any("running" in state for state in states):
             return True
@@ -109,7 +109,7 @@ class Pod(NamedTuple):
 
     @property
     def is_ready(self) -> bool:
-        return self._has_condition("Ready") and not (self.is_deleted or self.has_kill_deadline)
+        return self._has_condition("Ready") and not (self.is_terminating or self.has_kill_deadline)
 
     @property
     def start_progress(self) -> int:
@@ -128,7 +128,10 @@ class Pod(NamedTuple):
         )
 
     def is_crash_looping(self, container: str) -> bool:
-        """Return whether the ``container`` is down after several restarts. Its first start may have met the hold."""
+        """Return whether the ``container`` is crash-looping: it is down after several restarts.
+
+        One restart is not enough, since its first start may have met the hold.
+        """
         statuses = (status for status in self.container_statuses if status["name"] == container)
         return any(
             status["restartCount"] >= _CRASH_LOOP_RESTARTS and "running" not in status["state"] for status in statuses

@@ -13,8 +13,8 @@ import shlex
 
 from ..node.files.switching import SWITCHED
 from ..refusal import Refusal
-from ..snapshot import ReplacedConfigPods
-from .mounts import MountedKey, mounts_key
+from ..snapshot import PodsAfterConfigOverwrite
+from .mounts import MountedKey, is_key_mounted_in_pod
 from .other_writers import describe_last_writer
 from .pods import Pod, parse_api_time
 from .saved_state import Switch
@@ -23,7 +23,7 @@ from .workload import Workload
 _RECREATE_PATCH_OPTION = '--patch={"spec":{"strategy":{"type":"Recreate","rollingUpdate":null}}}'
 
 
-def inspect_overwritten_config(workload: Workload) -> ReplacedConfigPods | None:
+def inspect_overwritten_config(workload: Workload) -> PodsAfterConfigOverwrite | None:
     """Return which pods started before and after the run's configuration was overwritten, and a command to repair it.
 
     It is None if the file is as a run has left it, or nothing tells. It is None too if a pod may live whose end the run
@@ -32,8 +32,8 @@ def inspect_overwritten_config(workload: Workload) -> ReplacedConfigPods | None:
     switch, since = workload.saved.switch, find_overwrite_time(workload)
     if switch is None or since is None:
         return None
-    pods = [pod for pod in workload.live_pods if not pod.is_deleted]
-    earlier = [pod for pod in pods if _runs_with_earlier_config(workload, pod, since)]
+    pods = [pod for pod in workload.live_pods if not pod.is_terminating]
+    earlier = [pod for pod in pods if _runs_with_pre_overwrite_config(workload, pod, since)]
     later = [pod.name for pod in pods if pod not in earlier]
     # In a stalled rollout the later pod would come up with the embedded file, beside the earlier one.
     ended_first = [pod.name for pod in earlier] if later and _may_start_second_embedded_pod(workload, switch) else []
@@ -54,22 +54,27 @@ def find_overwrite_time(workload: Workload) -> float | None:
     saved, switch = workload.saved, workload.saved.switch
     if (
         switch is None
-        or switch.is_in_place(workload.current_hashes)
+        or switch.is_config_still_in_place(workload.current_config_hashes)
         or saved.hold
         or workload.is_gated
-        or workload.pods_not_seen_to_end
+        or workload.pods_not_confirmed_ended
     ):
         return None
     if saved.is_repairing_drift:
         return saved.replaced_at
     changed = [
-        key for key, now, expected in zip(workload.config_keys, workload.current_hashes, switch.new) if now != expected
+        key
+        for key, now, expected in zip(workload.config_keys, workload.current_config_hashes, switch.new)
+        if now != expected
     ]
     return min(filter(None, (_find_key_write_time(workload, key) for key in changed)), default=None)
 
 
 def delete_pods_with_wrong_config(workload: Workload) -> None:
-    """Delete the pods that started while the wrong configuration was in place. They hang, or keep a file made of it."""
+    """Delete the pods that started while the wrong configuration was in place.
+
+    They hang, or keep a file that was rendered from it.
+    """
     workload.refresh_if_stale()
     if find_overwrite_time(workload) is not None:
         writer = describe_last_writer(workload.objects[workload.install.source], workload.install.key)
@@ -77,19 +82,22 @@ def delete_pods_with_wrong_config(workload: Workload) -> None:
         raise Refusal("config-rewritten", found, "Pause whatever deploys it.")
     restored_at = _find_key_write_time(workload, workload.install) or float("inf")
     pods = [
-        pod for pod in workload.live_pods if not _runs_with_earlier_config(workload, pod, workload.saved.replaced_at)
+        pod
+        for pod in workload.live_pods
+        if not _runs_with_pre_overwrite_config(workload, pod, workload.saved.replaced_at)
     ]
     if names := [
-        pod.name for pod in pods if not pod.is_deleted and _find_config_read_time(workload, pod) <= restored_at
+        pod.name for pod in pods if not pod.is_terminating and _find_config_read_time(workload, pod) <= restored_at
     ]:
         workload.kubectl.delete(names)
         workload.changed = workload.is_stale = True
 
 
 def delete_pods_stuck_on_hold(workload: Workload) -> bool:
-    """Delete the pods that rendered their configuration from the hold's text. Return whether any is left.
+    """Delete the failing pods that started with the start-blocking configuration. Return whether any still exists.
 
-    They would fail for ever. Only a restore meets them, of a workload that was held and not yet stopped.
+    They have rendered their file from the hold's text, and would fail for ever. Only a restore meets them, of a
+    workload that was held and not yet stopped.
     """
     switch, written_at = workload.saved.switch, _find_key_write_time(workload, workload.install)
     if not (workload.templates.renderers and switch and switch.hold.since and written_at) or switch.served:
@@ -101,14 +109,22 @@ def delete_pods_stuck_on_hold(workload: Workload) -> bool:
     return bool(pods)
 
 
-def _runs_with_earlier_config(workload: Workload, pod: Pod, since: float) -> bool:
-    """Return whether the service runs in the ``pod`` with a file from before ``since``, or from another object."""
+def _runs_with_pre_overwrite_config(workload: Workload, pod: Pod, since: float) -> bool:
+    """Return whether the ``pod`` still runs with a configuration that it read before the time ``since``.
+
+    A pod that mounts its configuration from another object counts too.
+    """
     runs = pod.get_start_time(workload.container["name"]) is not None
-    return runs and (_find_config_read_time(workload, pod) < since or not mounts_key(pod.spec, workload.install))
+    return runs and (
+        _find_config_read_time(workload, pod) < since or not is_key_mounted_in_pod(pod.spec, workload.install)
+    )
 
 
 def _find_config_read_time(workload: Workload, pod: Pod) -> float:
-    """Return when the ``pod`` read its configuration, by the latest clock; its creation time if it has not yet."""
+    """Return when the ``pod`` read its configuration: the start of the container that reads or renders it.
+
+    It is never earlier than the pod's creation time, which also stands in if that container has not started.
+    """
     readers = [renderer["name"] for renderer in workload.templates.renderers.values()] or [workload.container["name"]]
     states = [
         state for status in pod.container_statuses if status["name"] in readers for state in status["state"].values()
@@ -118,7 +134,10 @@ def _find_config_read_time(workload: Workload, pod: Pod) -> float:
 
 
 def _find_key_write_time(workload: Workload, key: MountedKey) -> float | None:
-    """Return when ``key`` was written: its field manager's last change. Of several, the earliest wrote the text."""
+    """Return when a key of a ConfigMap or a Secret was last written, according to ``managedFields``.
+
+    That is its field manager's last change. Of several managers, the earliest wrote the text.
+    """
     managers = workload.objects[key.source]["metadata"].get("managedFields", [])
     owners = [
         manager for manager in managers if any(f"f:{key.key}" in part for part in manager.get("fieldsV1", {}).values())
@@ -127,18 +146,24 @@ def _find_key_write_time(workload: Workload, key: MountedKey) -> float | None:
 
 
 def _may_start_second_embedded_pod(workload: Workload, switch: Switch) -> bool:
-    """Return whether a rollout could start a second embedded pod, once the files of the ``switch`` are back."""
+    """Return whether a rollout after the repair could run two pods with embedded timestamps side by side.
+
+    The repair writes the files of the ``switch`` back.
+    """
     return switch.how != SWITCHED and workload.can_surge
 
 
 def _build_repair_command(workload: Workload, switch: Switch, ended_first: list[str], later: list[str]) -> str:
-    """Return a shell command that writes the saved files of the ``switch`` back, and deletes the ``later`` pods."""
+    """Return a shell command that restores the overwritten configuration, and deletes the pods started since.
+
+    It writes the saved files of the ``switch`` back, and deletes the ``later`` pods.
+    """
     kubectl, commands = shlex.join(workload.kubectl.command), []
     if _may_start_second_embedded_pod(workload, switch):
         commands.append(f"{kubectl} patch {workload.name} {shlex.quote(_RECREATE_PATCH_OPTION)}")
     if ended_first:
         commands.append(f"{kubectl} delete {' '.join(ended_first)} --wait --ignore-not-found")
-    for key, now, expected in reversed(list(zip(workload.config_keys, workload.current_hashes, switch.new))):
+    for key, now, expected in reversed(list(zip(workload.config_keys, workload.current_config_hashes, switch.new))):
         if now != expected:
             field, is_encoded = key.find_data_field(workload.objects[key.source])
             text = f'index .data "kept-{expected}"{"" if is_encoded else " | base64decode"} | printf "%q"'

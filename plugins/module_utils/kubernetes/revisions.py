@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from .kubectl import ApiObject, get_kind_name
+from .kubectl import ApiObject, get_kind_and_name
 from .pods import is_gated
 from .workload import Workload
 
@@ -46,7 +46,7 @@ def find_ungated_replica_sets(workload: Workload) -> list[str]:
         default=None,
     )
     return [
-        get_kind_name(replica_set)
+        get_kind_and_name(replica_set)
         for replica_set in replica_sets
         if not is_revision_gated(replica_set)
         and (replica_set["spec"].get("replicas") or (workload.is_paused and replica_set is newest))

@@ -19,8 +19,8 @@ from typing import Any
 from ..node.files.disk import sha256
 from ..node.files.epoch import Run
 from ..refusal import Refusal
-from ..snapshot import RunEpoch
-from .kubectl import ApiObject, get_kind_name
+from ..snapshot import RunIdAndLockEpoch
+from .kubectl import ApiObject, get_kind_and_name
 
 _STATE_KEY, _SAVED_FILE_PREFIX = "notes.json", "kept-"
 
@@ -52,7 +52,7 @@ class Hold:
 
 @dataclass(frozen=True)
 class Staged:
-    """The hashes of the new configuration files that are staged to replace the hold, and of their source."""
+    """The hashes of the new configuration files that wait to be switched in, and of those they were made from."""
 
     source: Files  # Those from which they were made.
     new: Files  # They themselves.
@@ -76,7 +76,7 @@ class Switch:
     served: bool = False  # Whether it has come up with them.
     later: ApiObject = field(default_factory=dict, compare=False)
 
-    def is_in_place(self, hashes: Files) -> bool:
+    def is_config_still_in_place(self, hashes: Files) -> bool:
         """Return whether the files with these ``hashes`` are still those that this switch has written.
 
         Others may write into a runtime file, so that counts as long as it is not the former one again.
@@ -88,9 +88,12 @@ class Switch:
 
 @dataclass(frozen=True)
 class SavedState:
-    """All that runs have saved in a workload's Secret: epoch, hold, last switch, awaited pods and files."""
+    """The migration state that runs keep for a workload in a Kubernetes Secret.
 
-    epoch: RunEpoch | None = None  # The last run that the workload has obeyed.
+    It has the epoch, the hold, the last switch, the pods whose end is awaited, and copies of configuration files.
+    """
+
+    epoch: RunIdAndLockEpoch | None = None  # The last run that the workload has obeyed.
     hold: Hold | None = None  # None unless it is held.
     staged: Staged | None = None  # None unless files are staged.
     switch: Switch | None = None  # None if no run has replaced a hold.
@@ -113,16 +116,21 @@ class SavedState:
             kept = {sha256(content): content for key, content in data.items() if key.startswith(_SAVED_FILE_PREFIX)}
             return replace(saved, kept={**kept, **{needed: kept[needed] for needed in saved.list_referenced_hashes()}})
         except (AttributeError, KeyError, TypeError, ValueError):
-            found = f"{get_kind_name(secret)}, in which runs keep the workload's files, is not as a run has left it."
+            found = (
+                f"{get_kind_and_name(secret)}, in which runs keep the workload's files, is not as a run has left it."
+            )
             raise Refusal("config-changed", found, "Restore that Secret from a backup.") from None
 
     @property
     def is_repairing_drift(self) -> bool:
-        """Whether a run is undoing a deployment's overwrite of the file while pods serve, and not all are ready yet."""
+        """Whether a run is repairing an overwritten configuration without a stop, and not all pods are ready yet."""
         return bool(self.replaced_at and self.switch and not (self.switch.served or self.hold))
 
     def was_switched_by(self, run: Run) -> bool:
-        """Return whether ``run`` has held the workload under its present epoch, and has replaced that hold."""
+        """Return whether ``run`` has made the workload's last configuration switch.
+
+        It must also have placed the hold that this switch ended, under its present epoch.
+        """
         return bool(self.switch and (self.switch.run_id, self.switch.hold.epoch) == (run.run_id, run.epoch))
 
     def copy_without_hold(self) -> SavedState:
@@ -136,7 +144,10 @@ class SavedState:
         return {digest for files in named for digest in files} | ({self.hold.sha256} if self.hold else set())
 
     def encode_secret_data(self, before: Mapping[str, str]) -> dict[str, str]:
-        """Return the state as a Secret's ``data``, keeping from ``before`` a later release's keys and files."""
+        """Encode the state as a Secret's ``data``, preserving what a newer release of the collection has stored.
+
+        ``before`` is the Secret's present data, which has that release's keys and files.
+        """
         left_out = ["kept", *(key for key in ("stopped", "former", "replaced_at") if not getattr(self, key))]
         text = json.dumps({key: value for key, value in _serialize_record(self).items() if key not in left_out})
         own = {
@@ -160,12 +171,12 @@ def get_state_secret_name(workload: str) -> str:
     return f"secret/atlasdb-timelock-{workload.replace('/', '-')}"
 
 
-def get_known_fields(record: Any) -> ApiObject:
+def get_known_record_fields(record: Any) -> ApiObject:
     return {member.name: getattr(record, member.name) for member in fields(record) if member.name != "later"}
 
 
 def _serialize_record(record: Any) -> ApiObject:
-    known = get_known_fields(record)
+    known = get_known_record_fields(record)
     inner = {
         key: {name: _serialize_record(value)}
         for key, value in known.items()

@@ -17,8 +17,8 @@ import shlex
 from collections.abc import Callable, Iterator, Sequence
 
 from ..refusal import Refusal
-from ..snapshot import SiblingWorkload
-from .kubectl import ApiObject, get_kind_name
+from ..snapshot import ConfigSharingWorkload
+from .kubectl import ApiObject, get_kind_and_name
 from .pods import Pod
 from .workload import Workload, WorkloadSettings
 
@@ -26,10 +26,13 @@ _WORKLOAD_KINDS, _JOB_KINDS = ("Deployment", "StatefulSet"), ("Job", "CronJob")
 _SUSPEND_PATCH_OPTION = '--patch={"spec":{"suspend":true}}'
 
 
-def link_siblings(
-    workload: Workload, others: Sequence[SiblingWorkload], make: Callable[[WorkloadSettings], Workload]
+def link_workloads_sharing_config(
+    workload: Workload, others: Sequence[ConfigSharingWorkload], make: Callable[[WorkloadSettings], Workload]
 ) -> None:
-    """Link the ``workload`` with the ``others`` of its service that mount its file, as the plan has found them."""
+    """Register the workloads of a service that share one configuration file as each other's ``siblings``.
+
+    ``others`` are the service's other workloads, as the plan has found them.
+    """
     group = [workload]
     for other in others:
         if other["has_same_file"]:
@@ -40,7 +43,7 @@ def link_siblings(
         member.other_nodes = [workload.name, *(other["settings"]["unit"] for other in others)]
 
 
-def refresh_siblings(workload: Workload) -> list[Workload]:
+def refresh_config_siblings(workload: Workload) -> list[Workload]:
     """Read and return the workloads that share this one's file. Raises Refusal ``plan-stale`` if one no longer does."""
     for sibling in workload.siblings:
         sibling.refresh()
@@ -51,7 +54,10 @@ def refresh_siblings(workload: Workload) -> list[Workload]:
 
 @contextlib.contextmanager
 def lock_shared_config(workload: Workload) -> Iterator[None]:
-    """Hold a lock so that this run's calls do not switch a shared file at once, and read the workload under it."""
+    """Lock a configuration file that several workloads share, and read the workload again under that lock.
+
+    So this run's parallel calls do not switch the file at once.
+    """
     if not (workload.siblings and workload.settings.lock_path):
         yield
         return
@@ -61,13 +67,16 @@ def lock_shared_config(workload: Workload) -> Iterator[None]:
         yield
 
 
-def find_sharing_workloads(workload: Workload, neighbours: Sequence[ApiObject]) -> list[str]:
-    """Return the other Deployments and StatefulSets that mount the configuration. Only the plan can judge them."""
+def find_workloads_sharing_config(workload: Workload, neighbours: Sequence[ApiObject]) -> list[str]:
+    """Return the other Deployments and StatefulSets that mount this workload's configuration.
+
+    Only the plan can judge whether they may.
+    """
     return sorted(
-        get_kind_name(other)
+        get_kind_and_name(other)
         for other in neighbours
         if other["kind"] in _WORKLOAD_KINDS
-        and get_kind_name(other) != workload.name
+        and get_kind_and_name(other) != workload.name
         and _mounts_same_config(workload, other)
     )
 
@@ -78,11 +87,13 @@ def check_other_config_readers(workload: Workload, neighbours: Sequence[ApiObjec
         found = f"{workload.install.source} is also mounted by {', '.join(jobs)}, which may start a pod at any time."
         yield Refusal("config-shared", found, _format_suspend_advice(workload, jobs))
     daemon_sets = [
-        get_kind_name(other)
+        get_kind_and_name(other)
         for other in neighbours
         if other["kind"] == "DaemonSet" and _mounts_same_config(workload, other)
     ]
-    pods = _find_other_pods_with_config(workload, excluded=[*find_sharing_workloads(workload, neighbours), *jobs])
+    pods = _find_other_pods_with_config(
+        workload, excluded=[*find_workloads_sharing_config(workload, neighbours), *jobs]
+    )
     if names := sorted([*daemon_sets, *(pod.name for pod in pods)]):
         yield Refusal("config-shared", f"{workload.install.source} is also mounted by {', '.join(names)}.")
 
@@ -96,13 +107,16 @@ def require_no_other_config_reader(workload: Workload) -> None:
 
 
 def require_no_job_pod(workload: Workload) -> None:
-    """Refuse if a Job has started a pod with the configuration since the last proof. Nobody knows what it has read."""
+    """Refuse if a Job's pod that mounts the workload's configuration may be running.
+
+    It has started since the last proof, and nobody knows what it has read.
+    """
     _refuse_foreign_pods(
         workload, [pod for pod in _find_other_pods_with_config(workload, excluded=()) if _get_owning_job(pod)]
     )
 
 
-def count_ready_sharing_pods(workload: Workload, sharing: Sequence[str]) -> int:
+def count_ready_pods_sharing_config(workload: Workload, sharing: Sequence[str]) -> int:
     """Return how many ready pods the other workloads have that mount the same configuration."""
     return sum(pod.is_ready for pod in workload.other_pods if any(map(pod.belongs_to, sharing)))
 
@@ -115,7 +129,7 @@ def _refuse_foreign_pods(workload: Workload, pods: Sequence[Pod]) -> None:
 
 def _find_other_pods_with_config(workload: Workload, excluded: Sequence[str]) -> list[Pod]:
     """Return the other pods that mount the configuration and may run, except those of the ``excluded`` owners."""
-    pods = [pod for pod in workload.other_pods if pod.may_run and workload.find_shared_key(pod.spec)]
+    pods = [pod for pod in workload.other_pods if pod.may_run and workload.find_shared_config_key(pod.spec)]
     return [pod for pod in pods if _get_owning_job(pod) not in excluded and not any(map(pod.belongs_to, excluded))]
 
 
@@ -131,7 +145,7 @@ def _find_active_jobs(workload: Workload, objects: Sequence[ApiObject]) -> list[
         for job in objects
         if job["kind"] in _JOB_KINDS and not job["spec"].get("suspend") and not _is_job_finished(job)
     ]
-    return sorted(get_kind_name(job) for job in jobs if _mounts_same_config(workload, job))
+    return sorted(get_kind_and_name(job) for job in jobs if _mounts_same_config(workload, job))
 
 
 def _is_job_finished(job: ApiObject) -> bool:
@@ -142,7 +156,7 @@ def _is_job_finished(job: ApiObject) -> bool:
 
 
 def _mounts_same_config(workload: Workload, other: ApiObject) -> bool:
-    return bool(workload.find_shared_key(other["spec"].get("jobTemplate", other)["spec"]["template"]["spec"]))
+    return bool(workload.find_shared_config_key(other["spec"].get("jobTemplate", other)["spec"]["template"]["spec"]))
 
 
 def _format_suspend_advice(workload: Workload, jobs: Sequence[str]) -> str:

@@ -14,7 +14,7 @@ from .workload import Workload
 _WAIT_FOR_PODS_ADVICE = "Wait until all its pods are ready. A new run takes them as they are then."
 
 
-def refuse_replaced_pods(workload: Workload, planned: Mapping[str, str]) -> None:
+def refuse_if_pods_replaced(workload: Workload, planned: Mapping[str, str]) -> None:
     """Refuse as ``plan-stale`` if pods that the plan saw have since been evicted or deleted in an orderly way.
 
     They have left or are leaving, and no finalizer keeps them, so the stop could not count on seeing their end. The
@@ -23,7 +23,7 @@ def refuse_replaced_pods(workload: Workload, planned: Mapping[str, str]) -> None
     switch = workload.saved.switch
     is_starting = bool(switch and not switch.served)
     # While a run's start has not succeeded, a refusal would keep the service down.
-    ending = {pod.uid for pod in workload.live_pods if pod.is_deleted and not (pod.has_finalizer or is_starting)}
+    ending = {pod.uid for pod in workload.live_pods if pod.is_terminating and not (pod.has_finalizer or is_starting)}
     kept = {pod.uid for pod in workload.pods} - ending
     leaving = {uid: name for uid, name in planned.items() if uid not in kept}
     if not leaving:
@@ -35,10 +35,10 @@ def refuse_replaced_pods(workload: Workload, planned: Mapping[str, str]) -> None
         raise Refusal("plan-stale", f"{found}, by {successors}." if successors else f"{found}.", _WAIT_FOR_PODS_ADVICE)
 
 
-def refuse_added_replicas(workload: Workload, planned: Mapping[str, str]) -> None:
-    """Refuse as ``plan-stale`` if a workload with one embedded pod at the plan now has more replicas.
+def refuse_if_scaled_up_from_one(workload: Workload, planned: Mapping[str, str]) -> None:
+    """Refuse if a workload with embedded timestamps had one pod when the plan was made, and has more replicas now.
 
-    The plan has required no leader block of it.
+    The refusal is ``plan-stale``: the plan has required no leader block of it.
     """
     new = _find_unplanned_pods(workload, planned)
     if len(planned) == 1 and new and workload.replicas > 1 and not workload.is_on_timelock:

@@ -10,10 +10,10 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from ..refusal import Refusal
-from .kubectl import ApiObject, get_kind_name
-from .other_writers import check_owners_paused, check_tools_paused
+from .kubectl import ApiObject, get_kind_and_name
+from .other_writers import check_owning_operators_paused, check_reconcilers_paused
 from .revisions import get_revision_resource
-from .sharing import check_other_config_readers, find_sharing_workloads
+from .sharing import check_other_config_readers, find_workloads_sharing_config
 from .workload import Workload
 
 _NEIGHBOUR_API_GROUPS = {
@@ -28,7 +28,10 @@ _IMMUTABLE_ADVICE = (
 
 
 class StopCheckResult(NamedTuple):
-    """The ``refusals`` of a workload's stop, and the ``maxReplicas`` of each of its ``autoscalers``."""
+    """The result of checking whether a workload can be stopped: reasons against it, and its autoscalers.
+
+    ``autoscalers`` has the ``maxReplicas`` of each.
+    """
 
     refusals: list[Refusal]
     autoscalers: dict[str, int]
@@ -53,15 +56,18 @@ def check_stoppable(workload: Workload) -> StopCheckResult:
     )
     scalers = _find_autoscalers(workload, neighbours)
     refusals += [
-        *check_tools_paused([*own_objects, *scalers], workload.settings.paused),
+        *check_reconcilers_paused([*own_objects, *scalers], workload.settings.paused),
         *check_other_config_readers(workload, neighbours),
     ]
-    max_replicas = {get_kind_name(scaler): scaler["spec"]["maxReplicas"] for scaler in scalers}
-    return StopCheckResult(refusals, max_replicas, find_sharing_workloads(workload, neighbours))
+    max_replicas = {get_kind_and_name(scaler): scaler["spec"]["maxReplicas"] for scaler in scalers}
+    return StopCheckResult(refusals, max_replicas, find_workloads_sharing_config(workload, neighbours))
 
 
 def _find_autoscalers(workload: Workload, neighbours: Sequence[ApiObject]) -> list[ApiObject]:
-    """Return the autoscalers of the workload, of its ReplicaSets, and of its owners, which hand their replicas on."""
+    """Return the autoscalers that target the workload, its ReplicaSets or its owners.
+
+    An owner hands its number of replicas on to the workload.
+    """
     owned = [workload.manifest, *(pod.manifest for pod in workload.live_pods)]
     owners = [owner for manifest in owned for owner in manifest["metadata"].get("ownerReferences", [])]
     names = {workload.name, *(f"{owner['kind']}/{owner['name']}".lower() for owner in owners)}
@@ -72,9 +78,9 @@ def _find_autoscalers(workload: Workload, neighbours: Sequence[ApiObject]) -> li
 def _check_workload_and_config(workload: Workload, own_objects: Sequence[ApiObject]) -> Iterator[Refusal]:
     spec = workload.manifest["spec"]
     for manifest in own_objects:
-        yield from check_owners_paused(manifest, workload.settings.paused)
+        yield from check_owning_operators_paused(manifest, workload.settings.paused)
         if manifest.get("immutable"):
-            yield Refusal("config-not-writable", f"{get_kind_name(manifest)} is immutable.", _IMMUTABLE_ADVICE)
+            yield Refusal("config-not-writable", f"{get_kind_and_name(manifest)} is immutable.", _IMMUTABLE_ADVICE)
     if workload.is_paused and workload.is_fully_ready and not workload.saved.hold:
         found = f"The rollout of {workload.name} is paused. A run would resume it, with all changes that wait."
         yield Refusal("workload-rollout", found, "Resume it, and let it end.")
@@ -90,7 +96,10 @@ def _check_workload_and_config(workload: Workload, own_objects: Sequence[ApiObje
 
 
 def _check_permissions(workload: Workload) -> Iterator[Refusal]:
-    """Yield a refusal if the login lacks a right that the run needs. Reading the workload has proved the others."""
+    """Yield a refusal if the Kubernetes login lacks a permission that the run needs.
+
+    The permissions that it took to read the workload are not asked for again.
+    """
     changed = dict.fromkeys([workload.name, *(key.source for key in workload.config_keys), workload.state_secret])
     wanted = [("patch", f"{kind}s", name) for kind, _slash, name in (target.partition("/") for target in changed)]
     wanted += [] if workload.state_secret in workload.objects else [("create", "secrets", "")]

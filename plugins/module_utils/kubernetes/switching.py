@@ -20,7 +20,7 @@ from . import offline
 from .kubectl import RetryableRefusal
 from .replaced_file import find_overwrite_time
 from .saved_state import Files, Hold, Staged, Switch
-from .sharing import refresh_siblings, require_no_job_pod
+from .sharing import refresh_config_siblings, require_no_job_pod
 from .workload import Workload
 
 
@@ -31,7 +31,7 @@ def stage_config(
 
     Without ``runtime`` that file stays. Raises Refusal ``config-changed``.
     """
-    original = workload.original_hashes
+    original = workload.original_config_hashes
     if original.install != source.install or (runtime is not None and original.runtime != source.runtime):
         raise Refusal("config-changed", f"The configuration of {workload.name} has changed since the run read it.")
     staged = Staged(
@@ -61,7 +61,7 @@ def switch_to_staged_config(workload: Workload, run: Run, inspected: Files | Non
         return
     group = _stop_again_before_switch(workload, run)
     staged = workload.saved.staged
-    if staged is None or staged.source != workload.original_hashes:
+    if staged is None or staged.source != workload.original_config_hashes:
         found = f"No new configuration is staged for the files that {workload.name} has now."
         raise Refusal("config-changed", found, "Nothing is to be fixed: the next run stages it anew.")
     earlier = workload.saved.switch
@@ -71,7 +71,10 @@ def switch_to_staged_config(workload: Workload, run: Run, inspected: Files | Non
 
 
 def _stop_again_before_switch(workload: Workload, run: Run) -> list[Workload]:
-    """Stop any pod that has started since the last proof. Return the workload and its siblings, all held."""
+    """Stop any pod that has started since the workload was stopped, right before its configuration is switched.
+
+    Return the workload and those that share its file, all held.
+    """
     group = [workload, *workload.siblings]
     for member in group:
         if member is not workload:
@@ -81,7 +84,7 @@ def _stop_again_before_switch(workload: Workload, run: Run) -> list[Workload]:
     if workload.siblings:
         # One may have lost its hold while another was stopped. The file is read first, and written only as it was read.
         workload.refresh()
-        refresh_siblings(workload)
+        refresh_config_siblings(workload)
     for member in group:
         offline.require_held(member)
         if workload.siblings and not (member.saved.stopped and member.is_hold_intact and not _has_new_pod(member)):
@@ -96,20 +99,21 @@ def _has_new_pod(workload: Workload) -> bool:
 
 
 def _repair_drifted_config(workload: Workload, run: Run, inspected: Files) -> None:
-    """Write the staged TimeLock configuration over an embedded one that was deployed again, without a stop.
+    """Write the TimeLock configuration again after a deployment has reverted it, without stopping any pod.
 
-    Nothing is held. Any other files stay, and must be those that the run has ``inspected``.
+    The staged files replace only an embedded configuration, and nothing is held. Any other files stay, and must be
+    those that the run has ``inspected``.
     """
     staged, switch = workload.saved.staged, workload.saved.switch
     if switch and switch.run_id == run.run_id and workload.saved.replaced_at and get_last_switch_kind(workload):
         workload.saved = workload.saved.copy_without_hold()
         return
-    if inspected != workload.current_hashes:
+    if inspected != workload.current_config_hashes:
         found = f"The configuration of {workload.name} is not what it was when this run looked at it."
         raise Refusal("config-changed", found)
     if staged is None or staged.source != inspected or staged.embedded or staged.from_timelock:
         return
-    for member in (workload, *refresh_siblings(workload)):
+    for member in (workload, *refresh_config_siblings(workload)):
         earlier, replaced_at = member.saved.switch, find_overwrite_time(member)
         if earlier is None or replaced_at is None:
             raise Refusal("plan-stale", f"{member.name} has changed since this run looked at its pods.")
@@ -123,25 +127,28 @@ def _repair_drifted_config(workload: Workload, run: Run, inspected: Files) -> No
 
 
 def restore_config(workload: Workload, run: Run, allow_timelock: bool) -> None:
-    """Give a held workload its original configuration back. With ``allow_timelock``, that may be for TimeLock."""
+    """Restore the original configuration of a workload that a run has kept from starting.
+
+    With ``allow_timelock``, the original may be a configuration for TimeLock.
+    """
     saved = workload.saved
     if saved.hold is None:
-        _require_not_switched(workload, allow_timelock)
+        _require_config_not_switched(workload, allow_timelock)
         workload.changed = workload.changed or saved.staged is not None
         workload.save_state(replace(workload.saved, staged=None))
         return
-    group = [workload, *(sibling for sibling in refresh_siblings(workload) if sibling.saved.hold)]
+    group = [workload, *(sibling for sibling in refresh_config_siblings(workload) if sibling.saved.hold)]
     for sibling in workload.siblings:
         if sibling not in group:
-            _require_not_switched(sibling, allow_timelock)
+            _require_config_not_switched(sibling, allow_timelock)
     for member in group:
-        _check_pods_not_seen_to_end(member, allow_timelock)
+        _refuse_if_sole_pod_may_still_run(member, allow_timelock)
     _save_switch_and_write_files(
-        group, run, PUT_BACK, workload.original_hashes, saved.switch.embedded if saved.switch else None
+        group, run, PUT_BACK, workload.original_config_hashes, saved.switch.embedded if saved.switch else None
     )
 
 
-def _require_not_switched(workload: Workload, allow_timelock: bool) -> None:
+def _require_config_not_switched(workload: Workload, allow_timelock: bool) -> None:
     if get_last_switch_kind(workload) in (SWITCHED, REVERSED if allow_timelock else SWITCHED) and (
         workload.is_gated or not allow_timelock
     ):
@@ -149,11 +156,14 @@ def _require_not_switched(workload: Workload, allow_timelock: bool) -> None:
         raise Refusal("config-mixed-active", found, "Leave that file, and start no pod by hand.")
 
 
-def _check_pods_not_seen_to_end(workload: Workload, allow_timelock: bool) -> None:
-    """Refuse a restore if a single embedded pod may still run. Else stop awaiting those that a later stop finds."""
+def _refuse_if_sole_pod_may_still_run(workload: Workload, allow_timelock: bool) -> None:
+    """Refuse to restore a one-replica workload with embedded timestamps while its old pod may still be running.
+
+    If it does not refuse, it takes the pods that a later stop would find anyway off the list of awaited pods.
+    """
     held = offline.require_held(workload)
-    staying = {pod.uid for pod in workload.pods if not pod.is_deleted}
-    leaving = [name for uid, name in workload.pods_not_seen_to_end.items() if uid not in staying]
+    staying = {pod.uid for pod in workload.pods if not pod.is_terminating}
+    leaving = [name for uid, name in workload.pods_not_confirmed_ended.items() if uid not in staying]
     # Several replicas elect a leader, and so do siblings. One more then does no harm.
     if (
         leaving
@@ -162,7 +172,7 @@ def _check_pods_not_seen_to_end(workload: Workload, allow_timelock: bool) -> Non
     ):
         found = f"{', '.join(leaving)} is not seen to have ended, and a second pod would issue the same timestamps."
         raise Refusal("node-still-running", found, offline.LOST_POD_ADVICE)
-    workload.stop_awaiting_listed_pods()
+    workload.prune_awaited_pods()
 
 
 def prove_configured(workload: Workload) -> dict[str, Any]:
@@ -181,7 +191,7 @@ def prove_configured(workload: Workload) -> dict[str, Any]:
 def get_last_switch_kind(workload: Workload) -> str | None:
     """Return how a run put the current configuration in place: SWITCHED, REVERSED or PUT_BACK; None if no run did."""
     switch = workload.saved.switch
-    return switch.how if switch and switch.is_in_place(workload.current_hashes) else None
+    return switch.how if switch and switch.is_config_still_in_place(workload.current_config_hashes) else None
 
 
 def _save_switch_and_write_files(group: list[Workload], run: Run, how: str, new: Files, embedded: Files | None) -> None:
@@ -197,7 +207,7 @@ def _save_switch_and_write_files(group: list[Workload], run: Run, how: str, new:
 
 
 def _save_switch_record(workload: Workload, run: Run, how: str, held: Hold, new: Files, embedded: Files | None) -> None:
-    earlier, before = workload.saved.switch, workload.original_hashes
+    earlier, before = workload.saved.switch, workload.original_config_hashes
     # Nobody has taken a change into the chart that has not served, or that this very run has made.
     is_not_in_chart = earlier and (earlier.run_id == run.run_id or not earlier.served)
     deployed = earlier.deployed if earlier and is_not_in_chart else before

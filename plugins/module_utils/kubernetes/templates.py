@@ -16,7 +16,7 @@ from collections.abc import Collection, Iterator, Mapping
 
 from ..refusal import Refusal
 from .kubectl import ApiObject, Kubectl, RetryableRefusal
-from .mounts import MountedKey, find_keys_at_path, find_mount, find_volume, list_volume_sources
+from .mounts import MountedKey, find_keys_mounted_at, find_mount, find_volume, list_volume_sources
 
 _ABSOLUTE_PATH_PATTERN = re.compile(r"(?:/[\w.@+-]+)+")
 _NAME_TEMPLATE_ADVICE = (
@@ -25,7 +25,10 @@ _NAME_TEMPLATE_ADVICE = (
 
 
 class ConfigTemplateFinder:
-    """Finds the templates of a workload's configuration files. ``named`` has the inventory's, by the file's path."""
+    """Finds the templates from which init containers render a workload's configuration files.
+
+    ``named`` has the templates that the inventory names, by the path of the rendered file.
+    """
 
     def __init__(self, named: Mapping[str, str], kubectl: Kubectl) -> None:
         self._named = {
@@ -39,11 +42,11 @@ class ConfigTemplateFinder:
     def find_source_keys(self, spec: ApiObject, container: ApiObject, path: str) -> list[MountedKey]:
         """Return the ConfigMap and Secret keys that may hold the file ``path`` or its template. Raises Refusal."""
         self.renderers.pop(path, None)
-        writers = _find_writing_init_containers(spec, container, path)
+        writers = _find_init_containers_writing_path(spec, container, path)
         if not writers:
-            return find_keys_at_path(spec, container, path)
+            return find_keys_mounted_at(spec, container, path)
         template, self.renderers[path] = self._choose_template(spec, writers, path)
-        return find_keys_at_path(spec, self.renderers[path], template)
+        return find_keys_mounted_at(spec, self.renderers[path], template)
 
     def _choose_template(self, spec: ApiObject, writers: list[ApiObject], path: str) -> tuple[str, ApiObject]:
         """Return the path of the template for the file ``path``, and the init container that mounts it there."""
@@ -70,12 +73,12 @@ class ConfigTemplateFinder:
         """Yield the path of each file that the ``container`` has from a ConfigMap or a Secret."""
         for mount in container.get("volumeMounts", []):
             for source, items in list_volume_sources(find_volume(spec, mount)):
-                for name in [item["path"] for item in items] or self._list_keys(source):
+                for name in [item["path"] for item in items] or self._list_object_data_keys(source):
                     inside = posixpath.relpath(f"/{name}", f"/{mount.get('subPath', '')}")
                     if inside.split("/")[0] != "..":
                         yield posixpath.normpath(posixpath.join(mount["mountPath"], inside))
 
-    def _list_keys(self, source: str) -> list[str]:
+    def _list_object_data_keys(self, source: str) -> list[str]:
         """Return the keys of a ConfigMap or a Secret; none if the login may not read it, as with certificates."""
         if source not in self._listed:
             try:
@@ -88,8 +91,11 @@ class ConfigTemplateFinder:
         return self._listed[source]
 
 
-def _find_writing_init_containers(spec: ApiObject, container: ApiObject, path: str) -> list[ApiObject]:
-    """Return the init containers that can write ``path``. Only an emptyDir counts: no new pod finds a file there."""
+def _find_init_containers_writing_path(spec: ApiObject, container: ApiObject, path: str) -> list[ApiObject]:
+    """Return the init containers that can write the file ``path``, by sharing its emptyDir volume.
+
+    Only an emptyDir counts, since no new pod finds a file there.
+    """
     mount = find_mount(container, path)
     if mount is None or mount.get("subPathExpr") or "emptyDir" not in find_volume(spec, mount):
         return []

@@ -22,7 +22,7 @@ from ..node.files.epoch import Run, is_new_run
 from ..node.files.names import is_hold
 from ..refusal import Refusal
 from .kubectl import ApiObject, CommandRunner, Kubectl
-from .mounts import MountedKey, find_service_container, mounts_key
+from .mounts import MountedKey, find_service_container, is_key_mounted_in_pod
 from .other_writers import describe_last_writer
 from .pods import GATE_AND_FINALIZER, KILL_DEADLINE_SECONDS, Pod, is_gated
 from .saved_state import Files, Hold, SavedState, get_state_secret_name
@@ -137,7 +137,11 @@ class Workload:
         self._read_manifest_and_config()
         saved = SavedState.from_secret(self.objects.get(self.state_secret))
         # The write of the new file ends the hold. Until that is saved too, an old file that comes back is held.
-        is_over = saved.switch and saved.switch.hold == saved.hold and saved.switch.is_in_place(self.current_hashes)
+        is_over = (
+            saved.switch
+            and saved.switch.hold == saved.hold
+            and saved.switch.is_config_still_in_place(self.current_config_hashes)
+        )
         self.saved = saved.copy_without_hold() if is_over else saved
         if self._run:
             is_new_run(saved.epoch, self._run, self.name)
@@ -145,7 +149,10 @@ class Workload:
         self.served_for += self.read_at - served_at if served_at is not None and self.ready_pods else 0.0
 
     def refresh_if_stale(self) -> None:
-        """Read the workload again if it was written since. A write's response does not show what has followed."""
+        """Read the workload from the cluster again if this run has changed it since the last read.
+
+        A write's response does not show what has followed.
+        """
         if self.is_stale:
             self.refresh()
 
@@ -153,7 +160,9 @@ class Workload:
         pods = [Pod(manifest) for manifest in self.kubectl.list_objects("pods", "--show-managed-fields")]
         self.pods = [pod for pod in pods if pod.belongs_to(self.name)]
         self.other_pods = [pod for pod in pods if not pod.belongs_to(self.name)]
-        self.ended_uids |= {pod.uid for pod in pods if not pod.may_run and (pod.is_deleted or not is_gated(pod.spec))}
+        self.ended_uids |= {
+            pod.uid for pod in pods if not pod.may_run and (pod.is_terminating or not is_gated(pod.spec))
+        }
 
     def sleep_and_refresh(self) -> None:
         """Sleep, then read the workload again. The pause grows with the time waited, as kubectl calls are costly."""
@@ -177,7 +186,7 @@ class Workload:
         if sources != self._sources:
             self._sources = sources
             return self._read_manifest_and_config()
-        self.install, *others = (self._select_existing_key(path, keys) for path, keys in possible.items())
+        self.install, *others = (self._select_existing_config_key(path, keys) for path, keys in possible.items())
         self.runtime = others[0] if others else None
         return None
 
@@ -192,7 +201,7 @@ class Workload:
             )
         return WorkloadNotFound("probe-blind", found, _WRONG_NAME_ADVICE)
 
-    def _select_existing_key(self, path: str, keys: Sequence[MountedKey]) -> MountedKey:
+    def _select_existing_config_key(self, path: str, keys: Sequence[MountedKey]) -> MountedKey:
         for key in reversed(keys):
             if key.get_content(self.objects.get(key.source, {})) is not None:
                 return key
@@ -264,7 +273,10 @@ class Workload:
 
     @property
     def target_replicas(self) -> int:
-        """The number of replicas to start the workload with. If somebody scaled it to 0: a run's last number, or 1."""
+        """The number of replicas with which to start the workload again: as many as before its stop.
+
+        If somebody had scaled it to 0, it is the number of the last switch, or else 1.
+        """
         return self.replicas_before_stop or (self.saved.switch.replicas if self.saved.switch else 0) or 1
 
     @property
@@ -279,7 +291,10 @@ class Workload:
 
     @property
     def _hold_in_effect(self) -> Hold | None:
-        """The hold that keeps the workload down: the current one, or the last one while its gate is still there."""
+        """The record of the hold that keeps the workload's pods from starting, or None.
+
+        That is the current hold, or the last one while its scheduling gate is still there.
+        """
         return self.saved.hold or (self.saved.switch.hold if self.saved.switch and self.is_gated else None)
 
     @property
@@ -289,7 +304,7 @@ class Workload:
     @property
     def is_hold_intact(self) -> bool:
         """Whether the hold is complete: its text is in the configuration, and the pod template has the gate."""
-        return self.is_gated and is_hold(self.get_content(self.install))
+        return self.is_gated and is_hold(self.get_config_content(self.install))
 
     @property
     def is_generation_observed(self) -> bool:
@@ -307,8 +322,8 @@ class Workload:
         return [pod for pod in self.live_pods if pod.is_ready]
 
     @property
-    def pods_not_seen_to_end(self) -> dict[str, str]:
-        """The names, by UID, of the pods whose end a stop awaits and has not yet seen."""
+    def pods_not_confirmed_ended(self) -> dict[str, str]:
+        """The pods that a stop waits for and that are not yet confirmed to have ended, as names by UID."""
         return {uid: name for uid, name in self.saved.awaited.items() if uid not in self.ended_uids}
 
     @property
@@ -323,43 +338,52 @@ class Workload:
     def config_keys(self) -> list[MountedKey]:
         return [self.install, *([self.runtime] if self.runtime else [])]
 
-    def find_shared_key(self, spec: ApiObject) -> MountedKey | None:
+    def find_shared_config_key(self, spec: ApiObject) -> MountedKey | None:
         """Return a key of the workload's configuration that a pod with this ``spec`` mounts too, or None."""
-        return next((key for key in self.config_keys if mounts_key(spec, key)), None)
+        return next((key for key in self.config_keys if is_key_mounted_in_pod(spec, key)), None)
 
-    def get_content(self, key: MountedKey) -> bytes:
+    def get_config_content(self, key: MountedKey) -> bytes:
         return key.get_content(self.objects[key.source]) or b""
 
     @property
-    def current_hashes(self) -> Files:
+    def current_config_hashes(self) -> Files:
         """The SHA-256 hashes of the install and runtime configuration that the cluster has now."""
-        return Files(sha256(self.get_content(self.install)), self.runtime and sha256(self.get_content(self.runtime)))
+        return Files(
+            sha256(self.get_config_content(self.install)),
+            self.runtime and sha256(self.get_config_content(self.runtime)),
+        )
 
     @property
-    def original_hashes(self) -> Files:
+    def original_config_hashes(self) -> Files:
         """The hashes of the configuration files from before the hold, or before an interrupted switch."""
-        hold, staged, now = self.saved.hold, self.saved.staged, self.current_hashes
+        hold, staged, now = self.saved.hold, self.saved.staged, self.current_config_hashes
         is_switched = hold and staged and now.runtime == staged.new.runtime
         runtime = staged.source.runtime if staged and is_switched else now.runtime
         return Files(hold.sha256 if hold else now.install, runtime)
 
     @property
     def can_overwrite_config(self) -> bool:
-        """Whether the install configuration is the hold's text or has a saved copy, so overwriting it loses nothing."""
+        """Whether the install configuration can be overwritten without loss.
+
+        That is so if it has a saved copy, or is only the hold's text.
+        """
         return (
-            is_hold(self.get_content(self.install))
-            or self.current_hashes.install in self.saved.list_referenced_hashes()
+            is_hold(self.get_config_content(self.install))
+            or self.current_config_hashes.install in self.saved.list_referenced_hashes()
         )
 
     def get_file_by_hash(self, digest: str) -> bytes:
         """Return the content of the saved or current configuration file with this SHA-256."""
         return {
-            **{sha256(self.get_content(key)): self.get_content(key) for key in self.config_keys},
+            **{sha256(self.get_config_content(key)): self.get_config_content(key) for key in self.config_keys},
             **self.saved.kept,
         }[digest]
 
     def save_state(self, saved: SavedState) -> None:
-        """Write the state and the files that it names to the workload's Secret, which has no owner to collect it."""
+        """Save the run's state, and the configuration files that it refers to, in the workload's state Secret.
+
+        That Secret has no owner, so it is never garbage-collected.
+        """
         saved = replace(
             saved,
             kept={
@@ -377,7 +401,7 @@ class Workload:
         self.objects[self.state_secret], self.saved = secret, saved
 
     def write_config_key(self, key: MountedKey, content: bytes) -> None:
-        if self.get_content(key) != content:
+        if self.get_config_content(key) != content:
             source = self.objects[key.source]
             self.objects[key.source] = self.kubectl.patch(source, key.build_patch(source, content))
             self.changed = self.is_stale = True
@@ -387,7 +411,7 @@ class Workload:
         self.manifest = self.kubectl.patch(self.manifest, {"metadata": metadata, "spec": spec})
         self.changed = self.is_stale = True
 
-    def save_spec_field(self, name: str) -> None:
+    def save_original_spec_field(self, name: str) -> None:
         """Save the original value of a field of the workload's ``spec``, before a run changes it."""
         if name not in self.saved.former:
             self.save_state(replace(self.saved, former={**self.saved.former, name: self.manifest["spec"].get(name)}))
@@ -395,14 +419,14 @@ class Workload:
     def set_recreate_strategy(self) -> None:
         """Give a Deployment of one pod the strategy Recreate, so that any rollout ends that pod first."""
         if self.can_surge:
-            self.save_spec_field("strategy")
+            self.save_original_spec_field("strategy")
             self.patch_manifest({"strategy": {"type": "Recreate", "rollingUpdate": None}})
 
     def set_replicas_and_gate(self, replicas: int, held_by: str | None, skipped: int = 0) -> bool:
-        """Set the replicas, the scheduling gate and the annotation in one write. Return whether that was needed.
+        """Set the replica count, and add or remove the scheduling gate, in one patch. Return whether it was needed.
 
-        The annotation is there only with the gate, since a Deployment copies it to its current ReplicaSet for good. A
-        paused Deployment is resumed, since its pods would neither get the gate nor lose it.
+        The held-by annotation comes and goes with the gate, since a Deployment copies it to its current ReplicaSet for
+        good. A paused Deployment is resumed, since its pods would neither get the gate nor lose it.
         """
         gated = held_by is not None
         now = (
@@ -417,7 +441,7 @@ class Workload:
         gate = {"name": GATE_AND_FINALIZER, **({} if gated else {"$patch": "delete"})}
         spec: ApiObject = {"template": {"spec": {"schedulingGates": [gate]}}} if gated != self.is_gated else {}
         if skipped != self.skipped_ordinals:
-            self.save_spec_field("ordinals")
+            self.save_original_spec_field("ordinals")
             spec["ordinals"] = {"start": self.first_ordinal + skipped} if skipped else self.saved.former["ordinals"]
         if must_resume:
             spec["paused"] = None
@@ -429,7 +453,7 @@ class Workload:
 
     def add_finalizers(self) -> None:
         """Add the run's finalizer to each live pod, except those being deleted, which accept none."""
-        pods = [pod for pod in self.live_pods if not (pod.has_finalizer or pod.is_deleted)]
+        pods = [pod for pod in self.live_pods if not (pod.has_finalizer or pod.is_terminating)]
         self._patch_pods(pods, {"metadata": {"finalizers": [GATE_AND_FINALIZER]}})
         for pod in pods:
             pod.manifest["metadata"].setdefault("finalizers", []).append(GATE_AND_FINALIZER)
@@ -446,11 +470,13 @@ class Workload:
         """Remove the run's finalizers, and delete the pods ended by a kill deadline: nothing else collects them."""
         kept = [pod for pod in self.pods if pod.has_finalizer]
         self._patch_pods(kept, {"metadata": {"$deleteFromPrimitiveList/finalizers": [GATE_AND_FINALIZER]}})
-        if names := [pod.name for pod in self.pods if pod.has_kill_deadline and not (pod.may_run or pod.is_deleted)]:
+        if names := [
+            pod.name for pod in self.pods if pod.has_kill_deadline and not (pod.may_run or pod.is_terminating)
+        ]:
             self.kubectl.delete(names)
 
-    def stop_awaiting_listed_pods(self) -> None:
-        """Drop from the saved list of awaited pods those that have ended, and those that the API still lists.
+    def prune_awaited_pods(self) -> None:
+        """Prune the saved list of pods that a stop must wait for: drop those that have ended or are still in the API.
 
         A pod that stays in the API until its kubelet has ended it is found by the next stop anyway. One that was
         deleted by force does not stay, and is still awaited.
@@ -458,7 +484,8 @@ class Workload:
         listed = {pod.uid for pod in self.pods if not pod.is_deleted_by_force}
         self.save_state(
             replace(
-                self.saved, awaited={uid: name for uid, name in self.pods_not_seen_to_end.items() if uid not in listed}
+                self.saved,
+                awaited={uid: name for uid, name in self.pods_not_confirmed_ended.items() if uid not in listed},
             )
         )
 
@@ -471,7 +498,7 @@ class Workload:
 
         Until then, it would replace them with pods of the old template.
         """
-        if self.is_generation_observed and (names := [pod.name for pod in pods if not pod.is_deleted]):
+        if self.is_generation_observed and (names := [pod.name for pod in pods if not pod.is_terminating]):
             self.kubectl.delete(names)
             self.changed = True
 

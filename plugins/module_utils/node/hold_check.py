@@ -72,7 +72,7 @@ def _watch_for_startup(node: LocalNode, snapshot: ProcessSnapshot, command: Comm
         if (mains - main and outcome is not None) or len(readers - set(probe.pids)) >= _ENOUGH_FAILED_STARTS:
             return None
         mains |= main
-        readers |= {pid for pid in probe.pids if probe.ownership.has_port_or_config(pid)}
+        readers |= {pid for pid in probe.pids if probe.ownership.uses_service_port_or_config(pid)}
         if probe.running or outcome is None:
             last_busy = time.monotonic()
         elif outcome.status != 0 or time.monotonic() > last_busy + _PROCESS_GRACE_SECONDS:

@@ -29,17 +29,17 @@ from ..snapshot import (
     TimelockReachability,
 )
 from . import offline, staging
-from .commands.launch import predict_stop
+from .commands.launch import predict_stop_consequences
 from .failed_start.kinds import NOT_SERVING, PROCESS_EXITED, FailureCause, classify_health_failure
 from .failed_start.restarts import estimate_restarts
 from .files import disk, hold, plain_file, switching
-from .files.config_in_use import find_path_mismatches
+from .files.config_in_use import find_config_path_mismatches
 from .files.epoch import read_epoch
-from .files.jars_and_stores import inspect_jars_and_stores
+from .files.jars_and_stores import inspect_jars_and_tls_stores
 from .files.names import Beside
-from .moved_link import check_moved_link
+from .moved_link import check_release_link_not_moved
 from .node import LocalNode
-from .processes.java import list_override_options, list_routing_options
+from .processes.java import list_config_override_options, list_proxy_and_dns_options
 from .processes.port_holders import describe_port_holders
 from .processes.probe import Look
 from .service import Service
@@ -98,15 +98,15 @@ def look(
         "start_timeout": node.service.start_timeout,
         "coming": seen.state.coming,
         "clock": time.time(),
-        "java_options": list_override_options(node.processes, seen.pids),
-        "named_instead": find_path_mismatches(node.processes, seen.pids, [beside.path for beside in node.files]),
+        "java_options": list_config_override_options(node.processes, seen.pids),
+        "named_instead": find_config_path_mismatches(node.processes, seen.pids, [beside.path for beside in node.files]),
         "objections": node.probe.objections(seen) + _of_moved_link(node, seen),
         "start_command": _how_to_start(node),
         "manager_state": seen.state.words,
-        **predict_stop(node, seen),
+        **predict_stop_consequences(node, seen),
         "health": health,
         **_course(node, seen, process, health, log_path, bool(not marker or seen.running or holders)),
-        **inspect_jars_and_stores(node, seen, folders, required_files),
+        **inspect_jars_and_tls_stores(node, seen, folders, required_files),
         "reach": _reach(node, seen, marker or record, timelock) if timelock else None,
         "python": platform.python_version(),
     }
@@ -150,8 +150,8 @@ def _course(
 
 def _of_moved_link(node: LocalNode, seen: Look) -> list[FindingData]:
     """It is not grave: the operator may go on with the new release, and once that runs the old hold does not matter."""
-    moved = None if seen.running else check_moved_link(node, None)
-    return [moved.copy_with(kind=NOTE).as_objection_entry()] if moved else []
+    moved = None if seen.running else check_release_link_not_moved(node, None)
+    return [moved.copy_with(kind=NOTE).as_stop_check_entry()] if moved else []
 
 
 def _how_to_start(node: LocalNode) -> str:
@@ -172,7 +172,7 @@ def _reach(
     found = check_timelock_access(
         ExecutionContext.from_probe(node, seen, marker), timelock["servers"], settings, timelock["connect"]
     )
-    return {**found, "detours": list_routing_options(node.processes, seen.pids)}
+    return {**found, "detours": list_proxy_and_dns_options(node.processes, seen.pids)}
 
 
 def _require_commands(service: Service) -> None:

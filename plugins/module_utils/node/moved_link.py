@@ -20,7 +20,7 @@ from .files.names import Beside
 from .node import LocalNode
 
 
-def check_moved_link(node: LocalNode, run_id: str | None, is_staged_enough: bool = False) -> Refusal | None:
+def check_release_link_not_moved(node: LocalNode, run_id: str | None, is_staged_enough: bool = False) -> Refusal | None:
     """Return a refusal if a symbolic link in the configuration's path was repointed since the node was held.
 
     Only the hold of the run ``run_id`` counts, or that of any run with None. A file that is only staged counts too if
@@ -46,7 +46,10 @@ def check_moved_link(node: LocalNode, run_id: str | None, is_staged_enough: bool
 
 
 def _list_other_releases(install: Beside) -> Iterator[tuple[str, str, Beside]]:
-    """Yield each link in the configuration's path, with each sibling of its target and the file's path there."""
+    """Yield the other release folders to which a symbolic link in the configuration's path may have pointed.
+
+    Each item is the link, a folder beside its present target, and the configuration file's path in that folder.
+    """
     names = install.folder.split("/")
     for link in filter(os.path.islink, ("/".join(names[:end]) for end in range(len(names), 1, -1))):
         target, below = os.path.realpath(link), os.path.relpath(install.path, link)

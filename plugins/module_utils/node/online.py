@@ -11,10 +11,17 @@ from functools import partial
 from typing import NamedTuple
 
 from ..refusal import FailedStart, Refusal
-from ..snapshot import ConfigHashes, HealthCheckResult, HoldMarker, LastConfigSwitch, ProcessSnapshot, RewrittenFile
+from ..snapshot import (
+    ConfigHashes,
+    ConfigRewrittenAtStart,
+    HealthCheckResult,
+    HoldMarker,
+    LastConfigSwitch,
+    ProcessSnapshot,
+)
 from . import offline, staging
 from .commands import launch, logind
-from .commands.as_service import resolve_as_service
+from .commands.as_service import resolve_hosts_as_service
 from .commands.command import Command, Outcome
 from .failed_start import kinds
 from .failed_start.cause import StartDiagnoser
@@ -22,7 +29,7 @@ from .files import disk, hold, switching
 from .files.epoch import Run
 from .files.lock import is_wanted
 from .files.names import is_hold
-from .files.rewriting import SAME, UNDONE, RewriteDetector
+from .files.rewriting import SAME, UNDONE, ConfigRewriteDetector
 from .node import LocalNode
 from .offline import Restarts
 from .processes.port_holders import describe_port_holders
@@ -226,14 +233,14 @@ class Starting:
     ):  # fmt: skip
         self._epoch = epoch
         self._health = partial(node.probe.health, was_accepted=was_healthy)
-        self.rewritten: list[RewrittenFile] = []
+        self.rewritten: list[ConfigRewrittenAtStart] = []
         self.started = False
         self._restarts = restarts or Restarts(node)
         self._mains: set[int] = set()
         self._while_held = switching.while_held(node)
         self._node = node
         self._cause = StartDiagnoser(node, log_path)
-        self._watch = RewriteDetector(node)
+        self._watch = ConfigRewriteDetector(node)
         self._endpoints = endpoints
         self._since = switching.since(node)
         seen = (hold.read_marker(node.install) or switching.read_record(node.install) or {}).get("seen") or {}
@@ -369,7 +376,7 @@ class Starting:
         if answer is not None and not answer["ok"]:
             return proof, _Missing(answer["detail"], _MAY_BE_SLOW, kind=kinds.classify_health_failure(answer).kind)
         if self._endpoints:
-            addresses = resolve_as_service(self._node, look, self._endpoints)
+            addresses = resolve_hosts_as_service(self._node, look, self._endpoints)
             proof["timelock"] = sorted({socket["remote"] for socket in seen["sockets"]} & addresses)
             if not proof["timelock"]:
                 what = f"it holds no connection to any of {', '.join(self._endpoints)}"

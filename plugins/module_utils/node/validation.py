@@ -46,7 +46,10 @@ class NewConfigFiles(NamedTuple):
 
 
 def parse_validate_command(command: str) -> list[str]:
-    """Split atlasdb_validate_command into arguments. Raises Refusal ``inventory-vars-invalid``, without quoting it."""
+    """Split the variable atlasdb_validate_command into arguments, and refuse it if it is malformed.
+
+    Raises Refusal ``inventory-vars-invalid``, whose message does not quote the command.
+    """
     try:
         words = shlex.split(command)
     except ValueError as error:
@@ -68,7 +71,7 @@ def validate_new_config(node: LocalNode, marker: HoldMarker | None, command: str
     if node.runtime is not None and new.runtime is not None:
         files.append(("%r", node.runtime, new.runtime))
     probe = node.probe.look(marker["seen"] if marker else None)
-    if not probe.running and _is_known_valid(node, new):
+    if not probe.running and _is_config_known_valid(node, new):
         return
     paths = {"%%": "%", "%r": node.runtime.path if node.runtime else ""}
     with contextlib.ExitStack() as copies:
@@ -78,11 +81,11 @@ def validate_new_config(node: LocalNode, marker: HoldMarker | None, command: str
             copies.callback(disk.discard, paths[name])
         arguments = [_PLACEHOLDER.sub(lambda found: paths[found[0]], word) for word in words]
         texts = [disk.read(path) or b"" for name, path in paths.items() if name != "%%" and path]
-        folder, launch = _choose_folder_and_launch(node, probe, marker)
+        folder, launch = _choose_cwd_and_launch_options(node, probe, marker)
         _run_validate_command(node, arguments, folder, launch, [text.decode("utf-8", "replace") for text in texts])
 
 
-def _is_known_valid(node: LocalNode, new: NewConfigFiles) -> bool:
+def _is_config_known_valid(node: LocalNode, new: NewConfigFiles) -> bool:
     """Return whether the node has run with the new configuration before, or it has passed validation already.
 
     No outage waits for the validation then.
@@ -112,7 +115,7 @@ def _run_validate_command(
     secrets = masking.find_environment_secrets(launch.setting.environment if launch.setting else os.environ)
     secrets = secrets.union(*map(masking.find_secrets, (*texts, *arguments, " ".join(arguments))))
     if outcome is not None and outcome.status is None:
-        found = f"atlasdb_validate_command {masking.hide_secrets(str(outcome), secrets)}."
+        found = f"atlasdb_validate_command {masking.mask_known_and_likely_secrets(str(outcome), secrets)}."
         raise Refusal(
             "inventory-vars-invalid", found, f"{_COMMAND_ADVICE} It runs without a shell, as the service's user."
         )
@@ -127,7 +130,9 @@ def _run_validate_command(
     )
 
 
-def _choose_folder_and_launch(node: LocalNode, probe: Look, marker: HoldMarker | None) -> tuple[str, LaunchOptions]:
+def _choose_cwd_and_launch_options(
+    node: LocalNode, probe: Look, marker: HoldMarker | None
+) -> tuple[str, LaunchOptions]:
     """Return the service's working directory, user and environment, with which the validation command is run.
 
     The variables may fill the placeholders of its configuration.

@@ -20,18 +20,18 @@ from ..findings import CLUSTER_ROUTE
 from ..planning import internal_errors
 from ..planning.action_plan import MIGRATE, NEW_SERVER_LIST, RENAME, ROLL_BACK, ROLLING, WHOLE
 from ..planning.checks.fence import old_login
-from ..planning.checks.timelock_checks import find_owned_namespaces
+from ..planning.checks.timelock_checks import find_namespaces_of_services
 from ..planning.fleet import Settings, choice_of, plan_fleet
 from ..planning.nodes import Node
 from ..planning.punches import read_punches
 from ..planning.resume_abort import ABORT, RESUME
 from ..planning.service_plan import ServicePlan
-from ..planning.sessions.route import RouteQuery, trace_route_to_store
-from ..planning.sessions.spare_poolers import FleetPoolerContext, SparePoolerScanner
-from ..planning.store_snapshot import FenceSnapshot, StoreSnapshot
+from ..planning.sessions.route import RouteTracingInputs, trace_route_to_store
+from ..planning.sessions.spare_poolers import SharedPoolerScanData, SparePoolerClientScanner
+from ..planning.store_snapshot import LoginFenceSnapshot, StoreSnapshot
 from ..proofs import boot_id
 from ..refusal import Refusal
-from ..route import VIA_KUBERNETES_VARIABLE, DnsViewpoint, get_current_route, resolve_names_from
+from ..route import VIA_KUBERNETES_VARIABLE, KubernetesDnsViewpoint, get_current_route, use_dns_viewpoint
 from ..run.holder import holder_gone, holder_lives, is_young, refuse_suspended
 from ..run.operation import Caller, Result, operation
 from ..stores.clients.pgbouncer import read_pgbouncer_connections
@@ -41,16 +41,16 @@ from ..stores.opening import open_store, trust_in
 from ..timelock.cluster import create_timelock_client, get_clock_offsets, inspect_cluster
 from ..timelock.exchange import require_requests_library
 from .kvs_sessions_info import HOST_LOOKS, IGNORE_SESSIONS, KNOWN_CLIENTS
-from .lagging_namespaces import discount_plan_timestamps, record_lagging_namespaces
+from .lagging_namespaces import record_timestamps_used_by_plans, subtract_timestamps_used_by_plans
 from .timestamp_info import describe_store
 
 _AGAINST = ("fence-unsupported", "fence-denied")
 _UNREACHED = (STORE_AWAY, "timelock-unreachable")
 
 
-def fence_look(store: Store, kvs: dict, old: str | None, new: dict | None) -> FenceSnapshot:
+def fence_look(store: Store, kvs: dict, old: str | None, new: dict | None) -> LoginFenceSnapshot:
     """What a fence would meet. Writes nothing; raises Refusal as ``store`` does."""
-    look: FenceSnapshot = {
+    look: LoginFenceSnapshot = {
         "new": new["username"] if new else None, "old": old, "state": None, "untried": None, "trial": None,
     }  # fmt: skip
     try:
@@ -125,7 +125,7 @@ def fleet_plan(caller: Caller, **params: Any) -> Result:
     require_requests_library()
     named = params["stores"]
     timelock = _look_at_timelock(params)
-    fleet = FleetPoolerContext([Node.of(node) for node in params["nodes"]], params["host_looks"], params["kept"])
+    fleet = SharedPoolerScanData([Node.of(node) for node in params["nodes"]], params["host_looks"], params["kept"])
     with ThreadPoolExecutor(STORES_AT_ONCE) as pool:
         views = pool.map(lambda store: _await_store(store, params, timelock["ahead"], fleet), named)
         stores = {store["service"]: view for store, view in zip(named, views)}
@@ -134,7 +134,7 @@ def fleet_plan(caller: Caller, **params: Any) -> Result:
         try_records = partial(_try_records, params)
         params["nodes"], stores = internal_errors.isolate_failing_services(params["nodes"], stores, try_records)
         fresh = _fresh_timestamps(params, stores, _listed(params, timelock))
-        timelock["fresh"] = discount_plan_timestamps(fresh, stores)
+        timelock["fresh"] = subtract_timestamps_used_by_plans(fresh, stores)
     settings: Settings = {
         "playing": params["playing"],
         "servers": params["servers"],
@@ -163,7 +163,7 @@ def fleet_plan(caller: Caller, **params: Any) -> Result:
     plan = plan_fleet(nodes, stores, timelock, settings)
     for store in named if fresh else ():
         planned = ServicePlan.from_result(plan["services"].get(store["service"]))
-        record_lagging_namespaces(store["kvs"], planned, fresh, timelock["fresh"])
+        record_timestamps_used_by_plans(store["kvs"], planned, fresh, timelock["fresh"])
     return {"changed": False, "boot_id": boot_id(), **plan}
 
 
@@ -176,7 +176,7 @@ def _located(nodes: list) -> list:
     return [{**node, "addresses": found.get(node["name"], [])} for node in nodes]
 
 
-def _await_store(named: dict, params: dict, ahead: dict, fleet: FleetPoolerContext) -> StoreSnapshot:
+def _await_store(named: dict, params: dict, ahead: dict, fleet: SharedPoolerScanData) -> StoreSnapshot:
     """The look at a store, which is repeated for ``store_timeout`` seconds while the store is away."""
     plays = any(node["service"] == named["service"] and node["name"] in params["playing"] for node in params["nodes"])
     deadline = time.monotonic() + (params["store_timeout"] if plays else 0)
@@ -187,13 +187,13 @@ def _await_store(named: dict, params: dict, ahead: dict, fleet: FleetPoolerConte
         time.sleep(1)
 
 
-def _look_at_store(named: dict, params: dict, ahead: dict, fleet: FleetPoolerContext) -> StoreSnapshot:
+def _look_at_store(named: dict, params: dict, ahead: dict, fleet: SharedPoolerScanData) -> StoreSnapshot:
     """Everything that can be read from the store of one service."""
     kvs, new = named["kvs"], named["new_login"]
     view: StoreSnapshot = {"trust": trust_in(kvs), "known_clients": named["known_clients"]}
     members = [node for node in params["nodes"] if node["service"] == named["service"]]
     try:
-        with resolve_names_from(viewpoint_of(members)), closing(open_store(kvs)) as store:
+        with use_dns_viewpoint(viewpoint_of(members)), closing(open_store(kvs)) as store:
             nodes = [Node.of(node) for node in members]
             # Nobody sees the connections of a pod, so its configuration says which port it uses.
             used = {kvs["thrift_port"] for node in nodes if node.workload and kvs.get("thrift_port")}
@@ -211,11 +211,11 @@ def _look_at_store(named: dict, params: dict, ahead: dict, fleet: FleetPoolerCon
                 if node.get("is_local") and get_current_route().keeps_source_port
             ]
             choice = choice_of(named["service"], params)
-            asked = RouteQuery(
+            asked = RouteTracingInputs(
                 choice.procedure, choice.highest_issued is not None, kvs, local, read_pgbouncer_connections
             )
             view.update(trace_route_to_store(view, nodes, params["host_looks"], asked))
-            view.update(SparePoolerScanner(named["service"], view, nodes, fleet, asked).scan(named["poolers"]))
+            view.update(SparePoolerClientScanner(named["service"], view, nodes, fleet, asked).scan(named["poolers"]))
     except Refusal as refusal:
         view["refusal"] = _with_way_into_cluster(refusal, members)
     except Exception as error:
@@ -223,9 +223,9 @@ def _look_at_store(named: dict, params: dict, ahead: dict, fleet: FleetPoolerCon
     return view
 
 
-def viewpoint_of(nodes: Sequence[Mapping]) -> DnsViewpoint | None:
+def viewpoint_of(nodes: Sequence[Mapping]) -> KubernetesDnsViewpoint | None:
     """That of the first workload among ``nodes``."""
-    return next((DnsViewpoint(*node["viewpoint"]) for node in nodes if node.get("viewpoint")), None)
+    return next((KubernetesDnsViewpoint(*node["viewpoint"]) for node in nodes if node.get("viewpoint")), None)
 
 
 def _with_way_into_cluster(refusal: Refusal, nodes: Sequence[Mapping]) -> Refusal:
@@ -267,8 +267,8 @@ def _listed(params: dict, timelock: dict) -> list:
 
 def _try_records(params: dict, nodes: list, stores: dict) -> None:
     """Read from the services' facts all that taking fresh timestamps needs, without taking one."""
-    find_owned_namespaces(nodes, stores, params["servers"], params["take_over"], holder_gone)
-    discount_plan_timestamps({}, stores)
+    find_namespaces_of_services(nodes, stores, params["servers"], params["take_over"], holder_gone)
+    subtract_timestamps_used_by_plans({}, stores)
 
 
 def _fresh_timestamps(params: dict, stores: dict, listed: list) -> dict:
@@ -276,7 +276,7 @@ def _fresh_timestamps(params: dict, stores: dict, listed: list) -> dict:
 
     Only existing namespaces are queried, since TimeLock would create any other.
     """
-    own = find_owned_namespaces(params["nodes"], stores, params["servers"], params["take_over"], holder_gone)
+    own = find_namespaces_of_services(params["nodes"], stores, params["servers"], params["take_over"], holder_gone)
     wanted = [name for name in own if name in listed]
 
     def take(name: str):

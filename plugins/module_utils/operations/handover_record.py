@@ -17,7 +17,7 @@ from ..run.operation import Caller, Result, operation
 from ..stores.interface import Store
 from ..stores.lock import Claim, describe, must_take, noted, released_by, require_guard, taken
 from ..stores.opening import open_store
-from ..stores.record import HandoverRecord, NodeTimestampSources, RecordDocument, RunLockHolder
+from ..stores.record import HandoverRecord, NodeTimestampSources, RecordedRunState, RunLockHolder
 
 ARGUMENT_SPEC = {
     "kvs": KVS,
@@ -52,7 +52,7 @@ def handover_record(
     planned_epoch: int | None = None,
     sides: NodeTimestampSources | None = None,
     planned_sides: NodeTimestampSources | None = None,
-    changes: RecordDocument | None = None,
+    changes: RecordedRunState | None = None,
     kvs_identity: Identity | None = None,
 ) -> Result:
     """Bring the record into ``state``; see the module's RETURN.
@@ -99,7 +99,7 @@ def _free(store: Store, before: HandoverRecord | None, dead: str, check_mode: bo
         do = "Wait for that run to end. If it hangs, end its processes first."
         raise Refusal("operator-locked", f"The lock is held by {who}, and that run is still alive.", do)
     guard = Guard(dead, before.epoch)
-    changes: RecordDocument = {"freed": released_by(guard)}
+    changes: RecordedRunState = {"freed": released_by(guard)}
     after = noted(before, guard, changes, True)
     if not check_mode:
         store.note(guard, changes, True)

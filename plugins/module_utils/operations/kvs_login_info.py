@@ -11,13 +11,13 @@ from collections.abc import Callable, Mapping
 from ..addresses import split
 from ..client_config.reading import TIMELOCK
 from ..run.operation import Result
-from ..snapshot import LoginTestResult, NodeSnapshot, ServiceRoute, SocketEndpoints
+from ..snapshot import LoginTestResult, NodeSnapshot, ServicePostgresSettings, SocketEndpoints
 
 
 def check_login_from_node(
     facts: NodeSnapshot, login: Mapping[str, str] | None, on_node: Callable[[Result], Result]
 ) -> LoginTestResult | None:
-    """Test the new PostgreSQL ``login`` from a node, and return the result; None if the node is not to get it.
+    """Test from a node whether the new PostgreSQL ``login`` works; return None if the node will not use that login.
 
     ``on_node`` runs kvs_login_info there. ``facts`` is the result of client_config_info so far.
     """
@@ -44,7 +44,7 @@ def check_login_from_node(
     return {"sessions": result["sessions"], "denied": denied, "untried": result["untried"] + unclear}
 
 
-def _list_database_servers(route: ServiceRoute, sockets: list[SocketEndpoints]) -> list[str]:
+def _list_database_servers(route: ServicePostgresSettings, sockets: list[SocketEndpoints]) -> list[str]:
     """Return the host and port of each database server in the node's configuration.
 
     Where a placeholder hides a host, the node's open connections show it.

@@ -22,7 +22,7 @@ from ..stores.clients.pgbouncer import read_pgbouncer_connections
 from ..stores.clients.poolers import HostSocketSnapshot
 from ..stores.clients.sessions import NODES, View, listed, sessions_of, strangers, with_spare_lists
 from ..stores.opening import open_store
-from ..stores.session_names import SessionName, describe_sessions
+from ..stores.session_names import SessionUserAndApp, describe_sessions
 
 HOST_LOOKS = {"type": "list", "elements": "dict", "default": []}
 KNOWN_CLIENTS = {"type": "list", "elements": "str", "default": []}
@@ -55,7 +55,7 @@ def kvs_sessions_info(
     caller: Caller,
     *,
     kvs: Result,
-    ignore_sessions: Sequence[SessionName] = (),
+    ignore_sessions: Sequence[SessionUserAndApp] = (),
     host_looks: Sequence[HostSocketSnapshot] = (),
     known_clients: Sequence[str] = (),
     wait: float = 0.0,

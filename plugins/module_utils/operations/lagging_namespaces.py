@@ -20,16 +20,19 @@ from ..proofs import Guard
 from ..refusal import Refusal
 from ..run.operation import Result
 from ..stores.opening import open_store
-from ..stores.record import LaggingNamespace
+from ..stores.record import TimestampsConsumedByPlans
 
 _SMALL_GAP_TIMESTAMPS = 20
 _TIMELOCK_BEHIND_CODES = ("timelock-behind-backup", "reverse-timelock-lost", "bound-contradicted")
 
 
-def discount_plan_timestamps(
+def subtract_timestamps_used_by_plans(
     fresh: Mapping[str, int | Refusal], stores: Mapping[str, StoreSnapshot]
 ) -> dict[str, int | Refusal]:
-    """Return each namespace's ``fresh`` timestamp, less the timestamps that earlier refused plans have taken."""
+    """Return each namespace's current TimeLock timestamp, minus those that earlier plans used up just by reading it.
+
+    ``fresh`` has the timestamps as read. Only the plans that refused TimeLock for being behind count.
+    """
     discounted = dict(fresh)
     for store in stores.values():
         for namespace, lag in (store.get("record") or {}).get("shortfalls", {}).items():
@@ -38,17 +41,22 @@ def discount_plan_timestamps(
     return discounted
 
 
-def record_lagging_namespaces(
+def record_timestamps_used_by_plans(
     kvs: Result, plan: ServicePlan, fresh: Mapping[str, int | Refusal], discounted: Mapping[str, int | Refusal]
 ) -> None:
-    """Record which timestamps plans have taken, if the ``plan`` refuses TimeLock for being slightly behind."""
-    if not plan.record or not any(finding["code"] in _TIMELOCK_BEHIND_CODES for finding in plan.refusals_and_drift):
+    """Record the timestamps that planning has drawn from a TimeLock namespace that is slightly behind the store.
+
+    This happens only if the ``plan`` refuses TimeLock for being behind.
+    """
+    if not plan.record or not any(
+        finding["code"] in _TIMELOCK_BEHIND_CODES for finding in plan.refusals_and_drift_findings
+    ):
         return
     known = [number for _source, number in issued(plan.backup, plan.corroboration, plan.record)]
     highest = max(*known, int(plan.record.get("highest_issued") or 0))
     own_namespaces = ServiceRecord(plan.record).namespaces
     lagging = {
-        namespace: LaggingNamespace(first=str(first), last=str(fresh[namespace]))
+        namespace: TimestampsConsumedByPlans(first=str(first), last=str(fresh[namespace]))
         for namespace, first in discounted.items()
         if namespace in own_namespaces and isinstance(first, int) and 0 <= highest - first < _SMALL_GAP_TIMESTAMPS
     }

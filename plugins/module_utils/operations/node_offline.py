@@ -15,7 +15,7 @@ from ..addresses import Endpoints
 from ..node.files.epoch import MIGRATE, REHEARSE, RENAME, REPAIR, REVERSE, SERVER_LIST, obey, require_current
 from ..node.files.lock import WARNINGS
 from ..node.module_base import Operation, effect_arguments, locked, run_of
-from ..node.moved_link import check_moved_link
+from ..node.moved_link import check_release_link_not_moved
 from ..node.node import LocalNode
 from ..node.offline import PAUSE_IT, Restarts, go_offline, prove, recall, would_change
 from ..snapshot import ProcessOrPod
@@ -53,7 +53,7 @@ def node_offline(module: AnsibleModule, result: dict[str, Any]) -> None:
     node, run, state = LocalNode.from_parameters(parameters), run_of(parameters), parameters["state"]
     stop = state == "offline"
     planned = [ProcessOrPod(pid=process.get("pid"), start=process.get("start")) for process in parameters["planned"]]
-    if moved := check_moved_link(node, run.run_id, is_staged_enough=True):
+    if moved := check_release_link_not_moved(node, run.run_id, is_staged_enough=True):
         raise moved
     if module.check_mode:
         require_current(node.install, run)

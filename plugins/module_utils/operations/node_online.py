@@ -17,7 +17,7 @@ from ..node.files.epoch import Run, obey, require_current
 from ..node.files.lock import WARNINGS
 from ..node.files.rewriting import REWRITE_ADJECTIVES
 from ..node.module_base import Operation, effect_arguments, locked, run_of
-from ..node.moved_link import check_moved_link
+from ..node.moved_link import check_release_link_not_moved
 from ..node.node import LocalNode
 from ..node.offline import PAUSE_IT, Restarts
 from ..node.online import Starting, prove_configured, put_back, require_handover, switch_in, wants_start
@@ -46,7 +46,7 @@ def node_online(module: AnsibleModule, result: dict[str, Any]) -> None:
     node, run = LocalNode.from_parameters(parameters), run_of(parameters)
     if parameters["state"] == "timelock":
         require_handover(parameters["handover"], run)
-    if moved := check_moved_link(node, run.run_id):
+    if moved := check_release_link_not_moved(node, run.run_id):
         raise moved
     restarts = Restarts(node)
     if module.check_mode:

@@ -20,13 +20,13 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ..kubernetes import offline, online, switching
 from ..kubernetes.chart_patch import build_chart_patch
 from ..kubernetes.dry_run.admission import check_admission
-from ..kubernetes.dry_run.recording import DryRunChange
+from ..kubernetes.dry_run.recording import DryRunConfigChange
 from ..kubernetes.info import inspect_workload
-from ..kubernetes.kubectl import CheckModeWrite, CommandRunner, RetryableRefusal
-from ..kubernetes.preflight.reach import check_timelock_reach
+from ..kubernetes.kubectl import CommandRunner, RetryableRefusal, WriteBlockedInCheckMode
+from ..kubernetes.preflight.reach import check_pods_reach_timelock
 from ..kubernetes.replaced_file import delete_pods_with_wrong_config
 from ..kubernetes.saved_state import Files
-from ..kubernetes.sharing import link_siblings, lock_shared_config, refresh_siblings
+from ..kubernetes.sharing import link_workloads_sharing_config, lock_shared_config, refresh_config_siblings
 from ..kubernetes.workload import Workload, WorkloadNotFound, WorkloadSettings
 from ..node.files.epoch import Run
 from ..node.files.switching import PUT_BACK
@@ -54,7 +54,7 @@ _SERVICE_ARGUMENT_SPEC = {
 RELEASE_PODS = "release_pods"
 DRY_RUN = "dry_run"
 _WORKLOAD_ONLY_CALLS = {RELEASE_PODS: {}, DRY_RUN: {"change": {"type": "dict", "required": True}}}
-"""The calls that only workloads have, with their options besides node_info's. ``change`` is a DryRunChange."""
+"""The calls that only workloads have, with their options besides node_info's. ``change`` is a DryRunConfigChange."""
 _MAX_CONFLICT_RETRIES = 30
 _UNAVAILABLE_RETRY_SECONDS = 2.0
 
@@ -79,7 +79,7 @@ def run_module_on_workload(module: str, arguments: ModuleParameters, check_mode:
         return {**result, "under_way": True}
     try:
         _dispatch_module(module, parameters, check_mode, runner, result)
-    except CheckModeWrite:
+    except WriteBlockedInCheckMode:
         result["changed"] = True
     except Refusal as refusal:
         return {
@@ -102,20 +102,22 @@ def _dispatch_module(
     if run:
         # Only a stop asks what has become of the pods that the plan has seen.
         others: list[Any] = siblings if module == "node_offline" else [{**sibling, "pods": []} for sibling in siblings]
-        link_siblings(workload, others, lambda sibling_settings: Workload(sibling_settings, run, check_mode, runner))
+        link_workloads_sharing_config(
+            workload, others, lambda sibling_settings: Workload(sibling_settings, run, check_mode, runner)
+        )
 
     def run_attempt() -> None:
         if module == RELEASE_PODS:
-            _release_pods_of_deleted_workload(workload)
+            _remove_finalizers_if_workload_gone(workload)
             return
         workload.refresh()
         if module == DRY_RUN:
-            result["objections"] = check_admission(workload, DryRunChange(**parameters["change"]))
+            result["objections"] = check_admission(workload, DryRunConfigChange(**parameters["change"]))
             return
         if run is None:
             question = parameters["timelock"]
             result.update(
-                inspect_workload(workload), reach=question and check_timelock_reach(workload, question, may_try)
+                inspect_workload(workload), reach=question and check_pods_reach_timelock(workload, question, may_try)
             )
             return
         if not check_mode:
@@ -150,7 +152,7 @@ def _retry_on_conflict_or_outage(attempt: Callable[[], None], workload: Workload
             time.sleep(_UNAVAILABLE_RETRY_SECONDS if is_unavailable else 0)
 
 
-def _release_pods_of_deleted_workload(workload: Workload) -> None:
+def _remove_finalizers_if_workload_gone(workload: Workload) -> None:
     """Remove the run's finalizers from the pods of a workload that has been deleted.
 
     No later run would remove them. A pod that is lost stays on record.
@@ -160,7 +162,7 @@ def _release_pods_of_deleted_workload(workload: Workload) -> None:
     except WorkloadNotFound:
         if any(pod.has_finalizer for pod in workload.pods):
             if workload.saved.awaited:
-                workload.stop_awaiting_listed_pods()
+                workload.prune_awaited_pods()
             workload.remove_finalizers_and_killed_pods()
             workload.changed = True
 
@@ -188,9 +190,9 @@ def _run_node_offline(workload: Workload, run: Run, parameters: ModuleParameters
             result["still_serves"] = workload.stop_progress.began_at is None and bool(workload.ready_pods)
     elif state == "tried":
         offline.verify_hold_blocks_start(workload, run)
-    proofs = offline.prove_offline(workload)
+    proofs = offline.prove_workload_stopped(workload)
     if parameters["kvs_ports"]:
-        detail = proofs[-1]["detail"] if workload.pods_not_seen_to_end else "a pod that has ended has no connection"
+        detail = proofs[-1]["detail"] if workload.pods_not_confirmed_ended else "a pod that has ended has no connection"
         proofs.append({"kind": "kvs_sockets", "seen_before": proofs[-1]["seen_before"], "detail": detail})
     result.update(proofs=proofs, held=True, seen={"pids": parameters["planned"]})
 
@@ -218,11 +220,14 @@ def _run_node_online(workload: Workload, run: Run, parameters: ModuleParameters,
 
 
 def _start_pods(workload: Workload, at_least: int) -> bool:
-    """Start the workload with its siblings, whose pods it may need for a quorum. Return whether that was needed."""
+    """Start the pods of a workload and of those that share its configuration; return whether a start was needed.
+
+    It may need the pods of the others (its siblings) for a quorum.
+    """
     if workload.saved.is_repairing_drift:
         delete_pods_with_wrong_config(workload)
     is_started = online.ungate_and_scale_up(workload, at_least)
-    for sibling in refresh_siblings(workload):
+    for sibling in refresh_config_siblings(workload):
         if sibling.is_gated and not sibling.saved.hold and switching.get_last_switch_kind(sibling):
             online.ungate_and_scale_up(sibling, at_least)
     return is_started or bool(workload.siblings and workload.saved.switch and not workload.saved.switch.served)

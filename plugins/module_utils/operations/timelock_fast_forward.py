@@ -12,10 +12,10 @@ from ..bound import parse_number
 from ..run.operation import Caller, Result, operation
 from ..timelock.cluster import (
     PROOF_SCOPE_OPTIONS,
-    build_timelock_proof,
+    build_fresh_timestamp_proof,
     create_timelock_client,
-    fast_forward_above,
-    read_proof_scope,
+    fast_forward_past_timestamp,
+    read_proof_scope_options,
 )
 
 ARGUMENT_SPEC = {
@@ -37,13 +37,13 @@ def timelock_fast_forward(
     """Fast-forward the namespace where it is not above the timestamp already; see the module's RETURN.
 
     ``options`` are those of TIMELOCK and PROOF_SCOPE_OPTIONS.
-    Raises Refusal as ``fast_forward_above`` does, and ValueError for a timestamp that is not spelt in decimal digits,
-    or if only some of the proof's arguments are given.
+    Raises Refusal as ``fast_forward_past_timestamp`` does, and ValueError for a timestamp that is not spelt in
+    decimal digits, or if only some of the proof's arguments are given.
     """
     number = parse_number(timestamp, "timestamp")
-    given = read_proof_scope(options)
+    given = read_proof_scope_options(options)
     timelock = create_timelock_client(options)
-    found = fast_forward_above(timelock, namespace, number, caller.check_mode)
+    found = fast_forward_past_timestamp(timelock, namespace, number, caller.check_mode)
     taken = found.pop("taken")
-    proof = build_timelock_proof(timelock, namespace, given, found["fresh_timestamp"], taken)
+    proof = build_fresh_timestamp_proof(timelock, namespace, given, found["fresh_timestamp"], taken)
     return {**found, "timelock_proof": proof}

@@ -12,13 +12,13 @@ from ..proofs import stamp_now
 from ..run.operation import Caller, Result, operation
 from ..timelock.cluster import (
     PROOF_SCOPE_OPTIONS,
-    build_timelock_proof,
+    build_fresh_timestamp_proof,
     create_timelock_client,
     inspect_cluster,
-    read_proof_scope,
+    read_proof_scope_options,
     require_namespace_idle,
-    wait_for_namespace_use,
-    wait_out_idle_period,
+    sleep_for_rest_of_idle_period,
+    wait_until_client_uses_namespace,
 )
 from ..timelock.namespace import require_namespace
 
@@ -62,20 +62,20 @@ def timelock_info(
         raise ValueError(f"{since[0]} needs fresh_timestamp.")
     if len(since) > 1:
         raise ValueError("A namespace is to be quiet or to move, not both.")
-    given, fresh = read_proof_scope(options), fresh_timestamp and not caller.check_mode
+    given, fresh = read_proof_scope_options(options), fresh_timestamp and not caller.check_mode
     earlier = quiet_since if fresh else None
     if earlier:
-        wait_out_idle_period(earlier, quiet_seconds)
+        sleep_for_rest_of_idle_period(earlier, quiet_seconds)
     # TimeLock's timeout starts here, after the wait.
     timelock, taken = create_timelock_client(options), stamp_now()
     if fresh and moved_since:
-        found = wait_for_namespace_use(
+        found = wait_until_client_uses_namespace(
             lambda: inspect_cluster(create_timelock_client(options), namespace), moved_since, moved_seconds
         )
     else:
         found = {**inspect_cluster(timelock, namespace if fresh else None), "moved": None}
     if earlier:
         require_namespace_idle(earlier, found)
-    proof = build_timelock_proof(timelock, namespace, given, found["fresh_timestamp"], taken)
+    proof = build_fresh_timestamp_proof(timelock, namespace, given, found["fresh_timestamp"], taken)
     quiet_from = earlier["quiet_from"] if earlier else stamp_now()
     return {"changed": False, **found, "quiet_from": quiet_from, "timelock_proof": proof}

@@ -24,7 +24,7 @@ ARGUMENT_SPEC = {
 
 @operation(ARGUMENT_SPEC)
 def timelock_server_lock(caller: Caller, **params: Any) -> Result:
-    """Take, check or release a run's lock on a TimeLock server, as ``state`` asks; see the module.
+    """Take, check or release the lock that reserves a TimeLock server for one run, as the option ``state`` asks.
 
     Raises OperatorLocked, and Refusal as ``server.lock`` does.
     """

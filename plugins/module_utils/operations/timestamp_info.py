@@ -103,7 +103,7 @@ def describe_store(store: Store) -> dict:
         "corroboration": corroboration,
         "identity": store.identity(),
         "missing_rights": store.missing_rights(),
-        "record_at_risk": risk and risk.as_advice(),
+        "record_at_risk": risk and risk.as_text_and_advice(),
         "replication": [finding.as_replication_entry() for finding in store.replication()],
         "filled": store.filled_table() if state.bound is None and state.backup is None else None,
         "record": record and record.flatten(),

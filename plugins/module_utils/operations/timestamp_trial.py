@@ -71,7 +71,10 @@ def timestamp_trial(
 
 
 def _select_pending_changes(changes: Sequence[str], state: StoreState, login: str | None) -> tuple[str, ...]:
-    """Return those ``changes`` that can still be made, one after another, from the store's current ``state``."""
+    """Return those of a run's planned database ``changes`` that are still possible in the store's current ``state``.
+
+    They are taken to be made one after another.
+    """
     possible = {SHUT_OUT, LET_IN} if login else set()
     if state.guarded:
         possible |= {OPEN}

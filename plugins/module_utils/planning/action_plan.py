@@ -47,11 +47,13 @@ WAS_LEFT_HELD = "left held"
 
 @dataclass(frozen=True)
 class ActionPlan:
-    """The actions that a run would take on a service unless refused, and the state that it therefore expects.
+    """What a run intends to do to one service: the action, the nodes to stop, and the state that it expects.
+
+    The run does that unless a check refuses it.
 
     ``stop`` are the nodes to stop, and ``watched`` those of them whose sessions the store must show now.
     ``changes_store`` says whether the run needs rights to change the store. ``held`` and ``down`` say whether nodes may
-    already be held or down. ``turns`` is as group_into_turns gives it, if the run takes one node at a time.
+    already be held or down. ``turns`` is as group_into_restart_batches gives it, if the run takes one node at a time.
     ``left_out`` are the nodes that the run will not start, each with the reason. With ``only_back`` one of them cannot
     be proved stopped, so the run can only restore the others.
     """
@@ -69,7 +71,7 @@ class ActionPlan:
     """The workloads that get their file for TimeLock back without a stop."""
 
 
-def group_into_turns(down: list[str], nodes: list[str]) -> tuple[list[str], ...]:
+def group_into_restart_batches(down: list[str], nodes: list[str]) -> tuple[list[str], ...]:
     """Return the batches of a rolling restart: first all nodes that are ``down``, then each other node alone.
 
     The nodes that are down start together, so that none keeps another one down.

@@ -61,7 +61,7 @@ _DEFAULT_FAILURE_ADVICE = (
 )
 
 
-def refuse_unreadable_host(name: str, result: Mapping[str, Any]) -> Refusal:
+def refuse_failed_or_unreachable_host(name: str, result: Mapping[str, Any]) -> Refusal:
     """Return the refusal for a host that could not be inspected, from the ``result`` of its failed first task."""
     if result.get("code"):
         return Refusal.from_data({**result, "concerns": NAMED_NODE}, before=f"{name}: ")

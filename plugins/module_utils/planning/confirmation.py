@@ -13,21 +13,23 @@ import re
 from collections.abc import Collection
 from dataclasses import replace
 
-from ..findings import Finding, note_accepted
+from ..findings import Finding, build_accepted_risk_note
 from .facts import ServiceFacts
 
 
-def apply_confirmed_down(service: ServiceFacts, named: Collection[str], left_out: Collection[str] = ()) -> ServiceFacts:
+def mark_nodes_confirmed_down(
+    service: ServiceFacts, named: Collection[str], left_out: Collection[str] = ()
+) -> ServiceFacts:
     """Return a copy of ``service`` in which the ``named`` nodes count as confirmed to be down.
 
     So do the nodes that were confirmed for its unfinished run.
 
     Names of other services' nodes are ignored. ``left_out`` are nodes of this one that an earlier plan has left out.
     """
-    nodes, recorded = {node.name: node for node in service.nodes}, service.recorded_sources
+    nodes, recorded = {node.name: node for node in service.nodes}, service.recorded_timestamp_sources
     names = {name for name in named if name in (*nodes, *recorded, *left_out)}
-    names |= {name for name in recorded if name not in nodes and _is_named_in_accept_unproven(service, name)}
-    names |= find_recorded_confirmations(service)
+    names |= {name for name in recorded if name not in nodes and _is_node_named_in_waiver(service, name)}
+    names |= find_nodes_confirmed_down_earlier(service)
     names -= {name for name, node in nodes.items() if node.running or node.serves_unseen}
     remaining = tuple(node for node in service.nodes if (node.config and not node.is_absent) or node.name not in names)
     if not (names and remaining) or (service.readable_nodes and not any(node.config for node in remaining)):
@@ -35,18 +37,18 @@ def apply_confirmed_down(service: ServiceFacts, named: Collection[str], left_out
     return replace(service, nodes=remaining, confirmed_down=tuple(sorted({*service.confirmed_down, *names})))
 
 
-def find_recorded_confirmations(service: ServiceFacts) -> set[str]:
-    """Return the nodes that were confirmed down for the unfinished run, and that no run can have started since.
+def find_nodes_confirmed_down_earlier(service: ServiceFacts) -> set[str]:
+    """Return the nodes that the operator declared down in the unfinished run, if no run can have started them.
 
     Their confirmation still counts.
     """
-    recorded = service.trusted_sources_entry if service.record.has_unfinished_run else {}
+    recorded = service.trusted_node_sources_record if service.record.has_unfinished_run else {}
     held = [node.name for node in service.nodes if node.hold]
     return {name for name in recorded.get("confirmed_down", ()) if name not in recorded["nodes"] or name in held}
 
 
-def _is_named_in_accept_unproven(service: ServiceFacts, name: str) -> bool:
-    """Return whether the text of timelock_accept_unproven names the node.
+def _is_node_named_in_waiver(service: ServiceFacts, name: str) -> bool:
+    """Return whether the operator's reason for waiving proofs (timelock_accept_unproven) mentions the node ``name``.
 
     That confirms a node to be down that has left the inventory.
     """
@@ -61,7 +63,7 @@ def list_nodes_to_confirm_down(service: ServiceFacts) -> list[str]:
     """
     down = [node for node in service.nodes if not node.running]
     absent = [node.name for node in down if node.is_absent or not node.probe]
-    unlisted = [name for name in service.recorded_sources if name not in service.node_names]
+    unlisted = [name for name in service.recorded_timestamp_sources if name not in service.node_names]
     return list(dict.fromkeys([*absent, *unlisted, *(node.name for node in down if node.config)]))
 
 
@@ -77,7 +79,7 @@ def describe_confirmed_down(confirmed: Collection[str], nodes: Collection[str]) 
 
 def note_confirmed_down(service: ServiceFacts) -> list[Finding]:
     """Return the plan's note on the nodes that the operator has confirmed to be down, if there are any."""
-    is_in_reason = any(_is_named_in_accept_unproven(service, name) for name in service.nodes_dropped_from_record)
+    is_in_reason = any(_is_node_named_in_waiver(service, name) for name in service.nodes_dropped_from_record)
     reason = service.request.accept_unproven if is_in_reason else "timelock_confirmed_down"
     confirmed = describe_confirmed_down(service.confirmed_down, service.node_names)
-    return [note_accepted(reason, confirmed)] if service.confirmed_down else []
+    return [build_accepted_risk_note(reason, confirmed)] if service.confirmed_down else []

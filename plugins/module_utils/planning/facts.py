@@ -11,7 +11,7 @@ from functools import cached_property
 from typing import Any, Callable, List, Mapping
 
 from ..bound import ACTIVE, INVALIDATED
-from ..findings import Finding, note_accepted
+from ..findings import Finding, build_accepted_risk_note
 from ..node.files import switching
 from ..refusal import Refusal
 from ..snapshot import NodeConfigSummary
@@ -25,15 +25,15 @@ from .service_state import (
     REPAIR_BACKUP,
     REPAIR_HANDOVER,
     HandoverEvidence,
+    MigrationCompleteness,
     ServiceState,
-    TimelockArrival,
     classify_handover_evidence,
-    classify_timelock_arrival,
-    classify_with_unfinished_run,
-    classify_without_unfinished_run,
+    classify_migration_completeness,
+    classify_service_between_runs,
+    classify_service_mid_run,
 )
 from .starts import format_timelock_source
-from .store_snapshot import StoreSnapshot, has_never_held_bound
+from .store_snapshot import StoreSnapshot, is_timestamp_table_empty
 
 Findings = List[Finding]
 """The result of a check: a list of refusals and notes."""
@@ -67,7 +67,7 @@ class TimelockSnapshot:
 
 @dataclass(frozen=True)
 class OperatorRequest:
-    """The procedure and options that the operator has asked for one service, and the run's context for planning it."""
+    """What the operator has requested for one service: the procedure, its options, and context for planning it."""
 
     direction: str
     servers: tuple[str, ...]
@@ -107,7 +107,7 @@ class OperatorRequest:
 
     @property
     def procedure(self) -> Procedure:
-        """The procedure that the operator asks for, or with ``puts_back`` the one to undo."""
+        """The requested procedure, such as a migration; if an unfinished run is to be undone, that run's procedure."""
         return select_procedure(self.direction, self.rehearsal, self.repair)
 
     @property
@@ -117,7 +117,7 @@ class OperatorRequest:
 
     def refuse_unless_accepted(self, refusal: Refusal) -> Finding:
         """Return the ``refusal``, or a note instead if the operator accepts missing proofs."""
-        return note_accepted(self.accept_unproven, refusal.found) if self.accept_unproven else refusal
+        return build_accepted_risk_note(self.accept_unproven, refusal.found) if self.accept_unproven else refusal
 
 
 @dataclass(frozen=True)
@@ -144,31 +144,35 @@ class ServiceFacts:
     def state(self) -> ServiceState:
         """The service's migration state, computed from its record, its store and its nodes' files."""
         if self.record.has_unfinished_run:
-            return classify_with_unfinished_run(self.record.procedure, self.store_state, self.handover_evidence)
-        return classify_without_unfinished_run(
-            self.store_state, self.timelock_arrival, self.needed_repair, self._node_modes, self.embedded_node_names
+            return classify_service_mid_run(self.record.procedure, self.store_state, self.handover_evidence)
+        return classify_service_between_runs(
+            self.store_state,
+            self.migration_completeness,
+            self.required_repair_kind,
+            self._node_timestamp_modes,
+            self.embedded_node_names,
         )
 
     @cached_property
     def handover_evidence(self) -> HandoverEvidence:
-        """How far the record proves that a migration has finished since the store's bound was invalidated."""
+        """How strong the recorded evidence is that the service's handover to TimeLock was completed."""
         return classify_handover_evidence(
             self.store_state, self.store.get("backup"), self.store.get("bound"), self.record
         )
 
     @cached_property
-    def timelock_arrival(self) -> TimelockArrival:
+    def migration_completeness(self) -> MigrationCompleteness:
         """How completely the service is on TimeLock, judging by its store and its nodes' configuration files."""
         if self.store_state is not None and self.never_had_timestamp_table:
-            return TimelockArrival.COMPLETE
-        return classify_timelock_arrival(
-            self.handover_evidence, self.record.has_unfinished_run, self._node_modes, self.embedded_node_names
+            return MigrationCompleteness.COMPLETE
+        return classify_migration_completeness(
+            self.handover_evidence, self.record.has_unfinished_run, self._node_timestamp_modes, self.embedded_node_names
         )
 
     @property
     def is_fully_on_timelock(self) -> bool:
         """Whether the service is on TimeLock with no node held, whoever has brought it there."""
-        return self.timelock_arrival is TimelockArrival.COMPLETE
+        return self.migration_completeness is MigrationCompleteness.COMPLETE
 
     @cached_property
     def workloads_with_reverted_config(self) -> list[str]:
@@ -176,19 +180,19 @@ class ServiceFacts:
 
         No pod can have had a timestamp with that file.
         """
-        is_migrated = self.handover_evidence is HandoverEvidence.FINISHED and not self.state.is_leaving_namespace
+        is_migrated = self.handover_evidence is HandoverEvidence.FINISHED and not self.state.is_rolling_back_or_renaming
         return [node.name for node in self.readable_nodes if is_migrated and node.has_old_file_deployed]
 
     @property
-    def _node_modes(self) -> list[str | None]:
+    def _node_timestamp_modes(self) -> list[str | None]:
         return [node.mode for node in self.nodes]
 
     @cached_property
-    def trusted_sources_entry(self) -> NodeTimestampSources:
-        """The record's entry on the nodes' timestamp sources (``sides``); empty if there is none, or it may be stale.
+    def trusted_node_sources_record(self) -> NodeTimestampSources:
+        """The recorded data on which timestamp source each node uses; empty if it is missing or may be stale.
 
-        A failover may have lost a later write. And an earlier release takes the lock without writing the entry: it then
-        counts only if nodes are still held, and none has obeyed that run.
+        It is the record's entry ``sides``. A failover may have lost a later write. And an earlier release takes the
+        lock without writing the entry: it then counts only if nodes are still held, and none has obeyed that run.
         """
         entry = self.record.document.get("sides") or NodeTimestampSources()
         if not entry or entry.get("timeline") != (self.store.get("identity") or {}).get("timeline"):
@@ -198,25 +202,25 @@ class ServiceFacts:
         return entry if entry.get("epoch") == self.record.epoch or is_untouched else {}
 
     @cached_property
-    def recorded_sources(self) -> Mapping[str, str]:
+    def recorded_timestamp_sources(self) -> Mapping[str, str]:
         """The timestamp source that each node may be using according to the record, by the node's name.
 
-        ``timestamp_sources.find_node_sources`` narrows that by what was read.
+        ``timestamp_sources.find_node_timestamp_sources`` narrows that by what was read.
         """
-        sources = self.trusted_sources_entry.get("nodes") or self.record.sources_implied_by_outcome
+        sources = self.trusted_node_sources_record.get("nodes") or self.record.timestamp_sources_after_last_run
         return {name: source for name, source in sources.items() if name not in self.nodes_dropped_from_record}
 
     @cached_property
     def nodes_dropped_from_record(self) -> list[str]:
-        """The nodes that leave the record: they could not be read, and the operator has confirmed them to be down."""
+        """The nodes to remove from the service's record: they are unreadable, and the operator declared them down."""
         return [name for name in self.confirmed_down if name not in (*self.node_names, *self.absent)]
 
     @cached_property
-    def undo_waits_for_absent_node(self) -> bool:
-        """Whether an unfinished rollback or rename back is blocked by an absent node that may use the old namespace.
+    def absent_node_blocks_undo(self) -> bool:
+        """Whether an unreachable node that may still use TimeLock blocks an unfinished rollback or undo of a rename.
 
-        The run has then let no node start elsewhere, so the service can give up the undoing, and join that node on the
-        namespace that it was leaving.
+        The node is absent, and may use the namespace that the run is leaving. The run has then let no node start
+        elsewhere, so the service can give up the undoing, and join that node on that namespace.
         """
         document = self.record.document
         renames_back = self.state is ServiceState.RENAMING and document.get("renames_back")
@@ -227,17 +231,19 @@ class ServiceFacts:
             [node.name for node in self.nodes if not node.is_absent],
             format_timelock_source(document["namespace"]),
         )
-        return any(source == old_source for name, source in self.recorded_sources.items() if name not in present)
+        return any(
+            source == old_source for name, source in self.recorded_timestamp_sources.items() if name not in present
+        )
 
     @property
-    def abandons_blocked_undo(self) -> bool:
-        """Whether the request abandons a rollback or rename back that an absent node blocks.
+    def request_abandons_blocked_undo(self) -> bool:
+        """Whether the operator asks to give up a rollback, or the undo of a rename, that an unreachable node blocks.
 
         It then takes the service to the namespace that the unfinished run was leaving.
         """
         migrates = self.request.procedure is MIGRATION
-        is_asked = migrates if self.state is ServiceState.ROLLING_BACK else self.requests_rename_back
-        return self.undo_waits_for_absent_node and is_asked
+        is_asked = migrates if self.state is ServiceState.ROLLING_BACK else self.requests_undo_of_rename
+        return self.absent_node_blocks_undo and is_asked
 
     @cached_property
     def node_names(self) -> list[str]:
@@ -265,10 +271,10 @@ class ServiceFacts:
         return [node.name for node in self.readable_nodes if node.config.get("leaderless")]
 
     @property
-    def has_rival_embedded_nodes(self) -> bool:
-        """Whether several nodes could issue timestamps independently: the bound is live, and one has no leader block.
+    def risks_embedded_split_brain(self) -> bool:
+        """Whether several nodes could each issue embedded timestamps, since one has no leader election configured.
 
-        They must not all run embedded then.
+        That needs a live bound. They must not all run embedded then.
         """
         return self.is_bound_live and bool(self.nodes_without_leader_block) and len(self.nodes) > 1
 
@@ -340,7 +346,10 @@ class ServiceFacts:
 
     @cached_property
     def embedded_node_names(self) -> list[str]:
-        """The names of the nodes whose own configuration, which a hold may have replaced, uses embedded timestamps."""
+        """The names of the nodes that are configured for embedded timestamps.
+
+        A held node is judged by its saved original configuration.
+        """
         return [node.name for node in self.readable_nodes if node.own_mode != TIMELOCK]
 
     @property
@@ -360,7 +369,7 @@ class ServiceFacts:
         return absent and unknown and listed and self.all_nodes_readable and self.all_configs_use_timelock
 
     @cached_property
-    def needed_repair(self) -> str | None:
+    def required_repair_kind(self) -> str | None:
         """The kind of repair that a half-done manual migration needs: REPAIR_BACKUP, REPAIR_HANDOVER or None.
 
         An unfinished repair keeps its recorded kind.
@@ -380,7 +389,7 @@ class ServiceFacts:
         if any(int(timestamp["number"]) > (store["backup"] or 0) for timestamp in store["corroboration"]):
             return None
         switched = any(node.mode == TIMELOCK for node in self.readable_nodes)
-        return REPAIR_HANDOVER if not switched and self.was_not_migrated_by_run else None
+        return REPAIR_HANDOVER if not switched and self.no_run_left_it_on_timelock else None
 
     @cached_property
     def began_on_timelock(self) -> bool:
@@ -388,14 +397,14 @@ class ServiceFacts:
 
         An unfinished rollback or rename can have begun on such a store only if that was true.
         """
-        elsewhere = self.state.is_leaving_namespace
+        elsewhere = self.state.is_rolling_back_or_renaming
         return (
-            has_never_held_bound(self.store) and (self.is_fully_on_timelock or elsewhere)
+            is_timestamp_table_empty(self.store) and (self.is_fully_on_timelock or elsewhere)
         ) or self.never_had_timestamp_table
 
     @cached_property
-    def was_not_migrated_by_run(self) -> bool:
-        """Whether no known run has brought the service to TimeLock, or left it there.
+    def no_run_left_it_on_timelock(self) -> bool:
+        """Whether, as far as is known, no run has migrated the service to TimeLock and left it there.
 
         The evidence is the record and the last change to each node's file.
         """
@@ -424,7 +433,7 @@ class ServiceFacts:
 
     @property
     def is_locked_by_live_run(self) -> bool:
-        """Whether another run that counts as alive holds the service's lock now.
+        """Whether another run, which is presumed to be still running, holds the service's lock.
 
         A run on another controller cannot be checked, so it counts as alive while its lock is recent.
         """
@@ -441,7 +450,7 @@ class ServiceFacts:
         return [node.name for node in self.readable_nodes if node.namespace == self.unfinished_rename_target]
 
     @cached_property
-    def is_rename_target_forwarded(self) -> bool:
+    def is_rename_target_fast_forwarded(self) -> bool:
         """Whether the new namespace of an unfinished rename is known to be fast-forwarded above the old one."""
         if self.unfinished_rename_target is None:
             return False
@@ -457,12 +466,12 @@ class ServiceFacts:
         """Whether any node may have used the new namespace of an unfinished rename, even a node that has since left."""
         if self.unfinished_rename_target is None:
             return False
-        if self.is_rename_target_forwarded or self.trusted_sources_entry:
-            return self.is_rename_target_forwarded or bool(self.trusted_sources_entry.get("renamed"))
+        if self.is_rename_target_fast_forwarded or self.trusted_node_sources_record:
+            return self.is_rename_target_fast_forwarded or bool(self.trusted_node_sources_record.get("renamed"))
         return not set(self.record.document["nodes"]) <= {node.name for node in self.readable_nodes}
 
     @property
-    def requests_rename_back(self) -> bool:
+    def requests_undo_of_rename(self) -> bool:
         """Whether the request is to undo an unfinished rename, by a rename to the namespace that it was leaving.
 
         Only a namespace that was fast-forwarded above the other one can be left.
@@ -471,20 +480,21 @@ class ServiceFacts:
         asked = self.request.procedure.enters_new_namespace and self.request.rename_to == document.get("renamed_from")
         return (
             asked
-            and self.is_rename_target_forwarded
-            and (self.undo_waits_for_absent_node or not document.get("renames_back"))
+            and self.is_rename_target_fast_forwarded
+            and (self.absent_node_blocks_undo or not document.get("renames_back"))
         )
 
     @cached_property
     def store_lost_invalidation(self) -> bool:
-        """Whether the store again has the bound from before an unfinished migration, although nodes are on TimeLock.
+        """Whether the store has lost an unfinished migration's invalidation of its bound, with nodes on TimeLock.
 
-        A failover has lost the later writes, or an older copy was restored. No node that could use the store runs.
+        It has the bound from before again: a failover has lost the later writes, or an older copy was restored. No node
+        that could use the store runs.
         """
         if (
             not self.all_nodes_readable
             or not self.timelock_node_names
-            or not self.record.is_unfinished_handover_bound(self.store.get("bound"))
+            or not self.record.is_bound_of_unfinished_migration(self.store.get("bound"))
         ):
             return False
         return not any(node.running for node in self.nodes if node.mode != TIMELOCK)

@@ -18,7 +18,7 @@ from .action_plan import LEFT_ALONE, MIGRATE, NOTHING, REFUSED, RENAME, RUN_ACTI
 from .checks import fence, inventory, kept_plan, task_files
 from .checks.dependents import dependents, depends, unseen, words
 from .checks.shared_files import find_shared_runtime_files
-from .confirmation import apply_confirmed_down
+from .confirmation import mark_nodes_confirmed_down
 from .facts import OperatorRequest, ServiceFacts, TimelockSnapshot
 from .next_command import choose_next_command
 from .nodes import FleetNode, Node, config_of
@@ -34,9 +34,9 @@ from .service_record import ServiceRecord
 from .sessions.pods import attach_pod_sockets
 from .sessions.visibility import (
     collect_store_clients,
-    find_possible_aliases,
+    find_possible_duplicate_services,
     find_services_sharing_store,
-    note_unverified_services,
+    note_services_of_unknown_keyspace,
 )
 from .store_snapshot import StoreSnapshots
 
@@ -135,7 +135,7 @@ def _plan_services(nodes: list[FleetNode], stores: StoreSnapshots, timelock: dic
             "hosts": {member["name"]: member["host"] for member in members},
             "known_clients": tuple(settings["known_clients"] + store.get("known_clients", [])),
             "other_clients": find_services_sharing_store(clients, name),
-            "unidentified": tuple(find_possible_aliases(clients, name)),
+            "unidentified": tuple(find_possible_duplicate_services(clients, name)),
             "namespaces": {other: own[0] for other, own in identified.items() if other != name},
         })  # fmt: skip
         said = (
@@ -159,7 +159,7 @@ def _plan_services(nodes: list[FleetNode], stores: StoreSnapshots, timelock: dic
             left_out = [other for other in services if other not in playing]
             notes = (
                 unseen(left_out, plan.version),
-                note_unverified_services(plan.view, find_possible_aliases(clients, name)),
+                note_services_of_unknown_keyspace(plan.view, find_possible_duplicate_services(clients, name)),
             )
             plan = plan.copy_with_notes([*plan.notes_as_findings, *filter(None, notes)])
         # The status is made of this plan later, where an error would cost all services theirs.
@@ -201,11 +201,11 @@ def _with_confirmation(service: ServiceFacts, members: list[FleetNode], settings
     """Return the ``service`` with timelock_confirmed_down, which ends for a node once this run may have started it."""
     named = {name for member in members for name in member.get("confirmed_down", ())}
     if settings.get("is_automatic") or settings.get("own_run"):
-        named = named.union(service.trusted_sources_entry.get("confirmed_down", ())) - set(settings["playing"])
+        named = named.union(service.trusted_node_sources_record.get("confirmed_down", ())) - set(settings["playing"])
     left_out = (
         ServicePlan.from_result(get_saved_service_plan(settings["kept"], service.name)).confirmed_down if named else ()
     )
-    return apply_confirmed_down(service, named, left_out)
+    return mark_nodes_confirmed_down(service, named, left_out)
 
 
 def choice_of(name: str, settings: Settings) -> Choice:

@@ -23,7 +23,7 @@ def group_by_key(pairs: Iterable[tuple[_Key, _Value]]) -> dict[_Key, list[_Value
 
 
 def group_by_text(texts: Mapping[str, str]) -> list[tuple[str, str]]:
-    """Return each distinct text in ``texts`` (by node), with the abbreviated names of the nodes that have it."""
+    """Group the nodes that have the same text in ``texts``, as pairs of the text and a short list of node names."""
     groups = group_by_key((text, node) for node, text in texts.items())
     return [(text, abbreviate_names(nodes)) for text, nodes in groups.items()]
 

@@ -36,7 +36,7 @@ def refuse_for_exception(service: str, error: Exception) -> Refusal:
 
 
 def build_refused_plan(members: list[FleetNode], refusal: Refusal) -> ServicePlan:
-    """Return the plan of a service of which nothing is known but the ``refusal``."""
+    """Return a minimal plan that only marks a service as refused, for use when its planning has failed."""
     names, refusals = [member["name"] for member in members], [cast(FindingData, refusal.result())]
     return ServicePlan(
         service=members[0]["service"], nodes=names, coordinator=names[0], limit=",".join(names), timelock="unknown",
@@ -48,9 +48,10 @@ def build_refused_plan(members: list[FleetNode], refusal: Refusal) -> ServicePla
 def isolate_failing_services(
     nodes: list[FleetNode], stores: StoreSnapshots, work: Callable[[list[FleetNode], StoreSnapshots], object]
 ) -> tuple[list[FleetNode], StoreSnapshots]:
-    """Run ``work`` on each service alone, and replace the facts of each service for which it raises with a refusal.
+    """Call ``work`` for each service separately, and mark each service for which it raises an exception as refused.
 
-    Returns the new ``nodes`` and ``stores``. To the others, a failed service is like one that could not be read.
+    Returns the new ``nodes`` and ``stores``, with a refusal in place of that service's facts. To the others, a failed
+    service is like one that could not be read.
     """
     failed: dict[str, Refusal] = {}
     for name, members in services_of(nodes).items():

@@ -15,15 +15,15 @@ from ..findings import Finding
 from ..printable import limit_to
 from .action_plan import NEW_SERVER_LIST, RENAME, ROLL_BACK, ROLLING, RUN_ACTIONS
 from .checks.node_checks import UNHEALTHY_CODE
-from .checks.record_checks import refuse_locked
-from .confirmation import apply_confirmed_down, find_recorded_confirmations, list_nodes_to_confirm_down
+from .checks.record_checks import refuse_locked_service
+from .confirmation import find_nodes_confirmed_down_earlier, list_nodes_to_confirm_down, mark_nodes_confirmed_down
 from .facts import ServiceFacts
 from .nodes import EMBEDDED_MODES, HELD, Node
 from .resume_abort import ABORT, RESUME, Choice, asking, choose, number_to_vouch_for, timelock_is_away
 from .service import plan_service
 from .service_plan import ServicePlan
 from .service_state import ServiceState
-from .timestamp_sources import find_relevant_node_sources, get_configured_source, get_original_source
+from .timestamp_sources import find_sources_except_retired_nodes, get_configured_source, get_original_source
 
 MIGRATE_FLEET_COMMAND = "migrate.yml"
 """The next command of a service that no run has begun with. It is the same for the whole fleet."""
@@ -65,13 +65,17 @@ def choose_next_command(service: ServiceFacts, plan: ServicePlan, findings: Sequ
     ``plan`` is the one for the service's own request, and ``findings`` are those of the inventory's checks.
     """
 
-    def plan_command(candidate: CandidateCommand) -> ServicePlan:
+    def build_plan_for_command(candidate: CandidateCommand) -> ServicePlan:
         asked = asking(service, candidate.choice)
         return plan if asked.request == service.request else plan_service(asked, findings)
 
     def find_first_accepted(candidates: Iterator[CandidateCommand | None]) -> str | None:
         return next(
-            (candidate.do for candidate in candidates if candidate and plan_command(candidate).todo in RUN_ACTIONS),
+            (
+                candidate.do
+                for candidate in candidates
+                if candidate and build_plan_for_command(candidate).todo in RUN_ACTIONS
+            ),
             None,
         )
 
@@ -81,12 +85,12 @@ def choose_next_command(service: ServiceFacts, plan: ServicePlan, findings: Sequ
             _format_command_for_service(service, f"{RESUME}.yml") if is_held else None, plan.refusals
         )
     if service.blocking_lock_holder and service.request.holder_lives(service.blocking_lock_holder):
-        return NextCommandAdvice(refusals=[refuse_locked(service, service.blocking_lock_holder).result()])
+        return NextCommandAdvice(refusals=[refuse_locked_service(service, service.blocking_lock_holder).result()])
     preferred = _choose_preferred_command(service)
     if preferred is None:
         return NextCommandAdvice(again=find_first_accepted(_list_retry_commands(service)))
-    preferred_plan = plan_command(preferred)
-    refusals = preferred_plan.refusals or _list_reasons_no_node_starts(service, preferred_plan)
+    preferred_plan = build_plan_for_command(preferred)
+    refusals = preferred_plan.refusals or _explain_why_no_node_starts(service, preferred_plan)
     waits_for_node = bool(refusals) and all(refusal["code"] in _SINGLE_NODE_CODES for refusal in refusals)
     starts_no_more = waits_for_node or (not refusals and (preferred.choice.puts_back or preferred.choice.rehearsal))
     stopped_nodes = _list_restartable_nodes(service) if starts_no_more else []
@@ -97,32 +101,32 @@ def choose_next_command(service: ServiceFacts, plan: ServicePlan, findings: Sequ
         else []
     )
     if (
-        stopped := _list_nodes_refused_only_as_down(service, refusals) or by_hand
-    ) and not service.has_rival_embedded_nodes:
+        stopped := _list_down_nodes_blocking_plan(service, refusals) or by_hand
+    ) and not service.risks_embedded_split_brain:
         return NextCommandAdvice(start=stopped)
     fallbacks = _list_fallback_commands(service, preferred, is_stuck=bool(refusals) or service.is_down)
     otherwise = find_first_accepted(
         candidate for candidate in fallbacks if candidate and candidate.choice != preferred.choice
     )
-    otherwise = otherwise or (_find_command_with_confirmed_down(service, findings) if refusals else None)
+    otherwise = otherwise or (_find_command_if_nodes_are_down(service, findings) if refusals else None)
     stay_held = [reason for name, reason in preferred_plan.nodes_left_out.items() if name not in preferred_plan.absent]
     return NextCommandAdvice(preferred.do, refusals, otherwise, stay_held=stay_held or ())
 
 
-def _list_reasons_no_node_starts(service: ServiceFacts, plan: ServicePlan) -> list[Mapping[str, Any]]:
-    """Return the ``plan``'s reasons for leaving nodes out, if it would start none of the nodes that do not serve."""
+def _explain_why_no_node_starts(service: ServiceFacts, plan: ServicePlan) -> list[Mapping[str, Any]]:
+    """Return why the ``plan`` skips nodes, if it would start none of the nodes that are down; else an empty list."""
     starts_a_node = any(not node.serves and node.name not in plan.nodes_left_out for node in service.nodes)
     return [] if starts_a_node else list(plan.nodes_left_out.values())
 
 
-def _find_command_with_confirmed_down(service: ServiceFacts, findings: Sequence[Finding]) -> str | None:
+def _find_command_if_nodes_are_down(service: ServiceFacts, findings: Sequence[Finding]) -> str | None:
     """Return a command that the plan accepts if the operator confirms some nodes to be down; None if there is none.
 
     The command names no node needlessly.
     """
 
     def find_accepted_command(names: list[str]) -> str | None:
-        confirmed = apply_confirmed_down(service, names)
+        confirmed = mark_nodes_confirmed_down(service, names)
         candidates = (
             [_choose_preferred_command(confirmed), _build_resume_or_abort_command(confirmed, ABORT)]
             if confirmed is not service
@@ -149,7 +153,7 @@ def _choose_preferred_command(service: ServiceFacts) -> CandidateCommand | None:
     record = service.record
     resume = _build_resume_or_abort_command(service, ABORT if record.is_being_restored else RESUME)
     if record.has_unfinished_run:
-        repairs = bool(service.needed_repair)
+        repairs = bool(service.required_repair_kind)
         return resume or CandidateCommand(
             _format_command_for_service(service, "repair.yml" if repairs else "migrate.yml"), Choice(repair=repairs)
         )
@@ -183,7 +187,7 @@ def _was_restored_after_failure(service: ServiceFacts) -> bool:
 
 
 def _list_retry_commands(service: ServiceFacts) -> Iterator[CandidateCommand | None]:
-    """Yield the command that retries the last run's procedure, if that left a migrated service where it was before."""
+    """Yield the command that retries a migrated service's last procedure, if that left the service where it was."""
     record, resume = service.record, _build_resume_or_abort_command(service, RESUME)
     if resume and not resume.choice.starts_only:
         yield resume
@@ -203,7 +207,7 @@ def _list_retry_commands(service: ServiceFacts) -> Iterator[CandidateCommand | N
 def _list_fallback_commands(
     service: ServiceFacts, preferred: CandidateCommand, is_stuck: bool
 ) -> Iterator[CandidateCommand | None]:
-    """Yield the alternative commands that could bring the service up, the one with the strongest proof first."""
+    """Yield the other commands that could bring the service up, such as a rollback, the best proved first."""
     yield _build_resume_or_abort_command(service, ABORT)
     if not is_stuck:
         return
@@ -215,7 +219,7 @@ def _list_fallback_commands(
         yield _build_rollback_command(service, NUMBER_PLACEHOLDER)
 
 
-def _list_nodes_refused_only_as_down(service: ServiceFacts, refusals: Sequence[Mapping[str, Any]]) -> list[str]:
+def _list_down_nodes_blocking_plan(service: ServiceFacts, refusals: Sequence[Mapping[str, Any]]) -> list[str]:
     """Return the stopped nodes of an embedded service, if the plan refuses it only because nodes are down."""
     is_embedded = service.store_state == ACTIVE and all(node.mode in EMBEDDED_MODES for node in service.nodes)
     if not is_embedded or {refusal["code"] for refusal in refusals} != {UNHEALTHY_CODE}:
@@ -233,16 +237,18 @@ def _list_restartable_nodes(service: ServiceFacts) -> list[Node]:
     is_shut_out = is_fenced and any(node.config["login"] == fence["old"] for node in service.readable_nodes)
     # A node that has joined since the run began is in nobody's way, if the service serves where it was.
     serves_at_origin = any(node.serves and get_configured_source(node) == origin for node in service.readable_nodes)
-    joined = [node.name for node in service.nodes if node.is_absent and node.name not in service.recorded_sources]
+    joined = [
+        node.name for node in service.nodes if node.is_absent and node.name not in service.recorded_timestamp_sources
+    ]
     sources = {
         source
-        for name, source in find_relevant_node_sources(service).items()
+        for name, source in find_sources_except_retired_nodes(service).items()
         if not (serves_at_origin and name in joined)
     }
     if origin is None or is_shut_out or service.blocking_lock_holder or sources - {origin, HELD}:
         return []
     present = [node for node in service.nodes if not node.is_absent]
-    if any(node.hold or service.recorded_sources.get(node.name, origin) != origin for node in present):
+    if any(node.hold or service.recorded_timestamp_sources.get(node.name, origin) != origin for node in present):
         return []
     return [node for node in present if not node.running]
 
@@ -297,6 +303,6 @@ def _build_rename_command(service: ServiceFacts, namespace: str | None) -> Candi
 
 
 def _format_command_for_service(service: ServiceFacts, playbook: str) -> str:
-    confirmed = [name for name in service.confirmed_down if name not in find_recorded_confirmations(service)]
+    confirmed = [name for name in service.confirmed_down if name not in find_nodes_confirmed_down_earlier(service)]
     option = f" -e {shlex.quote(CONFIRMED_DOWN_OPTION + '=' + ','.join(confirmed))}" if confirmed else ""
     return f"{playbook} {limit_to([service.request.limit])}{option}{service.request.task_file_options}"

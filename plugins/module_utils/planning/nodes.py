@@ -68,7 +68,7 @@ class FleetNode(TypedDict, total=False):
     set_by_playbook: list[str]
     """Those options that have their value from a playbook, which a printed command does not run."""
 
-    # See add_service_assignments in plugin_utils/inventory/service_names.py.
+    # See annotate_nodes_with_services in plugin_utils/inventory/service_names.py.
     named: dict[str, str]
     in_group_of: list[str]
     hides_group: bool

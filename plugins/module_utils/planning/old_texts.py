@@ -21,12 +21,12 @@ _OLD_NOTE_PREFIXES = (
 """The prefixes of old releases' notes, each with the note's kind and what it concerns. The first match counts."""
 
 
-def classify_old_outcome(text: str) -> str:
-    """Return WAS_RESTORED or WAS_LEFT_HELD for the ``outcome`` text that an old release's failed run has recorded."""
+def classify_legacy_outcome_text(text: str) -> str:
+    """Classify an old release's ``text`` on how a failed run ended: as WAS_RESTORED, or else as WAS_LEFT_HELD."""
     return WAS_RESTORED if text.startswith("put back") else WAS_LEFT_HELD
 
 
-def classify_old_note(text: str) -> Finding:
+def classify_legacy_note_text(text: str) -> Finding:
     """Return a Finding for a plan's note that an old release has stored as text, with the kind that the text implies.
 
     The note is from a journal or a report. Only the kinds that a report needs are told apart.

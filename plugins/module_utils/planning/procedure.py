@@ -62,14 +62,14 @@ class Procedure:
         return self.ends_on is TimestampSource.EMBEDDED
 
     @property
-    def changes_source(self) -> bool:
+    def changes_timestamp_source(self) -> bool:
         """Whether the service gets another timestamp source, for which all its nodes must be down together."""
         return self.starts_on is not self.ends_on
 
     @property
     def leaves_namespace(self) -> bool:
-        """Whether the service leaves a namespace of TimeLock, which must be proved idle for that."""
-        return self.starts_on is TimestampSource.NAMESPACE and self.changes_source
+        """Whether the service stops using its TimeLock namespace, as in a rollback; that must be proved idle first."""
+        return self.starts_on is TimestampSource.NAMESPACE and self.changes_timestamp_source
 
     @property
     def enters_new_namespace(self) -> bool:
@@ -77,7 +77,10 @@ class Procedure:
 
     @property
     def keeps_namespace(self) -> bool:
-        """Whether the service stays on the same TimeLock namespace. Such a run is never on record as unfinished."""
+        """Whether the procedure leaves the service on the same TimeLock namespace, as a new server list does.
+
+        Such a run is never on record as unfinished.
+        """
         return self.starts_on is self.ends_on is TimestampSource.NAMESPACE
 
     @property
@@ -91,7 +94,7 @@ class Procedure:
         return self.starts_embedded or self.ends_embedded
 
     @property
-    def may_fence(self) -> bool:
+    def may_fence_old_login(self) -> bool:
         """Whether the procedure locks out the service's old database login, if the inventory names a new one.
 
         Only embedded nodes have the old login.
@@ -215,7 +218,7 @@ CHECK_MODE_OUTCOMES = frozenset(procedure.check_mode_outcome for procedure in _P
 
 
 def get_procedure(name: str | None) -> Procedure:
-    """Return the procedure with this ``name``, which may be a direction or a plan's ``todo``; else NO_PROCEDURE."""
+    """Look up a procedure by its ``name``, as a record, a request or a plan has it; NO_PROCEDURE if there is none."""
     return _PROCEDURES_BY_NAME.get(name or "", NO_PROCEDURE)
 
 

@@ -12,9 +12,9 @@ from itertools import islice
 
 from ..refusal import Refusal
 from ..stores.interface import Store
-from ..stores.punch import PunchEntry as StoredPunch
+from ..stores.punch import PunchTimeAndTimestamp as StoredPunch
 from .nodes import Node
-from .store_snapshot import PunchData, PunchHistory
+from .store_snapshot import PunchedTimestamp, PunchHistory
 
 _MINUTE_MS, _HOUR_MS, _DAY_MS = 60_000, 3_600_000, 86_400_000
 _SAMPLE_AGES_MS = (
@@ -40,7 +40,7 @@ def read_punches(
     }
     server_clocks = {url: now + seconds * 1000 for url, seconds in (ahead or {}).items()}
     used_clocks = set(server_clocks.values()) if any(node.runs_on_timelock for node in nodes) else set()
-    clocks = _merge_close_clocks([now, *used_clocks, *node_clocks.values()])
+    clocks = _drop_near_duplicate_times([now, *used_clocks, *node_clocks.values()])
     step = max(_MINUTE_MS, hours * _HOUR_MS * len(clocks) // _MAX_SAMPLES)
     period = [
         clock - ago for clock in clocks for ago in (range(0, hours * _HOUR_MS + 1, step) if hours else _SAMPLE_AGES_MS)
@@ -57,7 +57,9 @@ def read_punches(
     try:
         found = iter(store.punches([*node_clocks.values(), *period, *before]))
         # These are read last, so that none of the others was written later.
-        latest = [row for clock in _merge_close_clocks(used_clocks) for row in store.punch_rows(clock + _MINUTE_MS)]
+        latest = [
+            row for clock in _drop_near_duplicate_times(used_clocks) for row in store.punch_rows(clock + _MINUTE_MS)
+        ]
         history["bound_written"] = store.bound_written()
     except Refusal as refusal:
         return {**history, "unread": refusal.found}
@@ -71,17 +73,17 @@ def read_punches(
     return {**history, "of_servers": [_convert_punch_to_dict(row) for row in latest]}
 
 
-def _convert_punch_to_dict(punch: StoredPunch) -> PunchData:
+def _convert_punch_to_dict(punch: StoredPunch) -> PunchedTimestamp:
     return {"at": punch.at, "timestamp": punch.timestamp}
 
 
-def _sort_unique_punches(punches: Iterable[StoredPunch | None]) -> list[PunchData]:
+def _sort_unique_punches(punches: Iterable[StoredPunch | None]) -> list[PunchedTimestamp]:
     seen = {punch.at: _convert_punch_to_dict(punch) for punch in punches if punch}
     return [seen[at] for at in sorted(seen)]
 
 
-def _merge_close_clocks(clocks: Iterable[int]) -> list[int]:
-    """Return the clock readings, latest first, without those that are within a minute of a later one that is kept."""
+def _drop_near_duplicate_times(clocks: Iterable[int]) -> list[int]:
+    """Return the ``clocks`` (times in ms), latest first, thinned out to be more than a minute apart."""
     kept: list[int] = []
     for clock in sorted(clocks, reverse=True):
         if not kept or kept[-1] - clock > _MINUTE_MS:

@@ -23,16 +23,16 @@ from ..timelock.servers import parse_servers
 from .nodes import Node
 
 
-class ReachabilityRequest(TypedDict):
-    """The TimeLock servers and TLS settings that a node is to test: the option ``timelock`` of node_info."""
+class TimelockReachabilityRequest(TypedDict):
+    """The servers and TLS settings with which a node tests that it can reach TimeLock (an option of node_info)."""
 
     servers: list[str]
     ssl_json: str
     connect: bool
 
 
-def build_first_reachability_request(params: Mapping[str, Any]) -> ReachabilityRequest | None:
-    """Return the request that a node test its connection to TimeLock with the inventory's settings.
+def build_default_reachability_request(params: Mapping[str, Any]) -> TimelockReachabilityRequest | None:
+    """Build the request that makes a node test its connection to TimeLock, using the inventory's settings.
 
     ``params`` are those of client_config_info. Returns None if nothing is to be tested.
     """
@@ -44,7 +44,7 @@ def build_first_reachability_request(params: Mapping[str, Any]) -> ReachabilityR
 
 def _build_reachability_request(
     params: Mapping[str, Any], servers: list[str], ssl: dict[str, str]
-) -> ReachabilityRequest | None:
+) -> TimelockReachabilityRequest | None:
     try:
         parse_servers(servers)
     except Refusal:  # the plan refuses such a list
@@ -52,11 +52,11 @@ def _build_reachability_request(
     return {"servers": servers, "ssl_json": json.dumps(ssl, sort_keys=True), "connect": not params["reach_unchecked"]}
 
 
-def resolve_reachability(
+def get_or_retest_reachability(
     params: Mapping[str, Any], options: dict[str, Any], facts: NodeSnapshot, rendered: str | None,
-    ask_node: Callable[[ReachabilityRequest], TimelockReachability | None],
+    ask_node: Callable[[TimelockReachabilityRequest], TimelockReachability | None],
 ) -> TimelockReachability | None:  # fmt: skip
-    """Return the result of a node's test of TimeLock, and repeat the test if the node would start with other settings.
+    """Return the result of a node's connection test to TimeLock; retest if the node would start with other settings.
 
     This is ``reach`` in the result of client_config_info, and ``facts`` is the rest of that result. ``options`` and
     ``rendered`` are as in NodeConfig. ``ask_node`` sends another request to the node.
@@ -77,7 +77,7 @@ def resolve_reachability(
     if keeps_settings and connection is not None:
         timelock = params["timelock"] if params["new_list"] else config["timelock"]
         request = _build_reachability_request(params, timelock["servers"] if timelock else [], connection.ssl)
-        if request != build_first_reachability_request(params):
+        if request != build_default_reachability_request(params):
             may_start = params["new_list"] or not Node.of({"name": "", "look": facts}).up
             answer = ask_node(request) if request and connection.ssl and may_start else None
     if answer is None:

@@ -9,12 +9,12 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import NamedTuple
 
-from ..findings import Finding, note
+from ..findings import Finding, build_note
 from ..node.files.epoch import SERVER_LIST
 from ..timelock.servers import in_order
 from .action_plan import MIGRATE, NEW_SERVER_LIST, RENAME, ROLL_BACK
 from .checks.first_start import has_migration_finished, has_served_on_timelock
-from .checks.timelock_checks import prove_highest_timestamp
+from .checks.timelock_checks import find_proven_highest_timestamp
 from .facts import ServiceFacts
 from .nodes import HELD
 from .procedure import Procedure, select_procedure
@@ -59,7 +59,7 @@ def choose(way_out: str, service: ServiceFacts, highest_issued: str | None = Non
     if service.store_state is None:
         return None
     service = asking(service, Choice())
-    if service.undo_waits_for_absent_node and highest_issued is None and (onward := _to_turn_around(service)):
+    if service.absent_node_blocks_undo and highest_issued is None and (onward := _to_turn_around(service)):
         return onward
     if _is_left_held(service):
         return Choice(puts_back=True)
@@ -89,7 +89,7 @@ def _to_resume(service: ServiceFacts, highest_issued: str | None) -> Choice | No
     if service.state.is_migrating:
         begun = Choice(repair=bool(record.document.get("repair")), rehearsal=record.incomplete_rehearsal_kind)
         # Only another procedure can go on from a store that somebody else has invalidated.
-        is_overtaken = (service.needed_repair and not begun.repair) or (
+        is_overtaken = (service.required_repair_kind and not begun.repair) or (
             begun.rehearsal and service.is_bound_invalidated
         )
         return None if is_overtaken else begun
@@ -114,7 +114,7 @@ def _to_abort(service: ServiceFacts, highest_issued: str | None) -> Choice | Non
         can_be_undone = rollback.highest_issued is None and _is_still_on_timelock(service)
         return rollback._replace(puts_back=can_be_undone)
     if service.state is ServiceState.RENAMING:
-        if service.is_rename_target_forwarded and not record.document.get("renames_back"):
+        if service.is_rename_target_fast_forwarded and not record.document.get("renames_back"):
             return Choice(RENAME, rename_to=record.document.get("renamed_from"))
         return Choice(
             RENAME, rename_to=service.unfinished_rename_target, puts_back=not service.may_have_used_rename_target
@@ -130,7 +130,7 @@ def _rollback(service: ServiceFacts, highest_issued: str | None) -> Choice:
     """It does without a TimeLock that is away where nobody has to vouch for a number."""
     if not highest_issued and timelock_is_away(service) and not number_to_vouch_for(service):
         highest_issued = _number_on_record(service) or (
-            highest_issued if prove_highest_timestamp(service) is None else ""
+            highest_issued if find_proven_highest_timestamp(service) is None else ""
         )
     return Choice(ROLL_BACK, highest_issued=highest_issued)
 
@@ -196,7 +196,7 @@ def _list_begun(service: ServiceFacts) -> list[str] | None:
 
 def note_on_choice(way_out: str, service: ServiceFacts, choice: Choice | None) -> list[Finding]:
     """Return notes on what an operator may not expect of the ``choice``."""
-    return [note(text) for text in _describe_choice(way_out, service, choice)]
+    return [build_note(text) for text in _describe_choice(way_out, service, choice)]
 
 
 def _describe_choice(way_out: str, service: ServiceFacts, choice: Choice | None) -> list[str]:
@@ -206,14 +206,14 @@ def _describe_choice(way_out: str, service: ServiceFacts, choice: Choice | None)
         said = f"no run of it is unfinished, so there is nothing to {way_out}"
         may_roll_back = way_out == ABORT and service.is_fully_on_timelock
         return [f"{said}. It is on TimeLock: reverse.yml rolls it back" if may_roll_back else said]
-    if service.abandons_blocked_undo:
+    if service.request_abandons_blocked_undo:
         return ["it cannot go back while an absent node may live on its namespace, so the other nodes join that one"]
     if choice.procedure.keeps_namespace and choice != Choice(NEW_SERVER_LIST) and _list_begun(service):
         return ["nodes that have another list of servers keep it: server_list.yml brings the inventory's list to all"]
     finishes_rollback = choice.procedure.reactivates_bound and not choice.puts_back
     if way_out == ABORT and service.state is ServiceState.ROLLING_BACK and finishes_rollback:
         return ["its rollback cannot be undone, and is finished: migrate.yml takes it to TimeLock afterwards"]
-    if way_out == ABORT and service.may_have_used_rename_target and not service.is_rename_target_forwarded:
+    if way_out == ABORT and service.may_have_used_rename_target and not service.is_rename_target_fast_forwarded:
         return ["nothing shows how far its rename had come, so that is finished. It can be renamed back afterwards"]
     if way_out == ABORT and service.state is ServiceState.JOINING:
         return ["it was on TimeLock before its unfinished run, so that run is finished: reverse.yml rolls it back"]

@@ -12,7 +12,7 @@ from typing import Iterable, cast
 
 from ..findings import Finding
 from ..refusal import Refusal
-from ..stores.record import FenceLogins
+from ..stores.record import FenceOldAndNewLogins
 from . import timestamp_sources
 from .action_plan import (
     MIGRATE,
@@ -32,11 +32,11 @@ from .checks import first_start, node_checks, store_checks, timelock_checks, wal
 from .checks.configuration_checks import is_on_another_timelock, list_used_and_wanted_servers
 from .checks.manual_migration import get_requested_repair
 from .checks.reach_checks import check_nodes_reach_timelock
-from .checks.replaced_files import add_pod_details_to_refusals, find_reverted_workloads, note_fix_without_outage
+from .checks.replaced_files import add_pod_details_to_refusals, find_reverted_workloads, note_config_fix_without_outage
 from .checks.second_service import find_second_timestamp_service
 from .checks.templates import check_pods_match_templates
 from .checks.timestamp_source_checks import find_unsafe_drift, note_config_rewritten_at_start
-from .checks.workloads import check_workloads, find_leaderless_pods
+from .checks.workloads import check_workloads, find_pods_without_leader_block
 from .confirmation import note_confirmed_down
 from .facts import Findings, OperatorRequest, ServiceFacts
 from .node_state import NodeState
@@ -44,7 +44,7 @@ from .nodes import HELD
 from .procedures import migrate, new_service, rehearsal, rename, restore, rollback as reverse, server_list
 from .service_plan import ServicePlan
 from .sessions import foreign_sessions as other_sessions, visibility as session_visibility
-from .siblings import check_siblings, map_sibling_workloads, plan_actions_with_siblings
+from .siblings import check_shared_config_mounts, map_workloads_sharing_config, plan_actions_for_shared_configs
 
 _UNSOUND = ("bound-", "store-reactivated", "config-mixed-active", "timelock-behind", "kvs-identity")
 """The prefixes of the codes that indicate a problem with the store."""
@@ -62,14 +62,14 @@ def procedure_for(request: OperatorRequest) -> ModuleType:
 def plan_service(service: ServiceFacts, inventory_refusals: Iterable[Finding]) -> ServicePlan:
     """``inventory_refusals`` come from the inventory's checks."""
     procedure = procedure_for(service.request)
-    present, course = plan_actions_with_siblings(service, procedure.plan_actions)
-    checks = (check_workloads, check_siblings, check_pods_match_templates, *procedure.CHECKS)
+    present, course = plan_actions_for_shared_configs(service, procedure.plan_actions)
+    checks = (check_workloads, check_shared_config_mounts, check_pods_match_templates, *procedure.CHECKS)
     findings = [finding for check in checks for finding in check(present, course)]
     findings += _shown_by_absent(service, present, procedure, findings)
     by_inventory = list(inventory_refusals)
     sound = service.store_state is not None and not _unsound([*by_inventory, *findings])
     refusals = _once([*by_inventory, *node_checks.check_nodes_ready(present, course, sound), *findings])
-    if service.request.repair and service.store_state is not None and not service.needed_repair:
+    if service.request.repair and service.store_state is not None and not service.required_repair_kind:
         refusals = []
     notes = [finding for finding in (*by_inventory, *findings) if not finding.is_refusal]
     notes += node_checks.note_held_but_running(service) + timelock_checks.note_unresponsive_servers(service)
@@ -78,14 +78,15 @@ def plan_service(service: ServiceFacts, inventory_refusals: Iterable[Finding]) -
     if todo == NEW:
         notes.append(new_service.NEW_SERVICE_NOTE)
     if todo in RUN_ACTIONS:
-        notes += (
-            node_checks.note_left_out_nodes(course) + note_confirmed_down(service) + note_fix_without_outage(course)
-        )
+        notes += node_checks.note_nodes_not_to_be_started(course) + note_confirmed_down(service)
+        notes += note_config_fix_without_outage(course)
         stopped = [node for node in service.nodes if node.name in course.stop]
-        notes += node_checks.note_units_stopped_too(stopped) + node_checks.note_unchecked_includes(stopped)
+        notes += node_checks.note_units_stopped_with_service(stopped)
+        notes += node_checks.note_unchecked_task_includes(stopped)
         notes += node_checks.note_inventory_mistakes(stopped) + node_checks.note_settings_lost_on_restart(stopped)
-    drifted = find_unsafe_drift(service) + find_second_timestamp_service(service) + find_leaderless_pods(service)
-    drifted += wall_clock_checks.find_timestamps_going_back(service) + find_reverted_workloads(service)
+    drifted = find_unsafe_drift(service) + find_second_timestamp_service(service)
+    drifted += find_pods_without_leader_block(service) + wall_clock_checks.find_timestamps_going_back(service)
+    drifted += find_reverted_workloads(service)
     refusals, drifted = add_pod_details_to_refusals(service, refusals), add_pod_details_to_refusals(service, drifted)
     plan = _seen(service)._replace(
         refusals=[refusal.result() for refusal in refusals], drifted=[one.result() for one in drifted]
@@ -145,7 +146,7 @@ def _seen(service: ServiceFacts) -> ServicePlan:
         corroboration=store.get("corroboration") or [],
         identity=store.get("identity") or {},
         trust=store.get("trust"),
-        use_unseen=wall_clock_checks.explain_unproven_store_use(service),
+        use_unseen=wall_clock_checks.explain_why_no_write_was_seen(service),
         timelock=timelock_checks.describe_namespace_status(service),
         fresh_timestamp=service.fresh_timestamp,
         up={node.name: node.up for node in service.nodes},
@@ -163,7 +164,7 @@ def _seen(service: ServiceFacts) -> ServicePlan:
         },
         proofs=session_visibility.get_node_visibility(service),
         sessions_seen=session_visibility.list_nodes_seen_with_session(service),
-        sessions_recalled=session_visibility.is_session_evidence_old(service),
+        sessions_recalled=session_visibility.were_sessions_only_seen_earlier(service),
         view=store.get("view") or {},
         known_clients=session_visibility.list_unrelated_client_addresses(service),
         digests={node.name: node.facts.get("digest") for node in service.nodes},
@@ -176,14 +177,14 @@ def _seen(service: ServiceFacts) -> ServicePlan:
         resuming=service.record.has_unfinished_run,
         record=service.record.document or None,
         namespace=service.namespace,
-        sides=timestamp_sources.find_node_sources(service),
-        accounted_for=timestamp_sources.list_nodes_needing_no_proof(service),
-        is_open=timestamp_sources.is_target_cleared_for_starts(service),
-        opened_side=timestamp_sources.get_source_cleared_for_starts(service),
-        unlisted=list(timestamp_sources.find_unlisted_node_sources(service)),
+        sides=timestamp_sources.find_node_timestamp_sources(service),
+        accounted_for=timestamp_sources.list_nodes_needing_no_stop_proof(service),
+        is_open=timestamp_sources.may_start_on_target_source(service),
+        opened_side=timestamp_sources.get_source_approved_for_starts(service),
+        unlisted=list(timestamp_sources.find_sources_of_removed_nodes(service)),
         confirmed_down=list(service.confirmed_down),
         may_be_renamed=service.may_have_used_rename_target,
-        turns_around=service.abandons_blocked_undo,
+        turns_around=service.request_abandons_blocked_undo,
     )
 
 
@@ -198,16 +199,16 @@ def _with_run(plan: ServicePlan, service: ServiceFacts, course: ActionPlan, todo
         todo=todo,
         nodes_to_stop=list(course.stop),
         in_place=list(course.in_place),
-        siblings=map_sibling_workloads(service),
+        siblings=map_workloads_sharing_config(service),
         turns=list(course.turns),
         corrected=corrected,
         rehearsal=ROLLING if service.request.rehearsal and course.turns else service.request.rehearsal,
         in_the_way={what: [] for what in in_the_way} if todo == RESTORE_NODES else in_the_way,
         migration=service.request.migration,
-        repair=service.needed_repair,
+        repair=service.required_repair_kind,
         repairing=get_requested_repair(service),
         # The recorded fence is written again if another run has finished the service since the first plan.
-        fence=_fence(service) if moves and service.request.procedure.may_fence else on_record,
+        fence=_fence(service) if moves and service.request.procedure.may_fence_old_login else on_record,
         diffs={
             node.name: (node.anew if node.name in corrected else node.facts.get("planned") or {}).get("diff", "")
             for node in service.nodes
@@ -220,10 +221,10 @@ def _with_run(plan: ServicePlan, service: ServiceFacts, course: ActionPlan, todo
     )
 
 
-def _fence(service: ServiceFacts) -> FenceLogins | None:
+def _fence(service: ServiceFacts) -> FenceOldAndNewLogins | None:
     """The login to shut out and its replacement; None without a fence."""
     look = service.store.get("fence") or {}
-    return cast(FenceLogins, {"old": look["old"], "new": look["new"]}) if look.get("new") else None
+    return cast(FenceOldAndNewLogins, {"old": look["old"], "new": look["new"]}) if look.get("new") else None
 
 
 def _with_procedure(plan: ServicePlan, service: ServiceFacts, present: ServiceFacts) -> ServicePlan:

@@ -14,23 +14,23 @@ from typing import Any, Literal, Mapping, NamedTuple, Sequence, TypedDict, Union
 
 from ..findings import Finding, FindingData
 from ..identity import Identity
-from ..run.journal_line import CorroboratingTimestamp
-from ..snapshot import SiblingWorkload
+from ..run.journal_line import IssuedTimestampEvidence
+from ..snapshot import ConfigSharingWorkload
 from ..stores.clients.sessions import View
-from ..stores.record import FenceLogins, FlatRecord, RehearsalTimings, TaskFiles
+from ..stores.record import FenceOldAndNewLogins, FlatHandoverRecord, RehearsalTimings, TaskFiles
 from ..stores.session_names import StoreSession, TableLockHolder
 from .action_plan import REFUSED
-from .old_texts import classify_old_note
+from .old_texts import classify_legacy_note_text
 from .procedure import Procedure, get_procedure
 from .service_record import ServiceRecord
 from .service_state import (
     HandoverEvidence,
+    MigrationCompleteness,
     ServiceState,
-    TimelockArrival,
     classify_handover_evidence,
-    classify_timelock_arrival,
-    classify_with_unfinished_run,
-    classify_without_unfinished_run,
+    classify_migration_completeness,
+    classify_service_between_runs,
+    classify_service_mid_run,
 )
 
 EMPTY_DICT: Any = {}
@@ -132,11 +132,11 @@ class ServicePlan(NamedTuple):
     """0.1.0: Whether embedded nodes can use the bound."""
     identity: Identity = EMPTY_DICT
     """0.1.0: What tells this store from every other."""
-    corroboration: Sequence[CorroboratingTimestamp] = ()
+    corroboration: Sequence[IssuedTimestampEvidence] = ()
     """0.1.0: The other timestamps in the store."""
     trust: str | None = None
     """0.1.0: How the store's certificate is verified; None if no configuration says where the store is."""
-    record: FlatRecord | None = None
+    record: FlatHandoverRecord | None = None
     """0.1.0: The record of earlier runs."""
     resuming: bool = False
     """0.1.0: Whether an unfinished run is on record."""
@@ -182,11 +182,11 @@ class ServicePlan(NamedTuple):
     """0.1.0: The nodes that the run holds and stops."""
     in_place: Sequence[str] = ()
     """0.6.0: The workloads that get their file for TimeLock back without a stop."""
-    siblings: Mapping[str, list[SiblingWorkload]] = EMPTY_DICT
+    siblings: Mapping[str, list[ConfigSharingWorkload]] = EMPTY_DICT
     """0.6.0: For each workload, the service's other workloads that mount its file."""
     diffs: Mapping[str, str] = EMPTY_DICT
     """0.1.0: The change to the files of each node that gets new ones."""
-    fence: FenceLogins | None = None
+    fence: FenceOldAndNewLogins | None = None
     """0.1.0: The fence that the run puts up, or else the one on record."""
     repair: str | None = None
     """0.1.0: What a migration by hand still needs: see checks/manual_migration.py."""
@@ -259,53 +259,53 @@ class ServicePlan(NamedTuple):
     def notes_as_findings(self) -> list[Finding]:
         """The plan's notes as Finding objects, each with its kind."""
         if not self.note_kinds:
-            return [classify_old_note(text) for text in self.notes]
+            return [classify_legacy_note_text(text) for text in self.notes]
         return [Finding.from_data({**data, "found": text}) for text, data in zip(self.notes, self.note_kinds)]
 
     @property
     def procedure(self) -> Procedure:
-        """The procedure that the plan would perform, which its ``todo`` names."""
+        """The procedure, such as a migration or a rollback, that the plan would perform."""
         return get_procedure(self.todo)
 
     @property
     def state(self) -> ServiceState:
         """The service's migration state at the time when the plan was made."""
         if self.resuming:
-            return classify_with_unfinished_run(
+            return classify_service_mid_run(
                 ServiceRecord(self.record or {}).procedure, self.store, self.handover_evidence
             )
-        return classify_without_unfinished_run(
-            self.store, self.timelock_arrival, self.repair, self.modes.values(), self.embedded or ()
+        return classify_service_between_runs(
+            self.store, self.migration_completeness, self.repair, self.modes.values(), self.embedded or ()
         )
 
     @property
     def handover_evidence(self) -> HandoverEvidence:
-        """How far the record proved that a migration had finished since the store's bound was invalidated."""
+        """How strong the recorded evidence was, at planning time, that the handover to TimeLock was completed."""
         return classify_handover_evidence(self.store, self.backup, self.bound, ServiceRecord(self.record or {}))
 
     @property
-    def timelock_arrival(self) -> TimelockArrival:
+    def migration_completeness(self) -> MigrationCompleteness:
         """How completely the service was on TimeLock when the plan was made.
 
         Only ``migrated`` shows that of a service which has begun there.
         """
         if self.migrated:
-            return TimelockArrival.COMPLETE
-        return classify_timelock_arrival(
+            return MigrationCompleteness.COMPLETE
+        return classify_migration_completeness(
             self.handover_evidence, self.resuming, self.modes.values(), self.embedded or ()
         )
 
     @property
-    def refusals_and_drift(self) -> list[FindingData]:
-        """The plan's refusals, followed by the problems of the service that refuse no run."""
+    def refusals_and_drift_findings(self) -> list[FindingData]:
+        """All problems found with the service: first those that block a run, then the drift that does not."""
         return [*self.refusals, *self.drifted]
 
 
 _SERVICE_PLAN_FIELDS = frozenset(ServicePlan._fields)
 
 
-class TimestampDependency(TypedDict):
-    """A ``dependent`` service that takes its timestamps from another service's ``server``.
+class ServiceTimestampDependency(TypedDict):
+    """A dependency between services: the ``dependent`` one takes its timestamps from another one's ``server``.
 
     ``provider`` is the service to which that server belongs, if any is known.
     """
@@ -338,7 +338,7 @@ class FleetPlan(TypedDict):
     """0.1.0: Whether anything is refused, apart from the services that are left out."""
     left_out: list[str]
     """0.1.0: The services that are refused and skipped."""
-    depends: list[TimestampDependency]
+    depends: list[ServiceTimestampDependency]
     """0.1.0: The services that take timestamps from another one."""
     clients: dict[str, StoreClientAddresses]
     """0.1.0: The services that may share their store with others."""

@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from ..stores.record import FlatRecord, RecordedTimestamps, RunLockHolder
+from ..stores.record import FlatHandoverRecord, HighestSeenTimestamps, RunLockHolder
 from .action_plan import MIGRATE, MIGRATED, REHEARSED, RENAMED, ROLLED_BACK, WAS_RESTORED
-from .old_texts import classify_old_outcome
+from .old_texts import classify_legacy_outcome_text
 from .procedure import Procedure, get_procedure
 from .starts import EMBEDDED, UNKNOWN, format_timelock_source
 
@@ -20,7 +20,7 @@ from .starts import EMBEDDED, UNKNOWN, format_timelock_source
 class ServiceRecord:
     """A read-only view of the record that runs keep in a service's database: its lock, and what they have done."""
 
-    document: FlatRecord
+    document: FlatHandoverRecord
 
     @property
     def has_unfinished_run(self) -> bool:
@@ -29,12 +29,12 @@ class ServiceRecord:
 
     @property
     def unfinished_direction(self) -> str | None:
-        """The direction of the unfinished run: MIGRATE, ROLL_BACK or RENAME. ``ServiceFacts.state`` says more."""
+        """What the unfinished run was doing: MIGRATE, ROLL_BACK or RENAME; None if no run is unfinished."""
         return self.document.get("direction", MIGRATE) if self.has_unfinished_run else None
 
     @property
     def procedure(self) -> Procedure:
-        """The procedure of the last run that has recorded its intent, finished or not."""
+        """The procedure, such as a migration, that the last recorded run began, whether or not it finished."""
         return get_procedure(self.document.get("direction", MIGRATE))
 
     @property
@@ -44,7 +44,7 @@ class ServiceRecord:
 
     @property
     def incomplete_rehearsal_kind(self) -> str | None:
-        """The kind of rehearsal (WHOLE or ROLLING) that the last run was, if it was one and has not ended well."""
+        """The kind (WHOLE or ROLLING) of the last run, if it was a rehearsal that did not succeed; else None."""
         return self.document.get("rehearsal")
 
     @property
@@ -55,7 +55,7 @@ class ServiceRecord:
             return text
         # An earlier release replaces the text, and leaves the kind of the text before it.
         kind = self.document.get("outcome_kind") if self.document.get("outcome_kind_of") == text else None
-        return kind or classify_old_outcome(str(text))
+        return kind or classify_legacy_outcome_text(str(text))
 
     @property
     def was_restored(self) -> bool:
@@ -67,18 +67,18 @@ class ServiceRecord:
         return self.document.get("epoch", 0)
 
     @property
-    def recorded_timestamps(self) -> RecordedTimestamps:
+    def recorded_timestamps(self) -> HighestSeenTimestamps:
         return self.document.get("numbers") or {}
 
     @property
     def namespaces(self) -> set[str | None]:
-        """The TimeLock namespaces that belong to the service: its current one, and both of its last rename."""
+        """The service's TimeLock namespaces: the current one, and the old and the new name of its last rename."""
         return {self.document.get("namespace"), self.document.get("rename_to"), self.document.get("renamed_from")}
 
     def find_blocking_lock_holder(
         self, take_over: str | None, holder_gone: Callable[[RunLockHolder], bool]
     ) -> RunLockHolder | None:
-        """Return the holder of the service's lock, unless that run has exited or is the one to take over; else None."""
+        """Return the run that holds the service's lock; None if there is none, it has exited, or it is taken over."""
         holder = self.document.get("holder")
         if not holder or holder["run_id"] == take_over or holder_gone(holder):
             return None
@@ -96,8 +96,8 @@ class ServiceRecord:
         )
 
     @property
-    def sources_implied_by_outcome(self) -> dict[str, str]:
-        """Each node's timestamp source as the last run's outcome implies it; UNKNOWN unless a finished run had it.
+    def timestamp_sources_after_last_run(self) -> dict[str, str]:
+        """Each node's timestamp source, inferred from how the last run ended; UNKNOWN where that does not tell.
 
         This is the fallback for a record whose entry ``sides`` does not count.
         """
@@ -111,10 +111,10 @@ class ServiceRecord:
 
     @property
     def client_may_self_migrate(self) -> bool:
-        """Whether an unfinished run has started a node that migrates its service itself, and may do so at any time."""
+        """Whether an unfinished run has started an AtlasDB client that may, at any time, migrate by itself."""
         return self.unfinished_direction == MIGRATE and bool(self.document.get("own_migration"))
 
-    def is_unfinished_handover_bound(self, number: int | None) -> bool:
-        """Return whether ``number`` is the handover bound (TS) that an unfinished migration has recorded."""
+    def is_bound_of_unfinished_migration(self, number: int | None) -> bool:
+        """Return whether ``number`` is the timestamp bound (TS) that an unfinished migration recorded to hand over."""
         ts = self.recorded_timestamps.get("bound")
         return self.unfinished_direction == MIGRATE and ts is not None and number is not None and int(ts) == int(number)

@@ -58,12 +58,12 @@ class ServiceState(Enum):
         return self in (ServiceState.MIGRATING, ServiceState.HANDING_OVER, ServiceState.JOINING)
 
     @property
-    def is_leaving_namespace(self) -> bool:
+    def is_rolling_back_or_renaming(self) -> bool:
         """Whether a rollback or a namespace rename is unfinished."""
         return self in (ServiceState.ROLLING_BACK, ServiceState.RENAMING)
 
 
-class TimelockArrival(Enum):
+class MigrationCompleteness(Enum):
     """How completely a service is on TimeLock, judging by its store and its nodes' configuration files."""
 
     NONE = auto()
@@ -78,7 +78,7 @@ class TimelockArrival(Enum):
 
 
 class HandoverEvidence(Enum):
-    """How far a service's record proves that a migration has finished since the store's bound was invalidated."""
+    """How strong the recorded evidence is that a service's handover to TimeLock was completed."""
 
     NONE = auto()
     """The store is not invalidated."""
@@ -91,7 +91,7 @@ class HandoverEvidence(Enum):
 
 
 def is_above_bound(number: int | str, backup: int | None, bound: int | None) -> bool:
-    """Return whether the timestamp ``number`` is above the store's ``backup``, or else above its live ``bound``."""
+    """Return whether ``number`` exceeds the store's timestamp bound: its ``backup`` if any, else the live ``bound``."""
     highest = backup or bound
     return highest is not None and int(number) > int(highest)
 
@@ -99,7 +99,7 @@ def is_above_bound(number: int | str, backup: int | None, bound: int | None) -> 
 def classify_handover_evidence(
     store_state: str | None, backup: int | None, bound: int | None, record: ServiceRecord
 ) -> HandoverEvidence:
-    """Return how far the ``record`` proves that a migration has finished since the store's bound was invalidated."""
+    """Return how strong the evidence in the ``record`` is that the service's handover to TimeLock was completed."""
     if store_state != INVALIDATED:
         return HandoverEvidence.NONE
     fresh = int(record.recorded_timestamps.get("fresh", 0))
@@ -108,24 +108,24 @@ def classify_handover_evidence(
     return HandoverEvidence.WITHOUT_BOUND if fresh > int(backup or 0) else HandoverEvidence.UNPROVED
 
 
-def classify_timelock_arrival(
+def classify_migration_completeness(
     handover: HandoverEvidence, is_unfinished: bool, modes: Collection[str | None], embedded: Collection[str]
-) -> TimelockArrival:
+) -> MigrationCompleteness:
     """Return how completely a service is on TimeLock, judging by its store and its nodes' configuration files.
 
     ``modes`` has the mode of each node's current file, or None. ``embedded`` are the nodes whose own file is embedded.
     """
     if handover is HandoverEvidence.NONE or is_unfinished:
-        return TimelockArrival.NONE
+        return MigrationCompleteness.NONE
     known_modes = set(modes) - {None}
     if known_modes == {TIMELOCK}:
-        return TimelockArrival.COMPLETE
+        return MigrationCompleteness.COMPLETE
     if embedded:
-        return TimelockArrival.PARTIAL
-    return TimelockArrival.HELD if known_modes else TimelockArrival.UNREAD
+        return MigrationCompleteness.PARTIAL
+    return MigrationCompleteness.HELD if known_modes else MigrationCompleteness.UNREAD
 
 
-def classify_with_unfinished_run(
+def classify_service_mid_run(
     procedure: Procedure, store_state: str | None = None, handover: HandoverEvidence = HandoverEvidence.NONE
 ) -> ServiceState:
     """Return the state of a service on which ``procedure`` has begun and not ended.
@@ -139,16 +139,16 @@ def classify_with_unfinished_run(
     return ServiceState.JOINING if handover is HandoverEvidence.FINISHED else ServiceState.HANDING_OVER
 
 
-def classify_without_unfinished_run(
+def classify_service_between_runs(
     store_state: str | None,
-    arrival: TimelockArrival,
+    arrival: MigrationCompleteness,
     repair: str | None,
     modes: Collection[str | None],
     embedded: Collection[str],
 ) -> ServiceState:
     """Return the migration state of a service that has no unfinished run.
 
-    ``modes`` and ``embedded`` are as in classify_timelock_arrival.
+    ``modes`` and ``embedded`` are as in classify_migration_completeness.
     """
     if repair:
         return ServiceState.NEEDS_REPAIR
@@ -156,6 +156,6 @@ def classify_without_unfinished_run(
         return ServiceState.EMBEDDED
     if store_state == ACTIVE and len(embedded) == len(modes):
         return ServiceState.LEFT_HELD
-    if arrival in (TimelockArrival.COMPLETE, TimelockArrival.HELD):
+    if arrival in (MigrationCompleteness.COMPLETE, MigrationCompleteness.HELD):
         return ServiceState.MIGRATED
-    return ServiceState.PARTLY_MIGRATED if arrival is TimelockArrival.PARTIAL else ServiceState.UNCLEAR
+    return ServiceState.PARTLY_MIGRATED if arrival is MigrationCompleteness.PARTIAL else ServiceState.UNCLEAR

@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 
 from ..refusal import Refusal
-from ..snapshot import SiblingWorkload
+from ..snapshot import ConfigSharingWorkload
 from . import timestamp_sources
 from .action_plan import MIGRATE, RUN_ACTIONS, ActionPlan
 from .facts import Findings, ServiceFacts
@@ -34,26 +34,26 @@ _KEEP_ONE_WORKLOAD_ADVICE = (
 )
 
 
-def plan_actions_with_siblings(
+def plan_actions_for_shared_configs(
     service: ServiceFacts, plan_actions: Callable[[ServiceFacts], ActionPlan]
 ) -> tuple[ServiceFacts, ActionPlan]:
-    """Return the service as a run works on it, and an action plan that moves workloads with a shared file together.
+    """Plan a run in which workloads that share a configuration file move together; return the service and the plan.
 
     Absent nodes are left out as ``timestamp_sources.plan_without_absent_nodes`` does it, unless one of them shares its
     file with a node that is present.
     """
 
-    def plan_siblings_together(variant: ServiceFacts) -> ActionPlan:
-        return _stop_siblings_together(variant, _skip_stop_of_serving_workloads(variant, plan_actions(variant)))
+    def plan_workloads_together(variant: ServiceFacts) -> ActionPlan:
+        return _group_stops_by_shared_config(variant, _skip_stop_of_serving_workloads(variant, plan_actions(variant)))
 
-    present, action_plan = timestamp_sources.plan_without_absent_nodes(service, plan_siblings_together)
+    present, action_plan = timestamp_sources.plan_without_absent_nodes(service, plan_workloads_together)
     absent = [node for node in service.nodes if node.name in present.absent]
-    if any(_find_siblings_with_same_files(present, node) for node in absent):
-        return service, plan_siblings_together(service)
+    if any(_find_workloads_with_same_files(present, node) for node in absent):
+        return service, plan_workloads_together(service)
     return present, action_plan
 
 
-def map_sibling_workloads(service: ServiceFacts) -> dict[str, list[SiblingWorkload]]:
+def map_workloads_sharing_config(service: ServiceFacts) -> dict[str, list[ConfigSharingWorkload]]:
     """Map each workload to the settings and pods of the service's other workloads that mount its configuration.
 
     A call for the workload must know them.
@@ -68,11 +68,11 @@ def map_sibling_workloads(service: ServiceFacts) -> dict[str, list[SiblingWorklo
             for other in others
         ]
         for node in service.readable_nodes
-        if (others := _find_sibling_workloads(service, node))
+        if (others := _find_workloads_sharing_mount(service, node))
     }
 
 
-def check_siblings(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
+def check_shared_config_mounts(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
     """Refuse to write a configuration that another workload mounts, unless the run can move that workload along."""
     written = (*action_plan.stop, *action_plan.in_place)
     nodes = [node for node in service.readable_nodes if node.workload and (node.name in written or node.mode == HELD)]
@@ -86,7 +86,7 @@ def check_siblings(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
 
 
 def _refuse_unsafe_file_sharing(service: ServiceFacts, action_plan: ActionPlan, node: Node) -> Iterator[Refusal]:
-    others = _find_sibling_workloads(service, node)
+    others = _find_workloads_sharing_mount(service, node)
     if foreign_workloads := sorted(
         {*node.workload.get("shared_with", ())} - {other.workload["name"] for other in others}
     ):
@@ -101,7 +101,7 @@ def _refuse_unsafe_file_sharing(service: ServiceFacts, action_plan: ActionPlan, 
         } - {None}:
             found = f"{_join_node_names([node, other])} have one of their two files in common, and not the other."
             yield Refusal("config-shared", found, _PARTLY_SHARED_FILES_ADVICE)
-    group = [node, *_find_siblings_with_same_files(service, node)]
+    group = [node, *_find_workloads_with_same_files(service, node)]
     if len({other.config.get("own_digest") for other in group} - {None}) > 1 and not service.record.has_unfinished_run:
         found = f"{_join_node_names(group)} have one file, and would get different ones."
         yield Refusal("inventory-vars-disagree", found, _DIFFERING_NEW_FILES_ADVICE)
@@ -121,16 +121,16 @@ def _refuse_unsafe_file_sharing(service: ServiceFacts, action_plan: ActionPlan, 
 
 
 def _skip_stop_of_serving_workloads(service: ServiceFacts, action_plan: ActionPlan) -> ActionPlan:
-    """Return the action plan without stopping workloads whose file was reverted while pods still serve on TimeLock.
+    """Return the action plan, changed so that it does not stop workloads whose pods still serve on TimeLock.
 
-    They get their file for TimeLock back in place.
+    This concerns workloads whose configuration file was reverted. They get their file for TimeLock back in place.
     """
     request = service.request
     if action_plan.todo != MIGRATE or request.repair or request.rehearsal or request.puts_back:
         return action_plan
     spared = []
     for node in service.readable_nodes:
-        group = [node, *_find_siblings_with_same_files(service, node)]
+        group = [node, *_find_workloads_with_same_files(service, node)]
         if all(member.name in service.workloads_with_reverted_config for member in group) and any(
             map(_count_pods_serving_on_timelock, group)
         ):
@@ -146,10 +146,10 @@ def _count_pods_serving_on_timelock(node: Node) -> int:
     return replaced["serving"] if replaced else 0
 
 
-def _stop_siblings_together(service: ServiceFacts, action_plan: ActionPlan) -> ActionPlan:
-    """Return the action plan, extended so that workloads which share a file are all stopped, and in the same turn."""
+def _group_stops_by_shared_config(service: ServiceFacts, action_plan: ActionPlan) -> ActionPlan:
+    """Return the action plan, extended so that workloads which share a configuration file are stopped together."""
     stopped = [node for node in service.readable_nodes if node.name in action_plan.stop]
-    siblings = {node.name: [other.name for other in _find_siblings_with_same_files(service, node)] for node in stopped}
+    siblings = {node.name: [other.name for other in _find_workloads_with_same_files(service, node)] for node in stopped}
     if not any(siblings.values()):
         return action_plan
     stop = {*action_plan.stop, *(name for names in siblings.values() for name in names)}
@@ -164,7 +164,7 @@ def _get_config_file_ids(node: Node) -> tuple[str | None, str | None]:
     return node.probe.get("same_file"), node.probe.get("same_runtime_file")
 
 
-def _find_sibling_workloads(service: ServiceFacts, node: Node) -> list[Node]:
+def _find_workloads_sharing_mount(service: ServiceFacts, node: Node) -> list[Node]:
     """Return the service's other workloads that mount the ConfigMap or Secret with the configuration of ``node``.
 
     A workload's name is unique only in its namespace.
@@ -174,10 +174,10 @@ def _find_sibling_workloads(service: ServiceFacts, node: Node) -> list[Node]:
     return [other for other in others if other.workload.get("namespace_id") == namespace_id]
 
 
-def _find_siblings_with_same_files(service: ServiceFacts, node: Node) -> list[Node]:
+def _find_workloads_with_same_files(service: ServiceFacts, node: Node) -> list[Node]:
     return [
         other
-        for other in _find_sibling_workloads(service, node)
+        for other in _find_workloads_sharing_mount(service, node)
         if _get_config_file_ids(other) == _get_config_file_ids(node)
     ]
 

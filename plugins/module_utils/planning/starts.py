@@ -45,7 +45,7 @@ class StartDecision(NamedTuple):
     waiting: dict[str, str]
 
 
-class _StartSituation(NamedTuple):
+class _StartDecisionInput(NamedTuple):
     source: str | None
     nodes: Mapping[str, NodeStartFacts]
     canary_first: bool
@@ -56,7 +56,7 @@ class _StartSituation(NamedTuple):
         return [name for name, node in self.nodes.items() if node.source not in (HELD, self.source)]
 
     @property
-    def faultless_nodes(self) -> list[str]:
+    def nodes_without_fault(self) -> list[str]:
         return [name for name, node in self.nodes.items() if not node.fault]
 
     @property
@@ -75,12 +75,12 @@ _MAX_CANARY_STARTS = 2
 Each one may cost a start's whole timeout.
 """
 
-_WAIT_RULES: tuple[tuple[Callable[[str, _StartSituation], object], str], ...] = (
+_WAIT_RULES: tuple[tuple[Callable[[str, _StartDecisionInput], object], str], ...] = (
     (lambda node, now: now.nodes[node].fault, "{fault}"),
     (lambda node, now: now.source is None, "The store allows no node to serve."),
     (lambda node, now: now.nodes_on_other_sources, "{elsewhere} may take timestamps from another source."),
     (
-        lambda node, now: len(now.faultless_nodes) < min(now.quorum, len(now.nodes)),
+        lambda node, now: len(now.nodes_without_fault) < min(now.quorum, len(now.nodes)),
         "Only {sound} could serve, and it takes {quorum} nodes to elect a leader.",
     ),
     (
@@ -91,7 +91,7 @@ _WAIT_RULES: tuple[tuple[Callable[[str, _StartSituation], object], str], ...] = 
         lambda node, now: (
             now.awaits_canary
             and len(now.start_failure_symptoms) < _MAX_CANARY_STARTS
-            and node != now.faultless_nodes[0]
+            and node != now.nodes_without_fault[0]
         ),
         "No node serves with the new configuration yet, and {first} is the one to try it.",
     ),
@@ -110,11 +110,11 @@ def decide_nodes_to_start(
     ``source`` is None if the store allows none. With ``canary_first`` the nodes are tried one by one, in their order,
     until one serves. None starts if faults have left fewer than ``quorum``.
     """
-    situation, decision = _StartSituation(source, nodes, canary_first, quorum), StartDecision([], {})
+    situation, decision = _StartDecisionInput(source, nodes, canary_first, quorum), StartDecision([], {})
     placeholders = {
         "elsewhere": ", ".join(situation.nodes_on_other_sources),
-        "sound": ", ".join(situation.faultless_nodes),
-        "first": "".join(situation.faultless_nodes[:1]),
+        "sound": ", ".join(situation.nodes_without_fault),
+        "first": "".join(situation.nodes_without_fault[:1]),
     }
     for name in (name for name, node in nodes.items() if not node.serves):
         reason = next((reason for applies, reason in _WAIT_RULES if applies(name, situation)), None)

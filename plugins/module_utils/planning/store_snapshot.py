@@ -11,14 +11,14 @@ from typing import Any, Mapping, Optional, TypedDict
 from ..findings import Finding, FindingData
 from ..identity import Identity
 from ..refusal import Refusal
-from ..run.journal_line import CorroboratingTimestamp
+from ..run.journal_line import IssuedTimestampEvidence
 from ..snapshot import SocketEndpoints
 from ..stores.clients.sessions import SeenSessions
-from ..stores.record import FlatRecord
+from ..stores.record import FlatHandoverRecord
 from .procedure import Procedure
 
 
-class PunchData(TypedDict):
+class PunchedTimestamp(TypedDict):
     """An AtlasDB punch: a ``timestamp`` that a client has recorded, and the wall-clock time ``at`` which it did.
 
     The time is in milliseconds, by the clock of the client's lock service.
@@ -29,9 +29,9 @@ class PunchData(TypedDict):
 
 
 class PunchHistory(TypedDict, total=False):
-    """A sample of a store's punches (timestamps with their wall-clock time), as punches.read_punches returns it.
+    """A sample of the timestamps that AtlasDB clients have recorded (punched), each with its wall-clock time.
 
-    All times are milliseconds since 1970.
+    It is the result of punches.read_punches. All times are milliseconds since 1970.
     """
 
     now: int
@@ -39,22 +39,22 @@ class PunchHistory(TypedDict, total=False):
     """How far back the history was asked for."""
     unread: str | None
     """Why the punches could not be read."""
-    nodes: dict[str, PunchData | None]
+    nodes: dict[str, PunchedTimestamp | None]
     """The latest punch by the clock of each running node."""
-    punches: list[PunchData]
+    punches: list[PunchedTimestamp]
     """The latest punch at each sample time up to now, in order."""
-    before: list[PunchData]
+    before: list[PunchedTimestamp]
     """Some punches that are older than ``hours``."""
     servers: dict[str, int]
     """The time of each TimeLock server that reports it."""
-    of_servers: list[PunchData]
+    of_servers: list[PunchedTimestamp]
     """Every punch of the last minutes, by the clocks of TimeLock's servers."""
     bound_written: int | None
     """When the live bound was written, if the store reports that."""
 
 
-class RecordElsewhere(TypedDict):
-    """A record that names the service's nodes, but belongs to another timestamp table than the one that was read.
+class RecordOfOtherTable(TypedDict):
+    """A handover record that names this service's nodes, but belongs to another timestamp table in the database.
 
     See Store.records_elsewhere.
     """
@@ -64,7 +64,7 @@ class RecordElsewhere(TypedDict):
     table: str
 
 
-class FenceSnapshot(TypedDict, total=False):
+class LoginFenceSnapshot(TypedDict, total=False):
     """What was read about a fence, which locks a service's ``old`` database login out in favour of a ``new`` one.
 
     ``old`` is set if a configuration shows it, and ``new`` if the inventory names one.
@@ -102,12 +102,12 @@ class StoreSnapshot(SeenSessions, total=False):
     reason: str
     empty_table: bool
     filled: str | None
-    corroboration: list[CorroboratingTimestamp]
+    corroboration: list[IssuedTimestampEvidence]
     identity: Identity
     missing_rights: list[str]
     record_at_risk: FindingData | None
     replication: list[dict[str, Any]]
-    record: FlatRecord | None
+    record: FlatHandoverRecord | None
 
     # What lies between the nodes and PostgreSQL: see sessions/.
     shown: list[str]
@@ -124,8 +124,8 @@ class StoreSnapshot(SeenSessions, total=False):
     """The connections of each workload."""
 
     punches: PunchHistory
-    elsewhere: list[RecordElsewhere]
-    fence: FenceSnapshot
+    elsewhere: list[RecordOfOtherTable]
+    fence: LoginFenceSnapshot
     """What was read about the fence, only if the inventory or the record has one."""
 
 
@@ -133,7 +133,7 @@ StoreSnapshots = Mapping[str, Optional[StoreSnapshot]]
 """The snapshot of each service's store, by the name of the service."""
 
 
-def has_never_held_bound(store: StoreSnapshot) -> bool:
+def is_timestamp_table_empty(store: StoreSnapshot) -> bool:
     """Return whether the store's timestamp table is empty, as it is if its client began on TimeLock.
 
     ``store`` is a result of timestamp_info.
@@ -146,11 +146,11 @@ def list_replication_findings(store: StoreSnapshot) -> list[Finding]:
     return [Finding.from_data(data) for data in store.get("replication") or []]
 
 
-def is_fence_requested(store: StoreSnapshot) -> bool:
+def is_login_fence_requested(store: StoreSnapshot) -> bool:
     """Return whether the inventory names a new database login, so that a migration locks the old one out."""
     return bool((store.get("fence") or {}).get("new"))
 
 
 def will_fence_old_login(store: StoreSnapshot, procedure: Procedure) -> bool:
     """Return whether a run of this ``procedure`` locks the service's old database login out."""
-    return is_fence_requested(store) and procedure.may_fence
+    return is_login_fence_requested(store) and procedure.may_fence_old_login

@@ -16,13 +16,13 @@ from dataclasses import replace
 from ..bound import ACTIVE
 from ..refusal import Refusal
 from .action_plan import RUN_ACTIONS, ActionPlan
-from .ansible_errors import refuse_unreadable_host
+from .ansible_errors import refuse_failed_or_unreachable_host
 from .checks.node_checks import check_nodes_ready
 from .checks.reach_checks import check_nodes_reach_timelock
-from .checks.record_checks import check_no_other_procedure
+from .checks.record_checks import check_no_other_unfinished_run
 from .facts import ServiceFacts
 from .nodes import HELD, NOT_WRITABLE, TIMELOCK, Node
-from .service_state import HandoverEvidence, ServiceState, TimelockArrival
+from .service_state import HandoverEvidence, MigrationCompleteness, ServiceState
 from .starts import EMBEDDED, UNKNOWN, NodeStartFacts, decide_nodes_to_start, format_timelock_source
 
 
@@ -40,7 +40,7 @@ def get_target_source(service: ServiceFacts) -> str:
 
 
 def get_original_source(service: ServiceFacts) -> str | None:
-    """Return the timestamp source that the unfinished run was leaving; None unless nodes may still start on it."""
+    """Return the timestamp source used before the unfinished run, or None if nodes may no longer start on it."""
     record = service.record
     if service.state.is_migrating:
         return EMBEDDED if service.state is ServiceState.MIGRATING and not record.client_may_self_migrate else None
@@ -50,7 +50,7 @@ def get_original_source(service: ServiceFacts) -> str | None:
     return format_timelock_source(record.document.get("namespace")) if is_untouched else None
 
 
-def find_node_sources(service: ServiceFacts) -> dict[str, str]:
+def find_node_timestamp_sources(service: ServiceFacts) -> dict[str, str]:
     """Return the timestamp source that each node may be using now, for the nodes in the inventory and in the record.
 
     Nodes on record count whether they were read or not.
@@ -59,7 +59,7 @@ def find_node_sources(service: ServiceFacts) -> dict[str, str]:
     """
     sources = {
         name: _infer_source_from_record(service, name)
-        for name in service.recorded_sources
+        for name in service.recorded_timestamp_sources
         if name not in service.node_names
     }
     sources.update({node.name: _infer_current_source(service, node) for node in service.nodes})
@@ -71,20 +71,22 @@ def find_node_sources(service: ServiceFacts) -> dict[str, str]:
 
 def _infer_source_from_record(service: ServiceFacts, name: str) -> str:
     record = service.record
-    if name not in service.recorded_sources or (record.last_run_ended_embedded and service.is_bound_invalidated):
+    if name not in service.recorded_timestamp_sources or (
+        record.last_run_ended_embedded and service.is_bound_invalidated
+    ):
         return UNKNOWN
     # Once a run has ended, anybody may give a node that it has left behind the file of the others, and start it.
-    is_left_behind = service.recorded_sources[name] in (HELD, EMBEDDED) and not record.has_unfinished_run
+    is_left_behind = service.recorded_timestamp_sources[name] in (HELD, EMBEDDED) and not record.has_unfinished_run
     if is_left_behind and name not in [node.name for node in service.readable_nodes]:
         namespace = record.document.get("namespace") or service.namespace
         return format_timelock_source(namespace) if service.is_bound_invalidated else EMBEDDED
-    if service.trusted_sources_entry or name not in record.document.get("nodes", ()):
-        return service.recorded_sources[name]
+    if service.trusted_node_sources_record or name not in record.document.get("nodes", ()):
+        return service.recorded_timestamp_sources[name]
     # All had stopped when the handover bound was read, and none took a block since. A later run may have further nodes.
-    has_ts = service.is_bound_invalidated and record.is_unfinished_handover_bound(service.store["backup"])
+    has_ts = service.is_bound_invalidated and record.is_bound_of_unfinished_migration(service.store["backup"])
     is_handed_over = has_ts and service.handover_evidence is not HandoverEvidence.FINISHED
     is_unnoted = service.request.procedure.starts_embedded and _continues_earlier_run(service)
-    return get_target_source(service) if is_handed_over and is_unnoted else service.recorded_sources[name]
+    return get_target_source(service) if is_handed_over and is_unnoted else service.recorded_timestamp_sources[name]
 
 
 def _infer_current_source(service: ServiceFacts, node: Node) -> str:
@@ -130,52 +132,55 @@ def _store_allows_source(service: ServiceFacts, source: str) -> bool:
 
 
 def _may_start_with_unread_config(service: ServiceFacts, node: Node) -> bool:
-    """Return whether a reachable node could start with a file that was not read, and that no run can hold.
+    """Return whether a reachable node could start with a configuration that the plan has not read.
 
-    Of a node that a run has held, the plan reads only the saved original configuration. A node whose file is missing
-    cannot start, so it does not count while no run is unfinished.
+    No run can hold such a file. Of a node that a run has held, the plan reads only the saved original configuration. A
+    node whose file is missing cannot start, so it does not count while no run is unfinished.
     """
     is_unread = not node.config or bool(node.hold and find_absence_reason(node))
     cannot_start = node.has_no_file and not (node.running or service.record.has_unfinished_run)
     return is_unread and bool(node.probe) and not (node.is_held_and_down or cannot_start)
 
 
-def is_target_cleared_for_starts(service: ServiceFacts) -> bool:
-    """Return whether the unfinished run has all proofs, still valid, that let nodes start on its target source."""
+def may_start_on_target_source(service: ServiceFacts) -> bool:
+    """Return whether nodes may start on the target timestamp source, by the unfinished run's still valid proofs."""
     if service.request.procedure.reactivates_bound:
         return service.is_bound_live
-    if not _was_target_cleared_for_starts(service):
-        return service.abandons_blocked_undo or service.migrates_remaining_nodes
+    if not _was_target_source_approved(service):
+        return service.request_abandons_blocked_undo or service.migrates_remaining_nodes
     # Only a rename depends on what a node did before it was held: it may have used the old namespace.
     held = [node.name for node in service.readable_nodes if node.is_held_and_down]
     stopped = held if service.request.procedure.starts_embedded else []
     return all(
         source in (HELD, get_target_source(service))
-        for name, source in find_relevant_node_sources(service).items()
+        for name, source in find_sources_except_retired_nodes(service).items()
         if name not in stopped
     )
 
 
-def find_relevant_node_sources(service: ServiceFacts) -> dict[str, str]:
-    """Return each node's possible timestamp source, except for nodes that left the inventory and take no timestamps."""
+def find_sources_except_retired_nodes(service: ServiceFacts) -> dict[str, str]:
+    """Return the timestamp source that each node may be using, except for idle nodes that left the inventory.
+
+    A retired node is on record, but has left the inventory and takes no timestamps.
+    """
     listed = (*service.node_names, *service.absent)
     return {
-        **{name: source for name, source in find_node_sources(service).items() if name in listed},
-        **find_unlisted_node_sources(service),
+        **{name: source for name, source in find_node_timestamp_sources(service).items() if name in listed},
+        **find_sources_of_removed_nodes(service),
     }
 
 
-def _was_target_cleared_for_starts(service: ServiceFacts) -> bool:
-    return service.is_bound_invalidated and get_source_cleared_for_starts(service) == get_target_source(service)
+def _was_target_source_approved(service: ServiceFacts) -> bool:
+    return service.is_bound_invalidated and get_source_approved_for_starts(service) == get_target_source(service)
 
 
-def get_source_cleared_for_starts(service: ServiceFacts) -> str | None:
-    """Return the timestamp source for which the unfinished run has taken all proofs that let nodes start, if any."""
-    return service.trusted_sources_entry.get("open") if service.record.has_unfinished_run else None
+def get_source_approved_for_starts(service: ServiceFacts) -> str | None:
+    """Return the timestamp source on which the unfinished run has proved it safe to start nodes, or None."""
+    return service.trusted_node_sources_record.get("open") if service.record.has_unfinished_run else None
 
 
 def _continues_earlier_run(service: ServiceFacts) -> bool:
-    """Return whether this run continues an earlier one, and so may rely on the proofs in the record.
+    """Return whether this run resumes an earlier one, and so may rely on the safety proofs that it recorded.
 
     A repair may lack proofs until it has passed its read back.
     """
@@ -183,54 +188,54 @@ def _continues_earlier_run(service: ServiceFacts) -> bool:
     needs_all = (
         request.rehearsal
         or request.puts_back
-        or (record.document.get("repair") and not _was_target_cleared_for_starts(service))
+        or (record.document.get("repair") and not _was_target_source_approved(service))
     )
     return (
         (record.has_unfinished_run or service.migrates_remaining_nodes)
         and not needs_all
-        and not check_no_other_procedure(service)
+        and not check_no_other_unfinished_run(service)
     )
 
 
 def _only_restarts_migrated_nodes(service: ServiceFacts) -> bool:
     """Return whether the run only starts or restarts nodes of a migrated service, which all keep their namespace."""
     request = service.request
-    is_migrated = service.is_bound_invalidated and service.timelock_arrival not in (
-        TimelockArrival.NONE,
-        TimelockArrival.PARTIAL,
+    is_migrated = service.is_bound_invalidated and service.migration_completeness not in (
+        MigrationCompleteness.NONE,
+        MigrationCompleteness.PARTIAL,
     )
     return request.procedure.keeps_namespace and not request.puts_back and is_migrated
 
 
 def find_absence_reason(node: Node) -> Refusal | None:
-    """Return the refusal that says why no run can work on ``node``, if its host or its disk is the cause; else None."""
+    """Return a refusal if the host of ``node`` cannot be reached, inspected or written to; else None."""
     if not node.is_absent:
         return None
     unwritable = [problem for problem in node.problems if problem.code == NOT_WRITABLE]
-    return node.refusal(unwritable[0]) if unwritable else refuse_unreadable_host(node.name, node.facts)
+    return node.refusal(unwritable[0]) if unwritable else refuse_failed_or_unreachable_host(node.name, node.facts)
 
 
-def find_unlisted_node_sources(service: ServiceFacts) -> dict[str, str]:
-    """Return the timestamp source that each node may still use which is in the record, but not in the inventory.
+def find_sources_of_removed_nodes(service: ServiceFacts) -> dict[str, str]:
+    """Return the timestamp sources that nodes may still use which are on record, but no longer in the inventory.
 
     A held one takes none. Nor does an embedded one that a run did not begin with: the store shows its sessions, and
     refuses it once it is invalidated.
     """
     record, listed = service.record, {*service.node_names, *service.absent}
-    if listed.issuperset(service.recorded_sources):
+    if listed.issuperset(service.recorded_timestamp_sources):
         return {}
     is_begun = service.state.is_migrating and service.is_bound_live
     return {
         name: source
-        for name, source in find_node_sources(service).items()
+        for name, source in find_node_timestamp_sources(service).items()
         if name not in listed
         and source != HELD
         and (source != EMBEDDED or (is_begun and name in record.document["nodes"]))
     }
 
 
-def list_nodes_needing_no_proof(service: ServiceFacts) -> list[str]:
-    """Return the nodes that the run need not prove stopped again.
+def list_nodes_needing_no_stop_proof(service: ServiceFacts) -> list[str]:
+    """Return the nodes for which a resumed run needs no new proof that they have stopped.
 
     The record has them as held and stopped, or they can only run on the run's target source.
     """
@@ -239,7 +244,7 @@ def list_nodes_needing_no_proof(service: ServiceFacts) -> list[str]:
     request, record, sources, target = (
         service.request,
         service.record,
-        find_node_sources(service),
+        find_node_timestamp_sources(service),
         get_target_source(service),
     )
     # A node on TimeLock beside an active store means that the store has lost its invalidation.
@@ -252,7 +257,7 @@ def list_nodes_needing_no_proof(service: ServiceFacts) -> list[str]:
 def plan_without_absent_nodes(
     service: ServiceFacts, plan_actions: Callable[[ServiceFacts], ActionPlan]
 ) -> tuple[ServiceFacts, ActionPlan]:
-    """Return the service without the nodes that the run can safely leave out, and the run's action plan for it.
+    """Plan a run without the unavailable nodes, if that is safe; return the remaining service and the plan.
 
     The nodes that no run can work on are left out, if another one can be started without them. An unfinished run starts
     it on its target, or else where the service was. Otherwise they stay in, and the plan refuses them.
@@ -270,30 +275,33 @@ def plan_without_absent_nodes(
     down, target = [node.name for node in present.nodes if not node.serves], get_target_source(service)
     # Unless a run has ended from this bound, an absent node may have a block of the store still.
     has_arrived = _only_restarts_migrated_nodes(service) and service.handover_evidence is HandoverEvidence.FINISHED
-    if has_arrived and down and {find_node_sources(service)[name] for name in absent} <= {HELD, target}:
+    if has_arrived and down and {find_node_timestamp_sources(service)[name] for name in absent} <= {HELD, target}:
         # No node that serves is stopped while another one is missing.
         action_plan = plan_actions(present)
         stop = tuple(name for name in action_plan.stop if name in down)
         return present, replace(action_plan, stop=stop, turns=(down,), left_out=absent)
-    goes_on = (service.record.has_unfinished_run or service.migrates_remaining_nodes) and not check_no_other_procedure(
-        service
-    )
+    goes_on = (
+        service.record.has_unfinished_run or service.migrates_remaining_nodes
+    ) and not check_no_other_unfinished_run(service)
     if goes_on and not service.request.procedure.keeps_namespace:
-        action_plan, sources = plan_actions(present), find_relevant_node_sources(service)
+        action_plan, sources = plan_actions(present), find_sources_except_retired_nodes(service)
         goes_forward = action_plan.todo in RUN_ACTIONS and not service.request.puts_back
         if goes_forward and _can_continue_with_present_nodes(service, present, {**absent, **action_plan.left_out}):
             return present, replace(action_plan, left_out={**absent, **action_plan.left_out})
         held = tuple(node.name for node in present.nodes if node.mode == HELD)
         # A node that has lost its hold may be started by hand once a run has corrected the record.
-        has_held = held or any(service.recorded_sources.get(name) == HELD for name in present.node_names)
-        if action_plan.todo in RUN_ACTIONS and has_held and _can_restore_held_nodes(present, sources):
+        has_held = held or any(service.recorded_timestamp_sources.get(name) == HELD for name in present.node_names)
+        if action_plan.todo in RUN_ACTIONS and has_held and _can_restart_on_original_source(present, sources):
             return present, replace(action_plan, stop=held, watched=(), turns=(), left_out=absent, only_back=True)
     return service, full_plan
 
 
 def _find_unstartable_nodes(service: ServiceFacts, action_plan: ActionPlan) -> dict[str, Refusal]:
-    """Return the stopped nodes that need no new proof but fail a check of their own, each with its refusal."""
-    proved = service.node_names if _only_restarts_migrated_nodes(service) else list_nodes_needing_no_proof(service)
+    """Return the stopped nodes that fail a readiness or TimeLock connection check, each with its refusal.
+
+    Only nodes that need no new proof of their stop count.
+    """
+    proved = service.node_names if _only_restarts_migrated_nodes(service) else list_nodes_needing_no_stop_proof(service)
     refusals = {}
     for node in service.nodes:
         is_down = node.is_held_and_down if node.hold else node.is_down and not node.running
@@ -308,10 +316,10 @@ def _find_unstartable_nodes(service: ServiceFacts, action_plan: ActionPlan) -> d
 def _can_continue_with_present_nodes(
     service: ServiceFacts, present: ServiceFacts, left_out: Mapping[str, Refusal]
 ) -> bool:
-    target, proved = get_target_source(service), list_nodes_needing_no_proof(service)
+    target, proved = get_target_source(service), list_nodes_needing_no_stop_proof(service)
     # A rename must then see the old namespace unused, which takes the end of every session.
     has_session = any(node.running for node in service.nodes if node.name in present.absent)
-    if service.request.procedure.enters_new_namespace and has_session and not is_target_cleared_for_starts(service):
+    if service.request.procedure.enters_new_namespace and has_session and not may_start_on_target_source(service):
         return False
     # The run holds each node that it reaches, and proves it stopped.
     nodes = {
@@ -325,8 +333,8 @@ def _can_continue_with_present_nodes(
     return bool(decide_nodes_to_start(target, nodes, quorum=get_quorum_to_continue(present)).now)
 
 
-def _can_restore_held_nodes(present: ServiceFacts, sources: Mapping[str, str]) -> bool:
-    """Return whether the held nodes may start again as they were before the unfinished run."""
+def _can_restart_on_original_source(present: ServiceFacts, sources: Mapping[str, str]) -> bool:
+    """Return whether the nodes that an unfinished run keeps stopped may restart on their original source."""
     origin = get_original_source(present) if present.record.unfinished_direction == present.request.direction else None
     nodes = {
         name: NodeStartFacts(source, fault=name if name in present.absent else None) for name, source in sources.items()
@@ -340,7 +348,7 @@ def _can_restore_held_nodes(present: ServiceFacts, sources: Mapping[str, str]) -
 
 
 def get_quorum_to_continue(service: ServiceFacts) -> int:
-    """Return how many nodes a run needs to go on: a quorum if a rollback has yet to reactivate the bound, else 1.
+    """Return how many nodes must be able to start: a quorum if a rollback has yet to reactivate the bound, else 1.
 
     Fewer would elect no leader.
     """

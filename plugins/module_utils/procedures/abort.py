@@ -13,20 +13,20 @@ from dataclasses import replace
 
 from ..planning.action_plan import WAS_RESTORED
 from ..refusal import Refusal
-from .checks.migration import require_node_proofs
-from .coordinator import StepCaller, release_service_lock, update_record
+from .checks.migration import require_node_success_proofs
+from .coordinator import StepModuleCaller, release_service_lock, update_record
 from .failure.decision import RESTORE
 from .failure.messages import describe_left
 from .failure.recover import decide
-from .node_progress import build_sources_update, prove_nodes_stopped
+from .node_progress import build_node_sources_update, prove_nodes_stopped
 from .results import LockReleaseResult, RecoveryDecision, StepFailure
 from .step_input import StepInput
 
 _STOP_STEP = "quiet_stop"
 
 
-def check_restorable(caller: StepCaller, inputs: StepInput) -> RecoveryDecision:
-    """Refuse unless the held nodes have stopped and the service can be restored; return the ``nodes`` to start."""
+def check_restorable(caller: StepModuleCaller, inputs: StepInput) -> RecoveryDecision:
+    """Refuse an abort unless the stopped service can get its old configuration back; return the nodes to start."""
     context = inputs.context
     with caller.attribute_to_step(_STOP_STEP):
         prove_nodes_stopped(inputs)
@@ -35,15 +35,15 @@ def check_restorable(caller: StepCaller, inputs: StepInput) -> RecoveryDecision:
         reason = describe_left(decision.way, context.nodes, inputs.offline, []).words
         raise Refusal("plan-stale", f"The service is not as it was planned: {reason}.", "See what its status is now.")
     if not context.procedure.keeps_namespace:
-        update_record(caller, context, build_sources_update(inputs, decision.nodes, context.original_source))
+        update_record(caller, context, build_node_sources_update(inputs, decision.nodes, context.original_source))
     return decision
 
 
-def abort_report(caller: StepCaller, inputs: StepInput) -> LockReleaseResult:
+def abort_report(caller: StepModuleCaller, inputs: StepInput) -> LockReleaseResult:
     """Finish an abort: require that every node is restored, record that nothing is unfinished, and unlock."""
     context = inputs.context
     with caller.attribute_to_step("go_back"):
-        require_node_proofs(context.nodes, inputs.put_back)
+        require_node_success_proofs(context.nodes, inputs.put_back)
     if context.procedure.keeps_namespace:
         return release_service_lock(caller, context, {"new_list": None})
     return release_service_lock(caller, context, {"unfinished": False, "outcome": WAS_RESTORED})

@@ -29,12 +29,16 @@ from .results import (
     HostVariables,
     LockResult,
     PrepareResult,
-    ReadBackResult,
+    StateBeforeFirstStart,
 )
+from .step_input import get_planned_procedure
 
 
 class RoleSettings(TypedDict, total=False):
-    """The keys of the role variable ``timelock_settings`` that this file reads. All go into the ServiceContext."""
+    """The settings of a service from the Ansible variable ``timelock_settings``, as far as this module reads them.
+
+    All go into the ServiceContext.
+    """
 
     service: str
     nodes: list[str]
@@ -62,7 +66,9 @@ def gather_step_arguments(
     results: Result = {name: coordinator.get(RESULT_VARIABLES[name]) for name in RESULT_CLASSES}
     results.update(_gather_node_results(settings, nodes))
     stops = _collect_stop_results(settings, nodes, plan)
-    stops.update({node: _mark_proofs_confirmed(stop) for node, stop in stops.items() if node in plan.confirmed_down})
+    stops.update(
+        {node: _accept_operator_confirmed_stop(stop) for node, stop in stops.items() if node in plan.confirmed_down}
+    )
     results["offline"] = [stops.get(name, stop) for name, stop in zip(settings["nodes"], results["offline"])]
     # A rollback has answered the failure, which its first step still finds among the variables.
     if not coordinator.get("timelock_has_failed"):
@@ -91,8 +97,11 @@ def _collect_stop_results(
     }
 
 
-def _mark_proofs_confirmed(stop: Result) -> Result:
-    """Return the ``stop`` result with its proofs marked as valid, although no probe has seen the node running."""
+def _accept_operator_confirmed_stop(stop: Result) -> Result:
+    """Return the ``stop`` result of a node that the operator confirmed as down, with its proofs marked as valid.
+
+    They count although no probe has seen the node running.
+    """
     return (
         {**stop, "proofs": [{**proof, "seen_before": True} for proof in stop["proofs"]]} if "proofs" in stop else stop
     )
@@ -128,12 +137,12 @@ def build_service_context(settings: RoleSettings, nodes: Sequence[HostVariables]
         "namespace": plan.namespace,
         "left_namespace": plan.renamed_from or plan.namespace,
         "fenced": _is_login_fenced(settings, plan),
-        "first_nodes": _choose_first_nodes(settings, plan),
+        "first_nodes": _choose_nodes_to_start_first(settings, plan),
         "has_stop_hook": any(snapshot.get("has_stop_hook") for snapshot in snapshots),
         "kvs": next((snapshot["kvs"] for snapshot in snapshots if snapshot.get("kvs")), {}),
         "obeyed_epoch": max((snapshot.get("probe", {}).get("epoch") or {}).get("epoch", 0) for snapshot in snapshots),
         "epoch": lock.epoch,
-        "idle": _find_idle_period(coordinator),
+        "idle": _find_namespace_idle_period(coordinator),
     }
     if "epoch" in locked:
         operator = f"{lock.holder['user']}@{lock.holder['host']}"
@@ -149,8 +158,8 @@ def build_service_context(settings: RoleSettings, nodes: Sequence[HostVariables]
     return context
 
 
-def _find_idle_period(coordinator: HostVariables) -> Result | None:
-    """Return the namespace's current idle period from the coordinator's registered results, or None.
+def _find_namespace_idle_period(coordinator: HostVariables) -> Result | None:
+    """Return the period in which the TimeLock namespace has been unused, from earlier steps' results, or None.
 
     An automatic rollback continues the period of the failed start.
     """
@@ -158,7 +167,7 @@ def _find_idle_period(coordinator: HostVariables) -> Result | None:
         return PrepareResult.from_registered(intent).idle
     first_attempt = coordinator.get("timelock_first_attempt") or {}
     first_start, read_back = first_attempt.get("timelock_first_start"), first_attempt.get("timelock_read_back")
-    return FirstStartResult.from_registered(first_start).idle or ReadBackResult.from_registered(read_back).idle
+    return FirstStartResult.from_registered(first_start).idle or StateBeforeFirstStart.from_registered(read_back).idle
 
 
 def _is_login_fenced(settings: RoleSettings, plan: ServicePlan) -> bool:
@@ -167,7 +176,7 @@ def _is_login_fenced(settings: RoleSettings, plan: ServicePlan) -> bool:
         procedure, rehearsal = get_procedure(settings["direction"]), (plan.record or {}).get("rehearsal")
     else:
         procedure, rehearsal = plan.procedure, plan.rehearsal
-    return procedure.may_fence and rehearsal != ROLLING and bool(plan.fence)
+    return procedure.may_fence_old_login and rehearsal != ROLLING and bool(plan.fence)
 
 
 def get_seconds_served_after_stop(stops: Sequence[Result]) -> float:
@@ -180,13 +189,13 @@ def _get_service_plan(settings: RoleSettings, coordinator: HostVariables) -> Pla
     return services.get(settings["service"], {})
 
 
-def _choose_first_nodes(settings: RoleSettings, plan: ServicePlan) -> Sequence[str]:
+def _choose_nodes_to_start_first(settings: RoleSettings, plan: ServicePlan) -> Sequence[str]:
     """Return the nodes that start before the others, to test the new configuration; usually only one.
 
     A client that migrates itself always starts alone. All start together in a rollback, and where a node has served
     with that configuration before: one that fails keeps no other down.
     """
-    migrates_itself = settings.get("direction") == MIGRATE and settings.get("procedure") == AUTOMATED
+    migrates_itself = settings.get("direction") == MIGRATE and get_planned_procedure(settings) == AUTOMATED
     is_tried = plan.resuming and (plan.renamed if plan.procedure.enters_new_namespace else plan.has_served)
     if (settings.get("start_together") or is_tried or plan.renames_back) and not migrates_itself:
         return settings["nodes"]
@@ -194,7 +203,7 @@ def _choose_first_nodes(settings: RoleSettings, plan: ServicePlan) -> Sequence[s
 
 
 def _build_session_check_rules(settings: RoleSettings, plan: ServicePlan, seen: Sequence[str]) -> Result:
-    """Return what a check of the database sessions can prove for this service, and how long to wait for it.
+    """Return the settings of the check for other database clients: how long it waits, and if it may miss any.
 
     ``seen`` are the nodes whose sessions the store showed before the stop.
     """
@@ -221,7 +230,10 @@ def _build_session_check_rules(settings: RoleSettings, plan: ServicePlan, seen: 
 
 
 def build_node_results(settings: RoleSettings, nodes: Sequence[HostVariables]) -> Result:
-    """Return the nodes' registered task results in the format of the filter node_results; see its RETURN."""
+    """Return the results that the tasks have registered on a service's nodes, grouped by task.
+
+    This is the format of the filter node_results; see its RETURN.
+    """
     plan = ServicePlan.from_result(_get_service_plan(settings, nodes[0]))
     all_results = _gather_node_results(settings, nodes)
     all_results["stopped"], all_results["started"], all_results["sights"] = map(
@@ -229,7 +241,10 @@ def build_node_results(settings: RoleSettings, nodes: Sequence[HostVariables]) -
     )
     positions = [settings["nodes"].index(name) for name in plan.nodes_to_stop]
     stops = list(_collect_stop_results(settings, nodes, plan).values())
-    starts, first = [node.get("atlasdb_online", {}) for node in nodes], len(_choose_first_nodes(settings, plan))
+    starts, first = (
+        [node.get("atlasdb_online", {}) for node in nodes],
+        len(_choose_nodes_to_start_first(settings, plan)),
+    )
     return {
         **{
             key: [all_results[key][position] for position in positions]
@@ -252,7 +267,10 @@ def _build_stop_hook_failure(variables: HostVariables) -> Result:
 
 
 def _summarize_node_probe(probe: Result, variables: HostVariables) -> Result:
-    """Return whether a node ``serves`` and its ``state``, from its last ``probe``; a failed probe is passed on."""
+    """Reduce a node's process and health ``probe`` to whether the node serves, and in which state it is.
+
+    A failed probe is passed on.
+    """
     if "process" not in probe:
         return dict(probe)
     snapshot = cast(NodeSnapshot, {"probe": probe, "ports": variables["atlasdb_look"].get("ports")})
@@ -261,7 +279,7 @@ def _summarize_node_probe(probe: Result, variables: HostVariables) -> Result:
     return {"serves": node.serves, "state": state, "node": NodeState.from_node(node)._asdict()}
 
 
-def collect_store_socket_snapshots(
+def collect_database_host_sockets(
     settings: RoleSettings, nodes: Sequence[HostVariables], hostvars: Mapping[str, HostVariables]
 ) -> list[HostSocketSnapshot]:
     """Return the latest snapshots of the sockets on the database's hosts, from the results on the ``nodes``."""

@@ -9,48 +9,48 @@ from __future__ import annotations
 from ..bound import ACTIVE
 from ..operations.timestamp_info import timestamp_info
 from ..operations.timestamp_open import timestamp_open
-from .checks.migration import prove_client_may_migrate, require_outage_within_limit
+from .checks.migration import prove_client_may_self_migrate, require_outage_within_limit
 from .checks.start_proofs import Evidence
 from .coordinator import (
-    StepCaller,
+    StepModuleCaller,
     get_lock_arguments,
     get_outage_seconds,
     poll_store_until,
     prove_service_offline,
     query_timelock,
 )
-from .leave_namespace import build_new_idle_period, read_store_and_writes
+from .leave_namespace import build_new_idle_period, read_store_and_client_writes
 from .migrate import allow_first_start, restart_first
 from .node_progress import exclude_dropped_nodes
-from .results import ClientMigrationReadBack, FirstStartResult
+from .results import FirstStartResult, SelfMigrationApproval
 from .step_input import StepInput
 
 
-def let_migrate(caller: StepCaller, inputs: StepInput) -> ClientMigrationReadBack:
-    """Take all proofs that an invalidation needs, then record that the first node may invalidate the store itself.
+def let_migrate(caller: StepModuleCaller, inputs: StepInput) -> SelfMigrationApproval:
+    """Prove it safe for the first node's AtlasDB client to migrate by itself, and record that it may do so.
 
-    The service can be restored until this step. The client pings TimeLock, invalidates its store and fast-forwards, in
-    this order. TimeLock is above TS already, so no timestamp goes back even if the client does less. The client's node
-    needs ``first_handover`` to start.
+    That takes all proofs that an invalidation needs. The service can be restored until this step. The client pings
+    TimeLock, invalidates its store and fast-forwards, in this order. TimeLock is above TS already, so no timestamp goes
+    back even if the client does less. The client's node needs ``first_handover`` to start.
     """
-    context, before, result = inputs.context, inputs.bound.store, caller.track_result(ClientMigrationReadBack())
+    context, before, result = inputs.context, inputs.bound.store, caller.track_result(SelfMigrationApproval())
     result.proofs = prove_service_offline(caller, inputs)
     fresh = query_timelock(caller, context, kvs_identity=before["identity"], **get_lock_arguments(context))
     result.fresh_timestamp, result.leader = fresh["fresh_timestamp"], fresh["leader"]
     # The store is read again, since the sessions were checked at a later position than TS was read at.
-    result.store = read_store_and_writes(caller, context, fresh)
+    result.store = read_store_and_client_writes(caller, context, fresh)
     result.idle = build_new_idle_period(fresh, result.store)
     require_outage_within_limit(inputs.plan, get_outage_seconds(context), context.window_limit)
     plan = inputs.plan._replace(nodes=exclude_dropped_nodes(inputs, context.nodes))
-    start = prove_client_may_migrate(plan, Evidence.of(context, result, fresh["timelock_proof"]), before)
+    start = prove_client_may_self_migrate(plan, Evidence.of(context, result, fresh["timelock_proof"]), before)
     result.nodes = allow_first_start(caller, inputs, {"own_migration": True})
     result.first_handover, result.accepted_unproven = start
     result.timelock_proof = fresh["timelock_proof"]
     return result
 
 
-def open_for_client(caller: StepCaller, inputs: StepInput) -> None:
-    """Let the AtlasDB client migrate the store again, if an earlier rollback has closed the store against that.
+def open_for_client(caller: StepModuleCaller, inputs: StepInput) -> None:
+    """Remove the guard, left by an earlier rollback, that keeps the AtlasDB client from migrating by itself.
 
     After ``let_migrate`` no node is restored, so no restored node finds the store open.
     """
@@ -63,7 +63,7 @@ def open_for_client(caller: StepCaller, inputs: StepInput) -> None:
         )  # fmt: skip
 
 
-def migrated(caller: StepCaller, inputs: StepInput) -> FirstStartResult:
+def migrated(caller: StepModuleCaller, inputs: StepInput) -> FirstStartResult:
     """Wait until the first node serves on TimeLock and its client has invalidated the store.
 
     The invalidation is verified later. If no node serves yet, the result names the ``next`` one to try.

@@ -10,16 +10,16 @@ import time
 
 from ..planning.node_state import NodeState
 from ..planning.outputs.steadiness import check_nodes_serve_steadily
-from .coordinator import StepCaller
+from .coordinator import StepModuleCaller
 from .step_input import StepInput
 
 
-def watch(caller: StepCaller, inputs: StepInput) -> None:
+def watch(caller: StepModuleCaller, inputs: StepInput) -> None:
     """Sleep until timelock_steady_seconds have passed since the service's last step ended."""
     time.sleep(max(0.0, inputs.released.ended + inputs.context.steady_seconds - time.time()))
 
 
-def steady(caller: StepCaller, inputs: StepInput) -> None:
+def steady(caller: StepModuleCaller, inputs: StepInput) -> None:
     """Refuse unless every node still serves, and none has restarted within timelock_steady_seconds."""
     states = {node: NodeState(**probe.get("node", {})) for node, probe in zip(inputs.context.nodes, inputs.probed)}
     if refusal := check_nodes_serve_steadily(states, inputs.context.steady_seconds):

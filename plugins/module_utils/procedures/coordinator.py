@@ -20,7 +20,7 @@ from ..operations.timestamp_info import timestamp_info
 from ..run.journal import EFFECTS
 from ..run.operation import Call, Caller, Result, went_wrong
 from ..stores.interface import STORE_AWAY
-from ..stores.record import RecordDocument
+from ..stores.record import RecordedRunState
 from .node_progress import prove_nodes_stopped
 from .results import LockReleaseResult, SomeResult, StepResult
 from .step_input import ServiceContext, StepInput
@@ -28,8 +28,8 @@ from .step_input import ServiceContext, StepInput
 _MIN_RETRY_SECONDS, _MAX_RETRY_SECONDS = 0.5, 2.0
 
 
-class StepCaller(Caller):
-    """Runs a step's operations: it retries while the store is unavailable, and allows only one kind of change.
+class StepModuleCaller(Caller):
+    """Runs the module calls of one step, retries while the database is unavailable, and rejects unplanned changes.
 
     Calls are passed on to the caller of the ``task``. Of the modules that change something, only ``effect`` is allowed.
     An unavailable store is waited for, for ``store_timeout`` seconds in all. Its restart has cut off every client, so a
@@ -116,7 +116,7 @@ def prove_service_offline(caller: Caller, inputs: StepInput) -> list[Result]:
 
 
 def prove_no_other_sessions(caller: Caller, inputs: StepInput) -> list[Result]:
-    """Return the proof, if one is available, that no other client has a database session. Refuse if one has."""
+    """Refuse if another client has a database session; return the proof that none has, if it can be proved."""
     result = read_store_sessions(caller, inputs, refuse=inputs.context.outage_context.all_are_down)
     if result["sessions"] and _may_sessions_use_old_namespace(caller, inputs.context):
         result = read_store_sessions(caller, inputs, refuse=True)
@@ -135,7 +135,7 @@ def read_store_sessions(caller: Caller, inputs: StepInput, refuse: bool) -> Resu
 
 
 def _may_sessions_use_old_namespace(caller: Caller, context: ServiceContext) -> bool:
-    """Return whether, in a rename, the remaining database sessions may be of clients on the old namespace.
+    """Return whether, during a namespace rename, remaining database clients may still use the old namespace.
 
     That is so if the rename has stopped every node that it reaches, and nobody is seen to use the new namespace.
 
@@ -166,7 +166,7 @@ def poll_store_until(caller: Caller, context: ServiceContext, condition: Callabl
 
 
 def update_record(
-    caller: Caller, context: ServiceContext, changes: RecordDocument, state: str = "noted", **options: Any
+    caller: Caller, context: ServiceContext, changes: RecordedRunState, state: str = "noted", **options: Any
 ) -> Result:
     """Write ``changes`` into the service's handover record in its database, and return handover_record's result."""
     return handover_record(
@@ -175,7 +175,7 @@ def update_record(
 
 
 def release_service_lock(
-    caller: Caller, context: ServiceContext, changes: RecordDocument, kvs_identity: Identity | None = None
+    caller: Caller, context: ServiceContext, changes: RecordedRunState, kvs_identity: Identity | None = None
 ) -> LockReleaseResult:
     """Write the run's outcome into the service's record, and release the service's lock.
 

@@ -9,21 +9,21 @@ from __future__ import annotations
 from typing import Any, cast
 
 from ..operations.kvs_login import kvs_login
-from ..stores.record import FenceLogins
+from ..stores.record import FenceOldAndNewLogins
 from .checks.migration import are_proofs_recent
-from .coordinator import StepCaller
+from .coordinator import StepModuleCaller
 from .node_progress import exclude_dropped_nodes, prove_nodes_stopped
-from .results import NodeProofs
+from .results import NodeStateProofs
 from .step_input import ServiceContext, StepInput
 
 
-def gone(caller: StepCaller, inputs: StepInput) -> NodeProofs:
+def gone(caller: StepModuleCaller, inputs: StepInput) -> NodeStateProofs:
     """Refuse unless every node is held and its process has exited; return the proofs."""
     proofs = prove_nodes_stopped(inputs)
-    return NodeProofs(proofs=proofs, young=are_proofs_recent(proofs, inputs.context.max_proof_age))
+    return NodeStateProofs(proofs=proofs, young=are_proofs_recent(proofs, inputs.context.max_proof_age))
 
 
-def shut_out(caller: StepCaller, inputs: StepInput) -> None:
+def shut_out(caller: StepModuleCaller, inputs: StepInput) -> None:
     """Disable the old database login, to cut off any unknown client that still has timestamps in its memory.
 
     The handover bound (TS), which is read next, is above all that such a client wrote.
@@ -35,11 +35,11 @@ def shut_out(caller: StepCaller, inputs: StepInput) -> None:
     _set_old_login_state(caller, inputs.context, "disabled", max_proof_age=inputs.context.max_proof_age, **proofs)
 
 
-def let_in(caller: StepCaller, inputs: StepInput) -> None:
+def let_in(caller: StepModuleCaller, inputs: StepInput) -> None:
     """Enable the old database login again, which the configuration for embedded timestamps uses."""
     _set_old_login_state(caller, inputs.context, "enabled")
 
 
-def _set_old_login_state(caller: StepCaller, context: ServiceContext, state: str, **proofs: Any) -> None:
-    login = cast(FenceLogins, context.plan.fence)["old"]
+def _set_old_login_state(caller: StepModuleCaller, context: ServiceContext, state: str, **proofs: Any) -> None:
+    login = cast(FenceOldAndNewLogins, context.plan.fence)["old"]
     kvs_login(caller, kvs=context.kvs, login=login, state=state, run_id=context.run_id, epoch=context.epoch, **proofs)

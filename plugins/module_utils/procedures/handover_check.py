@@ -27,7 +27,7 @@ def _evidence(params: dict) -> Evidence:
 
 
 def _nodes(_plan: ServicePlan, params: dict) -> dict:
-    proofs = migration.require_node_proofs(params["nodes"], params["results"])
+    proofs = migration.require_node_success_proofs(params["nodes"], params["results"])
     migration.require_namespace_used(next(iter(params["nodes"]), ""), params["moved"], params["later"])
     return {"proofs": proofs}
 
@@ -45,7 +45,7 @@ def _bound(plan: ServicePlan, params: dict) -> dict:
 
 
 def _migrated_itself(plan: ServicePlan, params: dict) -> dict:
-    handover = migration.prove_client_migrated(plan, params["store"], params["expected"], _fresh(params))
+    handover = migration.prove_client_self_migrated(plan, params["store"], params["expected"], _fresh(params))
     if params["log"] is not None:
         migration.require_migration_logged(plan, params["log"], params["log_before"], int(handover["ts"]))
     return {"handover": handover}
@@ -55,7 +55,7 @@ def _way(plan: ServicePlan, params: dict) -> dict:
     store, expected, raised = (params[key] or {} for key in ("store", "expected", "raised"))
     lock = LockResult.from_registered(params["lock"])
     latest = raised if raised.get("failed") else store
-    return {"way": decision.choose_recovery_by_store(plan, lock, latest, expected, params["starts"])}
+    return {"way": decision.choose_recovery_by_store_state(plan, lock, latest, expected, params["starts"])}
 
 
 def _left(_plan: ServicePlan, params: dict) -> dict:
@@ -66,7 +66,8 @@ def _left(_plan: ServicePlan, params: dict) -> dict:
 
 def _retreat(plan: ServicePlan, params: dict) -> dict:
     lock, planned = LockResult.from_registered(params["lock"]), plan if params["plan"] else None
-    return {"way": decision.choose_recovery_by_step(planned, lock, params["step"], get_procedure(params["direction"]))}
+    procedure = get_procedure(params["direction"])
+    return {"way": decision.choose_recovery_by_failed_step(planned, lock, params["step"], procedure)}
 
 
 def _given_back(plan: ServicePlan, params: dict) -> dict:
@@ -84,9 +85,9 @@ _CHECKS = {
     "bound": _bound,
     "young": lambda _plan, params: {"young": migration.are_proofs_recent(params["proofs"], params["max_proof_age"])},
     "handed_over": lambda plan, params: {
-        "handover": migration.prove_handover(plan, params["store"], params["expected"], _fresh(params))
+        "handover": migration.prove_timestamp_handover(plan, params["store"], params["expected"], _fresh(params))
     },
-    "may_migrate_itself": lambda plan, params: migration.prove_client_may_migrate(
+    "may_migrate_itself": lambda plan, params: migration.prove_client_may_self_migrate(
         plan, _evidence(params), params["expected"]
     )._asdict(),
     "migrated_itself": _migrated_itself,
@@ -104,7 +105,7 @@ _CHECKS = {
         plan, _evidence(params), plan.nodes, _fresh(params), params["earlier"], params["later"]
     )._asdict(),
     "other_servers": lambda _plan, params: {"other_servers": in_order(params["used"]) != in_order(params["servers"])},
-    "one_cluster": lambda _plan, params: migration.require_same_cluster(
+    "one_cluster": lambda _plan, params: migration.require_same_timelock_cluster(
         params["nodes"][0], params["used"], params["later"]
     ),
 }

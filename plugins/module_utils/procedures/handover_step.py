@@ -12,7 +12,7 @@ import traceback
 from ..refusal import Refusal
 from ..run.operation import Caller, Failed, Result
 from ..stores.interface import STORE_AWAY
-from .coordinator import StepCaller
+from .coordinator import StepModuleCaller
 from .results import NODE_RESULT_NAMES, StepResult
 from .step_input import StepInput
 from .table import TASKS, StepTask
@@ -47,8 +47,8 @@ ARGUMENT_SPEC = {
 }
 
 
-def find_task(step: str) -> StepTask:
-    """Return the coordinator's task for a value of the option ``step``, which may be an old alias."""
+def find_step_task(step: str) -> StepTask:
+    """Look up the task that a ``step`` name selects, and accept the names of earlier releases too."""
     return TASKS[STEP_ALIASES.get(step, step)]
 
 
@@ -57,8 +57,8 @@ def handover_step(options: Result, task_caller: Caller, registered: Result | Non
 
     The options override what the role has ``registered``.
     """
-    task = find_task(options["step"])
-    caller = StepCaller(task_caller, task.effect)
+    task = find_step_task(options["step"])
+    caller = StepModuleCaller(task_caller, task.effect)
     steady_seconds = 0.0
     try:
         overrides = {name: options[option] for name, option in _OPTION_BY_INPUT.items() if option in options}

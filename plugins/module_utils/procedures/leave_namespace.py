@@ -16,25 +16,25 @@ from ..planning.checks.numbers import highest_of_rename
 from ..run.operation import Result
 from ..timelock.cluster import get_clock_offsets, is_namespace_idle
 from .checks.migration import are_proofs_recent
-from .coordinator import StepCaller, get_lock_arguments, prove_no_other_sessions, query_timelock, update_record
+from .coordinator import StepModuleCaller, get_lock_arguments, prove_no_other_sessions, query_timelock, update_record
 from .node_progress import (
-    build_sources_update,
-    build_target_sources_update,
+    build_node_sources_update,
+    build_update_to_target_source,
     choose_nodes_to_start,
     find_first_node_failure,
     prove_nodes_stopped,
 )
-from .results import IdlePeriod
+from .results import NamespaceIdlePeriod
 from .step_input import ServiceContext, StepInput
 
 
-def quiet_stop(caller: StepCaller, inputs: StepInput) -> IdlePeriod:
+def quiet_stop(caller: StepModuleCaller, inputs: StepInput) -> NamespaceIdlePeriod:
     """Prove that all nodes have stopped, and that no other client uses the store or takes TimeLock's timestamps.
 
     The idle period ends here, so that an idle client too is found while the service can still be restored. A step that
     is taken again goes on with the period.
     """
-    context, idle = inputs.context, caller.track_result(IdlePeriod(nodes=inputs.idle.nodes))
+    context, idle = inputs.context, caller.track_result(NamespaceIdlePeriod(nodes=inputs.idle.nodes))
     stop_proofs = prove_nodes_stopped(inputs)
     began = inputs.idle if inputs.idle.succeeded else _begin_idle_period(caller, context)
     idle.written, idle.proofs = began.written, stop_proofs + prove_no_other_sessions(caller, inputs)
@@ -43,10 +43,12 @@ def quiet_stop(caller: StepCaller, inputs: StepInput) -> IdlePeriod:
     idle.nodes = _choose_nodes_to_configure(inputs)
     # A rollback gives the nodes their files next. A rename does so after its read back.
     changes = (
-        build_target_sources_update(inputs) if context.procedure.reactivates_bound else build_sources_update(inputs)
+        build_update_to_target_source(inputs)
+        if context.procedure.reactivates_bound
+        else build_node_sources_update(inputs)
     )
     update_record(caller, context, changes)
-    idle.left = take_last_timestamp(caller, context, idle)
+    idle.left = take_final_namespace_timestamp(caller, context, idle)
     idle.young = are_proofs_recent(idle.proofs, context.max_proof_age)
     return idle
 
@@ -62,8 +64,8 @@ def _choose_nodes_to_configure(inputs: StepInput) -> list[str]:
     return starts.now
 
 
-def _begin_idle_period(caller: StepCaller, context: ServiceContext) -> IdlePeriod:
-    """Begin a period in which the old namespace must stay unused, or continue a valid one that is under way.
+def _begin_idle_period(caller: StepModuleCaller, context: ServiceContext) -> NamespaceIdlePeriod:
+    """Begin watching that the old TimeLock namespace stays unused, or continue a valid watch that is under way.
 
     A period that is under way counts if it has watched all that must be watched now, with no node serving.
 
@@ -73,23 +75,23 @@ def _begin_idle_period(caller: StepCaller, context: ServiceContext) -> IdlePerio
     period = extend_idle_period(context, answer)
     if set(context.plan.up.values()) <= {False} and (period.written or not context.outage_context.may_miss_clients):
         return period
-    written = read_store_and_writes(caller, context, answer) if context.outage_context.may_miss_clients else None
-    return IdlePeriod(left=answer, written=written)
+    written = read_store_and_client_writes(caller, context, answer) if context.outage_context.may_miss_clients else None
+    return NamespaceIdlePeriod(left=answer, written=written)
 
 
-def extend_idle_period(context: ServiceContext, answer: Result | None) -> IdlePeriod:
-    """Extend the namespace's idle period up to TimeLock's ``answer``, or restart it if a client took a timestamp.
+def extend_idle_period(context: ServiceContext, answer: Result | None) -> NamespaceIdlePeriod:
+    """Extend the period in which a TimeLock namespace was unused, or restart it if a client took a timestamp.
 
-    So the period can pass during a start that fails.
+    It then reaches up to TimeLock's ``answer``. So the period can pass during a start that fails.
     """
-    earlier = IdlePeriod.from_registered(context.idle)
+    earlier = NamespaceIdlePeriod.from_registered(context.idle)
     if answer and earlier.left and is_namespace_idle(earlier.left, answer):
-        return IdlePeriod(left={**answer, "quiet_from": earlier.left["quiet_from"]}, written=earlier.written)
-    return IdlePeriod(left=answer)
+        return NamespaceIdlePeriod(left={**answer, "quiet_from": earlier.left["quiet_from"]}, written=earlier.written)
+    return NamespaceIdlePeriod(left=answer)
 
 
-def read_store_and_writes(caller: StepCaller, context: ServiceContext, answer: Result | None) -> Result:
-    """Read the store's state, and also the clients' latest writes if its sessions may not show every client.
+def read_store_and_client_writes(caller: StepModuleCaller, context: ServiceContext, answer: Result | None) -> Result:
+    """Read the store's state, and also the clients' latest writes if the session list may miss a client.
 
     TimeLock's ``answer`` has the offsets of its servers' clocks.
     """
@@ -100,11 +102,14 @@ def read_store_and_writes(caller: StepCaller, context: ServiceContext, answer: R
 
 
 def build_new_idle_period(answer: Result, store: Result) -> Result:
-    """Return an idle period that begins now, before the first node starts, for a later rollback to continue."""
-    return IdlePeriod(left=answer, written=store if "written_lately" in store else None).as_dict()
+    """Return the start of a period in which the TimeLock namespace is unused, for a later rollback to continue.
+
+    It begins now, before the first node starts.
+    """
+    return NamespaceIdlePeriod(left=answer, written=store if "written_lately" in store else None).as_dict()
 
 
-def query_old_namespace(caller: StepCaller, context: ServiceContext, **options: Any) -> Result | None:
+def query_old_namespace(caller: StepModuleCaller, context: ServiceContext, **options: Any) -> Result | None:
     """Take a fresh timestamp from the namespace that the service leaves; return None if TimeLock is lost.
 
     The result is that of timelock_info. A lost TimeLock is not asked.
@@ -115,23 +120,28 @@ def query_old_namespace(caller: StepCaller, context: ServiceContext, **options: 
     return query_timelock(caller, context, context.left_namespace, **proved_for, **options)
 
 
-def take_last_timestamp(caller: StepCaller, context: ServiceContext, idle: IdlePeriod) -> Result | None:
-    """Wait out the idle period, then take a last timestamp from the old namespace, above all that it has issued."""
+def take_final_namespace_timestamp(
+    caller: StepModuleCaller, context: ServiceContext, idle: NamespaceIdlePeriod
+) -> Result | None:
+    """Wait until the old TimeLock namespace has been unused for long enough, then take its final timestamp.
+
+    That timestamp is above all that the namespace has issued.
+    """
     last = query_old_namespace(caller, context, quiet_since=idle.left, quiet_seconds=context.outage_context.quiet_wait)
     if last and context.outage_context.may_miss_clients:
         timestamp_info(caller, kvs=context.kvs, written_before=idle.written)
     return last
 
 
-def get_highest_issued(context: ServiceContext, last: Result | None) -> int:
-    """Return the highest timestamp that TimeLock issued: the ``last`` one, or the plan's if TimeLock is lost."""
+def get_highest_issued_timestamp(context: ServiceContext, last: Result | None) -> int:
+    """Return the highest timestamp that TimeLock issued: from its ``last`` answer, or from the plan if it is lost."""
     return last["fresh_timestamp"] if last else int(str(context.plan.highest_issued))
 
 
-def fetch_highest_across_namespaces(caller: StepCaller, context: ServiceContext, left: int) -> int:
-    """Return the higher of the old namespace's timestamp ``left`` and a fresh one of the new, if a rename used that.
+def fetch_max_timestamp_of_namespaces(caller: StepModuleCaller, context: ServiceContext, left: int) -> int:
+    """Return the highest timestamp of the old TimeLock namespace and, if a rename may have used it, the new one.
 
-    A ``left`` that is not above the store's backup is returned as it is, since that namespace has lost its data.
+    ``left`` is the old one's. If it is not above the store's backup it is returned as it is: that namespace lost data.
     """
     if not context.plan.may_be_renamed:
         return left

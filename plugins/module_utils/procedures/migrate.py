@@ -11,10 +11,10 @@ from ..operations.timestamp_info import timestamp_info
 from ..operations.timestamp_invalidate import timestamp_invalidate
 from ..planning.checks.client_migration import AUTOMATED
 from ..run.operation import Result, went_wrong
-from ..stores.record import RecordDocument
+from ..stores.record import RecordedRunState
 from .checks import migration as checks
 from .coordinator import (
-    StepCaller,
+    StepModuleCaller,
     get_lock_arguments,
     get_outage_seconds,
     prove_no_other_sessions,
@@ -23,10 +23,10 @@ from .coordinator import (
     release_service_lock,
     update_record,
 )
-from .leave_namespace import build_new_idle_period, extend_idle_period, read_store_and_writes
+from .leave_namespace import build_new_idle_period, extend_idle_period, read_store_and_client_writes
 from .node_progress import (
-    build_sources_update,
-    build_target_sources_update,
+    build_node_sources_update,
+    build_update_to_target_source,
     choose_nodes_to_start,
     exclude_dropped_nodes,
     find_first_node_failure,
@@ -36,16 +36,16 @@ from .results import (
     FastForwardResult,
     FirstStartResult,
     HandoverBound,
-    IdlePeriod,
     InvalidationResult,
     LockReleaseResult,
-    ReadBackResult,
-    ReadBackWithHandover,
+    NamespaceIdlePeriod,
+    StateBeforeFirstStart,
+    VerifiedHandoverResult,
 )
 from .step_input import StepInput
 
 
-def read(caller: StepCaller, inputs: StepInput) -> HandoverBound:
+def read(caller: StepModuleCaller, inputs: StepInput) -> HandoverBound:
     """Prove that nobody uses the store, then read the handover bound (TS), verify it, and write it into the record."""
     context, bound = inputs.context, caller.track_result(HandoverBound())
     with caller.attribute_to_step("stop"):
@@ -57,12 +57,12 @@ def read(caller: StepCaller, inputs: StepInput) -> HandoverBound:
         # Mostly an election during the stop has taken that block. But so may a client that came after the check.
         prove_no_other_sessions(caller, inputs)
     bound.ts, bound.ts_above = str(ts), str(ts + 1)
-    changes: RecordDocument = {"numbers": {"bound": bound.ts}, **build_sources_update(inputs)}
+    changes: RecordedRunState = {"numbers": {"bound": bound.ts}, **build_node_sources_update(inputs)}
     update_record(caller, context, changes, kvs_identity=bound.store["identity"])
     return bound
 
 
-def fast_forward(caller: StepCaller, inputs: StepInput) -> FastForwardResult:
+def fast_forward(caller: StepModuleCaller, inputs: StepInput) -> FastForwardResult:
     """Advance TimeLock above the handover bound (TS), and check its fresh timestamp against all known ones."""
     context, bound = inputs.context, inputs.bound
     answer = timelock_fast_forward(
@@ -79,7 +79,7 @@ def fast_forward(caller: StepCaller, inputs: StepInput) -> FastForwardResult:
     return forwarded
 
 
-def invalidate(caller: StepCaller, inputs: StepInput) -> InvalidationResult:
+def invalidate(caller: StepModuleCaller, inputs: StepInput) -> InvalidationResult:
     """Invalidate the store's bound at the handover bound (TS), after proving again that nobody uses the store.
 
     A client that came since the last check moves the bound only when it takes its first block.
@@ -100,46 +100,51 @@ def invalidate(caller: StepCaller, inputs: StepInput) -> InvalidationResult:
     return invalidated
 
 
-def read_back(caller: StepCaller, inputs: StepInput) -> ReadBackWithHandover:
+def read_back(caller: StepModuleCaller, inputs: StepInput) -> VerifiedHandoverResult:
     """Read the store and TimeLock again to verify the handover, and return the proof that lets nodes start."""
-    result = caller.track_result(ReadBackWithHandover())
+    result = caller.track_result(VerifiedHandoverResult())
     handover = verify_store_and_timelock(caller, inputs, result)
     # If a client was to migrate itself and has failed, the run has invalidated the store in its place.
-    changes: RecordDocument = {"own_migration": False} if inputs.first_start.next else {}
+    changes: RecordedRunState = {"own_migration": False} if inputs.first_start.next else {}
     result.nodes, result.handover = allow_first_start(caller, inputs, changes), handover
     return result
 
 
-def allow_first_start(caller: StepCaller, inputs: StepInput, changes: RecordDocument) -> list[str]:
+def allow_first_start(caller: StepModuleCaller, inputs: StepInput, changes: RecordedRunState) -> list[str]:
     """Record that nodes may now start on the target timestamp source, and return the first nodes to start.
 
     ``changes`` are written in the same update.
     """
-    update_record(caller, inputs.context, {**changes, **build_target_sources_update(inputs, is_open=True)})
+    update_record(caller, inputs.context, {**changes, **build_update_to_target_source(inputs, is_open=True)})
     return choose_nodes_to_start(inputs).now
 
 
-def verify_store_and_timelock(caller: StepCaller, inputs: StepInput, result: ReadBackResult) -> Result:
-    """Verify that the store is invalidated, TimeLock is above it, and no other client has a session.
+def verify_store_and_timelock(caller: StepModuleCaller, inputs: StepInput, result: StateBeforeFirstStart) -> Result:
+    """Verify that the store's bound is invalidated, TimeLock is above that bound, and no other client is connected.
 
     Returns the handover proof, and fills in ``result`` with what was read.
     """
-    result.store = read_store_and_writes(caller, inputs.context, IdlePeriod.from_registered(inputs.context.idle).left)
+    result.store = read_store_and_client_writes(
+        caller, inputs.context, NamespaceIdlePeriod.from_registered(inputs.context.idle).left
+    )
     fresh = query_timelock(caller, inputs.context)
     result.fresh_timestamp, result.leader = fresh["fresh_timestamp"], fresh["leader"]
     result.idle = build_new_idle_period(fresh, result.store)
-    handover = checks.prove_handover(inputs.plan, result.store, inputs.bound.store, fresh["fresh_timestamp"])
+    handover = checks.prove_timestamp_handover(inputs.plan, result.store, inputs.bound.store, fresh["fresh_timestamp"])
     result.proofs = prove_no_other_sessions(caller, inputs)
     return handover
 
 
-def restart_first(caller: StepCaller, inputs: StepInput) -> FirstStartResult:
-    """Check that a first node serves and uses TimeLock; return the other ``nodes``, or the ``next`` one to try.
+def restart_first(caller: StepModuleCaller, inputs: StepInput) -> FirstStartResult:
+    """Check that the first restarted node serves and uses TimeLock, and return which nodes to start next.
 
-    Refuses if no node serves, and none is left to try. The last step judges the nodes that have failed, and the hooks.
+    These are the other ``nodes``, or the ``next`` one to try. Refuses if no node serves, and none is left to try. The
+    last step judges the nodes that have failed, and the hooks.
     """
     context, starts = inputs.context, choose_nodes_to_start(inputs)
-    attempts = {node: start for node, start in inputs.map_to_nodes(inputs.online).items() if was_task_sent(start)}
+    attempts = {
+        node: start for node, start in inputs.key_results_by_node(inputs.online).items() if was_task_sent(start)
+    }
     serving = [node for node, start in attempts.items() if not went_wrong(start)]
     first = caller.track_result(
         FirstStartResult(starts=attempts, idle=inputs.first_start.idle, store=inputs.read_back.store)
@@ -150,7 +155,7 @@ def restart_first(caller: StepCaller, inputs: StepInput) -> FirstStartResult:
         raise failure
     # The run's own calls move the namespace too, and so may a node that has failed.
     is_later = (inputs.first_start.fresh_timestamp or 0) > (inputs.read_back.fresh_timestamp or 0)
-    before: FirstStartResult | ReadBackResult = inputs.first_start if is_later else inputs.read_back
+    before: FirstStartResult | StateBeforeFirstStart = inputs.first_start if is_later else inputs.read_back
     since = {"fresh_timestamp": before.fresh_timestamp, "leader": before.leader}
     fresh = query_timelock(caller, context, moved_since=since if serving else None)
     first.fresh_timestamp, first.leader = fresh["fresh_timestamp"], fresh["leader"]
@@ -162,7 +167,7 @@ def restart_first(caller: StepCaller, inputs: StepInput) -> FirstStartResult:
     return first
 
 
-def report(caller: StepCaller, inputs: StepInput) -> LockReleaseResult:
+def report(caller: StepModuleCaller, inputs: StepInput) -> LockReleaseResult:
     """Finish a migration or rename: require that all nodes serve, record the outcome, and release the lock."""
     first = inputs.first_start
     with caller.attribute_to_step(
@@ -178,16 +183,16 @@ def report(caller: StepCaller, inputs: StepInput) -> LockReleaseResult:
 
 
 def record_completion(
-    caller: StepCaller, inputs: StepInput, last: FirstStartResult | ReadBackResult
+    caller: StepModuleCaller, inputs: StepInput, last: FirstStartResult | StateBeforeFirstStart
 ) -> LockReleaseResult:
     """Record that the migration or rename is complete, and release the service's lock.
 
     ``last`` is the result of the step that last read the store and TimeLock.
     """
     context = inputs.context
-    renamed: RecordDocument = {"outcome": "renamed", "namespace": context.namespace}
-    migrated: RecordDocument = {"outcome": "migrated", "own_migration": False, "repair": None}
-    end: RecordDocument = {
+    renamed: RecordedRunState = {"outcome": "renamed", "namespace": context.namespace}
+    migrated: RecordedRunState = {"outcome": "migrated", "own_migration": False, "repair": None}
+    end: RecordedRunState = {
         "unfinished": False,
         **(renamed if inputs.plan.procedure.enters_new_namespace else migrated),
         "numbers": {"fresh": str(last.fresh_timestamp)},

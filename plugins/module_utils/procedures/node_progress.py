@@ -18,8 +18,8 @@ from ..planning.service_plan import ServicePlan
 from ..planning.starts import EMBEDDED, UNKNOWN, NodeStartFacts, StartDecision, decide_nodes_to_start
 from ..refusal import Refusal
 from ..run.operation import Result, went_wrong
-from ..stores.record import NodeTimestampSources, RecordDocument
-from .checks.migration import check_node_result, require_node_proofs, require_nodes_succeeded
+from ..stores.record import NodeTimestampSources, RecordedRunState
+from .checks.migration import check_node_result, require_node_success_proofs, require_nodes_succeeded
 from .step_input import ServiceContext, StepInput
 
 _HOST_FAILURE_CODES = (None, NOT_WRITABLE)
@@ -45,14 +45,17 @@ def was_task_sent(result: Result) -> bool:
     return bool(result) and not result.get("skipped")
 
 
-def find_dropped_nodes(inputs: StepInput) -> dict[str, Result]:
+def find_nodes_dropped_from_run(inputs: StepInput) -> dict[str, Result]:
     """Return the absent or failed nodes that the run continues without, each with its failure.
 
     The record stands in for their proofs.
     """
     plan = inputs.plan
     dropped = {node: plan.nodes_left_out[node] for node in plan.absent}
-    for node, result in (*inputs.map_to_nodes(inputs.staged).items(), *inputs.map_to_nodes(inputs.offline).items()):
+    for node, result in (
+        *inputs.key_results_by_node(inputs.staged).items(),
+        *inputs.key_results_by_node(inputs.offline).items(),
+    ):
         if not went_wrong(result):
             continue
         is_switched = _is_switched_to_target(inputs, node)
@@ -63,32 +66,34 @@ def find_dropped_nodes(inputs: StepInput) -> dict[str, Result]:
 
 
 def _is_switched_to_target(inputs: StepInput, node: str) -> bool:
-    """Return whether this run or the unfinished one proved ``node`` stopped, and then gave it its new configuration."""
-    start = inputs.map_to_nodes(inputs.online)[node]
+    """Return whether this or an unfinished run gave ``node`` its new configuration, after proving it stopped."""
+    start = inputs.key_results_by_node(inputs.online)[node]
     if was_task_sent(start):
         return "switched" in start and start.get("code") in (NOT_WRITABLE, _UNHEALTHY_CODE)
     return node in inputs.plan.accounted_for and inputs.plan.sides.get(node) == inputs.context.target_source
 
 
-def list_unstaged_dropped_nodes(inputs: StepInput) -> list[str]:
-    """Return the nodes that the run continues without, and on which it has not even staged a file.
+def list_nodes_dropped_before_staging(inputs: StepInput) -> list[str]:
+    """Return the nodes that dropped out of the run before a new configuration file was staged on them.
 
     They may have obeyed an earlier run since the plan was made.
     """
-    staged = inputs.map_to_nodes(inputs.staged)
-    return [node for node in find_dropped_nodes(inputs) if node in inputs.plan.absent or went_wrong(staged[node])]
+    staged = inputs.key_results_by_node(inputs.staged)
+    return [
+        node for node in find_nodes_dropped_from_run(inputs) if node in inputs.plan.absent or went_wrong(staged[node])
+    ]
 
 
 def exclude_dropped_nodes(inputs: StepInput, nodes: Iterable[str]) -> list[str]:
     """Return the ``nodes`` except the absent or failed ones that the run continues without."""
-    dropped = find_dropped_nodes(inputs)
+    dropped = find_nodes_dropped_from_run(inputs)
     return [node for node in nodes if node not in dropped]
 
 
-def require_task_proofs(inputs: StepInput, nodes: Sequence[str], results: Sequence[Result]) -> list[Result]:
+def require_task_success_proofs(inputs: StepInput, nodes: Sequence[str], results: Sequence[Result]) -> list[Result]:
     """Refuse unless the task with these ``results`` has succeeded on each of the ``nodes``; return their proofs."""
-    by_node = inputs.map_to_nodes(results)
-    return require_node_proofs(nodes, [by_node[node] for node in nodes])
+    by_node = inputs.key_results_by_node(results)
+    return require_node_success_proofs(nodes, [by_node[node] for node in nodes])
 
 
 def prove_nodes_stopped(inputs: StepInput) -> list[Result]:
@@ -99,16 +104,18 @@ def prove_nodes_stopped(inputs: StepInput) -> list[Result]:
     plan = inputs.plan
     unproved = [node for node in plan.absent if plan.only_back or node not in plan.accounted_for]
     require_nodes_succeeded(unproved, [plan.nodes_left_out[node] for node in unproved])
-    return require_task_proofs(inputs, exclude_dropped_nodes(inputs, plan.nodes_to_stop), inputs.offline)
+    return require_task_success_proofs(inputs, exclude_dropped_nodes(inputs, plan.nodes_to_stop), inputs.offline)
 
 
 def fill_in_earlier_failures(inputs: StepInput, results: Sequence[Result]) -> list[Result]:
-    """Return a task's per-node ``results``, with the earlier failure in place of each node that it has skipped."""
-    failed = {node: result for node, result in inputs.map_to_nodes(inputs.configured).items() if went_wrong(result)}
-    earlier = {**failed, **inputs.plan.nodes_left_out, **find_dropped_nodes(inputs)}
+    """Return a task's per-node ``results``, in which each skipped node has the failure that it had earlier."""
+    failed = {
+        node: result for node, result in inputs.key_results_by_node(inputs.configured).items() if went_wrong(result)
+    }
+    earlier = {**failed, **inputs.plan.nodes_left_out, **find_nodes_dropped_from_run(inputs)}
     return [
         result if was_task_sent(result) else earlier.get(node, result)
-        for node, result in inputs.map_to_nodes(results).items()
+        for node, result in inputs.key_results_by_node(results).items()
     ]
 
 
@@ -130,12 +137,12 @@ def compute_node_sources(inputs: StepInput) -> dict[str, str]:
         inputs.context.target_source,
         {**dict.fromkeys(inputs.context.nodes, UNKNOWN), **inputs.plan.sides},
     )
-    for node, stop in inputs.map_to_nodes(inputs.offline).items():
+    for node, stop in inputs.key_results_by_node(inputs.offline).items():
         has_exited = any(proof["kind"] == "process" and proof.get("seen_before") for proof in stop.get("proofs") or [])
-        if has_exited and node not in list_unstaged_dropped_nodes(inputs):
+        if has_exited and node not in list_nodes_dropped_before_staging(inputs):
             sources[node] = HELD
     for results in (inputs.configured, inputs.online):
-        for node, result in inputs.map_to_nodes(results).items():
+        for node, result in inputs.key_results_by_node(results).items():
             if was_task_sent(result):
                 is_held = sources[node] == HELD and result.get("held")
                 harmless = (*_HOST_FAILURE_CODES, _UNHEALTHY_CODE, *(_DAMAGED_FILE_CODES if is_held else ()))
@@ -143,13 +150,13 @@ def compute_node_sources(inputs: StepInput) -> dict[str, str]:
     return sources
 
 
-def assess_nodes(inputs: StepInput) -> dict[str, NodeStartFacts]:
+def collect_node_start_facts(inputs: StepInput) -> dict[str, NodeStartFacts]:
     """Return each node's timestamp source, serving state and failure, for deciding which nodes may start.
 
     The stop must have been judged: each node is then stopped, accounted for, or on the target source already.
     """
     sources, assessed = compute_node_sources(inputs), {}
-    configured, started = inputs.map_to_nodes(inputs.configured), inputs.map_to_nodes(inputs.online)
+    configured, started = inputs.key_results_by_node(inputs.configured), inputs.key_results_by_node(inputs.online)
     for node, result in zip(inputs.context.nodes, fill_in_earlier_failures(inputs, inputs.online)):
         failure = check_node_result(node, result) if went_wrong(result) else None
         assessed[node] = NodeStartFacts(
@@ -175,11 +182,11 @@ def choose_nodes_to_start(inputs: StepInput) -> StartDecision:
     """Return which nodes may get their new configuration and start with it now, and why the others must wait."""
     context = inputs.context
     return decide_nodes_to_start(
-        context.target_source, assess_nodes(inputs), context.has_staggered_start, context.plan.quorum
+        context.target_source, collect_node_start_facts(inputs), context.has_staggered_start, context.plan.quorum
     )
 
 
-def build_planned_sources(plan: ServicePlan) -> NodeTimestampSources:
+def build_planned_node_sources(plan: ServicePlan) -> NodeTimestampSources:
     """Return each node's timestamp source according to the ``plan``, as it is recorded when the lock is taken."""
     return {
         "nodes": dict(plan.sides),
@@ -190,9 +197,9 @@ def build_planned_sources(plan: ServicePlan) -> NodeTimestampSources:
     }
 
 
-def build_sources_update(
+def build_node_sources_update(
     inputs: StepInput, nodes: Iterable[str] = (), source: str = HELD, is_open: bool = False
-) -> RecordDocument:
+) -> RecordedRunState:
     """Return the record update with each node's timestamp source, to write before ``nodes`` start on ``source``.
 
     ``is_open`` says that all proofs for a start on the target source have been taken.
@@ -210,7 +217,7 @@ def build_sources_update(
     )
     renamed = context.plan.may_be_renamed or (context.procedure.enters_new_namespace and opened is not None)
     changes: NodeTimestampSources = {"nodes": sources, "open": opened, "epoch": context.epoch, "renamed": renamed}
-    return {"sides": {**build_planned_sources(context.plan), **changes}}
+    return {"sides": {**build_planned_node_sources(context.plan), **changes}}
 
 
 def _list_nodes_with_target_config(context: ServiceContext) -> Sequence[str]:
@@ -226,10 +233,10 @@ def _list_nodes_with_target_config(context: ServiceContext) -> Sequence[str]:
     return [node for node in read if (node in (plan.embedded or ())) == (context.target_source == EMBEDDED)]
 
 
-def build_target_sources_update(inputs: StepInput, is_open: bool = False) -> RecordDocument:
+def build_update_to_target_source(inputs: StepInput, is_open: bool = False) -> RecordedRunState:
     """Return the record update that assigns the target timestamp source to every node that this run may switch."""
     nodes = [
         node for node in exclude_dropped_nodes(inputs, inputs.context.nodes) if node not in inputs.plan.nodes_left_out
     ]
     # The next node to try may have been dropped since it was named, and gets its start all the same.
-    return build_sources_update(inputs, [*nodes, *inputs.first_start.next], inputs.context.target_source, is_open)
+    return build_node_sources_update(inputs, [*nodes, *inputs.first_start.next], inputs.context.target_source, is_open)

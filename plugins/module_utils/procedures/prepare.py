@@ -17,34 +17,34 @@ from ..planning.checks.second_service import SECOND_SERVICE_CODE
 from ..planning.service_plan import ServicePlan
 from ..stores.clients.sessions import HOSTS
 from ..stores.interface import INVALIDATE, LET_IN, OPEN, RESTORE, SHUT_OUT
-from ..stores.record import RecordDocument
+from ..stores.record import RecordedRunState
 from ..timelock.servers import in_order
 from .checks.migration import require_plan_not_refused, require_timelock_above_issued
 from .checks.rollback import require_same_procedure
-from .coordinator import StepCaller, query_timelock, update_record
-from .leave_namespace import extend_idle_period, fetch_highest_across_namespaces
+from .coordinator import StepModuleCaller, query_timelock, update_record
+from .leave_namespace import extend_idle_period, fetch_max_timestamp_of_namespaces
 from .node_progress import (
-    build_planned_sources,
-    build_sources_update,
-    build_target_sources_update,
+    build_node_sources_update,
+    build_planned_node_sources,
+    build_update_to_target_source,
     exclude_dropped_nodes,
-    require_task_proofs,
+    require_task_success_proofs,
 )
-from .results import AllStagedResult, LockResult, PrepareResult
+from .results import ConfigsStagedResult, LockResult, PrepareResult
 from .rolling import prepare_server_list_change
-from .step_input import NodeAssignment, ServiceContext, StepInput
+from .step_input import NodeWorkAssignment, ServiceContext, StepInput
 
 
-def lock(caller: StepCaller, inputs: StepInput) -> LockResult:
+def lock(caller: StepModuleCaller, inputs: StepInput) -> LockResult:
     """Take the service's lock in its database record, unless the service's fresh plan has a refusal."""
     context, record = inputs.context, inputs.plan.record or {}
     require_plan_not_refused(inputs.plan)
     _require_no_blocking_sessions(caller, context)
     # A rolling restart on TimeLock needs no proof before it starts a node, even one that was held.
     sources = (
-        build_target_sources_update(inputs)["sides"]
+        build_update_to_target_source(inputs)["sides"]
         if context.procedure.keeps_namespace
-        else build_planned_sources(inputs.plan)
+        else build_planned_node_sources(inputs.plan)
     )
     taken = update_record(
         caller, context, {}, "taken", take_over=context.take_over, obeyed_epoch=context.obeyed_epoch,
@@ -53,8 +53,8 @@ def lock(caller: StepCaller, inputs: StepInput) -> LockResult:
     return LockResult.from_registered(taken)
 
 
-def _require_no_blocking_sessions(caller: StepCaller, context: ServiceContext) -> None:
-    """Refuse, before any node stops, if other clients' sessions or locks that the plan has found do not end."""
+def _require_no_blocking_sessions(caller: StepModuleCaller, context: ServiceContext) -> None:
+    """Refuse, before any node stops, unless the blocking database sessions and locks of other clients end in time."""
     in_the_way: dict[str, object] = {
         kind: [session for session in sessions if session["user"] not in context.logins_in_wave]
         for kind, sessions in context.plan.in_the_way.items()
@@ -66,8 +66,8 @@ def _require_no_blocking_sessions(caller: StepCaller, context: ServiceContext) -
         )  # fmt: skip
 
 
-def prepare(caller: StepCaller, inputs: StepInput) -> PrepareResult:
-    """Record the run's intent, run preflight checks on the store and TimeLock, and assign each node its ``parts``."""
+def prepare(caller: StepModuleCaller, inputs: StepInput) -> PrepareResult:
+    """Record what the run intends, run the preflight checks on the store and TimeLock, and give each node its work."""
     context, intent = inputs.context, caller.track_result(PrepareResult())
     if not inputs.plan.turns_around:
         require_same_procedure(inputs.lock.document, context.direction)
@@ -79,18 +79,18 @@ def prepare(caller: StepCaller, inputs: StepInput) -> PrepareResult:
     return intent
 
 
-def _prepare_abort(caller: StepCaller, inputs: StepInput, intent: PrepareResult) -> None:
-    """Mark the unfinished run as aborted in the record, and check the namespace that the service is to stay on.
+def _prepare_abort(caller: StepModuleCaller, inputs: StepInput, intent: PrepareResult) -> None:
+    """Record the unfinished run as aborted, and check the TimeLock namespace that the service will stay on.
 
     The intent on record stays that of the unfinished run.
     """
     context = inputs.context
-    changes: RecordDocument = {
+    changes: RecordedRunState = {
         "aborted": True,
         **_build_initial_bound_update(inputs.plan),
-        **build_sources_update(inputs),
+        **build_node_sources_update(inputs),
     }
-    changes.update(_build_fenced_service_update(context))
+    changes.update(_build_locked_out_service_update(context))
     intent.document = update_record(caller, context, {} if context.procedure.keeps_namespace else changes)["document"]
     if context.procedure.leaves_namespace:
         require_timelock_above_issued(
@@ -98,7 +98,7 @@ def _prepare_abort(caller: StepCaller, inputs: StepInput, intent: PrepareResult)
         )
 
 
-def _prepare_outage(caller: StepCaller, inputs: StepInput, intent: PrepareResult) -> None:
+def _prepare_outage(caller: StepModuleCaller, inputs: StepInput, intent: PrepareResult) -> None:
     """Record the intent of a run that stops the service, and run the preflight checks on the store and TimeLock.
 
     TimeLock creates a namespace on the first request, so the record must show that a leftover one is this service's.
@@ -106,7 +106,7 @@ def _prepare_outage(caller: StepCaller, inputs: StepInput, intent: PrepareResult
     A rehearsal asks TimeLock nothing, and so claims no namespace.
     """
     context, plan = inputs.context, inputs.plan
-    sources = build_sources_update(inputs, (node for turn in plan.turns for node in turn), context.original_source)
+    sources = build_node_sources_update(inputs, (node for turn in plan.turns for node in turn), context.original_source)
     intent.document = update_record(caller, context, {**_build_intent_record(context), **sources})["document"]
     if context.procedure.changes_bound:
         _run_store_preflight(caller, context)
@@ -114,13 +114,15 @@ def _prepare_outage(caller: StepCaller, inputs: StepInput, intent: PrepareResult
         return
     if plan.highest_issued is None:
         answer = query_timelock(caller, context, context.left_namespace)
-        require_timelock_above_issued(plan, fetch_highest_across_namespaces(caller, context, answer["fresh_timestamp"]))
+        require_timelock_above_issued(
+            plan, fetch_max_timestamp_of_namespaces(caller, context, answer["fresh_timestamp"])
+        )
         intent.idle = extend_idle_period(context, answer).as_dict()
     if context.procedure.enters_new_namespace:
         query_timelock(caller, context)
 
 
-def _run_store_preflight(caller: StepCaller, context: ServiceContext) -> None:
+def _run_store_preflight(caller: StepModuleCaller, context: ServiceContext) -> None:
     """Test the run's database changes in advance: refuse if a required one is rejected, and warn of any other."""
     plan, kvs = context.plan, context.kvs
     rollback = [RESTORE, LET_IN, *([OPEN] if context.reverse_opens_store else [])]
@@ -145,10 +147,10 @@ def _run_store_preflight(caller: StepCaller, context: ServiceContext) -> None:
     )  # fmt: skip
 
 
-def _build_intent_record(context: ServiceContext) -> RecordDocument:
+def _build_intent_record(context: ServiceContext) -> RecordedRunState:
     """Return the fields that mark a run as begun in the service's record, with what it intends to do."""
     plan = context.plan
-    claimed: RecordDocument = {"namespace": context.left_namespace, "servers": context.timelock["servers"]}
+    claimed: RecordedRunState = {"namespace": context.left_namespace, "servers": context.timelock["servers"]}
     return {
         "unfinished": True,
         "aborted": False,
@@ -157,11 +159,11 @@ def _build_intent_record(context: ServiceContext) -> RecordDocument:
         "nodes": plan.nodes,
         "identity": plan.identity,
         **_build_initial_bound_update(plan),
-        "sessions_seen": [*plan.sessions_seen, *_list_removed_nodes_with_sessions(plan)],
+        "sessions_seen": [*plan.sessions_seen, *_list_removed_nodes_seen_connected(plan)],
         "sessions_recalled": plan.sessions_recalled,
         "pooler": plan.view.get("pooler"),
         "fence": plan.fence,
-        **_build_fenced_service_update(context),
+        **_build_locked_out_service_update(context),
         "own_migration": plan.own_begun,
         "task_files": plan.task_files,
         "repair": plan.repair,
@@ -171,34 +173,36 @@ def _build_intent_record(context: ServiceContext) -> RecordDocument:
         "renames_back": bool(plan.renames_back),
         "highest_issued": plan.highest_issued,
         "highest_proved": plan.highest_proved,
-        **(RecordDocument() if plan.rehearsal else claimed),
+        **(RecordedRunState() if plan.rehearsal else claimed),
     }
 
 
-def _list_removed_nodes_with_sessions(plan: ServicePlan) -> list[str]:
+def _list_removed_nodes_seen_connected(plan: ServicePlan) -> list[str]:
     """Return the nodes on record that have left the inventory, and whose sessions an earlier run has seen."""
     seen = (plan.record or {}).get("sessions_seen", ())
     return [name for name in seen if name in plan.sides and name not in plan.nodes]
 
 
-def _build_fenced_service_update(context: ServiceContext) -> RecordDocument:
-    """Return the record update that notes or clears a second timestamp service which the fence shuts out."""
+def _build_locked_out_service_update(context: ServiceContext) -> RecordedRunState:
+    """Return the record update that notes, or clears, a second timestamp service locked out by the login fence."""
     plan = context.plan
     if found := next((finding["found"] for finding in plan.drifted if finding["code"] == SECOND_SERVICE_CODE), None):
         return {"fenced_service": found}
     # The plan lets the old login in again only if the operator says that this service has ended.
-    lets_in = context.procedure.reactivates_bound or (context.procedure.may_fence and plan.todo == RESTORE_NODES)
+    lets_in = context.procedure.reactivates_bound or (
+        context.procedure.may_fence_old_login and plan.todo == RESTORE_NODES
+    )
     return {"fenced_service": None} if (plan.record or {}).get("fenced_service") and (lets_in or not plan.fence) else {}
 
 
-def _build_initial_bound_update(plan: ServicePlan) -> RecordDocument:
+def _build_initial_bound_update(plan: ServicePlan) -> RecordedRunState:
     return {"bound_before": None if plan.bound is None else str(plan.bound)}
 
 
-def _build_node_assignment(node: str, context: ServiceContext) -> NodeAssignment:
+def _build_node_assignment(node: str, context: ServiceContext) -> NodeWorkAssignment:
     plan = context.plan
     goes_on = plan.todo != RESTORE_NODES
-    return NodeAssignment(
+    return NodeWorkAssignment(
         run=context.run, stops=node in plan.nodes_to_stop, stages=node in _list_nodes_to_stage(plan),
         is_accounted_for=node in plan.accounted_for, anew=node in plan.corrected,
         new_list=_needs_new_server_list(node, context), has_stop_hook=context.has_stop_hook,
@@ -228,7 +232,7 @@ def _list_nodes_to_stage(plan: ServicePlan) -> list[str]:
     return [node for node in nodes if node not in plan.nodes_left_out]
 
 
-def staged(caller: StepCaller, inputs: StepInput) -> AllStagedResult:
+def staged(caller: StepModuleCaller, inputs: StepInput) -> ConfigsStagedResult:
     """Refuse unless every node has staged its new configuration file; return the time from which the outage counts."""
-    require_task_proofs(inputs, exclude_dropped_nodes(inputs, _list_nodes_to_stage(inputs.plan)), inputs.staged)
-    return AllStagedResult(at=time.time())
+    require_task_success_proofs(inputs, exclude_dropped_nodes(inputs, _list_nodes_to_stage(inputs.plan)), inputs.staged)
+    return ConfigsStagedResult(at=time.time())

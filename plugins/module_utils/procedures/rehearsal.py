@@ -13,26 +13,26 @@ from ..operations.timestamp_info import timestamp_info
 from ..planning.action_plan import REHEARSED, ROLLING
 from ..refusal import Refusal
 from ..run.operation import Result
-from ..stores.record import RecordDocument
+from ..stores.record import RecordedRunState
 from .arguments import get_seconds_served_after_stop
-from .checks.migration import require_node_proofs
-from .coordinator import StepCaller, get_outage_seconds, release_service_lock
-from .failure.decision import RESTORE, choose_nodes_to_restore, choose_recovery_by_store
-from .failure.recover import check_second_service
+from .checks.migration import require_node_success_proofs
+from .coordinator import StepModuleCaller, get_outage_seconds, release_service_lock
+from .failure.decision import RESTORE, choose_nodes_to_restore, choose_recovery_by_store_state
+from .failure.recover import check_second_timestamp_service
 from .results import LockReleaseResult, RecoveryDecision
 from .rolling import require_all_restarted
 from .step_input import StepInput
 
 
-def as_before(caller: StepCaller, inputs: StepInput) -> RecoveryDecision:
-    """Check that each node's hold blocked a start and the store is unchanged; return the ``nodes`` to restart."""
+def as_before(caller: StepModuleCaller, inputs: StepInput) -> RecoveryDecision:
+    """Verify in a rehearsal that no held node could start and the store is unchanged; return the nodes to restart."""
     context = inputs.context
     with caller.attribute_to_step("try_hold"):
-        require_node_proofs(context.nodes, inputs.tried)
+        require_node_success_proofs(context.nodes, inputs.tried)
     store = timestamp_info(caller, kvs=context.kvs)
-    if refusal := check_second_service(caller, inputs, store):
+    if refusal := check_second_timestamp_service(caller, inputs, store):
         raise refusal
-    if choose_recovery_by_store(inputs.plan, inputs.lock, store, inputs.bound.store, starts=[]) != RESTORE:
+    if choose_recovery_by_store_state(inputs.plan, inputs.lock, store, inputs.bound.store, starts=[]) != RESTORE:
         found = (
             f"The bound after the stop (TS) was {inputs.bound.ts}, and the store is {store['state']} now, with the"
             f" bound {store['bound']}."
@@ -41,26 +41,26 @@ def as_before(caller: StepCaller, inputs: StepInput) -> RecoveryDecision:
     return RecoveryDecision(way=RESTORE, nodes=choose_nodes_to_restore(inputs).now)
 
 
-def rehearsal_report(caller: StepCaller, inputs: StepInput) -> LockReleaseResult:
+def rehearsal_report(caller: StepModuleCaller, inputs: StepInput) -> LockReleaseResult:
     """Finish a rehearsal: require that every node serves again, record the timings, and release the lock."""
     context, rolling = inputs.context, inputs.plan.rehearsal == ROLLING
     if rolling:
         require_all_restarted(caller, inputs)
     else:
         with caller.attribute_to_step("start_as_before"):
-            require_node_proofs(context.nodes, inputs.put_back)
+            require_node_success_proofs(context.nodes, inputs.put_back)
     _require_config_not_rewritten(context.nodes, inputs.put_back)
-    end: RecordDocument = {"unfinished": False, "outcome": REHEARSED, "rehearsal": None}
+    end: RecordedRunState = {"unfinished": False, "outcome": REHEARSED, "rehearsal": None}
     if len(inputs.plan.nodes_to_stop) == len(context.nodes):
-        stop_seconds = _get_longest_seconds(inputs.offline) - get_seconds_served_after_stop(inputs.offline)
+        stop_seconds = _get_longest_task_seconds(inputs.offline) - get_seconds_served_after_stop(inputs.offline)
         end["rehearsed"] = {
             "at": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()),
             "run_id": context.run_id,
-            "restart_seconds": round(stop_seconds + _get_longest_seconds(inputs.put_back), 1),
+            "restart_seconds": round(stop_seconds + _get_longest_task_seconds(inputs.put_back), 1),
             # A migration does not try the hold.
             "outage_seconds": None
             if rolling
-            else round(get_outage_seconds(context) - _get_longest_seconds(inputs.tried), 1),
+            else round(get_outage_seconds(context) - _get_longest_task_seconds(inputs.tried), 1),
         }
     return release_service_lock(caller, context, end)
 
@@ -79,5 +79,5 @@ def _require_config_not_rewritten(nodes: Sequence[str], starts: Sequence[Result]
         raise Refusal("config-rewritten", " ".join(found))
 
 
-def _get_longest_seconds(results: Sequence[Result]) -> float:
+def _get_longest_task_seconds(results: Sequence[Result]) -> float:
     return max(float(result["seconds"]) for result in results)

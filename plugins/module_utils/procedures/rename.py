@@ -11,37 +11,37 @@ from __future__ import annotations
 
 from ..operations.timestamp_info import timestamp_info
 from .checks.start_proofs import Evidence, rename_at, renamed
-from .coordinator import StepCaller, update_record
+from .coordinator import StepModuleCaller, update_record
 from .leave_namespace import (
-    fetch_highest_across_namespaces,
-    get_highest_issued,
+    fetch_max_timestamp_of_namespaces,
+    get_highest_issued_timestamp,
     query_old_namespace,
-    take_last_timestamp,
+    take_final_namespace_timestamp,
 )
 from .migrate import allow_first_start, verify_store_and_timelock
 from .node_progress import exclude_dropped_nodes, prove_nodes_stopped
-from .results import HandoverBound, ReadBackWithHandover
+from .results import HandoverBound, VerifiedHandoverResult
 from .step_input import StepInput
 
 
-def rename_read(caller: StepCaller, inputs: StepInput) -> HandoverBound:
+def rename_read(caller: StepModuleCaller, inputs: StepInput) -> HandoverBound:
     """Take the old namespace's last timestamp as the handover bound (TS), and write it into the record."""
     context = inputs.context
     bound = caller.track_result(HandoverBound(store=timestamp_info(caller, kvs=context.kvs)))
-    bound.left = take_last_timestamp(caller, context, inputs.idle.require_proved())
-    highest = fetch_highest_across_namespaces(caller, context, get_highest_issued(context, bound.left))
-    bound.ts, bound.proofs = str(rename_at(inputs.plan, highest)), inputs.idle.require_proved().proofs
+    bound.left = take_final_namespace_timestamp(caller, context, inputs.idle.require_proved_idle())
+    highest = fetch_max_timestamp_of_namespaces(caller, context, get_highest_issued_timestamp(context, bound.left))
+    bound.ts, bound.proofs = str(rename_at(inputs.plan, highest)), inputs.idle.require_proved_idle().proofs
     update_record(caller, context, {"numbers": {"fresh": bound.ts}})
     return bound
 
 
-def rename_read_back(caller: StepCaller, inputs: StepInput) -> ReadBackWithHandover:
+def rename_read_back(caller: StepModuleCaller, inputs: StepInput) -> VerifiedHandoverResult:
     """Read the store and both namespaces to verify a rename, and return the proof that lets nodes start.
 
     A node needs the resulting ``handover`` to start on the new namespace. It proves that the new namespace is above TS,
     and that the old one has issued no timestamp meanwhile.
     """
-    context, result = inputs.context, caller.track_result(ReadBackWithHandover())
+    context, result = inputs.context, caller.track_result(VerifiedHandoverResult())
     verify_store_and_timelock(caller, inputs, result)
     result.proofs += prove_nodes_stopped(inputs)
     later = query_old_namespace(caller, context)

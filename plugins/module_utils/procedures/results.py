@@ -14,7 +14,7 @@ from dataclasses import dataclass, field, fields
 from typing import Any, Mapping, TypeVar, get_type_hints
 
 from ..run.operation import Result
-from ..stores.record import RecordDocument, RunLockHolder
+from ..stores.record import RecordedRunState, RunLockHolder
 
 SomeResult = TypeVar("SomeResult", bound="StepResult")
 
@@ -55,23 +55,23 @@ class StepResult:
 class LockResult(StepResult):
     epoch: int = 0
     holder: RunLockHolder = field(default_factory=RunLockHolder)
-    document: RecordDocument = field(default_factory=RecordDocument)
+    document: RecordedRunState = field(default_factory=RecordedRunState)
 
 
 @dataclass
 class PrepareResult(StepResult):
-    document: RecordDocument = field(default_factory=RecordDocument)
+    document: RecordedRunState = field(default_factory=RecordedRunState)
     parts: dict[str, Result] = field(default_factory=dict)
     idle: Result | None = None
 
 
 @dataclass
-class AllStagedResult(StepResult):
+class ConfigsStagedResult(StepResult):
     at: float = 0.0
 
 
 @dataclass
-class NodeProofs(StepResult):
+class NodeStateProofs(StepResult):
     """A step's result with the proofs that every node has stopped, or that every node serves.
 
     ``young`` is whether the proofs will still be valid at the next effect.
@@ -83,7 +83,7 @@ class NodeProofs(StepResult):
 
 @dataclass
 class HandoverBound(StepResult):
-    """The handover bound (TS), which no timestamp that was issued so far exceeds.
+    """The timestamp at which a service is handed over (TS): no timestamp that was issued so far exceeds it.
 
     It is the store's bound after the stop, or in a rename the last timestamp of the namespace that is ``left``.
     """
@@ -109,7 +109,7 @@ class InvalidationResult(StepResult):
 
 
 @dataclass
-class ReadBackResult(StepResult):
+class StateBeforeFirstStart(StepResult):
     """The state of the store and of TimeLock, as last read before the first ``nodes`` start."""
 
     nodes: list[str] = field(default_factory=list)
@@ -123,12 +123,12 @@ class ReadBackResult(StepResult):
 
 
 @dataclass
-class ReadBackWithHandover(ReadBackResult):
+class VerifiedHandoverResult(StateBeforeFirstStart):
     handover: Result = field(default_factory=dict)
 
 
 @dataclass
-class ClientMigrationReadBack(ReadBackResult):
+class SelfMigrationApproval(StateBeforeFirstStart):
     first_handover: Result = field(default_factory=dict)
 
 
@@ -158,8 +158,8 @@ class LockReleaseResult(StepResult):
 
 
 @dataclass
-class IdlePeriod(NodeProofs):
-    """The evidence that nobody uses the TimeLock namespace that the service leaves, or writes to its store.
+class NamespaceIdlePeriod(NodeStateProofs):
+    """The evidence that no client still uses the service's old TimeLock namespace, or writes to its database.
 
     ``left`` is TimeLock's answer for that namespace, and ``written`` the store with its clients' latest writes.
     ``nodes`` may get their new file.
@@ -169,8 +169,8 @@ class IdlePeriod(NodeProofs):
     left: Result | None = None
     written: Result | None = None
 
-    def require_proved(self) -> IdlePeriod:
-        """Return this result, or raise ValueError if the step that proves the namespace idle has not succeeded."""
+    def require_proved_idle(self) -> NamespaceIdlePeriod:
+        """Return this result if the TimeLock namespace was proved to be unused, or else raise ValueError."""
         if not self.succeeded:
             raise ValueError("The namespace that the service leaves is not proved to be idle.")
         return self
@@ -195,12 +195,12 @@ class BoundRaiseResult(StepResult):
 
 
 @dataclass
-class StoreOpenResult(StepResult):
+class MigrationGuardRemovalResult(StepResult):
     accepted_unproven: str | None = None
 
 
 @dataclass
-class RestartTurnResult(StepResult):
+class RollingRestartTurnResult(StepResult):
     turn: int = 0
 
 
@@ -252,23 +252,23 @@ class CoordinatorResults:
 
     lock: LockResult
     intent: PrepareResult
-    all_staged: AllStagedResult
-    gone: NodeProofs
+    all_staged: ConfigsStagedResult
+    gone: NodeStateProofs
     bound: HandoverBound
     forwarded: FastForwardResult
     invalidated: InvalidationResult
     invalidated_instead: InvalidationResult
     """The invalidation that the run made on behalf of an AtlasDB client that was to make it."""
-    read_back: ReadBackResult
+    read_back: StateBeforeFirstStart
     first_start: FirstStartResult
     client_migration: StepResult
     """The result of handover_check's verification that an AtlasDB client has migrated itself correctly."""
-    idle: IdlePeriod
+    idle: NamespaceIdlePeriod
     restored: BoundReactivationResult
     raised: BoundRaiseResult
-    serving: NodeProofs
-    opened: StoreOpenResult
-    granted_turn: RestartTurnResult
+    serving: NodeStateProofs
+    opened: MigrationGuardRemovalResult
+    granted_turn: RollingRestartTurnResult
     released: LockReleaseResult
     failure: StepFailure
     decision: RecoveryDecision

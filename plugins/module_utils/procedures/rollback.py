@@ -10,32 +10,38 @@ from ..operations.timestamp_info import timestamp_info
 from ..operations.timestamp_restore import timestamp_restore
 from ..proofs import require_offline
 from ..run.operation import Result
-from ..stores.record import RecordDocument, RecordedTimestamps
+from ..stores.record import HighestSeenTimestamps, RecordedRunState
 from .checks import rollback as checks
-from .checks.migration import are_proofs_recent, require_node_proofs
-from .coordinator import StepCaller, poll_store_until, release_service_lock
-from .leave_namespace import get_highest_issued, query_old_namespace, take_last_timestamp
+from .checks.migration import are_proofs_recent, require_node_success_proofs
+from .coordinator import StepModuleCaller, poll_store_until, release_service_lock
+from .leave_namespace import get_highest_issued_timestamp, query_old_namespace, take_final_namespace_timestamp
 from .node_progress import (
     choose_nodes_to_start,
     exclude_dropped_nodes,
     fill_in_earlier_failures,
     find_first_node_failure,
-    require_task_proofs,
+    require_task_success_proofs,
 )
-from .results import BoundRaiseResult, BoundReactivationResult, LockReleaseResult, NodeProofs, StoreOpenResult
+from .results import (
+    BoundRaiseResult,
+    BoundReactivationResult,
+    LockReleaseResult,
+    MigrationGuardRemovalResult,
+    NodeStateProofs,
+)
 from .step_input import StepInput
 
 
-def reverse_restore(caller: StepCaller, inputs: StepInput) -> BoundReactivationResult:
-    """Reactivate the store's bound above TimeLock's last timestamp, as part of a rollback.
+def reverse_restore(caller: StepModuleCaller, inputs: StepInput) -> BoundReactivationResult:
+    """Reactivate the database's timestamp bound above TimeLock's last timestamp, as part of a rollback.
 
     Each node must have its embedded configuration by then, or stay held.
     """
     context, plan = inputs.context, inputs.plan
     with caller.attribute_to_step("reverse_configure"):
         configured = _prove_embedded_config(caller, inputs)
-    last = take_last_timestamp(caller, context, inputs.idle.require_proved())
-    at_least = checks.reverse_to(plan, get_highest_issued(context, last), context.margin)
+    last = take_final_namespace_timestamp(caller, context, inputs.idle.require_proved_idle())
+    at_least = checks.reverse_to(plan, get_highest_issued_timestamp(context, last), context.margin)
     restored = caller.track_result(BoundReactivationResult(configured=configured, bound=plan.bound))
     if plan.live:
         timestamp_info(caller, kvs=context.kvs, await_standbys=True)
@@ -45,7 +51,7 @@ def reverse_restore(caller: StepCaller, inputs: StepInput) -> BoundReactivationR
     return restored
 
 
-def _prove_embedded_config(caller: StepCaller, inputs: StepInput) -> list[Result]:
+def _prove_embedded_config(caller: StepModuleCaller, inputs: StepInput) -> list[Result]:
     """Return the proofs that the nodes which are to start have their embedded configuration, or refuse.
 
     Any other node must be proved stopped, and may only get that configuration.
@@ -56,18 +62,18 @@ def _prove_embedded_config(caller: StepCaller, inputs: StepInput) -> list[Result
         raise failure
     if not inputs.plan.live and not set(stopped) <= set(starting):
         identity = timestamp_info(caller, kvs=context.kvs)["identity"]
-        proofs = inputs.idle.require_proved().proofs
+        proofs = inputs.idle.require_proved_idle().proofs
         require_offline(stopped, proofs, identity, context.max_proof_age, bool(context.accept_unproven))
-    return require_task_proofs(inputs, [node for node in stopped if node in starting], inputs.configured)
+    return require_task_success_proofs(inputs, [node for node in stopped if node in starting], inputs.configured)
 
 
-def reverse_raise(caller: StepCaller, inputs: StepInput) -> BoundRaiseResult:
-    """Read the reactivated bound back, and raise it if TimeLock's counter has since come close to it.
+def reverse_raise(caller: StepModuleCaller, inputs: StepInput) -> BoundRaiseResult:
+    """Read the timestamp bound again after a rollback reactivated it, and raise it if TimeLock has come close.
 
     A bound that an earlier run has opened stays open.
     """
     fresh = query_old_namespace(caller, inputs.context)
-    highest = get_highest_issued(inputs.context, fresh)
+    highest = get_highest_issued_timestamp(inputs.context, fresh)
     result = caller.track_result(BoundRaiseResult(set_to=str(inputs.restored.bound), given_out=str(highest)))
     result.fresh_timestamp = fresh["fresh_timestamp"] if fresh else None
     raise_to = _verify_reactivated_bound(caller, inputs, result, was_raised=False)
@@ -81,7 +87,12 @@ def reverse_raise(caller: StepCaller, inputs: StepInput) -> BoundRaiseResult:
 
 
 def _reactivate_bound(
-    caller: StepCaller, inputs: StepInput, configured: list[Result], last: Result | None, at_least: int, guarded: bool
+    caller: StepModuleCaller,
+    inputs: StepInput,
+    configured: list[Result],
+    last: Result | None,
+    at_least: int,
+    guarded: bool,
 ) -> Result:
     """Reactivate the store's bound at ``at_least`` or above, or raise a bound that is already active.
 
@@ -91,16 +102,16 @@ def _reactivate_bound(
     return timestamp_restore(
         caller, kvs=context.kvs, at_least=str(at_least), guarded=guarded, raise_only=not guarded,
         nodes=choose_nodes_to_start(inputs).now, node_proofs=configured,
-        offline_proofs=inputs.idle.require_proved().proofs,
+        offline_proofs=inputs.idle.require_proved_idle().proofs,
         timelock_proof=last and last["timelock_proof"], timelock_lost=last is None,
         accept_unproven=context.accept_unproven, max_proof_age=context.max_proof_age,
     )  # fmt: skip
 
 
 def _verify_reactivated_bound(
-    caller: StepCaller, inputs: StepInput, result: BoundRaiseResult, was_raised: bool
+    caller: StepModuleCaller, inputs: StepInput, result: BoundRaiseResult, was_raised: bool
 ) -> int | None:
-    """Read the store and refuse unless its bound is active; return a higher bound if TimeLock is too close to it."""
+    """Refuse unless the store's timestamp bound is active; return a higher value if TimeLock has come too close."""
     context = inputs.context
     result.store = timestamp_info(caller, kvs=context.kvs)
     checks.require_given_back(inputs.plan, result.store, result.set_to, (context.run_id, context.epoch))
@@ -109,10 +120,12 @@ def _verify_reactivated_bound(
     return checks.raise_to(plan, result.store["bound"], int(result.given_out), context.margin, was_raised)
 
 
-def reverse_start_first(caller: StepCaller, inputs: StepInput) -> NodeProofs:
+def reverse_start_first(caller: StepModuleCaller, inputs: StepInput) -> NodeStateProofs:
     """Refuse unless every node serves after a rollback, and the service takes timestamps from the store's bound."""
     context = inputs.context
-    serving = NodeProofs(proofs=require_node_proofs(context.nodes, fill_in_earlier_failures(inputs, inputs.online)))
+    serving = NodeStateProofs(
+        proofs=require_node_success_proofs(context.nodes, fill_in_earlier_failures(inputs, inputs.online))
+    )
     # Nodes that an earlier run has started have already taken their block of timestamps.
     if not inputs.plan.live:
         # A watchdog may have started them before the bound was read back.
@@ -123,32 +136,32 @@ def reverse_start_first(caller: StepCaller, inputs: StepInput) -> NodeProofs:
     return serving
 
 
-def reverse_start_others(caller: StepCaller, inputs: StepInput) -> NodeProofs:
+def reverse_start_others(caller: StepModuleCaller, inputs: StepInput) -> NodeStateProofs:
     """Refuse unless every node serves after a rollback; return the proofs, and whether they are still recent.
 
     The proof of a node that started quickly has expired if another one was slow.
     """
-    proofs = require_node_proofs(inputs.context.nodes, inputs.online)
-    return NodeProofs(proofs=proofs, young=are_proofs_recent(proofs, inputs.context.max_proof_age))
+    proofs = require_node_success_proofs(inputs.context.nodes, inputs.online)
+    return NodeStateProofs(proofs=proofs, young=are_proofs_recent(proofs, inputs.context.max_proof_age))
 
 
-def reverse_open(caller: StepCaller, inputs: StepInput) -> StoreOpenResult:
+def reverse_open(caller: StepModuleCaller, inputs: StepInput) -> MigrationGuardRemovalResult:
     """After a rollback, allow the AtlasDB client to migrate the store by itself again, if the operator wants that.
 
     Every node serves on the store by now.
     """
     context = inputs.context
     if not context.reverse_opens_store:
-        return StoreOpenResult()
+        return MigrationGuardRemovalResult()
     opened = timestamp_restore(
         caller, kvs=context.kvs, at_least=inputs.raised.bound, nodes=inputs.plan.nodes,
         node_proofs=inputs.serving.proofs, accept_unproven=context.accept_unproven, max_proof_age=context.max_proof_age,
     )  # fmt: skip
-    return StoreOpenResult.from_registered(opened)
+    return MigrationGuardRemovalResult.from_registered(opened)
 
 
-def reverse_report(caller: StepCaller, inputs: StepInput) -> LockReleaseResult:
+def reverse_report(caller: StepModuleCaller, inputs: StepInput) -> LockReleaseResult:
     """Finish a rollback: record its outcome and timestamps, and release the service's lock."""
-    numbers: RecordedTimestamps = {"bound": inputs.raised.bound, "fresh": inputs.raised.given_out}
-    end: RecordDocument = {"unfinished": False, "outcome": "reversed", "own_migration": False, "numbers": numbers}
+    numbers: HighestSeenTimestamps = {"bound": inputs.raised.bound, "fresh": inputs.raised.given_out}
+    end: RecordedRunState = {"unfinished": False, "outcome": "reversed", "own_migration": False, "numbers": numbers}
     return release_service_lock(caller, inputs.context, end, inputs.raised.store["identity"])

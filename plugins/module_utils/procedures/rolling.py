@@ -12,16 +12,16 @@ from itertools import chain
 from ..planning.action_plan import NEW_SERVER_LIST
 from ..refusal import Refusal
 from ..run.operation import Result
-from ..stores.record import RecordDocument
+from ..stores.record import RecordedRunState
 from ..timelock.servers import in_order
 from .checks.migration import (
-    require_node_proofs,
+    require_node_success_proofs,
     require_nodes_succeeded,
-    require_same_cluster,
+    require_same_timelock_cluster,
     require_timelock_above_issued,
 )
-from .coordinator import StepCaller, query_timelock, release_service_lock, update_record
-from .results import LockReleaseResult, PrepareResult, RestartTurnResult
+from .coordinator import StepModuleCaller, query_timelock, release_service_lock, update_record
+from .results import LockReleaseResult, PrepareResult, RollingRestartTurnResult
 from .step_input import StepInput
 
 _UNHEALTHY_NODES_ADVICE = (
@@ -29,43 +29,43 @@ _UNHEALTHY_NODES_ADVICE = (
 )
 
 
-def prepare_server_list_change(caller: StepCaller, inputs: StepInput, intent: PrepareResult) -> None:
+def prepare_server_list_change(caller: StepModuleCaller, inputs: StepInput, intent: PrepareResult) -> None:
     """Record the new list of TimeLock servers, and check that it leads to the cluster that the nodes use now.
 
     The run is not on record as unfinished: every node goes on with the same counter, whichever list it has.
     """
     context, servers = inputs.context, inputs.context.timelock["servers"]
     begun = servers if inputs.plan.todo == NEW_SERVER_LIST else (inputs.plan.record or {}).get("new_list")
-    changes: RecordDocument = {"new_list": begun, "task_files": inputs.plan.task_files}
+    changes: RecordedRunState = {"new_list": begun, "task_files": inputs.plan.task_files}
     intent.document = update_record(caller, context, changes)["document"]
     fresh = query_timelock(caller, context)
     require_timelock_above_issued(inputs.plan, fresh["fresh_timestamp"])
     for node, used in inputs.plan.used_servers.items():
         if in_order(list(used)) != in_order(servers):
-            require_same_cluster(node, used, fresh)
+            require_same_timelock_cluster(node, used, fresh)
 
 
-def turn(caller: StepCaller, inputs: StepInput) -> RestartTurnResult:
-    """Allow the next ``turn`` of a rolling restart, provided that the nodes of the earlier turns are back.
+def turn(caller: StepModuleCaller, inputs: StepInput) -> RollingRestartTurnResult:
+    """Allow the next group of nodes in a rolling restart to stop, provided that the earlier groups serve again.
 
     No node that serves is stopped while another one does not serve.
     """
     turns = inputs.plan.turns
-    probed = _verify_finished_turns(caller, inputs, turns[: inputs.turn])
+    probed = _verify_finished_restarts(caller, inputs, turns[: inputs.turn])
     if any(probed[node]["serves"] for node in turns[inputs.turn]):
         _require_nodes_serving(inputs, probed)
-    return RestartTurnResult(turn=inputs.turn)
+    return RollingRestartTurnResult(turn=inputs.turn)
 
 
-def require_all_restarted(caller: StepCaller, inputs: StepInput) -> None:
+def require_all_restarted(caller: StepModuleCaller, inputs: StepInput) -> None:
     """Refuse unless the rolling restart has succeeded on every node, and all nodes serve now."""
     plan = inputs.plan
-    _require_nodes_serving(inputs, _verify_finished_turns(caller, inputs, plan.turns))
+    _require_nodes_serving(inputs, _verify_finished_restarts(caller, inputs, plan.turns))
     with caller.attribute_to_step("node_by_node"):
         require_nodes_succeeded(plan.absent, [plan.nodes_left_out[node] for node in plan.absent])
 
 
-def list_report(caller: StepCaller, inputs: StepInput) -> LockReleaseResult:
+def list_report(caller: StepModuleCaller, inputs: StepInput) -> LockReleaseResult:
     """Finish a change of the server list: require that every node serves, record the list, and release the lock.
 
     The list is recorded only if all nodes have it.
@@ -78,8 +78,8 @@ def list_report(caller: StepCaller, inputs: StepInput) -> LockReleaseResult:
     return release_service_lock(caller, inputs.context, {"servers": servers, "new_list": None} if all_have_it else {})
 
 
-def _verify_finished_turns(
-    caller: StepCaller, inputs: StepInput, turns: Sequence[Sequence[str]]
+def _verify_finished_restarts(
+    caller: StepModuleCaller, inputs: StepInput, turns: Sequence[Sequence[str]]
 ) -> Mapping[str, Result]:
     """Refuse if any task of the finished restart ``turns`` has failed; return each node's serving state."""
     nodes = inputs.context.nodes
@@ -87,9 +87,9 @@ def _verify_finished_turns(
     with caller.attribute_to_step("node_by_node"):
         for node in chain.from_iterable(turns):
             parts = ([inputs.offline] if node in inputs.plan.nodes_to_stop else []) + after_stop
-            require_node_proofs([node] * len(parts), [part[nodes.index(node)] for part in parts])
+            require_node_success_proofs([node] * len(parts), [part[nodes.index(node)] for part in parts])
         probed = {node: probe for node, probe in zip(nodes, inputs.probed) if node not in inputs.plan.absent}
-        require_node_proofs(list(probed), list(probed.values()))
+        require_node_success_proofs(list(probed), list(probed.values()))
     return probed
 
 

@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
@@ -14,14 +14,19 @@ from ..planning.procedure import Procedure, select_procedure
 from ..planning.service_plan import EMPTY_DICT, ServicePlan
 from ..planning.starts import EMBEDDED, format_timelock_source
 from ..run.operation import Result
-from ..snapshot import SiblingWorkload
+from ..snapshot import ConfigSharingWorkload
 from ..stores.clients.poolers import HostSocketSnapshot
-from ..stores.session_names import SessionName
+from ..stores.session_names import SessionUserAndApp
 from .results import NODE_RESULT_NAMES, RESULT_CLASSES, CoordinatorResults, NodeResults
 
 
+def get_planned_procedure(settings: Mapping[str, Any]) -> str | None:
+    """Return the name of the procedure in a service's ``settings``. Up to 0.5.0 its key was ``way``."""
+    return settings.get("procedure") or settings.get("way")
+
+
 class OutageContext(NamedTuple):
-    """When a service's outage began, and what the checks for other clients can rely on during it.
+    """The start time of a service's outage, and the settings for detecting other clients while it is down.
 
     It is known once every node has its new file staged.
     """
@@ -67,7 +72,7 @@ class ServiceContext(NamedTuple):
     idle_seconds: float = 0.0
     take_over: str | None = None
     accept_unproven: str | None = None
-    ignore_sessions: Sequence[SessionName] = ()
+    ignore_sessions: Sequence[SessionUserAndApp] = ()
     other_clients: Sequence[str] = ()
     reverse_on_failure: bool = False
     reverse_opens_store: bool = False
@@ -81,7 +86,7 @@ class ServiceContext(NamedTuple):
     run: Result | None = None
     """The run's id, epoch, operator and playbook, as passed to the nodes. None until the lock is taken."""
     idle: Result | None = None
-    """The period in which nobody has used the service's current namespace, as an IdlePeriod's dictionary.
+    """The period in which nobody has used the service's current namespace, as an NamespaceIdlePeriod's dictionary.
 
     It reaches up to the run's last timestamp before the stop.
     """
@@ -96,14 +101,14 @@ class ServiceContext(NamedTuple):
         values = {key: context[key] for key in cls._fields if key in context}
         numbers = ("max_proof_age", "window_limit", "store_timeout", "steady_seconds", "idle_seconds")
         values.update({key: float(values[key]) for key in numbers if key in values})
-        values.update(plan=ServicePlan.from_result(context["plan"]), planned_procedure=context.get("procedure"))
+        values.update(plan=ServicePlan.from_result(context["plan"]), planned_procedure=get_planned_procedure(context))
         if "down_since" in context:
             values["prepared"] = OutageContext(*(context[key] for key in OutageContext._fields))
         return cls(**values)
 
     @property
     def procedure(self) -> Procedure:
-        """The procedure that the run carries out now, or the unfinished one from which it restores the service."""
+        """The procedure, such as a migration or a rollback, that the run carries out or, in an abort, undoes."""
         return select_procedure(self.direction, self.plan.rehearsal)
 
     @property
@@ -128,8 +133,8 @@ class ServiceContext(NamedTuple):
         return EMBEDDED if self.procedure.starts_embedded else format_timelock_source(self.left_namespace)
 
 
-class NodeAssignment(NamedTuple):
-    """What one node has to do in the steps after the preparation: the role's variable ``timelock_part``."""
+class NodeWorkAssignment(NamedTuple):
+    """What one node has to do in a run, such as to stage a file or to stop: the variable ``timelock_part``."""
 
     run: Result | None
     stops: bool
@@ -147,13 +152,13 @@ class NodeAssignment(NamedTuple):
     fenced: bool
     watches_store: bool
     """Whether the node's stop is followed by a login fence, or by a check of the sockets on the database's hosts."""
-    siblings: list[SiblingWorkload]
+    siblings: list[ConfigSharingWorkload]
     """The service's other Kubernetes workloads that mount the same configuration file."""
 
 
 @dataclass
 class StepInput(CoordinatorResults, NodeResults):
-    """The input of a step: the ``context`` of its service, and every earlier result by its name in results.py."""
+    """The input of one step of a procedure: the service's settings and plan, and the results of all earlier tasks."""
 
     context: ServiceContext
     turn: int
@@ -172,6 +177,6 @@ class StepInput(CoordinatorResults, NodeResults):
     def plan(self) -> ServicePlan:
         return self.context.plan
 
-    def map_to_nodes(self, results: Sequence[Result]) -> dict[str, Result]:
+    def key_results_by_node(self, results: Sequence[Result]) -> dict[str, Result]:
         """Return a task's list of ``results`` keyed by node name. Each is empty if the task has not run."""
         return {**dict.fromkeys(self.context.nodes, EMPTY_DICT), **dict(zip(self.context.nodes, results))}

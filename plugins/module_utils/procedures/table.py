@@ -19,7 +19,7 @@ from ansible.module_utils.common.yaml import yaml_load
 from ..operations import timelock_info
 from ..planning.action_plan import MIGRATE, NEW_SERVER_LIST, REHEARSE, ROLLING, RUN_ACTIONS, START
 from ..planning.checks.client_migration import AUTOMATED
-from ..planning.procedure import get_procedure, select_procedure
+from ..planning.procedure import NO_PROCEDURE, get_procedure, select_procedure
 from ..planning.service_plan import PlanResult, ServicePlan, parse_service_plans
 from ..run.operation import Result
 from . import (
@@ -35,14 +35,14 @@ from . import (
     rollback,
     rolling,
 )
-from .coordinator import StepCaller
+from .coordinator import StepModuleCaller
 from .failure import recover
 from .results import StepResult
 from .step_input import StepInput
 
 
 class WaitSpec(NamedTuple):
-    """What a task waits for, as the progress line shows it, and the terms whose sum is its time limit.
+    """A task's wait, for the progress display: what it waits for, and the timeouts that add up to its limit.
 
     Each of the ``limits`` is a number of seconds, or the name of a variable.
     """
@@ -54,7 +54,7 @@ class WaitSpec(NamedTuple):
 class StepTask(NamedTuple):
     """One task that the coordinator runs within a step. The module handover_step finds it by its function's name."""
 
-    function: Callable[[StepCaller, StepInput], StepResult | None]
+    function: Callable[[StepModuleCaller, StepInput], StepResult | None]
     effect: str | None = None
     """The only module through which the task may change anything."""
     waits_for: str | WaitSpec | None = None
@@ -198,12 +198,12 @@ def infer_procedure(todo: str, reached: list[str]) -> str:
 
 
 def get_playbook_name(direction: str, rehearsing: bool, repair: bool) -> str:
-    """Return the name of the playbook that runs a procedure, as it is passed to the nodes."""
-    return select_procedure(direction, rehearsing, repair).playbook
+    """Return the name of the playbook that runs a procedure. The nodes are told this name."""
+    return select_procedure(get_procedure(direction).direction or MIGRATE, rehearsing, repair).playbook
 
 
-def get_procedure_for_role(direction: str, is_undone: bool = False) -> Result:
-    """Return the attributes that the roles need of a procedure, or of the procedure that undoes it.
+def get_procedure_attributes(direction: str, is_undone: bool = False) -> Result:
+    """Return a procedure's name, playbook and flags for the Ansible roles, or those of the one that undoes it.
 
     This is the filter get_procedure.
     """
@@ -223,7 +223,9 @@ def get_step_title(step: str, procedure: str = MIGRATE) -> str:
     return include["name"][1:].replace(")", "", 1) if include else SHORT_TITLES.get(step, step)
 
 
-def get_steps_for_role(procedure: str) -> Result:
+def get_task_file_and_step_titles(procedure: str) -> Result:
     """Return a procedure's task file and the titles of its steps. This is the filter handover_steps."""
+    if get_procedure(procedure) is NO_PROCEDURE:
+        raise ValueError(f"There is no procedure {procedure!r}.")
     titles = {step: include["name"] for step, include in _load_step_includes(procedure).items()}
     return {"files": [get_procedure(procedure).task_file], "titles": titles}

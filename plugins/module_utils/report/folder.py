@@ -28,7 +28,7 @@ def find_journals(folder: str) -> Iterator[tuple[str, str]]:
     A file is a journal if it names the run that it is called after.
     """
     for name, path in _list_files_by_suffix(folder, ".jsonl"):
-        if _has_json_pair(path, "run", name):
+        if _contains_json_key_value(path, "run", name):
             yield name, path
 
 
@@ -36,14 +36,14 @@ def list_unreported_journals(folder: str) -> list[str]:
     """Return the paths of the journals in ``folder`` that have no report, the oldest first."""
     reported = {name for name, _path in _list_files_by_suffix(folder, ".json")}
     found = reversed(_list_files_by_suffix(folder, ".jsonl"))
-    return [path for name, path in found if name not in reported and _has_json_pair(path, "run", name)]
+    return [path for name, path in found if name not in reported and _contains_json_key_value(path, "run", name)]
 
 
 def read_reports(folder: str) -> Iterator[Result]:
     """Yield each readable report in ``folder``, parsed from its JSON, the newest first."""
     for _name, path in _list_files_by_suffix(folder, ".json"):
         report = None
-        if _has_json_pair(path, "format", FORMAT):
+        if _contains_json_key_value(path, "format", FORMAT):
             with contextlib.suppress(OSError, ValueError, RecursionError), sizes.open_regular_file(
                 path, sizes.REPORT_LIMIT
             ) as file:
@@ -67,8 +67,8 @@ def _list_files_by_suffix(folder: str, suffix: str) -> list[tuple[str, str]]:
     return [(name[: -len(suffix)], os.path.join(folder, name)) for name in names if name.endswith(suffix)]
 
 
-def _has_json_pair(path: str, key: str, value: str) -> bool:
-    """Return whether the start of the file at ``path`` has this JSON key and value, as the collection writes it."""
+def _contains_json_key_value(path: str, key: str, value: str) -> bool:
+    """Return whether the beginning of the file at ``path`` contains the JSON text ``"key": "value"``."""
     try:
         with sizes.open_regular_file(path, None) as file:
             return json.dumps({key: value})[1:-1].encode() in file.read(_MAX_HEAD_BYTES)

@@ -80,7 +80,7 @@ def _rebuild_registered_results(lines: list[JournalLine], service: ServicePlan, 
     return {
         "timelock_failure": {"step": last["step"], "code": code, "msg": msg},
         "timelock_recovery": {"words": summary},
-        "timelock_invalidated": {"accepted_unproven": _find_accepted_unproven_reason(service_lines)},
+        "timelock_invalidated": {"accepted_unproven": _find_reason_for_waived_proof(service_lines)},
     }
 
 
@@ -93,5 +93,5 @@ def _is_refusal(line: JournalLine) -> bool:
     return line["came"] == journal.REFUSED and "found" in line
 
 
-def _find_accepted_unproven_reason(lines: list[JournalLine]) -> str | None:
+def _find_reason_for_waived_proof(lines: list[JournalLine]) -> str | None:
     return next((line["accepted_unproven"] for line in lines if line.get("accepted_unproven")), None)

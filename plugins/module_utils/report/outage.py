@@ -27,7 +27,7 @@ _LEADER_ELECTION_STEPS = ("reverse_start_first", "reverse_start_others", "start_
 """The steps that start embedded nodes, which issue no timestamp until a majority runs and elects a leader."""
 
 
-class NodeEvent(NamedTuple):
+class NodeStopOrStart(NamedTuple):
     """The moment at which a node was asked to stop or began to serve, with its ``line`` of the journal."""
 
     node: str
@@ -36,7 +36,7 @@ class NodeEvent(NamedTuple):
     line: JournalLine
 
 
-class ServiceRun(NamedTuple):
+class JournaledServiceRun(NamedTuple):
     """One run's work on one service: the ``plan`` that it made, and its ``lines`` of the journal."""
 
     plan: ServicePlan
@@ -52,7 +52,7 @@ class ServiceRun(NamedTuple):
         return did_outage_begin_earlier(self.lines) or (self.plan.resuming and not all(self.plan.up.values()))
 
     @property
-    def node_events(self) -> list[NodeEvent]:
+    def node_events(self) -> list[NodeStopOrStart]:
         """The stops and starts of the service's nodes in this run, in the order in which they happened."""
         by_node = group_by_key(
             (line["node"], line) for line in self.lines if line.get("effect") in (_STOP_EFFECT, _START_EFFECT)
@@ -72,7 +72,7 @@ class ServiceRun(NamedTuple):
         return (*STOP_STEPS, "node_by_node") if len(self.plan.nodes) == 1 else STOP_STEPS
 
 
-def _extract_node_events(lines: list[JournalLine]) -> Iterator[NodeEvent]:
+def _extract_node_events(lines: list[JournalLine]) -> Iterator[NodeStopOrStart]:
     """Yield the stops and starts in one node's journal ``lines``, each with the time at which it took effect.
 
     A call has a line at its beginning and at its end. One that leaves its work to the background has no end, and a
@@ -85,23 +85,23 @@ def _extract_node_events(lines: list[JournalLine]) -> Iterator[NodeEvent]:
             begun.append(time)
             continue
         if line["effect"] == _STOP_EFFECT and not line.get("still_serves"):
-            yield NodeEvent(
+            yield NodeStopOrStart(
                 line["node"], True, _add_seconds(begun[0], line.get("served_for", 0)) if begun else time, line
             )
-        elif shows_node_up(line) or _shows_node_serving(line):
+        elif shows_successful_start(line) or _shows_node_serving(line):
             if (
                 begun[1:]
                 and "seconds" in line
                 and (in_background := _add_seconds(begun[0], line["seconds"])) < begun[-1]
             ):
                 time = in_background
-            yield NodeEvent(line["node"], False, _add_seconds(time, -line.get("served_for", 0)), line)
+            yield NodeStopOrStart(line["node"], False, _add_seconds(time, -line.get("served_for", 0)), line)
         begun = []
     if begun and lines[-1]["effect"] == _STOP_EFFECT:
-        yield NodeEvent(lines[-1]["node"], True, begun[0], lines[-1])
+        yield NodeStopOrStart(lines[-1]["node"], True, begun[0], lines[-1])
 
 
-def shows_node_up(line: JournalLine) -> bool:
+def shows_successful_start(line: JournalLine) -> bool:
     """Return whether a journal line shows a successful start after which its node serves, or was restored."""
     done = line.get("effect") == _START_EFFECT and line["came"] in SUCCESS_OUTCOMES
     return done and (SERVING in list_proof_kinds(line) or line["step"] == RECOVERY_STEP)
@@ -131,15 +131,15 @@ class ServiceOutage:
     down: set[str] = field(default_factory=set)
     gone: set[str] = field(default_factory=set)
 
-    def matches_plan(self, plan: ServicePlan) -> bool:
-        """Return whether the next run's ``plan`` finds the nodes up or down as the journals left them.
+    def matches_node_states_in(self, plan: ServicePlan) -> bool:
+        """Return whether the nodes that the next run's ``plan`` found up or down agree with the journals so far.
 
         If not, somebody has changed them by hand, and nobody knows when.
         """
         up = {node for node, is_up in plan.up.items() if is_up}
         return not up & self.gone and bool(up or self.since)
 
-    def add_run(self, run: ServiceRun) -> None:
+    def add_run(self, run: JournaledServiceRun) -> None:
         events, steps = run.node_events, run.steps_causing_outage
         end = _find_start_ending_outage(events, len(run.plan.nodes))
         for event in events:
@@ -152,7 +152,7 @@ class ServiceOutage:
                 self.seconds = round((self.seconds or 0) + get_seconds_between(self.since, event.time), 3)
                 self.since = None
 
-    def _add_node_stop(self, event: NodeEvent) -> None:
+    def _add_node_stop(self, event: NodeStopOrStart) -> None:
         if event.node not in self.down:
             self.began, self.since = self.began or event.time, self.since or event.time
         self.down.add(event.node)
@@ -160,12 +160,12 @@ class ServiceOutage:
             self.gone.add(event.node)
 
 
-def _find_start_ending_outage(events: list[NodeEvent], node_count: int) -> NodeEvent | None:
+def _find_start_ending_outage(events: list[NodeStopOrStart], node_count: int) -> NodeStopOrStart | None:
     """Return the node start after which the service issued timestamps again, or None.
 
     A start that the run has undone by a later stop does not count.
     """
-    lasting: dict[str, NodeEvent] = {}
+    lasting: dict[str, NodeStopOrStart] = {}
     for event in events:
         if event.is_stop:
             lasting.pop(event.node, None)
@@ -187,7 +187,7 @@ class NodeDowntime(TypedDict):
     seconds: float | None
 
 
-def compute_node_downtimes(runs: Iterable[ServiceRun]) -> dict[str, NodeDowntime]:
+def compute_node_downtimes(runs: Iterable[JournaledServiceRun]) -> dict[str, NodeDowntime]:
     """Return the downtime of each node that the ``runs`` have stopped or started."""
     stopped: dict[str, str | None] = {}
     serving: dict[str, str] = {}
@@ -208,27 +208,29 @@ def _build_node_downtime(began: str | None, ended: str | None) -> NodeDowntime:
     return {"stopped_at": began, "serving_at": ended, "seconds": seconds}
 
 
-def compute_outage(runs: Iterable[ServiceRun]) -> ServiceOutage | None:
+def compute_outage(runs: Iterable[JournaledServiceRun]) -> ServiceOutage | None:
     """Return a service's outage across its ``runs``, given oldest first; None if the journals do not cover it all."""
     outage: ServiceOutage | None = None
     for run in runs:
         if not run.began_with_nodes_down:
             outage = ServiceOutage()
-        elif outage and not outage.matches_plan(run.plan):
+        elif outage and not outage.matches_node_states_in(run.plan):
             outage = None
         if outage:
             outage.add_run(run)
     return outage
 
 
-def find_earlier_runs(directory: str, resumed: Mapping[str, ServiceRun]) -> dict[str, list[ServiceRun]]:
+def find_earlier_runs(
+    directory: str, resumed: Mapping[str, JournaledServiceRun]
+) -> dict[str, list[JournaledServiceRun]]:
     """Return for each ``resumed`` service the earlier runs of the same outage, from the journals in ``directory``.
 
     They come oldest first, and go back as far as there are journals.
 
     A run is known by the epoch of its lock, which the next run finds on record.
     """
-    found: dict[str, list[ServiceRun]] = {name: [] for name in resumed}
+    found: dict[str, list[JournaledServiceRun]] = {name: [] for name in resumed}
     wanted = {name: _get_previous_lock_epoch(run) for name, run in resumed.items() if run.began_with_nodes_down}
     for _run_id, path in folder.find_journals(directory) if wanted else ():
         with contextlib.suppress(OSError):
@@ -244,24 +246,24 @@ def find_earlier_runs(directory: str, resumed: Mapping[str, ServiceRun]) -> dict
     return found
 
 
-def _get_previous_lock_epoch(run: ServiceRun) -> int | None:
+def _get_previous_lock_epoch(run: JournaledServiceRun) -> int | None:
     return (run.plan.record or {}).get("epoch")
 
 
-def _parse_run_at_epoch(lines: list[JournalLine], service: str, epoch: int | None) -> ServiceRun | None:
-    """Return the ServiceRun for these journal ``lines`` if that run held the lock at ``epoch``, or else None."""
+def _parse_run_at_epoch(lines: list[JournalLine], service: str, epoch: int | None) -> JournaledServiceRun | None:
+    """Parse a run from its journal ``lines`` if it held the service's lock at ``epoch``; else return None."""
     record = journal.EFFECTS["handover_record"]
     epochs = [line.get("epoch") for line in lines if line.get("effect") == record and line["came"] in SUCCESS_OUTCOMES]
     return parse_service_run(lines, service) if epochs and epoch in epochs else None
 
 
-def parse_service_run(lines: list[JournalLine], service: str) -> ServiceRun | None:
-    """Build a ServiceRun from one run's journal ``lines`` for ``service``; return None if they contain no plan.
+def parse_service_run(lines: list[JournalLine], service: str) -> JournaledServiceRun | None:
+    """Return the plan and the journal ``lines`` of one run for ``service``, or None if the lines have no plan.
 
     The journals of release 0.1.0 have none.
     """
     plans = (line["plan"]["services"].get(service) for line in lines if "plan" in line)
-    return next((ServiceRun(ServicePlan.from_result(plan), lines) for plan in plans if plan), None)
+    return next((JournaledServiceRun(ServicePlan.from_result(plan), lines) for plan in plans if plan), None)
 
 
 def did_outage_begin_earlier(effects: list[JournalLine]) -> bool:

@@ -16,14 +16,14 @@ from ..run import journal
 from ..run.journal_line import JournalLine
 from .outage import (
     SUCCESS_OUTCOMES,
-    ServiceRun,
+    JournaledServiceRun,
     compute_node_downtimes,
     compute_outage,
     did_outage_begin_earlier,
     find_earlier_runs,
     get_seconds_between,
     parse_service_run,
-    shows_node_up,
+    shows_successful_start,
 )
 
 
@@ -33,7 +33,7 @@ def ends_of(lines: Mapping[str, list[JournalLine]], services: Mapping, directory
     The outage of a resumed run began in an earlier one, whose journal is looked for in ``directory``.
     """
     plans = parse_service_plans(services)
-    begun = {name: ServiceRun(plan, lines[name]) for name, plan in plans.items() if lines[name]}
+    begun = {name: JournaledServiceRun(plan, lines[name]) for name, plan in plans.items() if lines[name]}
     earlier = find_earlier_runs(directory, begun)
     ends = {name: ended(lines[name], plan, earlier.get(name, ())) for name, plan in plans.items()}
     for name, part in begun.items():
@@ -41,7 +41,7 @@ def ends_of(lines: Mapping[str, list[JournalLine]], services: Mapping, directory
     return ends
 
 
-def ended(lines: list[JournalLine], plan: ServicePlan, earlier: Sequence[ServiceRun] = ()) -> dict:
+def ended(lines: list[JournalLine], plan: ServicePlan, earlier: Sequence[JournaledServiceRun] = ()) -> dict:
     """``outcome``, ``ts``, ``fresh_before_start``, ``outage_seconds``, ``window_seconds`` and ``down_since``, as far as
     ``lines`` and the ``earlier`` runs tell.
 
@@ -53,7 +53,7 @@ def ended(lines: list[JournalLine], plan: ServicePlan, earlier: Sequence[Service
     effects = [line for line in own if "effect" in line]
     if not effects:
         return {}
-    part = ServiceRun(plan, own)
+    part = JournaledServiceRun(plan, own)
     last = part.procedure_steps[-1]
     well = _at(own, last, "handover_record", SUCCESS_OUTCOMES)
     failed = effects[-1]["came"] not in SUCCESS_OUTCOMES or any(line["step"] == RECOVERY_STEP for line in effects)
@@ -83,7 +83,7 @@ def left_down(lines: list[JournalLine]) -> dict:
         nodes = down.setdefault(line["service"], {})
         if line.get("effect") == journal.EFFECTS["node_offline"]:
             nodes.setdefault(line["node"], line["time"])
-        elif shows_node_up(line):
+        elif shows_successful_start(line):
             nodes.pop(line["node"], None)
     earlier = {name for name, own in journal.by_service(lines).items() if _found_down(own, name)}
     return {

@@ -21,7 +21,7 @@ from datetime import datetime, timezone
 from typing import Final, cast
 
 from .. import sizes
-from ..stores.record import EffectSummary
+from ..stores.record import JournalEntrySummary
 from ..stores.session_names import describe_sessions
 from .holder import user_name
 from .journal_line import JournalLine, JournalLineOrigin, LoggedProof
@@ -245,13 +245,13 @@ def by_service(lines: Iterable[JournalLine]) -> dict[str, list[JournalLine]]:
     return found
 
 
-def short(lines: Iterable[JournalLine], service: str) -> list[EffectSummary]:
+def short(lines: Iterable[JournalLine], service: str) -> list[JournalEntrySummary]:
     """The effects of a run on ``service``, in order, one item each. An effect with no recorded end stays BEGUN."""
-    effects: list[EffectSummary] = []
+    effects: list[JournalEntrySummary] = []
     for line in lines:
         if line["service"] != service or "effect" not in line:
             continue
-        told: EffectSummary = {}
+        told: JournalEntrySummary = {}
         for key in _SHORT:
             if key in line:
                 told[key] = line[key]
@@ -262,5 +262,5 @@ def short(lines: Iterable[JournalLine], service: str) -> list[EffectSummary]:
     return effects
 
 
-def _same(one: EffectSummary, other: EffectSummary) -> bool:
+def _same(one: JournalEntrySummary, other: JournalEntrySummary) -> bool:
     return all(one[key] == other[key] for key in ("step", "node", "effect"))

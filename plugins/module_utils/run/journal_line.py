@@ -29,7 +29,7 @@ class JournalLineOrigin(TypedDict):
 
 
 class LoggedState(TypedDict, total=False):
-    """The state of a bound, a login or a node before or after an effect, as the journal logs it. Since 0.1.0."""
+    """The state of a timestamp bound, database login or node that the journal logs around a change. Since 0.1.0."""
 
     state: str
     """The state of the timestamp bound, such as ``active`` or ``invalidated``."""
@@ -76,8 +76,8 @@ class LoggedProof(TypedDict, total=False):
     """A timestamp that TimeLock has issued."""
 
 
-class CorroboratingTimestamp(TypedDict):
-    """An issued timestamp that was found in the store, elsewhere than in the bound. Since 0.1.0."""
+class IssuedTimestampEvidence(TypedDict):
+    """A timestamp found in the database's other tables or columns, to cross-check the bound with. Since 0.1.0."""
 
     source: str
     """The table or column in which the timestamp was found."""
@@ -157,7 +157,7 @@ class JournalLine(JournalLineOrigin, total=False):
     """The store's live timestamp bound. Since 0.1.0."""
     backup: int
     """The value that the timestamp bound had when it was invalidated. Since 0.1.0."""
-    corroboration: list[CorroboratingTimestamp]
+    corroboration: list[IssuedTimestampEvidence]
     """The issued timestamps that were found in the store, elsewhere than in the bound. Since 0.1.0."""
     leader: str
     """The server of TimeLock that has issued ``fresh_timestamp``. Since 0.1.0."""

@@ -17,7 +17,7 @@ import tempfile
 from array import array
 from multiprocessing import parent_process
 
-from ..stores.record import LivenessLock
+from ..stores.record import RunLivenessLockFile
 
 
 class LivenessLockKeeper:
@@ -31,7 +31,7 @@ class LivenessLockKeeper:
         # A worker's own socket would be closed while the run goes on.
         self._socket_pair = None if parent_process() else [end.detach() for end in socket.socketpair()]
 
-    def create_lock(self, path: str) -> LivenessLock | None:
+    def create_lock(self, path: str) -> RunLivenessLockFile | None:
         """Lock the file ``path`` until this run ends, and return its path and identity; None if that is impossible.
 
         No other run may use ``path``.
@@ -65,18 +65,21 @@ def _format_device_and_inode(status: os.stat_result) -> str:
     return f"{status.st_dev}:{status.st_ino}"
 
 
-def is_lock_held(lock: LivenessLock | None) -> bool:
+def is_lock_held(lock: RunLivenessLockFile | None) -> bool:
     """Return whether a run's liveness lock file is on this machine and still locked, so that the run is alive."""
     return _is_locked(lock) is True
 
 
-def is_lock_released(lock: LivenessLock | None) -> bool:
-    """Return whether a run's liveness lock file is here and unlocked. Only the kernel that locked it knows for sure."""
+def is_lock_released(lock: RunLivenessLockFile | None) -> bool:
+    """Return whether a run's liveness lock file is on this machine and unlocked, which shows that the run has ended.
+
+    Only the kernel that locked it knows for sure.
+    """
     return _is_locked(lock) is False
 
 
-def _is_locked(lock: LivenessLock | None) -> bool | None:
-    """Return whether the liveness lock's file is locked, or None if that same file is not here."""
+def _is_locked(lock: RunLivenessLockFile | None) -> bool | None:
+    """Return whether a run's liveness lock file is locked, or None if this machine does not have that very file."""
     if not isinstance(lock, dict):
         return None
     try:

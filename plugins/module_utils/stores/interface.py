@@ -14,9 +14,15 @@ from ..identity import Identity
 from ..proofs import Guard
 from ..refusal import Refusal
 from .lock import Claim
-from .punch import RECENT_ROWS_LIMIT, ROWS_PER_LOOKUP, PunchEntry, decode_punch_key, merge_punch_rows
-from .record import HandoverRecord, RecordDocument, RunLockHolder
-from .session_names import SessionView, StoreSession
+from .punch import (
+    RECENT_ROWS_LIMIT,
+    ROWS_PER_LOOKUP,
+    PunchTimeAndTimestamp,
+    decode_time_from_punch_key,
+    find_max_time_and_timestamp,
+)
+from .record import HandoverRecord, RecordedRunState, RunLockHolder
+from .session_names import SessionVisibility, StoreSession
 
 STORE_AWAY = "kvs-unreachable"
 """The code of a refusal that may pass by itself."""
@@ -151,12 +157,12 @@ class Store:
 
     def punches(self, times: list) -> list:
         """The latest punch, or None, at each of ``times``; see ``rows_at``."""
-        return [merge_punch_rows(rows) for rows in self.rows_at(times, ROWS_PER_LOOKUP)]
+        return [find_max_time_and_timestamp(rows) for rows in self.rows_at(times, ROWS_PER_LOOKUP)]
 
-    def punch_rows(self, until: int) -> list[PunchEntry]:
+    def punch_rows(self, until: int) -> list[PunchTimeAndTimestamp]:
         """Each single punch of the minutes before ``until``, the latest first; see ``rows_at``."""
         return [
-            PunchEntry(decode_punch_key(key), number)
+            PunchTimeAndTimestamp(decode_time_from_punch_key(key), number)
             for key, number in sorted(self.rows_at([until], RECENT_ROWS_LIMIT)[0])
         ]
 
@@ -218,7 +224,7 @@ class Store:
         """The sessions of others. Fields that the login may not see are empty, but the session is still listed."""
         raise NotImplementedError
 
-    def session_view(self) -> SessionView:
+    def session_view(self) -> SessionVisibility:
         """Whether ``sessions`` is complete, and what else to inspect if it is not."""
         raise NotImplementedError
 
@@ -270,7 +276,7 @@ class Store:
         """
         raise NotImplementedError
 
-    def note(self, guard: Guard | None, changes: RecordDocument, release: bool) -> HandoverRecord:
+    def note(self, guard: Guard | None, changes: RecordedRunState, release: bool) -> HandoverRecord:
         """Write ``changes`` into the record's document, and give the lock back where ``release`` is set.
 
         Numbers only grow. Raises Refusal ``operator-lock-lost`` unless ``guard`` has the lock. Without a guard the

@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 
 from ..proofs import Guard
 from ..refusal import Refusal
-from .record import HandoverRecord, LockTenure, NodeTimestampSources, RecordDocument, RunLockHolder
+from .record import HandoverRecord, NodeTimestampSources, PastLockHolder, RecordedRunState, RunLockHolder
 
 
 class OperatorLocked(Refusal):
@@ -77,7 +77,7 @@ def taken(record: HandoverRecord | None, holder: RunLockHolder, above: int, clai
 
     Raises Refusal ``plan-stale`` if the previous holder has changed the sides since they were planned.
     """
-    epoch, document = next_epoch(record, above), record.document if record else RecordDocument()
+    epoch, document = next_epoch(record, above), record.document if record else RecordedRunState()
     if claim is None:
         return HandoverRecord(epoch, holder, document)
     if document.get("sides") != claim.planned:
@@ -101,7 +101,7 @@ def require_guard(record: HandoverRecord | None, guard: Guard | None) -> None:
         )
 
 
-def released_by(guard: Guard) -> LockTenure:
+def released_by(guard: Guard) -> PastLockHolder:
     """The value of ``released`` in a record after ``guard`` has released the lock."""
     return {"run_id": guard.run_id, "epoch": guard.epoch}
 
@@ -111,7 +111,7 @@ def is_released_by(record: HandoverRecord | None, guard: Guard) -> bool:
     return record is not None and not record.holder and record.document.get("released") == released_by(guard)
 
 
-def noted(record: HandoverRecord, guard: Guard | None, changes: RecordDocument, release: bool) -> HandoverRecord:
+def noted(record: HandoverRecord, guard: Guard | None, changes: RecordedRunState, release: bool) -> HandoverRecord:
     """``record`` with ``changes`` written into its document, by ``guard``. A number on record only grows."""
     document = record.document
     numbers: Any = dict(document.get("numbers", {}))  # a caller of handover_record may name its own

@@ -23,8 +23,8 @@ RECENT_ROWS_LIMIT = 500
 
 
 @dataclass(frozen=True)
-class PunchEntry:
-    """A ``timestamp`` from the punch table, and the time ``at`` which it was written.
+class PunchTimeAndTimestamp:
+    """An AtlasDB ``timestamp`` and the wall-clock time ``at`` which a client wrote it to AtlasDB's punch table.
 
     That time is by the clock of the lock service, in milliseconds since 1970.
     """
@@ -33,8 +33,8 @@ class PunchEntry:
     timestamp: int
 
 
-def encode_punch_key(millis: int) -> bytes:
-    """Return the key of a punch row that was written at the time ``millis``.
+def encode_time_as_punch_key(millis: int) -> bytes:
+    """Encode the wall-clock time ``millis`` as a row key of AtlasDB's punch table, which maps times to timestamps.
 
     The encoding is AtlasDB's order-preserving encodeUnsignedVarLong: a 1 bit for each byte after the first, then a 0
     bit, which leaves seven bits per byte for the number.
@@ -44,8 +44,8 @@ def encode_punch_key(millis: int) -> bytes:
     return _invert_bits(number.to_bytes(size, "big"))
 
 
-def decode_punch_key(key: bytes) -> int:
-    """Return the time in a punch row's ``key``, in milliseconds since 1970."""
+def decode_time_from_punch_key(key: bytes) -> int:
+    """Decode a row ``key`` of AtlasDB's punch table into its wall-clock time, in milliseconds since 1970."""
     return int.from_bytes(_invert_bits(key), "big") & ((1 << 7 * len(key)) - 1)
 
 
@@ -53,11 +53,14 @@ def _invert_bits(key: bytes) -> bytes:
     return bytes(byte ^ 0xFF for byte in key)
 
 
-def merge_punch_rows(rows: Iterable[tuple[bytes, int]]) -> PunchEntry | None:
-    """Return the latest time and the highest timestamp among punch ``rows`` (key and timestamp); None without rows."""
+def find_max_time_and_timestamp(rows: Iterable[tuple[bytes, int]]) -> PunchTimeAndTimestamp | None:
+    """Return the latest wall-clock time and the highest timestamp in ``rows`` of AtlasDB's punch table.
+
+    Each row is a key and a timestamp. Returns None without rows.
+    """
     pairs = list(rows)
     if not pairs:
         return None
-    return PunchEntry(
-        max(decode_punch_key(key) for key, _timestamp in pairs), max(timestamp for _key, timestamp in pairs)
+    return PunchTimeAndTimestamp(
+        max(decode_time_from_punch_key(key) for key, _timestamp in pairs), max(timestamp for _key, timestamp in pairs)
     )

@@ -22,8 +22,8 @@ TaskFiles = Dict[str, Dict[str, str]]
 """The paths of hooks and clean-up on the controller, by option and node."""
 
 
-class LivenessLock(TypedDict):
-    """A file on the controller that is locked while any process of a run lives."""
+class RunLivenessLockFile(TypedDict):
+    """A file on the Ansible controller that a run keeps locked, so that others can tell whether it is still alive."""
 
     path: str
     """The path of the locked file. Since 0.2.0."""
@@ -53,12 +53,12 @@ class RunLockHolder(TypedDict, total=False):
     """The Linux PID namespace in which ``pid`` is valid. Since 0.1.0."""
     since: str
     """The time at which the run took the lock, in UTC. Since 0.1.0."""
-    life_sign: LivenessLock | None
+    life_sign: RunLivenessLockFile | None
     """The locked file from which another container can tell whether the run has ended. Since 0.2.0."""
 
 
-class LockTenure(TypedDict):
-    """A run that has held a service's lock, and the epoch in which it did."""
+class PastLockHolder(TypedDict):
+    """An earlier holder of a service's lock: the ID of that run, and the lock's epoch at that time."""
 
     run_id: str
     """The run that held the lock. Since 0.1.0."""
@@ -66,8 +66,8 @@ class LockTenure(TypedDict):
     """The epoch in which the run held the lock. Since 0.1.0."""
 
 
-class RecordedTimestamps(TypedDict, total=False):
-    """The highest timestamps that runs have seen, as decimal text.
+class HighestSeenTimestamps(TypedDict, total=False):
+    """The highest AtlasDB timestamps that runs have seen in a service's store and on TimeLock, as decimal text.
 
     Each only grows, and a reactivated bound is above all, whatever their names.
     """
@@ -79,8 +79,8 @@ class RecordedTimestamps(TypedDict, total=False):
     """The highest timestamp that TimeLock was seen to issue. Since 0.1.0."""
 
 
-class FenceLogins(TypedDict):
-    """The two database logins of a fence: the old one, which is disabled, and the new one."""
+class FenceOldAndNewLogins(TypedDict):
+    """A service's old database login, which is disabled to fence off old nodes, and the new one that replaces it."""
 
     old: str
     """The login that is shut out. Since 0.1.0."""
@@ -98,9 +98,10 @@ class CassandraGrants(TypedDict):
 
 
 class NodeTimestampSources(TypedDict, total=False):
-    """The timestamp source that each node may be running with, also a node that is lost or has left the inventory.
+    """The recorded source of timestamps, such as embedded or TimeLock, that each node of a service may be using.
 
-    It is written with the lock, and again before a node is allowed to start.
+    That includes a node that is lost or has left the inventory. It is written with the lock, and again before a node is
+    allowed to start.
     """
 
     nodes: dict[str, str]
@@ -118,8 +119,11 @@ class NodeTimestampSources(TypedDict, total=False):
     """Whether any node may have used the new namespace of the unfinished rename. Since 0.6.0."""
 
 
-class LaggingNamespace(TypedDict):
-    """The timestamps that plans took from a TimeLock namespace that is a little behind those known to be issued."""
+class TimestampsConsumedByPlans(TypedDict):
+    """The first and the last timestamp that planning runs have consumed by querying one TimeLock namespace.
+
+    It is kept for a namespace that is a little behind the timestamps known to be issued.
+    """
 
     first: str
     """The timestamp that the first plan got from the lagging namespace. Since 0.6.0."""
@@ -140,8 +144,8 @@ class RehearsalTimings(TypedDict):
     """The seconds during which no node served; None if the nodes restarted in turn. Since 0.3.0."""
 
 
-class EffectSummary(TypedDict, total=False):
-    """The summary of a change that a run made: some fields of its last line in the journal. Since 0.1.0."""
+class JournalEntrySummary(TypedDict, total=False):
+    """A short form of the journal's last entry about one change that a run made. Since 0.1.0."""
 
     time: str
     step: str
@@ -151,8 +155,8 @@ class EffectSummary(TypedDict, total=False):
     code: str
 
 
-class RecordDocument(TypedDict, total=False):
-    """The state that runs keep in a service's record: their intent, their progress and their outcome.
+class RecordedRunState(TypedDict, total=False):
+    """The state that runs save in a service's own database: their intent, their progress and their outcome.
 
     Any field may be missing, and a write names only those that it changes.
     """
@@ -178,7 +182,7 @@ class RecordDocument(TypedDict, total=False):
     """Whether ``sessions_seen`` comes only from a finished run, so that the route may have changed. Since 0.4.0."""
     pooler: Pooler | None
     """The pooler through which the nodes reach PostgreSQL. A stopped node no longer shows it. Since 0.3.0."""
-    fence: FenceLogins | None
+    fence: FenceOldAndNewLogins | None
     """The old and the new database login, if the migration shuts the old one out. Since 0.1.0."""
     fenced_service: str | None
     """The evidence of a second timestamp service that only the fence keeps from the store. Since 0.6.0."""
@@ -206,17 +210,17 @@ class RecordDocument(TypedDict, total=False):
     """Whether abort.yml has begun to undo the unfinished run. Since 0.5.0."""
 
     # What a run records as it proceeds.
-    numbers: RecordedTimestamps
+    numbers: HighestSeenTimestamps
     """The timestamps that runs have seen. Since 0.1.0."""
     own_migration: bool
     """Whether a node was allowed to invalidate the store itself, and may still do so. Since 0.1.0."""
     sides: NodeTimestampSources
     """The timestamp source that each node may be running with. Since 0.5.0."""
-    shortfalls: dict[str, LaggingNamespace]
+    shortfalls: dict[str, TimestampsConsumedByPlans]
     """The timestamps that plans have taken from each lagging namespace. A plan writes nothing else. Since 0.6.0."""
     taken: dict[str, CassandraGrants]
     """The grants that a fence on Cassandra has revoked and not given back, by login. Since 0.1.0."""
-    journal: list[EffectSummary]
+    journal: list[JournalEntrySummary]
     """The effects of the last run, for a reader who has no access to its controller. Since 0.1.0."""
 
     # How a run has ended.
@@ -228,14 +232,14 @@ class RecordDocument(TypedDict, total=False):
     """The ``outcome`` text that ``outcome_kind`` was written with. Beside any other the kind is void. Since 0.6.0."""
     rehearsed: RehearsalTimings
     """The timings of the last rehearsal that restarted every node. Since 0.3.0."""
-    released: LockTenure | None
+    released: PastLockHolder | None
     """The run that has released the lock, so that it can repeat that; None after any other write. Since 0.1.0."""
-    freed: LockTenure
+    freed: PastLockHolder
     """The dead run whose lock an operator has last released. Since 0.3.0."""
 
 
-class FlatRecord(RecordDocument, total=False):
-    """A service's record as one dictionary, as timestamp_info returns it and a plan carries it."""
+class FlatHandoverRecord(RecordedRunState, total=False):
+    """A service's lock and saved run state as one flat dictionary, as in a plan or a result of timestamp_info."""
 
     epoch: int
     """The lock's epoch, which grows with each run that takes the lock. Since 0.1.0."""
@@ -251,18 +255,18 @@ class HandoverRecord:
     """The lock's epoch, which grows with each run that takes the lock. Since 0.1.0."""
     holder: RunLockHolder | None
     """The run that has the lock, if any. Since 0.1.0."""
-    document: RecordDocument
+    document: RecordedRunState
     """The intent, progress and outcome that runs have recorded. Since 0.1.0."""
 
     def get_highest_timestamp(self) -> int:
-        """Return the highest timestamp in the record, or 0 if it has none."""
+        """Return the highest AtlasDB timestamp that runs have recorded for the service, or 0 if there is none."""
         return max([0] + [int(str(number)) for number in self.document.get("numbers", {}).values()])
 
-    def flatten(self) -> FlatRecord:
+    def flatten(self) -> FlatHandoverRecord:
         return {"epoch": self.epoch, "holder": self.holder, **self.document}
 
 
-def get_flat_record(result: Mapping[str, Any]) -> FlatRecord:
-    """Return the service's record from a result of timestamp_info or from its plan; empty if there is none."""
-    record: FlatRecord | None = result["record"]
+def get_record_from_result(result: Mapping[str, Any]) -> FlatHandoverRecord:
+    """Return a service's lock and saved run state from its plan or a result of timestamp_info; empty if it has none."""
+    record: FlatHandoverRecord | None = result["record"]
     return record or {}

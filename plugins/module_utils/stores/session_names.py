@@ -15,8 +15,8 @@ from ..proofs import Stamp
 _PGBOUNCER_HOST_SUFFIX = re.compile(r" - (?:[0-9a-f.:\[\]]+|unix\S*):[0-9]+\Z")
 
 
-class SessionName(TypedDict):
-    """A session's user and application name, as in an entry of timelock_ignore_sessions.
+class SessionUserAndApp(TypedDict):
+    """The user and the application name of a database session, by which timelock_ignore_sessions matches it.
 
     Both are empty for a session that is known only by its socket.
     """
@@ -25,7 +25,7 @@ class SessionName(TypedDict):
     application: str
 
 
-class StoreSession(SessionName, total=False):
+class StoreSession(SessionUserAndApp, total=False):
     """Another client's session at a store. PostgreSQL and its poolers also report its start and age in ``seconds``."""
 
     address: str
@@ -38,7 +38,7 @@ class StoreSession(SessionName, total=False):
     """The server's endpoint, if the session is known only by its socket."""
 
 
-class TableLockHolder(SessionName):
+class TableLockHolder(SessionUserAndApp):
     """A transaction that has a lock on the timestamp table. A prepared one has no ``pid``."""
 
     transaction: str
@@ -46,8 +46,11 @@ class TableLockHolder(SessionName):
     address: str
 
 
-class DatabaseServer(TypedDict, total=False):
-    """A PostgreSQL server's endpoints and table locks, at the moment ``taken`` at which it listed its sessions."""
+class ServerEndpointsAndLocks(TypedDict, total=False):
+    """A PostgreSQL server's network endpoints and its locks on the timestamp table, when it listed its sessions.
+
+    That moment is ``taken``.
+    """
 
     address: str | None
     entries: list[str]
@@ -58,15 +61,15 @@ class DatabaseServer(TypedDict, total=False):
     taken: Stamp
 
 
-class SessionView(TypedDict, total=False):
-    """Whether a store's list of sessions is ``complete``, and if not, at which addresses and ports to check sockets."""
+class SessionVisibility(TypedDict, total=False):
+    """Whether a database can list all of its client sessions, and if not, where to look for their sockets instead."""
 
     complete: bool
     own: list[dict[str, str | int]]
     """The ``address`` and ``port`` of each of our own connections."""
     addresses: list[str]
     ports: list[int]
-    server: DatabaseServer
+    server: ServerEndpointsAndLocks
 
 
 def strip_pgbouncer_suffix(application: str) -> str:
@@ -74,7 +77,7 @@ def strip_pgbouncer_suffix(application: str) -> str:
     return _PGBOUNCER_HOST_SUFFIX.sub("", application)
 
 
-def is_session_listed(session: SessionName, entries: Sequence[SessionName]) -> bool:
+def matches_any_user_and_app(session: SessionUserAndApp, entries: Sequence[SessionUserAndApp]) -> bool:
     """Return whether one of ``entries`` has the ``user`` and the ``application`` of ``session``."""
     names = (session["application"], strip_pgbouncer_suffix(session["application"]))
     return any({"user": session["user"], "application": name} in entries for name in names)

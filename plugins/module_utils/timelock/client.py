@@ -17,10 +17,16 @@ from typing import TypedDict
 
 from ..bound import LARGEST_BOUND
 from ..refusal import Refusal
-from ..route import add_route_obstacle
+from ..route import add_route_diagnosis
 from . import transport
 from .namespace import require_namespace
-from .remedies import SLOW_SERVER_REMEDY, choose_refusal_code, choose_remedy, classify_refusal_cause, has_timed_out
+from .remedies import (
+    SLOW_SERVER_REMEDY,
+    choose_failure_advice,
+    choose_no_quorum_error_code,
+    detect_closed_port_cause,
+    has_timed_out,
+)
 from .servers import Server, find_listed, majority, parse_servers
 from .transport import Deadline
 
@@ -279,12 +285,12 @@ class TimeLock:
                     "is_leader": answer.value,
                     "uuid": uuids[answer.server] if reachable else None,
                     "clock_ahead": answer.clock_ahead if reachable else None,
-                    "code": None if reachable else choose_refusal_code([answer]),
+                    "code": None if reachable else choose_no_quorum_error_code([answer]),
                     "error": None if reachable else answer.words,
-                    "do": None if reachable else choose_remedy([answer], 1),
+                    "do": None if reachable else choose_failure_advice([answer], 1),
                 }
             )
-            if concerns := classify_refusal_cause([answer], 1):
+            if concerns := detect_closed_port_cause([answer], 1):
                 nodes[-1]["concerns"] = concerns
         return nodes
 
@@ -343,12 +349,12 @@ class TimeLock:
         found = f"No quorum of {self.quorum} of {len(self.servers)} servers answers: {_words(answers)}."
         silent = [answer.server for answer in answers if answer.kind == transport.SILENT]
         refusal = Refusal(
-            choose_refusal_code(answers),
+            choose_no_quorum_error_code(answers),
             found,
-            choose_remedy(answers, self.quorum),
-            classify_refusal_cause(answers, self.quorum),
+            choose_failure_advice(answers, self.quorum),
+            detect_closed_port_cause(answers, self.quorum),
         )
-        return add_route_obstacle(refusal, [(server.host, server.port) for server in silent])
+        return add_route_diagnosis(refusal, [(server.host, server.port) for server in silent])
 
     def _no_answer(self, namespace: str, answers: list[transport.Answer]) -> Refusal:
         """The refusal that says why no server served ``namespace`` in time. Its diagnosis creates nothing."""

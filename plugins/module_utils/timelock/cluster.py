@@ -27,12 +27,12 @@ class ClusterSnapshot(TypedDict, total=False):
     asked: bool  # Whether anything was asked that creates a namespace.
     fresh_timestamp: Any  # If so, the namespace's next timestamp; else None.
     requests: int  # How many requests were sent for it.
-    moved: bool | None  # After ``wait_for_namespace_use``: whether another client has taken a timestamp.
+    moved: bool | None  # After ``wait_until_client_uses_namespace``: whether another client has taken a timestamp.
     quiet_from: Stamp  # The stamp from which the namespace counts as idle.
 
 
 def create_timelock_client(params: Mapping[str, Any]) -> TimeLock:
-    """Return a TimeLock client for the module options in ``arguments.TIMELOCK``. Its deadline runs from now."""
+    """Create a TimeLock client from a module's server, TLS and timeout options. Its deadline runs from now."""
     return TimeLock(
         params["servers"],
         ca_path=params["ca_path"],
@@ -86,7 +86,9 @@ def get_clock_offsets(snapshot: Mapping[str, Any]) -> dict[str, int]:
     return {node["url"]: node["clock_ahead"] for node in snapshot["nodes"] if node["clock_ahead"] is not None}
 
 
-def fast_forward_above(timelock: TimeLock, namespace: str, timestamp: int, check_mode: bool = False) -> dict[str, Any]:
+def fast_forward_past_timestamp(
+    timelock: TimeLock, namespace: str, timestamp: int, check_mode: bool = False
+) -> dict[str, Any]:
     """Fast-forward ``namespace`` to issue only timestamps above ``timestamp``, unless it already does, and verify it.
 
     Returns ``changed``; ``before``, the fresh timestamp found, and ``fresh_timestamp``, the last of two read back (both
@@ -125,7 +127,7 @@ _FIRST_POLL_SECONDS = 0.03
 _MAX_POLL_SECONDS = 1.0
 
 
-def wait_for_namespace_use(
+def wait_until_client_uses_namespace(
     inspect: Callable[[], ClusterSnapshot], earlier: ClusterSnapshot, seconds: float
 ) -> ClusterSnapshot:
     """Poll for up to ``seconds``, until another client has taken a timestamp since the snapshot ``earlier``.
@@ -148,10 +150,10 @@ def wait_for_namespace_use(
         pause = min(2 * pause, _MAX_POLL_SECONDS)
 
 
-def wait_out_idle_period(earlier: ClusterSnapshot, seconds: float) -> None:
-    """Sleep until ``seconds`` have passed since the namespace's idle period began, by the snapshot ``earlier``.
+def sleep_for_rest_of_idle_period(earlier: ClusterSnapshot, seconds: float) -> None:
+    """Sleep for what remains of the ``seconds`` during which a TimeLock namespace must stay unused.
 
-    Raises Refusal ``timelock-not-quiet`` if the elapsed time is unknown.
+    The snapshot ``earlier`` says when they began. Raises Refusal ``timelock-not-quiet`` if the elapsed time is unknown.
     """
     passed = since(earlier["quiet_from"])
     if passed is None:
@@ -190,10 +192,10 @@ PROOF_SCOPE_OPTIONS = {
 }
 
 
-def read_proof_scope(params: Mapping[str, Any]) -> dict[str, object]:
-    """Return the service, run, epoch and store that a proof is requested for; empty if no proof is requested.
+def read_proof_scope_options(params: Mapping[str, Any]) -> dict[str, object]:
+    """Return the module options that name the service, run, epoch and store for which a proof is to be valid.
 
-    Raises ValueError if only some are given.
+    The result is empty if no proof is requested. Raises ValueError if only some are given.
     """
     given = {name: params[name] for name in PROOF_SCOPE_OPTIONS if params[name] is not None}
     if given and len(given) < len(PROOF_SCOPE_OPTIONS):
@@ -201,12 +203,12 @@ def read_proof_scope(params: Mapping[str, Any]) -> dict[str, object]:
     return given
 
 
-def build_timelock_proof(
+def build_fresh_timestamp_proof(
     timelock: TimeLock, namespace: str, scope: Mapping[str, object], fresh: int | None, taken: object
 ) -> dict[str, object] | None:
-    """Return the proof that ``namespace`` has issued the timestamp ``fresh``; None without a ``scope`` or a timestamp.
+    """Return a dictionary that attests that a TimeLock ``namespace`` has issued the timestamp ``fresh``.
 
-    ``taken`` was stamped before ``fresh`` was read.
+    Returns None without a ``scope`` or a timestamp. ``taken`` was stamped before ``fresh`` was read.
     """
     if not scope or fresh is None:
         return None

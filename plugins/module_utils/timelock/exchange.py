@@ -28,7 +28,7 @@ try:
     import urllib3
     from requests.adapters import HTTPAdapter
 except ImportError:
-    # _SocketAdapter needs a base class, so that this file loads and require_requests_library can name what is missing.
+    # The adapter needs a base class, so that this file loads and require_requests_library can name what is missing.
     HTTPAdapter = object  # type: ignore[assignment,misc]
 
 _CONNECT_SECONDS = 2.0
@@ -39,7 +39,10 @@ _MAX_BODY_BYTES = 4 * 1024 * 1024
 
 @dataclass(frozen=True)
 class HttpReply:
-    """An HTTP response. It ``is_complete`` if its body has provably ended: half a number looks like a number."""
+    """An HTTP response: its status, headers and body, and whether the body has provably arrived in full.
+
+    That matters, since half a number looks like a number.
+    """
 
     status: int
     headers: Mapping[str, str]
@@ -51,7 +54,7 @@ def require_requests_library() -> None:
     """Raise Refusal ``controller-requirements`` unless a recent enough ``requests`` library is installed."""
     if HTTPAdapter is object:
         fault = "is missing"
-    # An older one would bypass _SocketAdapter, and connect by itself.
+    # An older one would bypass _ConnectedSocketAdapter, and connect by itself.
     elif not hasattr(HTTPAdapter, "get_connection_with_tls_context") or not hasattr(urllib3.HTTPResponse, "read1"):
         fault = f"is too old ({vars(requests)['__version__']}, with urllib3 {vars(urllib3)['__version__']})"
     else:
@@ -83,7 +86,9 @@ def send_http_request(
     with _open_socket(server, context, connect_seconds) as connected:
         try:
             request = requests.Request(method, server.url + path, dict(headers)).prepare()
-            with _SocketAdapter(server, connected).send(request, stream=True, timeout=get_timeout()) as response:
+            with _ConnectedSocketAdapter(server, connected).send(
+                request, stream=True, timeout=get_timeout()
+            ) as response:
                 raw, body = response.raw, b""
                 raw.enforce_content_length = False
                 # Response.content would wait for as long as bytes keep coming.
@@ -98,7 +103,7 @@ def send_http_request(
 
 
 def _open_socket(server: Server, context: ssl.SSLContext | None, seconds: float) -> socket.socket:
-    """Connect to ``server`` by the current route. With https, check the certificate against the server's own name.
+    """Open a TCP connection to ``server``, through any tunnel in use. With https, verify its certificate and name.
 
     ``requests`` would add its own CAs to ``context``, and change it while other threads use it.
     """
@@ -114,7 +119,7 @@ def _open_socket(server: Server, context: ssl.SSLContext | None, seconds: float)
     return (context or ssl.create_default_context()).wrap_socket(connected, server_hostname=server.host)
 
 
-class _SocketAdapter(HTTPAdapter):
+class _ConnectedSocketAdapter(HTTPAdapter):
     """An adapter for ``requests`` that sends over a socket that is already connected to ``server``."""
 
     def __init__(self, server: Server, connected: socket.socket) -> None:

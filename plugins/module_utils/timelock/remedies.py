@@ -68,39 +68,45 @@ _CODE_BY_ANSWER_KIND = {
 }
 
 
-def choose_refusal_code(answers: list[Answer]) -> str:
-    """Return the refusal code for TimeLock servers whose ``answers`` make no quorum."""
+def choose_no_quorum_error_code(answers: list[Answer]) -> str:
+    """Return the error code that says why too few TimeLock servers gave usable ``answers`` to form a quorum."""
     kinds = {answer.kind for answer in answers}
     return next((code for kind, code in _CODE_BY_ANSWER_KIND.items() if kind in kinds), "timelock-unreachable")
 
 
-def choose_remedy(answers: list[Answer], quorum: int) -> str:
+def choose_failure_advice(answers: list[Answer], quorum: int) -> str:
     """Return the advice for the most frequent cause of failure among the servers' ``answers``."""
-    typical = _find_typical_failure(answers, quorum)
+    typical = _find_most_common_failure(answers, quorum)
     return (
         SLOW_SERVER_REMEDY
         if typical is None
-        else _find_answer_remedy(typical) or CODES[choose_refusal_code(answers)].do
+        else _find_advice_for_answer(typical) or CODES[choose_no_quorum_error_code(answers)].do
     )
 
 
-def classify_refusal_cause(answers: list[Answer], quorum: int) -> str:
-    """Return CLOSED_PORT, as a refusal's ``concerns``, if that is the commonest failure in ``answers``; else empty."""
-    typical = _find_typical_failure(answers, quorum)
+def detect_closed_port_cause(answers: list[Answer], quorum: int) -> str:
+    """Return CLOSED_PORT if the TimeLock servers' commonest failure is a refused connection; otherwise empty.
+
+    The result is for a refusal's ``concerns``.
+    """
+    typical = _find_most_common_failure(answers, quorum)
     return CLOSED_PORT if typical and isinstance(typical.error, ConnectionRefusedError) else ""
 
 
-def _find_typical_failure(answers: list[Answer], quorum: int) -> Answer | None:
-    """Return a failed answer with the most frequent cause; None if there is none, or if waiting would give a quorum."""
-    code = choose_refusal_code(answers)
+def _find_most_common_failure(answers: list[Answer], quorum: int) -> Answer | None:
+    """Return one of the TimeLock servers' failed ``answers`` that has the most common cause of failure.
+
+    Returns None if there is none, or if waiting would give a quorum.
+    """
+    code = choose_no_quorum_error_code(answers)
     waited_for = [answer for answer in answers if answer.kind not in _CODE_BY_ANSWER_KIND or has_timed_out(answer)]
     failures = [
         answer for answer in answers if _CODE_BY_ANSWER_KIND.get(answer.kind) == code and not has_timed_out(answer)
     ]
     if not failures or (code == "timelock-unreachable" and len(waited_for) >= quorum):
         return None
-    counts = Counter(map(_find_answer_remedy, failures))
-    return max(failures, key=lambda answer: counts[_find_answer_remedy(answer)])
+    counts = Counter(map(_find_advice_for_answer, failures))
+    return max(failures, key=lambda answer: counts[_find_advice_for_answer(answer)])
 
 
 def has_timed_out(answer: Answer) -> bool:
@@ -108,13 +114,13 @@ def has_timed_out(answer: Answer) -> bool:
     return answer.kind == transport.SILENT and answer.error is None and answer.status is None
 
 
-def _find_answer_remedy(answer: Answer) -> str | None:
+def _find_advice_for_answer(answer: Answer) -> str | None:
     """Return the advice for one server's failed ``answer``, or None if its cause is not known."""
     error = answer.error
     if error is None:
         return PROXY_REMEDY if answer.status in _PROXY_STATUSES else WRONG_PATH_REMEDY if answer.status == 404 else None
     if answer.kind == transport.TLS and isinstance(error, ssl.SSLError):
-        return _find_tls_remedy(error)
+        return _find_advice_for_tls_error(error)
     if isinstance(error, socket.gaierror):
         return UNRESOLVED_NAME_REMEDY
     if isinstance(error, ConnectionRefusedError):
@@ -126,7 +132,7 @@ def _find_answer_remedy(answer: Answer) -> str | None:
     return CLOSED_CONNECTION_REMEDY if isinstance(error, (ConnectionError, ssl.SSLError)) else None
 
 
-def _find_tls_remedy(error: ssl.SSLError) -> str | None:
+def _find_advice_for_tls_error(error: ssl.SSLError) -> str | None:
     if isinstance(error, ssl.SSLCertVerificationError):
         return _REMEDY_BY_VERIFY_CODE.get(error.verify_code)
     reason = error.reason or ""

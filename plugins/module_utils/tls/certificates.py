@@ -16,7 +16,7 @@ from collections.abc import Hashable
 from typing import NamedTuple
 
 from . import der
-from .der import DerElement, RejectedByJava, UnsupportedFormat, require_valid
+from .der import DerElement, RejectedByJava, UnsupportedFormat, reject_unless
 
 RSA, EC = "1.2.840.113549.1.1.1", "1.2.840.10045.2.1"
 RSA_PSS, DSA = "1.2.840.113549.1.1.10", "1.2.840.10040.4.1"
@@ -55,79 +55,81 @@ class Certificate(NamedTuple):
 
 def parse_certificate(content: bytes) -> Certificate:
     """Parse ``content`` as exactly one X.509 certificate in DER, as strictly as Java does."""
-    signed, algorithm, signature = der.parse_single(content).read_sequence(3)
+    signed, algorithm, signature = der.parse_only_element(content).read_sequence(3)
     signature.read_bits()
     fields, version = signed.read_sequence(), _VERSION_1
     if fields and fields[0].has_context_tag(0):
         tagged = fields.pop(0)
         version = tagged.read_children(1)[0].read_integer() if tagged.tag == 0xA0 else version
-    require_valid(len(fields) >= 6)
+    reject_unless(len(fields) >= 6)
     serial, inner_algorithm, issuer, validity, subject, key, *more = fields
     serial.read_integer()
-    require_valid(parse_algorithm(inner_algorithm) == parse_algorithm(algorithm) and issuer.body)
+    reject_unless(parse_algorithm_identifier(inner_algorithm) == parse_algorithm_identifier(algorithm) and issuer.body)
     for moment in validity.read_sequence(2):
         year = rb"\d\d" if moment.require_tag(_UTC_TIME, _GENERALIZED_TIME).tag == _UTC_TIME else rb"\d{4}"
-        require_valid(re.fullmatch(year + _TIME_AFTER_YEAR, moment.body))
-    require_valid(version != _VERSION_1 or not more)
+        reject_unless(re.fullmatch(year + _TIME_AFTER_YEAR, moment.body))
+    reject_unless(version != _VERSION_1 or not more)
     while more and (more[0].has_context_tag(1) or more[0].has_context_tag(2)):  # a unique identifier
         more.pop(0)._replace(tag=der.BITS).read_bits()
-    require_valid(version == _VERSION_3 or not more)
-    critical = _find_critical_extensions(der.parse_first(more[0].body)) if more and more[0].tag == 0xA3 else set()
+    reject_unless(version == _VERSION_3 or not more)
+    critical = (
+        _find_critical_extensions(der.parse_first_element(more[0].body)) if more and more[0].tag == 0xA3 else set()
+    )
     if not subject.body and _ALTERNATIVE_NAMES not in critical:
         raise RejectedByJava("has no subject, and its subjectAltName is not critical")
     return Certificate(content, _normalize_name(issuer), _normalize_name(subject), _check_public_key(key))
 
 
-def parse_algorithm(identifier: DerElement) -> tuple[str, DerElement | None]:
+def parse_algorithm_identifier(identifier: DerElement) -> tuple[str, DerElement | None]:
     """Return the OID in an ASN.1 AlgorithmIdentifier, and its parameters if it has any."""
     name, *parameters = identifier.read_sequence(1, 2)
     if parameters and parameters[0].tag == der.NULL:
-        require_valid(not parameters.pop().body)
+        reject_unless(not parameters.pop().body)
     return name.read_oid(), parameters[0] if parameters else None
 
 
 def check_pkcs8_key(content: bytes) -> str:
     """Check the PKCS #8 private key with which ``content`` begins, and return the OID of its algorithm."""
-    version, identifier, key, *more = der.parse_first(content).read_sequence(3, 4, 5)
-    require_valid(
+    version, identifier, key, *more = der.parse_first_element(content).read_sequence(3, 4, 5)
+    reject_unless(
         version.read_integer() in (0, 1) and all(field.has_context_tag(0) or field.has_context_tag(1) for field in more)
     )
-    algorithm, parameters = parse_algorithm(identifier)
+    algorithm, parameters = parse_algorithm_identifier(identifier)
     if algorithm == RSA:
         if parameters:
             raise UnsupportedFormat
-        fields = der.parse_first(key.read_octets()).read_sequence(9)
-        require_valid(fields[0].read_integer() == 0)
+        fields = der.parse_first_element(key.read_octets()).read_sequence(9)
+        reject_unless(fields[0].read_integer() == 0)
         _parse_rsa_numbers(fields[1:])
     return algorithm
 
 
 def check_pkcs1_key(content: bytes) -> None:
     """Check that the client's Java library can load an RSA private key in PKCS #1 (Pkcs1PrivateKeyReader)."""
-    fields = der.parse_first(content).require_tag(der.SEQUENCE).read_first_children(9)
-    require_valid(fields[0].read_integer() != 1)
+    fields = der.parse_first_element(content).require_tag(der.SEQUENCE).read_first_children(9)
+    reject_unless(fields[0].read_integer() != 1)
     _parse_rsa_numbers(fields[1:])
 
 
 def _parse_rsa_numbers(fields: list[DerElement]) -> list[int]:
     """Return an RSA key's modulus, public exponent and further numbers, after checking Java's limits on their size."""
-    require_valid(all(field.require_tag(der.INTEGER).body for field in fields))
+    reject_unless(all(field.require_tag(der.INTEGER).body for field in fields))
     numbers = [int.from_bytes(field.body, "big") for field in fields]
     size = numbers[0].bit_length()
-    require_valid(504 < size <= 16384 and (size <= 3072 or numbers[1].bit_length() <= 64))
+    reject_unless(504 < size <= 16384 and (size <= 3072 or numbers[1].bit_length() <= 64))
     return numbers
 
 
 def _check_public_key(info: DerElement) -> str:
     identifier, bits = info.read_sequence(2)
-    (algorithm, parameters), key = parse_algorithm(identifier), bits.read_bits()
+    (algorithm, parameters), key = parse_algorithm_identifier(identifier), bits.read_bits()
     if algorithm in _DIFFIE_HELLMAN or (algorithm == RSA and parameters):
         raise UnsupportedFormat
     if algorithm in (RSA, RSA_PSS):
-        require_valid(parameters is None or parameters.tag == der.SEQUENCE)
+        reject_unless(parameters is None or parameters.tag == der.SEQUENCE)
         key = key[:-1] + bytes(last >> bits.body[0] << bits.body[0] for last in key[-1:])
-        modulus, exponent = _parse_rsa_numbers(der.parse_first(key).read_sequence(2))
-        require_valid(3 <= exponent < modulus)
+        modulus, exponent = _parse_rsa_numbers(der.parse_first_element(key).read_sequence(2))
+        reject_unless(3 <= exponent < modulus)
     elif algorithm == EC:
         if parameters is None or parameters.tag != der.OID:
             raise RejectedByJava("has a key whose curve is not given by its name")
@@ -136,9 +138,9 @@ def _check_public_key(info: DerElement) -> str:
         if key[:1] != b"\x04" or len(key) != _POINT_BYTES_BY_CURVE[parameters.read_oid()]:
             raise RejectedByJava("has a key whose point is compressed, or damaged")
     elif algorithm in _KEY_BYTES_BY_ALGORITHM:
-        require_valid(parameters is None and len(key) == _KEY_BYTES_BY_ALGORITHM[algorithm] and not bits.body[0])
+        reject_unless(parameters is None and len(key) == _KEY_BYTES_BY_ALGORITHM[algorithm] and not bits.body[0])
     elif algorithm == DSA:
-        for number in (der.parse_first(key), *(parameters.read_sequence(3) if parameters else ())):
+        for number in (der.parse_first_element(key), *(parameters.read_sequence(3) if parameters else ())):
             number.read_integer()
     return algorithm
 
@@ -168,7 +170,7 @@ def _find_critical_extensions(extensions: DerElement) -> set[str]:
     for extension in extensions.read_sequence():
         identifier, second = extension.require_tag(der.SEQUENCE, der.SET).read_first_children(2)
         is_marked = second.tag == der.BOOLEAN
-        require_valid(not is_marked or len(second.body) == 1)
+        reject_unless(not is_marked or len(second.body) == 1)
         name, value = (
             identifier.read_oid(),
             (extension.read_first_children(3)[2] if is_marked else second).read_octets(),
@@ -197,21 +199,21 @@ def _is_valid_extension(name: str, value: bytes) -> bool:
 
 def _check_extension(name: str, value: bytes) -> None:
     if name == _KEY_ID:
-        der.parse_single(value).read_octets()
+        der.parse_only_element(value).read_octets()
     elif name == _KEY_USAGE:
-        der.parse_single(
-            der.parse_single(value).read_octets() if value[:1] == bytes([der.OCTETS]) else value
+        der.parse_only_element(
+            der.parse_only_element(value).read_octets() if value[:1] == bytes([der.OCTETS]) else value
         ).read_bits()
     elif name == _PURPOSES:
-        for purpose in der.parse_single(value).read_sequence():
+        for purpose in der.parse_only_element(value).read_sequence():
             purpose.read_oid()
     elif name == _CONSTRAINTS:
-        fields = der.parse_elements(der.parse_single(value).require_tag(der.SEQUENCE).body)
+        fields = der.parse_elements(der.parse_only_element(value).require_tag(der.SEQUENCE).body)
         is_authority = next(fields, None)
         if is_authority and is_authority.tag == der.BOOLEAN:
-            require_valid(len(is_authority.body) == 1)
+            reject_unless(len(is_authority.body) == 1)
             if path_length := next(fields, None):
                 path_length.read_integer()
     elif name in _LIST_EXTENSIONS:
-        listed = der.parse_single(value).read_sequence()
-        require_valid(listed and all(entry.tag >= der.SEQUENCE for entry in listed))
+        listed = der.parse_only_element(value).read_sequence()
+        reject_unless(listed and all(entry.tag >= der.SEQUENCE for entry in listed))

@@ -17,7 +17,7 @@ import time
 from typing import Any, Mapping
 
 from . import der
-from .certificates import DSA, EC, RSA, RSA_PSS, parse_algorithm
+from .certificates import DSA, EC, RSA, RSA_PSS, parse_algorithm_identifier
 
 JAVA_CIPHERS = "DEFAULT:!RC4:!3DES:@SECLEVEL=0"
 """The ciphers that Java accepts. Cassandra 2.2 offers only some that Python 3.10 has dropped from its defaults."""
@@ -98,13 +98,13 @@ def _check_chain(connection: Any) -> None:
 
 
 def _find_certificate_fault(certificate: bytes, decoded: DecodedCertificate, is_trusted: bool) -> str | None:
-    signed, signature, _value = der.parse_single(certificate).read_sequence(3)
+    signed, signature, _value = der.parse_only_element(certificate).read_sequence(3)
     identifier, key = [field for field in signed.read_children() if field.tag == der.SEQUENCE][4].read_sequence(2)
-    if _is_key_too_short(parse_algorithm(identifier)[0], key.read_bits()):
+    if _is_key_too_short(parse_algorithm_identifier(identifier)[0], key.read_bits()):
         return "certificate key too weak"
     if is_trusted:
         return None
-    if parse_algorithm(signature)[0] in _BROKEN_SIGNATURES:
+    if parse_algorithm_identifier(signature)[0] in _BROKEN_SIGNATURES:
         return "certificate signature digest algorithm too weak"
     if ssl.cert_time_to_seconds(decoded["notAfter"]) < time.time():
         return "certificate has expired"
@@ -116,5 +116,5 @@ def _is_key_too_short(algorithm: str, key: bytes) -> bool:
     if algorithm == EC:
         return (len(key) - 1) * 8 < 224 * (2 if key[:1] == b"\x04" else 1)
     if algorithm in (RSA, RSA_PSS):
-        return der.parse_first(key).read_sequence(2)[0].read_integer().bit_length() < 1024
+        return der.parse_first_element(key).read_sequence(2)[0].read_integer().bit_length() < 1024
     return algorithm == DSA and len(key) * 8 < 1024

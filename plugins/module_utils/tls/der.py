@@ -28,8 +28,8 @@ class UnsupportedFormat(Exception):
     """The error for data that uses a part of its format that this parser does not read. Java may well load it."""
 
 
-def require_valid(condition: object) -> None:
-    """Raise RejectedByJava unless ``condition`` holds."""
+def reject_unless(condition: object) -> None:
+    """Reject a certificate or key as one that Java cannot load (RejectedByJava), unless ``condition`` holds."""
     if not condition:
         raise RejectedByJava
 
@@ -46,7 +46,7 @@ class DerElement(NamedTuple):
 
     def require_tag(self, *tags: int) -> DerElement:
         """Check that this element has one of ``tags``, and return the element."""
-        require_valid(self.tag in tags)
+        reject_unless(self.tag in tags)
         return self
 
     def has_context_tag(self, number: int) -> bool:
@@ -56,7 +56,7 @@ class DerElement(NamedTuple):
     def read_children(self, *counts: int) -> list[DerElement]:
         """Return this element's child elements, whose number must be one of ``counts``, if any are given."""
         children = list(itertools.islice(parse_elements(self.body), _MAX_CHILDREN))
-        require_valid(not counts or len(children) in counts)
+        reject_unless(not counts or len(children) in counts)
         if len(children) == _MAX_CHILDREN:
             raise UnsupportedFormat
         return children
@@ -64,19 +64,19 @@ class DerElement(NamedTuple):
     def read_first_children(self, count: int) -> list[DerElement]:
         """Return the first ``count`` child elements, and ignore whatever follows them."""
         children = list(itertools.islice(parse_elements(self.body), count))
-        require_valid(len(children) == count)
+        reject_unless(len(children) == count)
         return children
 
     def read_sequence(self, *counts: int) -> list[DerElement]:
         return self.require_tag(SEQUENCE).read_children(*counts)
 
     def read_integer(self) -> int:
-        require_valid(self.require_tag(INTEGER).body)
+        reject_unless(self.require_tag(INTEGER).body)
         return int.from_bytes(self.body, "big", signed=True)
 
     def read_bits(self) -> bytes:
         """Return the bytes of this BIT STRING, including its unused bits."""
-        require_valid(self.require_tag(BITS).body and self.body[0] < 8)
+        reject_unless(self.require_tag(BITS).body and self.body[0] < 8)
         return self.body[1:]
 
     def read_octets(self) -> bytes:
@@ -86,7 +86,7 @@ class DerElement(NamedTuple):
 
     def read_oid(self) -> str:
         """Return this OBJECT IDENTIFIER in dotted notation."""
-        require_valid(_OID_BODY.fullmatch(self.require_tag(OID).body))
+        reject_unless(_OID_BODY.fullmatch(self.require_tag(OID).body))
         numbers, number = [], 0
         for byte in self.body:
             number = number << 7 | byte & 0x7F
@@ -101,27 +101,27 @@ def parse_elements(content: bytes) -> Iterator[DerElement]:
     """Yield the consecutive DER elements of ``content``. Each is parsed only when it is asked for."""
     offset = 0
     while offset < len(content):
-        element = parse_first(content, offset)
+        element = parse_first_element(content, offset)
         yield element
         offset += len(element.encoded)
 
 
-def parse_first(content: bytes, offset: int = 0) -> DerElement:
+def parse_first_element(content: bytes, offset: int = 0) -> DerElement:
     """Parse the DER element that begins at ``offset`` in ``content``, and ignore whatever follows it."""
-    require_valid(len(content) - offset >= 2 and content[offset] & _TAG_NUMBER_MASK != _TAG_NUMBER_MASK)
+    reject_unless(len(content) - offset >= 2 and content[offset] & _TAG_NUMBER_MASK != _TAG_NUMBER_MASK)
     tag, size, start = content[offset], content[offset + 1], offset + 2
     if size == _LONG_FORM and tag & _CONSTRUCTED:  # BER, with no length
         raise UnsupportedFormat
     if size >= _LONG_FORM:
-        require_valid(1 <= size - _LONG_FORM <= 4)
+        reject_unless(1 <= size - _LONG_FORM <= 4)
         size, start = int.from_bytes(content[start : start + size - _LONG_FORM], "big"), start + size - _LONG_FORM
     if start + size > len(content):
         raise RejectedByJava("is cut short, or damaged")
     return DerElement(tag, content[start : start + size], content[offset : start + size])
 
 
-def parse_single(content: bytes) -> DerElement:
+def parse_only_element(content: bytes) -> DerElement:
     """Parse ``content`` as exactly one DER element, with nothing after it."""
-    element = parse_first(content)
-    require_valid(len(element.encoded) == len(content))
+    element = parse_first_element(content)
+    reject_unless(len(element.encoded) == len(content))
     return element

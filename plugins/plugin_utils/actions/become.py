@@ -24,7 +24,7 @@ from ..output.call_secrets import mask_secrets_in_result
 
 
 class BecomeFailure(NamedTuple):
-    """A diagnosed failure of privilege escalation: ``what`` the become method has done, and what to ``do``."""
+    """A diagnosed failure of privilege escalation (become): what went wrong, and advice on what to do."""
 
     what: str
     do: str
@@ -79,8 +79,8 @@ _COLOUR_ESCAPE = re.compile(r"\x1b\[[0-9;]*m")
 _MAX_KEPT_LINES = 50
 
 
-class BecomeWatch:
-    """An observer of one remote command's become: whether a password was sent, whether it worked, and its output.
+class BecomeObserver:
+    """Observes privilege escalation in one remote command: whether a password was sent and worked, and the output.
 
     It wraps two methods of the become plugin.
     """
@@ -129,15 +129,15 @@ class BecomeWatch:
         for pattern, failure in _FAILURES_BY_PATTERN.items():
             if line := _find_last_matching_line(pattern, self._lines):
                 is_unsent = failure in (_WRONG_PASSWORD, _NO_PASSWORD) and not has_become_password(self._become)
-                return self._add_quoted_line(unsent if is_unsent else failure, line)
+                return self._add_output_line_to_failure(unsent if is_unsent else failure, line)
         return None
 
     def diagnose_failure(self) -> BecomeFailure:
         """Return the most likely reason why privilege escalation has ended without success."""
         otherwise = _WRONG_PASSWORD if self.has_sent_password else _UNKNOWN_FAILURE
-        return self.find_known_failure() or self._add_quoted_line(otherwise, "".join(self._lines[-1:]))
+        return self.find_known_failure() or self._add_output_line_to_failure(otherwise, "".join(self._lines[-1:]))
 
-    def _add_quoted_line(self, failure: BecomeFailure, line: str) -> BecomeFailure:
+    def _add_output_line_to_failure(self, failure: BecomeFailure, line: str) -> BecomeFailure:
         """Return ``failure`` with a ``line`` of the become method's output added, and its secrets masked.
 
         A terminal may have echoed the password into that line.

@@ -21,9 +21,9 @@ from ...module_utils.run import journal
 from ...module_utils.run.journal_line import JournalLine, JournalLineOrigin
 from ...module_utils.run.liveness_lock import LivenessLockKeeper
 from ...module_utils.run.operation import Result
-from ...module_utils.stores.record import EffectSummary, LivenessLock
+from ...module_utils.stores.record import JournalEntrySummary, RunLivenessLockFile
 from ..output.call_secrets import mask_secrets_in_result
-from ..output.last_screen import remember_journal_line
+from ..output.last_screen import save_journal_line_for_exit
 
 _KEEPER = LivenessLockKeeper()
 """Ansible loads this file in its main process, together with the plan's action."""
@@ -87,17 +87,17 @@ class TaskJournal:
 
     def _write(self, line: JournalLine) -> None:
         line = mask_secrets_in_result(line)
-        remember_journal_line(self.path, self.playbook, line)
+        save_journal_line_for_exit(self.path, self.playbook, line)
         try:
             journal.append(self.path, line)
         except OSError as error:
             Display().warning(printable(f"The journal {self.path} cannot be written: {error.strerror}"))
 
-    def life_sign(self) -> LivenessLock | None:
+    def life_sign(self) -> RunLivenessLockFile | None:
         """The run's life sign, which is kept beside its journal."""
         return _KEEPER.create_lock(f"{os.path.splitext(self.path)[0]}.lock")
 
-    def summary(self) -> list[EffectSummary] | None:
+    def summary(self) -> list[JournalEntrySummary] | None:
         """The service's effects until now, for its record; None if the journal cannot be read."""
         try:
             told = journal.short(journal.read(self.path, self.who["service"]), self.who["service"])

@@ -30,7 +30,7 @@ from ...module_utils.kubernetes.cluster_names import ClusterRouteError, PodName
 from ...module_utils.kubernetes.kubectl import ApiObject
 from ...module_utils.printable import brief
 from ...module_utils.refusal import Refusal
-from ..kubernetes_binding import KubeContext, bind_context, build_kubeconfig_option
+from ..kubernetes_binding import KubeContext, build_kubeconfig_option, pin_kubectl_context
 from .forwarding import KEEPALIVE_COUNT, KEEPALIVE_SECONDS
 from .node_action import run_on_controller
 
@@ -78,17 +78,17 @@ class KubectlProxy:
         self._is_closed = False
 
     @property
-    def bound_context(self) -> KubeContext:
+    def pinned_context(self) -> KubeContext:
         """The kubectl context to which the run is pinned."""
         try:
-            return bind_context(self._context, run_on_controller)
+            return pin_kubectl_context(self._context, run_on_controller)
         except Refusal as refusal:
             raise ClusterRouteError(refusal.found, refusal.do) from None
 
     @property
     def kubectl_command(self) -> tuple[str, ...]:
         """The start of a kubectl command line, with the options that select the run's pinned context."""
-        context = self.bound_context
+        context = self.pinned_context
         options = [f"--context={context.name}"] if context.name else []
         return ("kubectl", *build_kubeconfig_option(context, run_on_controller), *options)
 
@@ -131,12 +131,12 @@ class KubectlProxy:
             # The API answers with JSON, and kubectl reports its own failure in plain text.
             is_from_kubectl = error.status_code >= http.client.INTERNAL_SERVER_ERROR and not body.startswith(b"{")
             refused = _build_http_status_error(f"use pods/portforward of {pod}", error.status_code, body)
-            raise (self._add_http_proxy_cause(refused) if is_from_kubectl else refused) from None
+            raise (self._blame_http_proxy_if_set(refused) if is_from_kubectl else refused) from None
         except (OSError, websocket.WebSocketException) as error:
-            raise self._add_http_proxy_cause(_build_no_response_error(error)) from None
+            raise self._blame_http_proxy_if_set(_build_no_response_error(error)) from None
         return PodPortForward(tunnel)
 
-    def _add_http_proxy_cause(self, failure: ClusterRouteError) -> ClusterRouteError:
+    def _blame_http_proxy_if_set(self, failure: ClusterRouteError) -> ClusterRouteError:
         """Return the ``failure`` of a port forward, naming an HTTP proxy as the cause if kubectl is set to use one.
 
         kubectl uses it for lists, and connects directly for a WebSocket. The proxy's URL may have a password.

@@ -22,7 +22,7 @@ from ...module_utils.addresses import spelled
 from ...module_utils.findings import Finding
 from ...module_utils.kubernetes.cluster_names import ClusterResolver, ClusterRouteError, ConnectionTarget
 from ...module_utils.printable import brief
-from ...module_utils.route import VIA_KUBERNETES_VARIABLE, DnsViewpoint, Route
+from ...module_utils.route import VIA_KUBERNETES_VARIABLE, KubernetesDnsViewpoint, NetworkRoute
 from .forwarding import CLOSE_TIMEOUT_SECONDS, LoopbackListeners
 from .kubectl_proxy import API_TIMEOUT_SECONDS, KubectlProxy, PodPortForward
 from .node_action import run_on_controller
@@ -39,7 +39,7 @@ class _ClusterClients(NamedTuple):
     names: ClusterResolver
 
 
-class KubernetesRoute(Route):
+class KubernetesRoute(NetworkRoute):
     """A network route that reaches pods in ``namespaces`` by port forwarding, and other hosts by another route.
 
     The cluster is that of ``viewpoint``. Closing the route ends the routes made from it too.
@@ -47,8 +47,8 @@ class KubernetesRoute(Route):
 
     keeps_source_port = False
 
-    def __init__(self, namespaces: Sequence[str], viewpoint: DnsViewpoint) -> None:
-        self._namespaces, self.viewpoint, self.outside_route = namespaces, viewpoint, Route()
+    def __init__(self, namespaces: Sequence[str], viewpoint: KubernetesDnsViewpoint) -> None:
+        self._namespaces, self.viewpoint, self.outside_route = namespaces, viewpoint, NetworkRoute()
         self._clusters: dict[str, _ClusterClients] = {}
         self._listeners = LoopbackListeners()
         self._relay_threads: list[threading.Thread] = []
@@ -62,13 +62,13 @@ class KubernetesRoute(Route):
         for cluster in self._clusters.values():
             cluster.api.close()
 
-    def copy_with_outside_route(self, outside: Route) -> Route:
+    def copy_with_non_cluster_route(self, outside: NetworkRoute) -> NetworkRoute:
         """Return a copy of this route that reaches hosts outside the cluster through the route ``outside``."""
         other = copy.copy(self)
         other.outside_route = outside
         return other
 
-    def adapt_to_viewpoint(self, viewpoint: DnsViewpoint | None) -> Route:
+    def adapt_to_dns_viewpoint(self, viewpoint: KubernetesDnsViewpoint | None) -> NetworkRoute:
         other = copy.copy(self)
         other.viewpoint = viewpoint or self.viewpoint._replace(namespace=None)
         return other
@@ -76,7 +76,7 @@ class KubernetesRoute(Route):
     def get_connect_address(self, host: str, port: int) -> tuple[str, int]:
         # If the cluster cannot be asked, the host may be in it. Here its address may be another machine's.
         with suppress(ClusterRouteError):
-            target = self._resolve_targets(host, port)[0]
+            target = self._resolve_connection_targets(host, port)[0]
             if not target.pod:
                 addresses = self.outside_route.resolve_host(target.host) if target.host != host else []
                 return self.outside_route.get_connect_address(next(iter(addresses), target.host), target.port)
@@ -93,11 +93,11 @@ class KubernetesRoute(Route):
             return []
         return self.outside_route.resolve_host(found) if isinstance(found, str) else found
 
-    def find_obstacle(self, host: str, port: int) -> Finding | None:
+    def diagnose_unreachable(self, host: str, port: int) -> Finding | None:
         try:
-            target = self._resolve_targets(host, port)[0]
+            target = self._resolve_connection_targets(host, port)[0]
             if not target.pod:
-                return self.outside_route.find_obstacle(target.host, target.port)
+                return self.outside_route.diagnose_unreachable(target.host, target.port)
             self._require_port_open(*self._open_port_forward(host, port))
         except ClusterRouteError as error:
             return error.copy_with(found=f"{error.found.rstrip('.')} ({VIA_KUBERNETES_VARIABLE}).")
@@ -112,26 +112,26 @@ class KubernetesRoute(Route):
         )
 
     def _get_dns_namespace(self) -> str | None:
-        """Return the namespace in which short host names are resolved; None for the viewpoint of a host."""
+        """Return the Kubernetes namespace in which short DNS names resolve; None for a client outside the cluster."""
         if self.viewpoint.namespace != "":
             return self.viewpoint.namespace
         api = self._cluster_clients.api
-        return api.bound_context.namespace or self._read_default_namespace(*api.kubectl_command)
+        return api.pinned_context.namespace or self._read_default_namespace(*api.kubectl_command)
 
-    def _resolve_targets(self, host: str, port: int) -> list[ConnectionTarget]:
+    def _resolve_connection_targets(self, host: str, port: int) -> list[ConnectionTarget]:
         try:
-            return self._cluster_clients.names.find_targets(host, port, self._get_dns_namespace)
+            return self._cluster_clients.names.find_connection_targets(host, port, self._get_dns_namespace)
         except ClusterRouteError:
             self._cluster_clients.names.clear_cache()
             raise
 
     def _open_port_forward(self, host: str, port: int) -> tuple[PodPortForward, ConnectionTarget]:
-        """Open a port forward to the first reachable pod behind ``host``, and return it with its target.
+        """Open a port forward to the first reachable pod behind ``host``; return it, and the pod and port chosen.
 
         If none can be reached, the next connection reads the cluster anew.
         """
         failure = ClusterRouteError(f"{host} has left the cluster.", f"Check {VIA_KUBERNETES_VARIABLE}.")
-        for target in self._resolve_targets(host, port):
+        for target in self._resolve_connection_targets(host, port):
             try:
                 if target.pod:
                     return self._cluster_clients.api.open_port_forward(target.pod, target.port), target
@@ -151,7 +151,7 @@ class KubernetesRoute(Route):
 
     @staticmethod
     def _require_port_open(forward: PodPortForward, target: ConnectionTarget) -> None:
-        """Raise ClusterRouteError if the pod refuses the forwarded connection. An accepted one is soon closed."""
+        """Test a port forward by using it briefly, and raise ClusterRouteError if the pod refuses the connection."""
         ours, theirs = socket.socketpair()
         with ours, theirs:
             timer = threading.Timer(_PORT_CHECK_SECONDS, ours.close)

@@ -20,11 +20,16 @@ from ...module_utils.node.commands.program import ProgramResult
 from ...module_utils.node.files.disk import FREE_SPACE
 from ...module_utils.refusal import Refusal
 from ...modules.node_call import NODE_MODULES
-from ..kubernetes_binding import bind_context, bind_workload, build_kubeconfig_option, find_bound_workload_uid
-from ..supported_core import require_supported_core
+from ..kubernetes_binding import (
+    build_kubeconfig_option,
+    find_pinned_workload_uid,
+    pin_kubectl_context,
+    pin_workload_uid,
+)
+from ..supported_core import require_supported_ansible_core
 from .reconnecting import ReconnectingAction
 
-require_supported_core()
+require_supported_ansible_core()
 
 COLLECTION = "atlasdb.timelock"
 _NO_ROOM_FOR_MODULE = re.compile(r"No space left on device|Disk quota exceeded|No usable temporary directory")
@@ -86,7 +91,7 @@ def call_workload(module: str, arguments: Mapping, check_mode: bool) -> dict:
 
     service = arguments["service"]
     try:
-        context = bind_context(str(service.get("context") or ""), run_on_controller)
+        context = pin_kubectl_context(str(service.get("context") or ""), run_on_controller)
     except Refusal as refusal:
         return {**refusal.result(), "changed": False}
 
@@ -96,12 +101,12 @@ def call_workload(module: str, arguments: Mapping, check_mode: bool) -> dict:
 
     namespace = service.get("namespace") or context.namespace
     key = f"{context.name}/{namespace}/{service.get('unit')}"
-    bound = {**service, "context": context.name, "namespace": namespace, "uid": find_bound_workload_uid(key)}
+    bound = {**service, "context": context.name, "namespace": namespace, "uid": find_pinned_workload_uid(key)}
     digest = hashlib.sha256(str(arguments.get("service_name")).encode()).hexdigest()
     bound["lock_path"] = os.path.join(constants.DEFAULT_LOCAL_TMP, f"workloads-{digest}")
     result = run_module_on_workload(module, {**arguments, "service": bound}, check_mode, run_kubectl)
     if "workload" in result:
-        bind_workload(key, result["workload"]["uid"])
+        pin_workload_uid(key, result["workload"]["uid"])
         if files := os.environ.get("KUBECONFIG"):
             result["start_command"] = f"KUBECONFIG={shlex.quote(files)} {result['start_command']}"
     return result

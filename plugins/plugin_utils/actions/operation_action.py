@@ -15,20 +15,20 @@ from ansible.module_utils.common.validation import check_type_list
 
 from ...module_utils.printable import printable
 from ...module_utils.refusal import Refusal
-from ...module_utils.route import VIA_KUBERNETES_VARIABLE, DnsViewpoint, Route, use_route
+from ...module_utils.route import VIA_KUBERNETES_VARIABLE, KubernetesDnsViewpoint, NetworkRoute, use_route
 from ...module_utils.run.operation import Call, Caller, Result, attempt
 from ..output.call_secrets import mask_secrets_in_result
-from ..supported_core import require_supported_core
+from ..supported_core import require_supported_ansible_core
 from .journalled import TaskJournal
 from .node_action import COLLECTION
 from .reconnecting import ReconnectingAction
 from .ssh_route import SshRoute
-from .task_caller import TaskCaller
+from .task_caller import JournalingOperationCaller
 
 if TYPE_CHECKING:
     from .kubernetes_route import KubernetesRoute
 
-require_supported_core()
+require_supported_ansible_core()
 
 
 class OperationAction(ReconnectingAction):
@@ -66,34 +66,34 @@ class OperationAction(ReconnectingAction):
         """The caller for this task's operations."""
         check_mode = bool(self._task.check_mode)
         journal = TaskJournal.of(task_vars, self._templar.template, check_mode)
-        return TaskCaller(check_mode, journal, partial(self._run_call, task_vars))
+        return JournalingOperationCaller(check_mode, journal, partial(self._run_call, task_vars))
 
-    def viewpoint(self, task_vars: dict) -> DnsViewpoint:
+    def viewpoint(self, task_vars: dict) -> KubernetesDnsViewpoint:
         """From where the task sees the names of a cluster."""
         context, namespace, manager = (
             str(self._variable(task_vars, f"atlasdb_{name}") or "")
             for name in ("kubernetes_context", "kubernetes_namespace", "service_manager")
         )
-        return DnsViewpoint(context, namespace if manager == "kubernetes" else None)
+        return KubernetesDnsViewpoint(context, namespace if manager == "kubernetes" else None)
 
     def _variable(self, task_vars: dict, name: str) -> Any:
         return task_vars.get(name) and self._templar.template(task_vars[name])
 
     def _run_call(self, task_vars: dict, call: Call) -> Result:
         if not (self.needs_the_delegate and self._is_elsewhere()):
-            return self._run_here(task_vars, Route(), call)
+            return self._run_here(task_vars, NetworkRoute(), call)
         via = self._variable(task_vars, "timelock_via")
         is_via = via and via == self._task.delegate_to
         return self._run_through(task_vars, via, call) if is_via else self._on_the_delegate(task_vars, call)
 
-    def _run_here(self, task_vars: dict, route: Route, call: Call) -> Result:
+    def _run_here(self, task_vars: dict, route: NetworkRoute, call: Call) -> Result:
         """Run the operation in this process. ``route`` leads to whatever is not in the cluster."""
         if not self._into_cluster and (namespaces := self._variable(task_vars, VIA_KUBERNETES_VARIABLE)):
             from .kubernetes_route import KubernetesRoute  # no other run pays for this
 
             named = [str(one).strip() for one in check_type_list(namespaces)]
             self._into_cluster = KubernetesRoute(named, self.viewpoint(task_vars))
-        with use_route(self._into_cluster.copy_with_outside_route(route) if self._into_cluster else route):
+        with use_route(self._into_cluster.copy_with_non_cluster_route(route) if self._into_cluster else route):
             return call.run(bool(self._task.check_mode))
 
     def _is_elsewhere(self) -> bool:

@@ -45,7 +45,7 @@ def preload_plugins(*plugins: str) -> None:
         gc.freeze()
         if was_collecting:
             gc.enable()
-    _prepare_workers()
+    _install_worker_speedups()
 
 
 def _import_plugins(plugins: tuple[str, ...]) -> None:
@@ -66,7 +66,7 @@ def _import_plugins(plugins: tuple[str, ...]) -> None:
 
 
 @cache
-def _prepare_workers() -> None:
+def _install_worker_speedups() -> None:
     install_template_cache(SharedTemplateCache().get_or_compile)
     # Otherwise each worker's garbage collector writes to the memory shared with the run, which copies it.
     os.register_at_fork(after_in_child=gc.freeze)

@@ -32,7 +32,7 @@ from ansible.plugins.connection import ConnectionBase
 from ...module_utils.planning.ansible_errors import BECOME_ADVICE_KEY
 from ..ansible_insides.features import BECOME_WATCH
 from ..output.call_secrets import register_secrets
-from .become import BecomeFailure, BecomeWatch, has_become_password, is_become_command
+from .become import BecomeFailure, BecomeObserver, has_become_password, is_become_command
 
 DEFAULT_RETRIES = 3
 """How often a failed connection is retried by default. As in Ansible, the pauses before are 0, 1 and 3 s."""
@@ -72,7 +72,7 @@ class ReconnectingAction(ActionBase):  # type: ignore[misc]
         return result
 
 
-class _FinalFailure(NamedTuple):
+class _NonRetryableFailure(NamedTuple):
     """A failure of a remote command that is not retried.
 
     A failure of become has ``advice``. After any other the host counts as unreachable.
@@ -82,7 +82,7 @@ class _FinalFailure(NamedTuple):
     advice: str = ""
 
     @classmethod
-    def from_become_failure(cls, connection: ConnectionBase, failure: BecomeFailure) -> _FinalFailure:
+    def from_become_failure(cls, connection: ConnectionBase, failure: BecomeFailure) -> _NonRetryableFailure:
         method = connection.become.name.rpartition(".")[2]
         return cls(f"become has failed: {method} {failure.what}", failure.do)
 
@@ -92,8 +92,8 @@ class _FinalFailure(NamedTuple):
         return AnsibleConnectionFailure(self.message)
 
 
-class _PasswordHistory:
-    """Marker files that record whether a host has refused a password, or accepted that of become, in this run.
+class _HostPasswordOutcomes:
+    """Remembers, in files, whether a host has refused a password or accepted the become password during this run.
 
     The folder belongs to one run, and its workers share it.
     """
@@ -112,13 +112,15 @@ class _PasswordHistory:
         with contextlib.suppress(OSError):  # the controller's disk is full
             self._accepted_file.touch()
 
-    def record_refused_password(self, failure: _FinalFailure) -> None:
+    def record_refused_password(self, failure: _NonRetryableFailure) -> None:
         with contextlib.suppress(OSError):  # the same
             self._refused_file.write_text(json.dumps(failure), encoding="utf-8")
 
     def raise_if_password_was_refused(self) -> None:
         with contextlib.suppress(FileNotFoundError, ValueError):  # there was none, or it could not be written
-            raise _FinalFailure(*json.loads(self._refused_file.read_text(encoding="utf-8"))).build_ansible_error()
+            raise _NonRetryableFailure(
+                *json.loads(self._refused_file.read_text(encoding="utf-8"))
+            ).build_ansible_error()
 
 
 def _call_with_retries(
@@ -129,7 +131,7 @@ def _call_with_retries(
 
     ssh may report a wrong password like a lost connection. Once the run ``has_plan``, the passwords have worked.
     """
-    passwords, attempt = _PasswordHistory(host), 0
+    passwords, attempt = _HostPasswordOutcomes(host), 0
     passwords.raise_if_password_was_refused()
     command = arguments[0] if arguments else keywords.get("cmd")
     is_become = is_become_command(connection.become, command)
@@ -137,7 +139,7 @@ def _call_with_retries(
     if is_become and not is_watched and has_become_password(connection.become):
         retries = 0  # Nothing shows whether the password was refused.
     while True:
-        watch = BecomeWatch(connection.become) if is_watched else None
+        watch = BecomeObserver(connection.become) if is_watched else None
         try:
             result = call(*arguments, **keywords)
         except AnsibleError as error:
@@ -162,8 +164,8 @@ def _call_with_retries(
 
 
 def _find_become_failure(
-    result: tuple[int, bytes, bytes], connection: ConnectionBase, watch: BecomeWatch
-) -> _FinalFailure | None:
+    result: tuple[int, bytes, bytes], connection: ConnectionBase, watch: BecomeObserver
+) -> _NonRetryableFailure | None:
     """Return how become has failed, by a finished command's exit status and output; None if it has not.
 
     machinectl and run0 may exit with 0 all the same.
@@ -172,17 +174,17 @@ def _find_become_failure(
     for stream in printed:
         watch.record_output(stream)
     has_failed = not watch.has_succeeded and (status or watch.has_sent_password)
-    return _FinalFailure.from_become_failure(connection, watch.diagnose_failure()) if has_failed else None
+    return _NonRetryableFailure.from_become_failure(connection, watch.diagnose_failure()) if has_failed else None
 
 
 def _classify_connection_error(
     error: AnsibleError,
     connection: ConnectionBase,
-    watch: BecomeWatch | None,
-    passwords: _PasswordHistory,
+    watch: BecomeObserver | None,
+    passwords: _HostPasswordOutcomes,
     has_plan: bool,
-) -> tuple[_FinalFailure | None, bool]:
-    """Classify a connection's ``error``: return a final failure or None to retry, and whether a password was refused.
+) -> tuple[_NonRetryableFailure | None, bool]:
+    """Return the failure to raise for a connection ``error`` (None to retry), and whether a password was refused.
 
     The second value is also true where the password only may be wrong. After a final failure it is then not sent again.
     """
@@ -190,18 +192,20 @@ def _classify_connection_error(
     is_become_error = bool(_BECOME_ERROR.search(message))
     if not watch or watch.has_succeeded or not (is_become_error or watch.has_sent_password):
         is_denied = bool(_has_login_password(connection) and _LOGIN_DENIED.search(message))
-        return _FinalFailure(message) if is_denied else None, is_denied
+        return _NonRetryableFailure(message) if is_denied else None, is_denied
     if is_become_error:
         watch.record_output(message.partition("\n")[2])  # on the controller, the error has what was printed
     is_cut_off = isinstance(error, AnsibleConnectionFailure)
     known = watch.find_known_failure(is_waiting=is_cut_off)
     if known or not is_cut_off:
-        return _FinalFailure.from_become_failure(connection, known or watch.diagnose_failure()), watch.has_sent_password
+        return _NonRetryableFailure.from_become_failure(
+            connection, known or watch.diagnose_failure()
+        ), watch.has_sent_password
     if is_become_error:  # it is silent, and may be slow to refuse the password
         may_be_wrong = not passwords.was_become_accepted and (watch.has_sent_password or not has_plan)
-        return _FinalFailure(message) if has_become_password(connection.become) else None, may_be_wrong
+        return _NonRetryableFailure(message) if has_become_password(connection.become) else None, may_be_wrong
     # ssh has ended with 255 after the password was sent: the connection was lost, or that is the method's status.
-    return None if passwords.was_become_accepted else _FinalFailure.from_become_failure(
+    return None if passwords.was_become_accepted else _NonRetryableFailure.from_become_failure(
         connection, watch.diagnose_failure()
     ), True
 

@@ -28,7 +28,7 @@ from ansible.utils.path import makedirs_safe, unfrackpath
 
 from ...module_utils.addresses import joined, spelled
 from ...module_utils.findings import Finding
-from ...module_utils.route import Route
+from ...module_utils.route import NetworkRoute
 from ..output.command_line import build_ad_hoc_command
 from .forwarding import CLOSE_TIMEOUT_SECONDS, KEEPALIVE_COUNT, KEEPALIVE_SECONDS, LoopbackListeners
 
@@ -41,7 +41,7 @@ _SAFE_HOST_NAME = re.compile(r"[\w.:-]+", re.ASCII)
 """Matches a host name without shell metacharacters."""
 
 
-class SshRoute(Route):
+class SshRoute(NetworkRoute):
     """A network route that tunnels connections through the SSH host ``name``, using Ansible's ``connection`` to it.
 
     Use it in a with-block. Entering raises AnsibleError if the login fails, and leaving closes all connections.
@@ -91,7 +91,7 @@ class SshRoute(Route):
         found = {line.split()[0].split("%")[0] for line in answer.stdout.splitlines() if line.strip()}
         return sorted(map(spelled, found)) if answer.returncode == 0 else super().resolve_host(host)
 
-    def find_obstacle(self, host: str, port: int) -> Finding | None:
+    def diagnose_unreachable(self, host: str, port: int) -> Finding | None:
         # ssh also exits with 0 if the login is lost meanwhile.
         passes = self._run_ssh("-W", joined(host, port), "there").returncode == 0 and self._is_logged_in()
         if passes or not _SAFE_HOST_NAME.fullmatch(host):

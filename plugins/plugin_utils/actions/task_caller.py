@@ -15,12 +15,12 @@ from ...module_utils.printable import printable
 from ...module_utils.refusal import Refusal
 from ...module_utils.run.holder import holder_gone, holder_of_worker
 from ...module_utils.run.operation import Call, Caller, Result
-from ...module_utils.stores.record import RecordDocument, RunLockHolder
+from ...module_utils.stores.record import RecordedRunState, RunLockHolder
 from .journalled import TaskJournal
 
 
-class TaskCaller(Caller):
-    """Runs a task's operations, writes each to the ``journal`` if there is one, and shows their ``cautions``.
+class JournalingOperationCaller(Caller):
+    """Runs the operations that an Ansible task calls, logs each in the run's journal if any, and shows warnings.
 
     ``run`` runs a call where the task is delegated to.
     """
@@ -31,15 +31,15 @@ class TaskCaller(Caller):
         self._run = run
 
     def perform(self, call: Call) -> Result:
-        run = self._run_record_call if call.module == handover_record.__name__ else self._run
+        run = self._call_handover_record if call.module == handover_record.__name__ else self._run
         journal = self._journal
         result = journal.around(call.module, call.arguments, lambda: run(call), call.step) if journal else run(call)
         for caution in result.get("cautions", []):
             Display().warning(printable(caution))
         return result
 
-    def _run_record_call(self, call: Call) -> Result:
-        """Run a call of handover_record, adding this run as the lock's holder and the journal's summary.
+    def _call_handover_record(self, call: Call) -> Result:
+        """Call the module handover_record, adding this run's identity as lock holder and its journal's summary.
 
         Only the controller knows these. Take the lock over from a dead run of this machine.
         """
@@ -53,7 +53,7 @@ class TaskCaller(Caller):
             arguments["holder"] = holder
         # The summary is for readers who can reach the store, but not this machine.
         if journal and arguments.get("changes") and (summary := journal.summary()) is not None:
-            arguments["changes"] = {**arguments["changes"], **RecordDocument(journal=summary)}
+            arguments["changes"] = {**arguments["changes"], **RecordedRunState(journal=summary)}
         result = self._run(call._replace(arguments=arguments))
         other: RunLockHolder | None = result.get("holder") if result.get("code") == "operator-locked" else None
         if other and holder_gone(other):

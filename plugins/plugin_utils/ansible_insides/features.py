@@ -16,10 +16,10 @@ from typing import Any
 from ansible.release import __version__
 
 from ...module_utils.planning.grouping import abbreviate_names
-from .names import FeatureRequirements, PrivateName, find_in_call_stack
+from .names import FeatureApiRequirements, PrivateApiName, find_in_call_stack
 
 
-def describe_missing_names(names: list[str]) -> str:
+def describe_missing_private_apis(names: list[str]) -> str:
     """Return a message that says which private API ``names`` the installed ansible-core lacks."""
     return f"ansible-core {__version__} lacks {abbreviate_names(names)}"
 
@@ -32,10 +32,10 @@ def _get_current_worker(_kind: type) -> object:
     return multiprocessing.current_process()
 
 
-def _declare_names(
+def _declare_private_attributes(
     module: str, owner: str, *attributes: str, find_instance: Callable[[Any], object] | None = None
-) -> list[PrivateName]:
-    return [PrivateName(module, f"{owner}.{attribute}", find_instance) for attribute in attributes]
+) -> list[PrivateApiName]:
+    return [PrivateApiName(module, f"{owner}.{attribute}", find_instance) for attribute in attributes]
 
 
 _QUEUE_MANAGER, _STRATEGY = "ansible.executor.task_queue_manager", "ansible.plugins.strategy"
@@ -43,37 +43,37 @@ _WORKER, _EXECUTOR = "ansible.executor.process.worker", "ansible.executor.task_e
 _TASK, _BLOCK, _ROLE = "ansible.playbook.task", "ansible.playbook.block", "ansible.playbook.role"
 _INCLUDE_ROLE, _VARIABLES = "ansible.playbook.role_include", "ansible.vars.manager"
 
-BLOCK, TASK = PrivateName(_BLOCK, "Block"), PrivateName(_TASK, "Task")
-TASK_INCLUDE = PrivateName("ansible.playbook.task_include", "TaskInclude")
-_TASK_ID, _TASK_ROLE, _TASK_PARENT, _TASK_ORIGIN = _declare_names(
+BLOCK, TASK = PrivateApiName(_BLOCK, "Block"), PrivateApiName(_TASK, "Task")
+TASK_INCLUDE = PrivateApiName("ansible.playbook.task_include", "TaskInclude")
+_TASK_ID, _TASK_ROLE, _TASK_PARENT, _TASK_ORIGIN = _declare_private_attributes(
     _TASK, "Task", "_uuid", "_role", "_parent", "_origin", find_instance=_instantiate
 )
-_ROLE_PATH, _ROLE_COLLECTION = _declare_names(
+_ROLE_PATH, _ROLE_COLLECTION = _declare_private_attributes(
     _ROLE, "Role", "_role_path", "_role_collection", find_instance=_instantiate
 )
 
 # Features that have a fallback.
 
-TASK_CONTEXT = PrivateName("ansible._internal._task", "TaskContext.current")
-CONTEXT_TASK = PrivateName("ansible._internal._task", "TaskContext.task", lambda kind: kind.current())
-INVENTORY = PrivateName(_VARIABLES, "VariableManager._inventory", find_in_call_stack)
-OTHER_HOSTS_OPTIONS = FeatureRequirements([TASK_CONTEXT, CONTEXT_TASK, INVENTORY])
+TASK_CONTEXT = PrivateApiName("ansible._internal._task", "TaskContext.current")
+CONTEXT_TASK = PrivateApiName("ansible._internal._task", "TaskContext.task", lambda kind: kind.current())
+INVENTORY = PrivateApiName(_VARIABLES, "VariableManager._inventory", find_in_call_stack)
+OTHER_HOSTS_OPTIONS = FeatureApiRequirements([TASK_CONTEXT, CONTEXT_TASK, INVENTORY])
 
-INIT_PARSER = PrivateName("ansible.cli.playbook", "PlaybookCLI.init_parser")
-PARSER_ACTIONS = PrivateName("argparse", "ArgumentParser._actions", _instantiate)
-PRINTED_OPTIONS = FeatureRequirements([INIT_PARSER, PARSER_ACTIONS])
+INIT_PARSER = PrivateApiName("ansible.cli.playbook", "PlaybookCLI.init_parser")
+PARSER_ACTIONS = PrivateApiName("argparse", "ArgumentParser._actions", _instantiate)
+PRINTED_OPTIONS = FeatureApiRequirements([INIT_PARSER, PARSER_ACTIONS])
 
-BECOME_WATCH = FeatureRequirements(
-    _declare_names("ansible.plugins.become", "BecomeBase", "check_password_prompt", "check_success")
+BECOME_WATCH = FeatureApiRequirements(
+    _declare_private_attributes("ansible.plugins.become", "BecomeBase", "check_password_prompt", "check_success")
 )
 
 # Features that only save time or lines.
 
-COMPILE_TEMPLATE = PrivateName("ansible._internal._templating._jinja_bits", "AnsibleEnvironment.compile")
-SHARED_TEMPLATES = FeatureRequirements([COMPILE_TEMPLATE, TASK_CONTEXT, _TASK_ROLE, _ROLE_COLLECTION])
+COMPILE_TEMPLATE = PrivateApiName("ansible._internal._templating._jinja_bits", "AnsibleEnvironment.compile")
+SHARED_TEMPLATES = FeatureApiRequirements([COMPILE_TEMPLATE, TASK_CONTEXT, _TASK_ROLE, _ROLE_COLLECTION])
 
-HIDDEN_SKIPS = FeatureRequirements(
-    _declare_names(
+HIDDEN_SKIPS = FeatureApiRequirements(
+    _declare_private_attributes(
         "ansible.plugins.callback.default", "CallbackModule", "v2_playbook_on_task_start",
         "v2_playbook_on_handler_task_start", "v2_playbook_on_include", "get_option", "get_option_and_origin",
     )
@@ -81,65 +81,69 @@ HIDDEN_SKIPS = FeatureRequirements(
 
 # Features that an option needs.
 
-INCLUDE_ROLE = PrivateName(_INCLUDE_ROLE, "IncludeRole")
-LOAD_BLOCKS = PrivateName("ansible.playbook.helpers", "load_list_of_blocks")
-HOOK_DRY_RUN = FeatureRequirements([
+INCLUDE_ROLE = PrivateApiName(_INCLUDE_ROLE, "IncludeRole")
+LOAD_BLOCKS = PrivateApiName("ansible.playbook.helpers", "load_list_of_blocks")
+HOOK_DRY_RUN = FeatureApiRequirements([
     BLOCK, TASK_INCLUDE, INCLUDE_ROLE, LOAD_BLOCKS, _TASK_ROLE, _TASK_PARENT, _ROLE_PATH,
-    *_declare_names(_INCLUDE_ROLE, "IncludeRole", "_role_name", "_from_files", find_instance=_instantiate),
+    *_declare_private_attributes(_INCLUDE_ROLE, "IncludeRole", "_role_name", "_from_files", find_instance=_instantiate),
 ])  # fmt: skip
 
-EXECUTE_TASK = PrivateName(_EXECUTOR, "TaskExecutor._execute_internal")
-HOOK_UNREACHABLE = FeatureRequirements([EXECUTE_TASK, PrivateName(_EXECUTOR, "TaskExecutor._task", find_in_call_stack)])
+EXECUTE_TASK = PrivateApiName(_EXECUTOR, "TaskExecutor._execute_internal")
+HOOK_UNREACHABLE = FeatureApiRequirements(
+    [EXECUTE_TASK, PrivateApiName(_EXECUTOR, "TaskExecutor._task", find_in_call_stack)]
+)
 
-SEARCH_HANDLERS = PrivateName(_STRATEGY, "StrategyBase.search_handlers_by_notification")
-HOOK_MISSING_HANDLER = FeatureRequirements([
+SEARCH_HANDLERS = PrivateApiName(_STRATEGY, "StrategyBase.search_handlers_by_notification")
+HOOK_MISSING_HANDLER = FeatureApiRequirements([
     SEARCH_HANDLERS, BLOCK,
-    *_declare_names(
+    *_declare_private_attributes(
         "ansible.executor.play_iterator", "PlayIterator", "_play", "all_tasks", "cur_task", "handlers",
         find_instance=find_in_call_stack,
     ),
 ])  # fmt: skip
 
-FILTER_TASKS = PrivateName(_BLOCK, "Block.filter_tagged_tasks")
-HOOK_REWRITING = FeatureRequirements([
+FILTER_TASKS = PrivateApiName(_BLOCK, "Block.filter_tagged_tasks")
+HOOK_REWRITING = FeatureApiRequirements([
     FILTER_TASKS, BLOCK, TASK, TASK_INCLUDE, _TASK_ID, _TASK_ROLE, _TASK_PARENT, _TASK_ORIGIN,
-    PrivateName(_BLOCK, "Block._play", _instantiate),
+    PrivateApiName(_BLOCK, "Block._play", _instantiate),
 ])  # fmt: skip
 
-HOOKS = FeatureRequirements([*HOOK_DRY_RUN, *HOOK_UNREACHABLE, *HOOK_MISSING_HANDLER, *HOOK_REWRITING])
+HOOKS = FeatureApiRequirements([*HOOK_DRY_RUN, *HOOK_UNREACHABLE, *HOOK_MISSING_HANDLER, *HOOK_REWRITING])
 
 STATE_CHANGES = {
-    "variables": _declare_names(
+    "variables": _declare_private_attributes(
         _VARIABLES, "VariableManager", "set_host_facts", "set_nonpersistent_facts", "set_host_variable", "clear_facts"
     ),
-    "inventory": _declare_names(
+    "inventory": _declare_private_attributes(
         "ansible.inventory.manager", "InventoryManager", "add_dynamic_host", "add_dynamic_group"
     ),
-    "recap": _declare_names(
+    "recap": _declare_private_attributes(
         "ansible.executor.stats", "AggregateStats", "increment", "set_custom_stats", "update_custom_stats"
     ),
 }
 """The methods by which a play changes what outlives it, for each part of the run's state."""
 
-START_WORKER = PrivateName(_WORKER, "WorkerProcess.start")
-WORKER_QUEUE, WORKER_PLAY_CONTEXT = _declare_names(
+START_WORKER = PrivateApiName(_WORKER, "WorkerProcess.start")
+WORKER_QUEUE, WORKER_PLAY_CONTEXT = _declare_private_attributes(
     _WORKER, "WorkerProcess", "_final_q", "_play_context", find_instance=_get_current_worker
 )
-RUN_QUEUE_MANAGER = PrivateName(_STRATEGY, "StrategyBase._tqm", find_in_call_stack)
-SIDE_BY_SIDE = FeatureRequirements([
+RUN_QUEUE_MANAGER = PrivateApiName(_STRATEGY, "StrategyBase._tqm", find_in_call_stack)
+SIDE_BY_SIDE = FeatureApiRequirements([
     START_WORKER, WORKER_QUEUE, WORKER_PLAY_CONTEXT, RUN_QUEUE_MANAGER, BLOCK, TASK,
     _TASK_ID, _TASK_ROLE, _TASK_ORIGIN, _ROLE_PATH, _ROLE_COLLECTION,
     *(method for methods in STATE_CHANGES.values() for method in methods),
-    *_declare_names(_QUEUE_MANAGER, "TaskQueueManager", "load_callbacks", "send_callback"),
-    *_declare_names(_QUEUE_MANAGER, "TaskQueueManager", "_stats", "_start_at_done", find_instance=find_in_call_stack),
-    *_declare_names(_QUEUE_MANAGER, "FinalQueue", "send_display", "send_prompt"),
-    *_declare_names(_TASK, "Task", "dump_attrs", "from_attrs"),
-    *_declare_names(_TASK, "Task", "_loader", "_variable_manager", "implicit", find_instance=_instantiate),
-    *_declare_names(_ROLE, "Role", "_uuid", "_role_name", "_default_vars", find_instance=_instantiate),
-    PrivateName("ansible.playbook.play", "Play._uuid", _instantiate),
-    PrivateName("ansible.inventory.host", "Host"),
-    PrivateName("ansible.utils.display", "Display.set_queue"),
-    PrivateName("ansible.utils.vars", "random_int"),
-    PrivateName("ansible._internal._rpc_host", "LocalManager._shared_instance", since="2.21"),
-    PrivateName("ansible._internal._rpc_host", "_server_ready", since="2.21"),
+    *_declare_private_attributes(_QUEUE_MANAGER, "TaskQueueManager", "load_callbacks", "send_callback"),
+    *_declare_private_attributes(
+        _QUEUE_MANAGER, "TaskQueueManager", "_stats", "_start_at_done", find_instance=find_in_call_stack
+    ),
+    *_declare_private_attributes(_QUEUE_MANAGER, "FinalQueue", "send_display", "send_prompt"),
+    *_declare_private_attributes(_TASK, "Task", "dump_attrs", "from_attrs"),
+    *_declare_private_attributes(_TASK, "Task", "_loader", "_variable_manager", "implicit", find_instance=_instantiate),
+    *_declare_private_attributes(_ROLE, "Role", "_uuid", "_role_name", "_default_vars", find_instance=_instantiate),
+    PrivateApiName("ansible.playbook.play", "Play._uuid", _instantiate),
+    PrivateApiName("ansible.inventory.host", "Host"),
+    PrivateApiName("ansible.utils.display", "Display.set_queue"),
+    PrivateApiName("ansible.utils.vars", "random_int"),
+    PrivateApiName("ansible._internal._rpc_host", "LocalManager._shared_instance", since="2.21"),
+    PrivateApiName("ansible._internal._rpc_host", "_server_ready", since="2.21"),
 ])  # fmt: skip

@@ -14,14 +14,14 @@ from typing import Any, NamedTuple
 from ansible.errors import AnsibleError
 from ansible.release import __version__
 
-from ..supported_core import is_core_at_least
+from ..supported_core import is_ansible_core_at_least
 
 
-class PrivateNameMissing(AnsibleError):  # type: ignore[misc]  # Ansible has no types.
+class PrivateApiMissing(AnsibleError):  # type: ignore[misc]  # Ansible has no types.
     """Raised if the installed ansible-core lacks a private class, method or attribute that the collection uses."""
 
 
-class PrivateName(NamedTuple):
+class PrivateApiName(NamedTuple):
     """A reference to a private class, method or attribute of ansible-core, which any release may move or remove.
 
     ``path`` is ``NAME`` or ``CLASS.NAME`` within ``module``. For an attribute that only instances have,
@@ -42,29 +42,29 @@ class PrivateName(NamedTuple):
         return self.path.rpartition(".")[2]
 
     def look_up(self) -> Any:
-        """Import and return the ansible-core object that this private name refers to. Raises PrivateNameMissing."""
-        owner = self.look_up_owner()
+        """Import and return the ansible-core object that this private API name refers to. Raises PrivateApiMissing."""
+        owner = self.look_up_class_or_module()
         with self._translate_lookup_errors():
             return getattr(self.find_instance(owner) if self.find_instance else owner, self.attribute)
 
-    def look_up_owner(self) -> Any:
-        """Return the class or the module of ansible-core that holds this private name. Raises PrivateNameMissing."""
+    def look_up_class_or_module(self) -> Any:
+        """Return the class or module of ansible-core that defines this private API name. Raises PrivateApiMissing."""
         first, is_in_class, _attribute = self.path.partition(".")
         with self._translate_lookup_errors():
             module = __import__(self.module, globals(), fromlist=[first])
             return getattr(module, first) if is_in_class else module
 
-    def read_from(self, owner: object) -> Any:
-        """Return the attribute of ``owner`` that this private name denotes. Raises PrivateNameMissing."""
+    def read_attribute_from(self, owner: object) -> Any:
+        """Read this private attribute of ansible-core from the object ``owner``. Raises PrivateApiMissing."""
         with self._translate_lookup_errors():
             return getattr(owner, self.attribute)
 
     def patch(self, wrapper: Callable[..., Any]) -> None:
         """Monkey-patch this method of ansible-core to call ``wrapper``, with the original as its first argument.
 
-        Raises PrivateNameMissing.
+        Raises PrivateApiMissing.
         """
-        original, owner = self.look_up(), self.look_up_owner()
+        original, owner = self.look_up(), self.look_up_class_or_module()
 
         def call_wrapper(*args: Any, **kwargs: Any) -> Any:
             return wrapper(original, *args, **kwargs)
@@ -73,11 +73,11 @@ class PrivateName(NamedTuple):
             setattr(owner, self.attribute, call_wrapper)
 
     def is_missing(self) -> bool:
-        """Return whether the installed ansible-core lacks this private name, although it is needed for that release."""
+        """Return whether this private API name is needed on the installed release of ansible-core, but absent."""
         try:
             self.look_up()
-        except PrivateNameMissing:
-            return is_core_at_least(self.since)
+        except PrivateApiMissing:
+            return is_ansible_core_at_least(self.since)
         return False
 
     @contextmanager
@@ -85,10 +85,10 @@ class PrivateName(NamedTuple):
         try:
             yield
         except (ImportError, AttributeError, TypeError):
-            raise PrivateNameMissing(f"ansible-core {__version__} lacks {self}.") from None
+            raise PrivateApiMissing(f"ansible-core {__version__} lacks {self}.") from None
 
 
-class FeatureRequirements(tuple[PrivateName, ...]):
+class FeatureApiRequirements(tuple[PrivateApiName, ...]):
     """The private API names of ansible-core that one feature of the collection needs."""
 
     def find_missing_names(self) -> list[str]:

@@ -15,7 +15,7 @@ from itertools import dropwhile
 from typing import TYPE_CHECKING, Any
 
 from .features import CONTEXT_TASK, INIT_PARSER, INVENTORY, PARSER_ACTIONS, TASK, TASK_CONTEXT
-from .names import PrivateNameMissing, iterate_caller_locals
+from .names import PrivateApiMissing, iterate_caller_locals
 
 if TYPE_CHECKING:
     from ansible.inventory.manager import InventoryManager
@@ -30,8 +30,8 @@ def find_running_task() -> Task | None:
     """Return the Ansible task that this worker process runs, or None in the main process."""
     try:
         running = TASK_CONTEXT.look_up()(optional=True)
-        return CONTEXT_TASK.read_from(running) if running else None
-    except PrivateNameMissing as missing:
+        return CONTEXT_TASK.read_attribute_from(running) if running else None
+    except PrivateApiMissing as missing:
         if not multiprocessing.parent_process():
             return None
         # The functions that the worker has called may hold other tasks. The one that has forked it holds its own.
@@ -43,13 +43,16 @@ def find_running_task() -> Task | None:
 def find_inventory(manager: VariableManager) -> InventoryManager:
     """Return the inventory of the run that ``manager`` belongs to."""
     try:
-        return INVENTORY.read_from(manager)
-    except PrivateNameMissing as missing:
+        return INVENTORY.read_attribute_from(manager)
+    except PrivateApiMissing as missing:
         return _find_object_with_method(iterate_caller_locals(), "parse_sources", missing)
 
 
-def _find_object_with_method(values: Iterable[Any], method: str, missing: PrivateNameMissing) -> Any:
-    """Return the first of ``values`` that has the public ``method``, or raise ``missing``. A guess would be unsafe."""
+def _find_object_with_method(values: Iterable[Any], method: str, missing: PrivateApiMissing) -> Any:
+    """Return the first object in ``values`` that has the named ``method``, or else raise the error ``missing``.
+
+    The method is a public one. A guess would be unsafe.
+    """
     for value in values:
         if hasattr(type(value), method):
             return value
@@ -62,10 +65,10 @@ def find_playbook_options() -> dict[str, tuple[str, object]] | None:
     Defaults follow Ansible's settings. Returns None if this release does not expose them.
     """
     try:
-        program = INIT_PARSER.look_up_owner()(["ansible-playbook"])
-        INIT_PARSER.read_from(program)()
-        actions = PARSER_ACTIONS.read_from(program.parser)
-    except PrivateNameMissing:
+        program = INIT_PARSER.look_up_class_or_module()(["ansible-playbook"])
+        INIT_PARSER.read_attribute_from(program)()
+        actions = PARSER_ACTIONS.read_attribute_from(program.parser)
+    except PrivateApiMissing:
         return None
     defaults = vars(program.parser.parse_args(["playbook"]))
     spellings = {action.dest: action.option_strings for action in actions if action.option_strings}
@@ -95,19 +98,19 @@ def get_parent_block(task: Task) -> Block:
     return task._parent
 
 
-def load_sibling_task(task: Task, keywords: dict[str, Any]) -> Task:
+def create_task_in_same_block(task: Task, keywords: dict[str, Any]) -> Task:
     """Build a new task from ``keywords``, with the same block, role and source location as ``task``."""
     loaded = TASK.look_up().load(keywords, block=task._parent, role=task._role, loader=task.get_loader())
     loaded._origin = task._origin
     return loaded
 
 
-def get_role_and_files(include: IncludeRole) -> list[str]:
-    """Return the name of the role that an include_role task names, followed by its files, such as ``tasks_from``."""
+def get_included_role_and_files(include: IncludeRole) -> list[str]:
+    """Return the role name that an include_role task gives, followed by its file options, such as ``tasks_from``."""
     return [include._role_name, *include._from_files.values()]
 
 
-def copy_with_role_and_files(include: IncludeRole, role: str, files: list[str]) -> IncludeRole:
+def copy_include_with_role_and_files(include: IncludeRole, role: str, files: list[str]) -> IncludeRole:
     """Return a copy of the include_role task ``include`` that names another role and other files."""
     copied = include.copy()
     copied._role_name, copied._from_files = role, dict(zip(include._from_files, files))

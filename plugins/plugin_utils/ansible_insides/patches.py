@@ -21,7 +21,7 @@ from ansible.errors import AnsibleConnectionFailure, AnsibleError
 from ansible.utils.display import Display
 
 from . import features
-from .names import PrivateNameMissing
+from .names import PrivateApiMissing
 from .objects import find_running_task, get_task_role
 
 if TYPE_CHECKING:
@@ -41,12 +41,12 @@ def install_display_filter(edit: Callable[[str, str | None], str]) -> bool:
     """
     display = Display().display
 
-    def display_edited(msg: str, color: str | None = None, *args: Any, **kwargs: Any) -> None:
+    def display_filtered_message(msg: str, color: str | None = None, *args: Any, **kwargs: Any) -> None:
         display(edit(msg, color) if isinstance(msg, str) else msg, color, *args, **kwargs)
 
     with suppress(AttributeError):
-        Display().display = display_edited
-    return Display().display is display_edited
+        Display().display = display_filtered_message
+    return Display().display is display_filtered_message
 
 
 def install_template_cache(cache: Callable[[str, Callable[[], CodeType]], CodeType]) -> None:
@@ -77,7 +77,9 @@ def patch_unreachable_to_fail(marker: str) -> None:
     would go on with the next task, and nothing would show that one was left out.
     """
 
-    def execute_or_fail(execute: _OriginalMethod, executor: TaskExecutor, *args: Any, **kwargs: Any) -> Any:
+    def execute_and_fail_if_unreachable(
+        execute: _OriginalMethod, executor: TaskExecutor, *args: Any, **kwargs: Any
+    ) -> Any:
         try:
             return execute(executor, *args, **kwargs)
         except AnsibleConnectionFailure as error:
@@ -88,8 +90,8 @@ def patch_unreachable_to_fail(marker: str) -> None:
         # Ansible looks for a failed connection among the causes of an error too.
         raise AnsibleError(message)
 
-    with suppress(PrivateNameMissing):
-        features.EXECUTE_TASK.patch(execute_or_fail)
+    with suppress(PrivateApiMissing):
+        features.EXECUTE_TASK.patch(execute_and_fail_if_unreachable)
 
 
 def rewrite_included_blocks(marker: str, rewrite: Callable[[Block, Play], None]) -> None:
@@ -106,9 +108,9 @@ def rewrite_included_blocks(marker: str, rewrite: Callable[[Block, Play], None])
 
 
 def patch_missing_handler_to_fail(marker: str) -> None:
-    """Patch Ansible so that a task with the variable ``marker`` gets a failing handler if it notifies a missing one.
+    """Patch Ansible so that notifying a missing handler just fails the host, in tasks with the variable ``marker``.
 
-    Ansible would end the whole run at once.
+    A handler that fails is added in its place. Ansible would end the whole run at once.
     """
 
     def find_or_add_failing_handler(
@@ -126,5 +128,5 @@ def patch_missing_handler_to_fail(marker: str) -> None:
         iterator.handlers.extend(block.block)
         return list(block.block)
 
-    with suppress(PrivateNameMissing):
+    with suppress(PrivateApiMissing):
         features.SEARCH_HANDLERS.patch(find_or_add_failing_handler)

@@ -35,7 +35,7 @@ _ObjectKey = tuple[int, str]
 """The key of a pickled play, role or task: the worker's process id, and the object's UUID in that worker."""
 
 
-def get_persistent_state(queue: TaskQueueManager) -> dict[str, Any]:
+def get_state_shared_across_plays(queue: TaskQueueManager) -> dict[str, Any]:
     """Return the state that outlives a play: the variable manager, the inventory and the recap statistics.
 
     The keys are those of ``STATE_CHANGES``.
@@ -57,7 +57,10 @@ def get_main_queue_manager() -> TaskQueueManager:
 
 
 def hold_lock_while_forking(lock: AbstractContextManager[object]) -> None:
-    """Patch Ansible to hold ``lock`` while it forks a worker. It takes it before the lock of its Display."""
+    """Patch Ansible to hold ``lock`` whenever it forks a worker process.
+
+    Ansible takes it before the lock of its Display.
+    """
 
     def start_with_lock(start: Callable[[object], None], worker: object) -> None:
         with lock:
@@ -122,7 +125,7 @@ class CallbackPickler(pickle.Pickler):
             return NotImplemented
         key = (os.getpid(), value._uuid)
         if key in self._described:
-            return _unpickle_reference, (
+            return _get_already_unpickled_object, (
                 key,
                 value.dump_attrs() if isinstance(value, Task) and value.finalized else None,
             )
@@ -146,10 +149,10 @@ def _unpickle_host(name: str) -> Host:
     return get_main_queue_manager().get_inventory().get_host(name) or Host(name)
 
 
-def _unpickle_reference(key: _ObjectKey, keywords: dict[str, Any] | None) -> Any:
-    """Return the play, role or task that was unpickled earlier under ``key``; with ``keywords``, an updated copy.
+def _get_already_unpickled_object(key: _ObjectKey, keywords: dict[str, Any] | None) -> Any:
+    """Return the Ansible play, role or task that was unpickled earlier and cached under ``key``.
 
-    ``keywords`` are those of a task that has run, with their templates resolved.
+    With ``keywords``, return an updated copy. They are those of a task that has run, with their templates resolved.
     """
     if keywords is None:
         return UNPICKLED_OBJECTS[key]

@@ -16,7 +16,7 @@ from ansible.template import trust_as_template
 
 from ..ansible_insides import patches
 from ..ansible_insides.features import BLOCK, TASK_INCLUDE
-from ..ansible_insides.objects import get_task_id, load_sibling_task
+from ..ansible_insides.objects import create_task_in_same_block, get_task_id
 
 if TYPE_CHECKING:
     from ansible.playbook.block import Block
@@ -28,7 +28,7 @@ _HOOK_MARKER_VARIABLE = "atlasdb_is_hook"
 _FAIL_ACTION = "ansible.builtin.fail"
 
 
-def contain_hook_failures() -> None:
+def limit_hook_failures_to_host() -> None:
     """Patch Ansible, here and in later workers, so that an error in a user's hook fails only the nodes that run it."""
     patches.patch_unreachable_to_fail(_HOOK_MARKER_VARIABLE)
     patches.patch_missing_handler_to_fail(_HOOK_MARKER_VARIABLE)
@@ -51,18 +51,18 @@ def _rewrite_hook_block(block: Block, play: Play) -> None:
     for task in (*block.get_tasks(), *handlers):
         if reason := describe_forbidden_task(task):
             task.action, task.args = _FAIL_ACTION, {"msg": reason}
-    _defer_play_fatal_failures(block)
+    _make_fatal_tasks_fail_per_host(block)
 
 
-def _defer_play_fatal_failures(block: Block) -> None:
+def _make_fatal_tasks_fail_per_host(block: Block) -> None:
     """Make each task that would fail all hosts ignore its error, and add a task after it that fails host by host."""
     for tasks in (block.block, block.rescue, block.always):
         for position, task in reversed(list(enumerate(tasks))):
             if isinstance(task, BLOCK.look_up()):
-                _defer_play_fatal_failures(task)
+                _make_fatal_tasks_fail_per_host(task)
             elif _fails_all_hosts(task):
                 task.ignore_errors = True
-                tasks.insert(position + 1, _build_deferred_fail_task(task, _ensure_result_registered(task)))
+                tasks.insert(position + 1, _build_per_host_fail_task(task, _ensure_result_registered(task)))
 
 
 def _fails_all_hosts(task: Task) -> bool:
@@ -79,12 +79,12 @@ def _ensure_result_registered(task: Task) -> str:
         return task.register
     name = f"atlasdb_hook_{get_task_id(task).replace('-', '_')}"
     # From ansible-core 2.21 on, a loaded task has a dictionary of all that it registers.
-    added = load_sibling_task(task, {_FAIL_ACTION: {}, "register": name}).register
+    added = create_task_in_same_block(task, {_FAIL_ACTION: {}, "register": name}).register
     task.register = {**task.register, **added} if task.register else added
     return name
 
 
-def _build_deferred_fail_task(task: Task, result: str) -> Task:
+def _build_per_host_fail_task(task: Task, result: str) -> Task:
     """Return a task that fails on each host for which ``task`` has registered a failed ``result``."""
     failing = {
         "name": "Fail if the task before has failed",
@@ -94,4 +94,4 @@ def _build_deferred_fail_task(task: Task, result: str) -> Task:
         "run_once": False,
         "any_errors_fatal": False,
     }
-    return load_sibling_task(task, failing)
+    return create_task_in_same_block(task, failing)

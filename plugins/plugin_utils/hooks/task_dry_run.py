@@ -53,7 +53,7 @@ _ALWAYS_LATE_NAMES = (
 _VARIABLE_DEFINING_MODULES = ("include_vars", "setup", "gather_facts", "getent", "hostname", "add_host", "group_by")
 
 
-class WillRun(IntEnum):
+class RunCertainty(IntEnum):
     """Whether a task will run: never, maybe or surely. MAYBE is also for a task whose failure is ignored or rescued."""
 
     NEVER = 0
@@ -65,7 +65,7 @@ class TaskIteration(NamedTuple):
     """One iteration of a task's loop, or the whole of a task without one: its variables, and whether it will run."""
 
     variables: Mapping[str, Any]
-    runs: WillRun
+    runs: RunCertainty
 
 
 class HookDryRun:
@@ -75,7 +75,7 @@ class HookDryRun:
     """
 
     def __init__(self, templar: Templar, calling_task: Task, variables: Mapping[str, Any]):
-        """Start a dry run inside ``calling_task``, the task that inspects the node.
+        """Start a dry run of a node's hook tasks, inside the Ansible task ``calling_task`` that inspects the node.
 
         The hook's tasks inherit its conditions, which hold.
         """
@@ -87,7 +87,7 @@ class HookDryRun:
         # A task has the variables of its own connection, which may be to a delegate.
         self._late_names.update(constants.COMMON_CONNECTION_VARS - variables.keys())
         self._any_name_is_late = False
-        self._max_certainty = WillRun.SURELY
+        self._max_certainty = RunCertainty.SURELY
 
     def mark_variables_unknown(self, names: Iterable[str] | None) -> None:
         """Mark variables as getting their values only when the hook really runs, so that reading one is no error.
@@ -96,11 +96,11 @@ class HookDryRun:
         """
         self._late_names.update(names or ())
         if names is None:
-            self._any_name_is_late, self._max_certainty = True, WillRun.MAYBE
+            self._any_name_is_late, self._max_certainty = True, RunCertainty.MAYBE
 
-    def record_failure(self, task: Task, runs: WillRun, reason: str) -> None:
-        """Record that ``task`` would fail: as a fault if it surely runs, and otherwise as a doubt."""
-        messages = self.faults if min(runs, self._max_certainty) == WillRun.SURELY else self.doubts
+    def record_failure(self, task: Task, runs: RunCertainty, reason: str) -> None:
+        """Record that a hook's ``task`` would fail: as a sure failure if it surely runs, else as a possible one."""
+        messages = self.faults if min(runs, self._max_certainty) == RunCertainty.SURELY else self.doubts
         messages.append(printable(f"the task at {task.get_path()}: {brief(' '.join(reason.split())).rstrip('.')}"))
 
     def list_iterations(self, task: Task, outer: TaskIteration) -> Iterator[TaskIteration]:
@@ -108,13 +108,16 @@ class HookDryRun:
         if not outer.runs:
             return
         if task.ignore_errors or _is_skipped_by_tags(task, outer.variables):
-            outer = outer._replace(runs=WillRun.MAYBE)
+            outer = outer._replace(runs=RunCertainty.MAYBE)
         for iteration in self._expand_loop(task, outer):
             if runs := self._evaluate_when(task, iteration):
                 yield iteration._replace(runs=runs)
 
     def render_template(self, task: Task, iteration: TaskIteration, template: object) -> Any:
-        """Render ``template`` with the iteration's variables. Return UNKNOWN if that fails, and record a real error."""
+        """Render a Jinja ``template`` with the variables of a task's loop iteration; UNKNOWN if that fails.
+
+        A real error is recorded as a failure of ``task``.
+        """
         return self._evaluate_and_record_errors(task, iteration, template, lambda templar: templar.template(template))
 
     def check_task(self, task: Task, iteration: TaskIteration) -> None:
@@ -135,7 +138,7 @@ class HookDryRun:
         if reason := describe_forbidden_task(task):
             self.record_failure(task, iteration.runs, f"{reason}. Skip its other tasks with when")
         elif _get_module_name(task) == "meta" and task.args.get("_raw_params") == "end_role":
-            self._max_certainty = WillRun.MAYBE
+            self._max_certainty = RunCertainty.MAYBE
 
     def mark_task_outputs_unknown(self, task: Task) -> None:
         """Mark the variables that ``task`` registers or sets as not known yet, whether it runs on this node or not."""
@@ -152,7 +155,7 @@ class HookDryRun:
         if not task.notify or task.changed_when in (False, [False]):
             return
         handlers = [handler for block in task.get_play().handlers for handler in block.block]
-        quiet = iteration._replace(runs=WillRun.NEVER)
+        quiet = iteration._replace(runs=RunCertainty.NEVER)
         known = [
             self.render_template(task, quiet, name) for handler in handlers for name in _list_handler_names(handler)
         ]
@@ -160,7 +163,7 @@ class HookDryRun:
         for name in iterate_nested_strings(self.render_template(task, iteration, task.notify)):
             if name not in known:
                 reason = f"there is no handler '{name}'. Only the roles that a hook includes give it handlers"
-                self.record_failure(task, iteration.runs if is_fatal else WillRun.MAYBE, reason)
+                self.record_failure(task, iteration.runs if is_fatal else RunCertainty.MAYBE, reason)
 
     def _expand_loop(self, task: Task, outer: TaskIteration) -> list[TaskIteration]:
         if task.loop is None:
@@ -173,22 +176,22 @@ class HookDryRun:
         if task.loop_with in (None, "list", "items") and (runs := self._evaluate_when(task, unknown, quietly=True)):
             items = self.render_template(task, outer._replace(runs=runs), task.loop)
         if not isinstance(items, list):
-            return [unknown._replace(runs=WillRun.MAYBE)]
+            return [unknown._replace(runs=RunCertainty.MAYBE)]
         if task.loop_with == "items":
             items = [element for item in items for element in (item if isinstance(item, list) else [item])]
         return [unknown._replace(variables={**unknown.variables, control.loop_var: item}) for item in items]
 
-    def _evaluate_when(self, task: Task, iteration: TaskIteration, quietly: bool = False) -> WillRun:
+    def _evaluate_when(self, task: Task, iteration: TaskIteration, quietly: bool = False) -> RunCertainty:
         for condition in task.when:
             if condition in self._calling_task.when:
                 continue
             holds = self._evaluate_condition(
-                task, iteration._replace(runs=WillRun.NEVER) if quietly else iteration, condition
+                task, iteration._replace(runs=RunCertainty.NEVER) if quietly else iteration, condition
             )
             if holds is False:
-                return WillRun.NEVER
+                return RunCertainty.NEVER
             if holds is UNKNOWN:
-                iteration = iteration._replace(runs=WillRun.MAYBE)
+                iteration = iteration._replace(runs=RunCertainty.MAYBE)
         return iteration.runs
 
     def _evaluate_condition(self, task: Task, iteration: TaskIteration, condition: Any) -> Any:
@@ -215,7 +218,7 @@ class HookDryRun:
             ):
                 # The hook of another service may set it on that host.
                 self.record_failure(
-                    task, WillRun.MAYBE if "hostvars" in f"{source} {message}".lower() else iteration.runs, message
+                    task, RunCertainty.MAYBE if "hostvars" in f"{source} {message}".lower() else iteration.runs, message
                 )
         except (AnsibleTemplateSyntaxError, AnsibleBrokenConditionalError) as error:
             if iteration.runs:

@@ -64,7 +64,7 @@ def format_misspelling_warnings(misspelt: dict[str, tuple[str, str]]) -> list[st
 
 
 def _guess_intended_option(name: str, options: frozenset[str]) -> str | None:
-    """Return the role option of which ``name`` is probably a misspelling, or None. Either prefix may be meant."""
+    """Return the role option, atlasdb_* or timelock_*, of which ``name`` is probably a misspelling; or None."""
     letters = name.lower().replace("_", "")
     if same := [option for option in options if option.replace("_", "") == letters]:
         return same[0]

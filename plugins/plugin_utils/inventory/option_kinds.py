@@ -32,7 +32,7 @@ OptionSpec = Dict[str, Any]
 
 
 class ValueKind(NamedTuple):
-    """A kind of option value: its description for messages, its check, and whether a rejected value may be shown."""
+    """The rule for a role option's value: a description, a validator, and whether a rejected value may be printed."""
 
     description: str
     accepts: ValueCheck
@@ -141,18 +141,18 @@ def _is_http_url(value: Any) -> bool:
     return isinstance(value, str) and re.match(r"https?://[^/\s]+", value.strip(), re.IGNORECASE) is not None
 
 
-def _is_validate_command(value: Any) -> bool:
+def _is_valid_validate_command(value: Any) -> bool:
     try:
         return isinstance(value, str) and bool(parse_validate_command(value))
     except Refusal:
         return False
 
 
-def _allow_empty(check: ValueCheck) -> ValueCheck:
+def _also_accept_empty(check: ValueCheck) -> ValueCheck:
     return lambda value: value is None or value == "" or check(value)
 
 
-_TEXT_KIND = ValueKind("text", _allow_empty(_is_text_or_number), may_show_value=False)
+_TEXT_KIND = ValueKind("text", _also_accept_empty(_is_text_or_number), may_show_value=False)
 
 _KINDS_BY_TYPE = {
     "bool": ValueKind("true or false", lambda value: True),
@@ -170,7 +170,7 @@ Ansible makes text of a list, and a number of true or nan.
 
 _STRICTER_KINDS = {
     "atlasdb_health_url": ValueKind(
-        "a URL, such as http://localhost:8080/health", _allow_empty(_is_http_url), may_show_value=False
+        "a URL, such as http://localhost:8080/health", _also_accept_empty(_is_http_url), may_show_value=False
     ),
     "atlasdb_service_ports": ValueKind("a list of ports", _is_port_list, is_nested=True),
     # 60.0, as a division gives it, counts as whole.
@@ -179,7 +179,7 @@ _STRICTER_KINDS = {
     "atlasdb_kubernetes_watch_seconds": ValueKind("a whole number of seconds", _is_non_negative_number),
     "atlasdb_validate_command": ValueKind(
         "a command with %s in it, and with all its quotes closed",
-        _allow_empty(_is_validate_command),
+        _also_accept_empty(_is_valid_validate_command),
         may_show_value=False,
     ),
     "timelock_report_dir": ValueKind("a folder", lambda value: _is_text_or_number(value) and value != ""),
@@ -191,17 +191,17 @@ _LENIENT_KINDS = {
         "a list of dictionaries with the keys user and application", _is_session_filter_list, is_nested=True
     ),
     "timelock_kvs_known_clients": ValueKind(
-        "a list of IP addresses or networks", _allow_empty(_is_ip_or_network_list), is_nested=True
+        "a list of IP addresses or networks", _also_accept_empty(_is_ip_or_network_list), is_nested=True
     ),
     "timelock_kvs_poolers": ValueKind(
-        "a list of host:port", _allow_empty(_is_host_port_list), may_show_value=False, is_nested=True
+        "a list of host:port", _also_accept_empty(_is_host_port_list), may_show_value=False, is_nested=True
     ),
     "timelock_migration": _TEXT_KIND,  # The plan judges the choice.
     "timelock_protocol": ValueKind(
-        "http or https", _allow_empty(lambda value: str(value).lower() in ("http", "https"))
+        "http or https", _also_accept_empty(lambda value: str(value).lower() in ("http", "https"))
     ),
     "timelock_via_kubernetes": ValueKind(
-        "a list of namespaces of Kubernetes", _allow_empty(_is_kubernetes_namespace_list), is_nested=True
+        "a list of namespaces of Kubernetes", _also_accept_empty(_is_kubernetes_namespace_list), is_nested=True
     ),
     "timelock_waves": ValueKind("a list of numbers from 1 up", _is_wave_size_list, is_nested=True),
 }
@@ -219,7 +219,7 @@ _OPTIONS_CHECKED_ELSEWHERE = (
 
 
 def build_value_kind(name: str, option: OptionSpec) -> ValueKind:
-    """Return the check and the description of valid values for the role option ``name``, declared as ``option``."""
+    """Return the validator and the description of valid values for the role option ``name``, declared as ``option``."""
     if name in _LENIENT_KINDS:
         return _LENIENT_KINDS[name]
     is_valid = _build_option_validator(option)
@@ -235,7 +235,7 @@ def build_value_kind(name: str, option: OptionSpec) -> ValueKind:
     if name in _POSITIVE_OPTIONS:
         return ValueKind(f"{kind.description} above 0", lambda value: accepts(value) and float(value) > 0)
     if name in _OPTIONAL_BOOLEAN_OPTIONS:
-        return ValueKind("true, false or nothing", _allow_empty(accepts))
+        return ValueKind("true, false or nothing", _also_accept_empty(accepts))
     return kind._replace(accepts=accepts)
 
 

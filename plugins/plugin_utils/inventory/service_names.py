@@ -29,7 +29,7 @@ SERVICE_NAME_VARIABLE = "atlasdb_service_name"
 FLEET_GROUP = "atlasdb_services"
 
 
-def add_service_assignments(
+def annotate_nodes_with_services(
     nodes: list[FleetNode], origins: VariableOriginReader, task_variables: TaskVariables, templar: Templar
 ) -> list[FleetNode]:
     """Return copies of ``nodes`` that also list every service to which the inventory assigns each node.
@@ -48,7 +48,7 @@ def add_service_assignments(
     found: list[FleetNode] = []
     for node in nodes:
         host = origins.inventory.get_host(node["name"])
-        names = _render_competing_service_names(
+        names = _list_conflicting_service_names(
             origins.list_origins(host), host, task_variables, templar
         ) + _find_conflicting_service_groups(host, groups)
         named = {name: where for name, where in reversed(names) if name}
@@ -77,7 +77,7 @@ def _make_safe_group_name(name: str) -> str:
     return str(to_safe_group_name(name, force=True, silent=True))
 
 
-def _render_competing_service_names(
+def _list_conflicting_service_names(
     origins: list[VariableOrigin], host: Host, task_variables: TaskVariables, templar: Templar
 ) -> list[tuple[str, str]]:
     """Return the service names that conflicting variable definitions give ``host``, each with where it is set.
@@ -100,7 +100,7 @@ def _render_competing_service_names(
         own = {
             key: origin.variables[key]
             for key, rivals in setters.items()
-            if _sets_competing_value(origin, key, rivals, variables)
+            if _sets_value_not_overridden(origin, key, rivals, variables)
         }
         with_own = {**variables, **own}
         if own:
@@ -114,10 +114,10 @@ def _render_competing_service_names(
     return [(name, where) for name, where in names if isinstance(name, str)]
 
 
-def _sets_competing_value(
+def _sets_value_not_overridden(
     origin: VariableOrigin, key: str, setters: list[VariableOrigin], variables: Variables
 ) -> bool:
-    """Return whether ``origin`` sets the variable ``key``, and no related group or host overrides that value.
+    """Return whether a source of Ansible variables sets ``key``, and no related group or host overrides its value.
 
     If none of the ``setters`` gives the value that counts, a role or a task has overridden them all.
     """

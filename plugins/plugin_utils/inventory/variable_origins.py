@@ -50,17 +50,18 @@ class VariableOrigin(NamedTuple):
     variables: Mapping[str, Any]
 
     def overrides(self, other: VariableOrigin) -> bool:
-        """Return whether this source of variables overrides ``other``: it is more specific, or of a later layer.
+        """Return whether this source of Ansible variables takes precedence over the source ``other``.
 
-        Two groups are unordered unless one contains the other. A host's lines in two groups are unordered too.
+        It does if it is more specific, or of a later layer. Two groups are unordered unless one contains the other. A
+        host's lines in two groups are unordered too.
         """
         if self.entity is other.entity:
             return self.layer > other.layer
         return other.entity is None or other.entity in self.parent_groups
 
 
-class _HostLineRecorder(InventoryData):  # type: ignore[misc]  # Ansible has no types.
-    """An inventory that records the variables of each host line separately, by the group in which the line stands."""
+class _InventoryHostVarsRecorder(InventoryData):  # type: ignore[misc]  # Ansible has no types.
+    """An Ansible inventory that records a host's inline variables separately for each group that lists the host."""
 
     def __init__(self) -> None:
         self.variables_by_line: dict[tuple[str, str | None], dict[str, Any]] = {}
@@ -95,23 +96,25 @@ class VariableOriginReader:
         self._cache: dict[Group | Host, list[VariableOrigin]] = {}
         if self._has_host_in_several_groups():
             for path in _list_inventory_files(sources):
-                self._read_host_lines(path)
+                self._read_inline_host_vars(path)
 
     def list_origins(self, *hosts: Host) -> list[VariableOrigin]:
         """Return every source that sets variables for ``hosts``: their groups, themselves, the play and -e."""
         entities = dict.fromkeys(entity for host in hosts for entity in (*host.get_groups(), host))
-        return [origin for entity in entities for origin in self._list_entity_origins(entity)] + self._run_wide_origins
+        return [
+            origin for entity in entities for origin in self._list_group_or_host_origins(entity)
+        ] + self._run_wide_origins
 
     def _has_host_in_several_groups(self) -> bool:
         """Return whether any host is listed in several groups, so that a later line may have replaced a value."""
         direct = [host.name for group in self.inventory.groups.values() for host in group.hosts]
         return len(set(direct)) < len(direct)
 
-    def _read_host_lines(self, path: str) -> None:
+    def _read_inline_host_vars(self, path: str) -> None:
         for name in C.INVENTORY_ENABLED:
             if name.rpartition(".")[2] not in STATIC_INVENTORY_PLUGINS:
                 continue
-            plugin, recorder = inventory_loader.get(name), _HostLineRecorder()
+            plugin, recorder = inventory_loader.get(name), _InventoryHostVarsRecorder()
             try:
                 if not plugin.verify_file(path):
                     continue
@@ -123,7 +126,7 @@ class VariableOriginReader:
                 self._host_lines.setdefault(entity, []).append((f"{where} ({path})", variables))
             return
 
-    def _list_entity_origins(self, entity: Group | Host) -> list[VariableOrigin]:
+    def _list_group_or_host_origins(self, entity: Group | Host) -> list[VariableOrigin]:
         if entity not in self._cache:
             parents = entity.get_ancestors() if isinstance(entity, Group) else {*entity.get_groups()}
             found = [
@@ -135,7 +138,7 @@ class VariableOriginReader:
         return self._cache[entity]
 
     def _read_variable_layers(self, entity: Group | Host) -> Iterator[tuple[str, int, Mapping[str, Any]]]:
-        """Yield the description, precedence and variables of each source that a group or a host has.
+        """Yield each source of Ansible variables for a group or a host: its description, precedence and variables.
 
         They are read as ansible-inventory does, but not merged.
         """

@@ -16,8 +16,8 @@ from ansible import constants
 from ansible.plugins import loader
 
 from ..inventory.internal_variables import COLLECTION
-from ..kubernetes_binding import CONTEXTS_VARIABLE, format_contexts_variable
-from .public_values import is_public_env_variable
+from ..kubernetes_binding import CONTEXTS_VARIABLE, format_pinned_contexts_env_var
+from .public_values import is_env_variable_safe_to_print
 
 _IRRELEVANT_VARIABLE = re.compile(
     r"CALLBACK|COLOR|COW|DIFF_|DISPLAY_|SHOW_|VERBOS|WARNING|EDITOR|PAGER|GALAXY|ENCRYPT|^_"
@@ -54,7 +54,7 @@ def find_ansible_environment(playbook_folders: Sequence[str]) -> list[Environmen
     if "ANSIBLE_SSH_AGENT" in environment:  # Ansible overwrites it with a socket that ends with the run
         environment["ANSIBLE_SSH_AGENT"] = constants.SSH_AGENT
     environment.update(_extend_search_paths(playbook_folders))
-    if contexts := format_contexts_variable():
+    if contexts := format_pinned_contexts_env_var():
         environment[CONTEXTS_VARIABLE] = contexts
     settings = constants.config.get_configuration_definitions()
     tag_variables = _map_env_names_to_types({name: settings[name] for name in _TAG_SETTINGS})
@@ -63,15 +63,15 @@ def find_ansible_environment(playbook_folders: Sequence[str]) -> list[Environmen
         for name, value in environment.items()
         if name not in tag_variables and not _IRRELEVANT_VARIABLE.search(name)
     }
-    types = _find_variable_types(environment)
+    types = _find_env_variable_types(environment)
     return [
-        EnvironmentVariable(name, value, is_public_env_variable(name, value, types.get(name)))
+        EnvironmentVariable(name, value, is_env_variable_safe_to_print(name, value, types.get(name)))
         for name, value in sorted(environment.items())
         if name in types or name.startswith("ANSIBLE_")
     ]
 
 
-def _find_variable_types(environment: Mapping[str, str]) -> dict[str, str]:
+def _find_env_variable_types(environment: Mapping[str, str]) -> dict[str, str]:
     """Return the declared type of each environment variable that Ansible or its plugins read, by name."""
     config = constants.config
     types = {
@@ -111,7 +111,7 @@ def _find_variables_in_ansible_cfg() -> list[str]:
 
 
 def _extend_search_paths(playbook_folders: Sequence[str]) -> Iterator[tuple[str, str]]:
-    """Yield Ansible's search-path variables, each with its folders beside the playbooks put first.
+    """Yield Ansible's search-path environment variables, each prefixed with the matching folder beside a playbook.
 
     A variable is yielded only if there is such a folder, such as ``collections``.
     """

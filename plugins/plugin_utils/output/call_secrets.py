@@ -23,8 +23,8 @@ from ...module_utils.masking import mask_known_secrets
 from ..ansible_insides.patches import install_display_filter
 from ..memory_files import append_json_line, open_memory_file, read_json_lines
 from .command_line import build_playbook_command, find_possibly_secret_variables
-from .public_values import are_public_ssh_options
-from .secret_words import Secrecy, find_secret_words
+from .public_values import are_ssh_options_safe_to_print
+from .secret_words import SecretCertainty, find_secret_words
 
 _MESSAGE_KEYS = (
     "msg", "found", "error", "failed", "detail", "cause", "line", "evidence", "warnings", "hook_warnings",
@@ -71,13 +71,13 @@ def register_secrets(connection: ConnectionBase, variables: Mapping[str, Any]) -
         groups = variables.get("groups", {})
         names = [*groups, *groups.get("all", ()), variables.get("atlasdb_service_name"), os.getcwd()]
         public = " ".join(map(str, [*names, build_playbook_command("resume.yml"), "abort status migrate"]))
-        new.update((word, Secrecy.PUBLIC) for word in list(new) if mask_known_secrets(public, [word]) != public)
+        new.update((word, SecretCertainty.PUBLIC) for word in list(new) if mask_known_secrets(public, [word]) != public)
         append_json_line(_SECRETS_FILE, new)
 
 
 def mask_secrets_in_result(result: Value) -> Value:
     """Return a task's ``result`` with the registered secrets masked in its message fields, at any depth."""
-    secrets = _select_secrets(Secrecy.POSSIBLE)
+    secrets = _list_secrets_to_mask(SecretCertainty.POSSIBLE)
     return cast(Value, _mask_nested_messages(result, secrets, is_message=False)) if secrets else result
 
 
@@ -90,16 +90,18 @@ def _mask_nested_messages(value: object, secrets: list[str], is_message: bool) -
 
 
 def _mask_displayed_message(message: str, color: str | None) -> str:
-    """Mask the secrets in a ``message`` that Ansible displays; merely possible ones only in errors and verbose output.
+    """Mask secrets in a ``message`` that Ansible displays: sure ones always, suspected ones in errors and with -v.
 
     The messages of the team's other plays go through here too.
     """
     is_error = color in (constants.COLOR_ERROR, constants.COLOR_UNREACHABLE, constants.COLOR_VERBOSE)
-    return mask_known_secrets(message, _select_secrets(Secrecy.POSSIBLE if is_error else Secrecy.SURE))
+    return mask_known_secrets(
+        message, _list_secrets_to_mask(SecretCertainty.POSSIBLE if is_error else SecretCertainty.SURE)
+    )
 
 
 @cache
-def _find_command_line_secrets() -> dict[str, Secrecy]:
+def _find_command_line_secrets() -> dict[str, SecretCertainty]:
     per_variable = (find_secret_words(name, value) for name, value in find_possibly_secret_variables(context.CLIARGS))
     return dict(sorted((pair for words in per_variable for pair in words.items()), key=lambda pair: pair[1]))
 
@@ -110,7 +112,7 @@ def _read_ssh_and_become_options(connection: ConnectionBase) -> Iterator[str]:
     They may come from the command line, the inventory or a file.
     """
     options = (connection.get_option(option) for option in _SSH_ARGUMENT_OPTIONS if connection.has_option(option))
-    yield from (str(given) for given in options if given and not are_public_ssh_options(str(given)))
+    yield from (str(given) for given in options if given and not are_ssh_options_safe_to_print(str(given)))
     if become := connection.become:
         words = [
             str(become.get_option(option) or "") for option in _BECOME_COMMAND_OPTIONS if become.has_option(option)
@@ -118,7 +120,7 @@ def _read_ssh_and_become_options(connection: ConnectionBase) -> Iterator[str]:
         yield from (given for given in words if " " in given or given.startswith("-"))
 
 
-def _select_secrets(min_secrecy: Secrecy) -> list[str]:
+def _list_secrets_to_mask(min_secrecy: SecretCertainty) -> list[str]:
     return [word for word, secrecy in _read_registered_secrets().items() if secrecy >= min_secrecy]
 
 

@@ -26,7 +26,7 @@ from ...module_utils.printable import limit_to
 from ..ansible_insides.objects import find_playbook_options
 from ..inventory.internal_variables import COLLECTION
 from .call_environment import find_ansible_environment
-from .public_values import are_public_ssh_options, is_public_variable
+from .public_values import are_ssh_options_safe_to_print, is_variable_safe_to_print
 
 COLLECTION_NAME = "atlasdb.timelock"
 _PER_PLAYBOOK_VARIABLES = (
@@ -60,8 +60,8 @@ _NEEDS_NO_QUOTES = re.compile(r"[\w@%+:,./-]+")
 _read_playbook_options = cache(find_playbook_options)
 
 
-class _CommandOptions(NamedTuple):
-    """A part of a suggested command: its shell ``words``, and the names of ``omitted`` options to add by hand."""
+class _KeptAndOmittedOptions(NamedTuple):
+    """Options for a command suggested to the operator: the shell words to print, and the names of those left out."""
 
     words: list[str]
     omitted: list[str]
@@ -76,13 +76,13 @@ def build_playbook_command(invocation: str) -> str | None:
 
 
 def format_command_hint(playbook: str, purpose: str) -> list[str]:
-    """Return two lines for the operator: "``purpose``, type:", and the full command that runs ``playbook``."""
-    command, missing = build_playbook_command(playbook), lacking_options()
+    """Return two lines that tell the operator what to type for a ``purpose``: a lead-in, and the playbook command."""
+    command, missing = build_playbook_command(playbook), describe_options_to_add()
     return [f"{purpose}, type{f' this, and add {missing}' if command and missing else ''}:", command or playbook]
 
 
 def append_plan_file_option(invocation: str) -> str:
-    """Return ``invocation`` with this run's ``-e timelock_plan_file`` appended, if it is just ``migrate.yml``.
+    """Append this run's ``-e timelock_plan_file`` option to a suggested command, if that is a bare ``migrate.yml``.
 
     Use it only for a plan that no run has begun to carry out.
     """
@@ -99,14 +99,14 @@ def append_plan_file_option(invocation: str) -> str:
     )
 
 
-def lacking_options() -> str:
-    """Return ``options_to_add`` for the present call."""
+def describe_options_to_add() -> str:
+    """Return a phrase that names this run's options that the operator must add by hand to a suggested command."""
     return describe_omitted_options(context.CLIARGS)
 
 
 def add_omitted_options_field(document: Mapping[str, object]) -> dict[str, object]:
-    """Return the JSON ``document`` with the key ``options_to_add``, which names the options that its commands omit."""
-    return {**document, "options_to_add": lacking_options() or None}
+    """Add the key ``options_to_add`` to a copy of a JSON ``document``: the options that its suggested commands omit."""
+    return {**document, "options_to_add": describe_options_to_add() or None}
 
 
 def find_invoked_playbook() -> str | None:
@@ -137,7 +137,9 @@ def find_possibly_secret_variables(cli_args: Mapping[str, Any]) -> Iterator[tupl
     for given in cli_args.get("extra_vars") or ():
         if given and not given.startswith("@"):
             variables = _parse_extra_vars(given) or {"": given}
-            yield from ((name, value) for name, value in variables.items() if not is_public_variable(name, value))
+            yield from (
+                (name, value) for name, value in variables.items() if not is_variable_safe_to_print(name, value)
+            )
     yield from ((name, value) for name, value, is_public in find_ansible_environment(()) if not is_public)
 
 
@@ -179,19 +181,19 @@ def build_ad_hoc_command(host: str, command: str) -> str:
 
 
 def _locate_ansible_program(name: str) -> str:
-    """Return how to spell Ansible's program ``name`` in a command: with its folder if this run did not use PATH's."""
+    """Return the Ansible executable ``name`` for a suggested command: bare, or as a path if this run bypassed PATH."""
     folder, invoked = os.path.split(sys.argv[0])
     if invoked != "ansible-playbook" or os.path.realpath(shutil.which(invoked) or "") == os.path.realpath(sys.argv[0]):
         return name
     return os.path.join(_shorten_path(folder), name)
 
 
-def _build_env_assignments(cli_args: Mapping[str, Any], playbook: str = "") -> _CommandOptions:
+def _build_env_assignments(cli_args: Mapping[str, Any], playbook: str = "") -> _KeptAndOmittedOptions:
     """Return the shell-quoted NAME=VALUE environment assignments that precede a command for ``playbook``."""
     folders = [os.path.dirname(path) for path in cli_args.get("args") or () if os.path.isfile(path)]
     if os.path.isfile(playbook):
         folders = [folder for folder in folders if folder != os.path.dirname(playbook)]
-    found = _CommandOptions([], [])
+    found = _KeptAndOmittedOptions([], [])
     for name, value, is_public in find_ansible_environment(folders):
         if is_public and _is_reusable_in_new_shell(value):
             found.words.append(f"{name}={shlex.quote(value)}")
@@ -200,16 +202,16 @@ def _build_env_assignments(cli_args: Mapping[str, Any], playbook: str = "") -> _
     return found
 
 
-def _build_inventory_options(cli_args: Mapping[str, Any]) -> _CommandOptions:
+def _build_inventory_options(cli_args: Mapping[str, Any]) -> _KeptAndOmittedOptions:
     sources = list(cli_args.get("inventory") or ())
     if sources == list(constants.DEFAULT_HOST_LIST):
-        return _CommandOptions([], [])
+        return _KeptAndOmittedOptions([], [])
     words = [
         word
         for source in filter(_is_reusable_in_new_shell, sources)
         for word in _format_option("-i", _shorten_path(source))
     ]
-    return _CommandOptions(words, [] if all(map(_is_reusable_in_new_shell, sources)) else ["-i"])
+    return _KeptAndOmittedOptions(words, [] if all(map(_is_reusable_in_new_shell, sources)) else ["-i"])
 
 
 def _tags_skip_untagged_tasks(cli_args: Mapping[str, Any]) -> bool:
@@ -218,7 +220,7 @@ def _tags_skip_untagged_tasks(cli_args: Mapping[str, Any]) -> bool:
 
 
 def _build_tag_options(cli_args: Mapping[str, Any], playbook: str) -> list[str]:
-    """Return the --tags and --skip-tags that run all of ``playbook``, and select the same hook tasks as this run."""
+    """Return a suggested command's --tags and --skip-tags, which run all of ``playbook`` and this run's hook tasks."""
     selected, skipped = set(cli_args.get("tags") or ["all"]), set(cli_args.get("skip_tags") or ())
     if _tags_skip_untagged_tasks(cli_args) and playbook not in cli_args["args"]:
         # The tasks have inherited a tag from the import. That has selected each, even one with the tag never.
@@ -228,12 +230,12 @@ def _build_tag_options(cli_args: Mapping[str, Any], playbook: str) -> list[str]:
     return words + (_format_option("--skip-tags", ",".join(sorted(skipped))) if skipped else [])
 
 
-def _build_non_default_options(cli_args: Mapping[str, Any]) -> tuple[_CommandOptions, _CommandOptions]:
-    """Return the run's non-default options in two groups: for access to hosts and vaults, and for tuning."""
-    access, tuning = _CommandOptions([], []), _CommandOptions([], [])
+def _build_non_default_options(cli_args: Mapping[str, Any]) -> tuple[_KeptAndOmittedOptions, _KeptAndOmittedOptions]:
+    """Return this run's non-default command-line options in two groups: access to hosts and vaults, and tuning."""
+    access, tuning = _KeptAndOmittedOptions([], []), _KeptAndOmittedOptions([], [])
     options = _read_playbook_options()
     if options is None:
-        return _CommandOptions([], ["the call's other options"]), tuning
+        return _KeptAndOmittedOptions([], ["the call's other options"]), tuning
     for key, (option, default) in options.items():
         given, found = cli_args.get(key), tuning if key in _TUNING_OPTIONS else access
         if given is None or given == default or key in (*_ONE_OFF_OPTIONS, *_REWRITTEN_OPTIONS):
@@ -243,7 +245,9 @@ def _build_non_default_options(cli_args: Mapping[str, Any]) -> tuple[_CommandOpt
         for value in given if isinstance(given, (list, tuple)) else [given]:
             if isinstance(value, bool):
                 found.words.extend([option] if value else [])
-            elif _is_reusable_in_new_shell(str(value)) and (key not in _SSH_OPTIONS or are_public_ssh_options(value)):
+            elif _is_reusable_in_new_shell(str(value)) and (
+                key not in _SSH_OPTIONS or are_ssh_options_safe_to_print(value)
+            ):
                 found.words.extend(_format_option(option, _shorten_path(str(value))))
             else:
                 found.omitted.append(option)
@@ -262,12 +266,12 @@ def _is_reusable_in_new_shell(value: str) -> bool:
     return value.isprintable() and not _PROCESS_LOCAL_PATH.search(value)
 
 
-def _build_extra_vars_options(cli_args: Mapping[str, Any], excluded: tuple[str, ...]) -> _CommandOptions:
+def _build_extra_vars_options(cli_args: Mapping[str, Any], excluded: tuple[str, ...]) -> _KeptAndOmittedOptions:
     """Return the run's -e options for a suggested command, without possible secrets and the ``excluded`` variables.
 
     They keep their order, since the last one counts.
     """
-    found = _CommandOptions([], [])
+    found = _KeptAndOmittedOptions([], [])
     for given in filter(None, cli_args.get("extra_vars") or ()):
         if given.startswith("@") and _is_reusable_in_new_shell(given):
             found.words.extend(["-e", f"@{_shorten_path(given[1:])}"])
@@ -278,7 +282,7 @@ def _build_extra_vars_options(cli_args: Mapping[str, Any], excluded: tuple[str, 
         for name, value in (variables or {}).items():
             if name in excluded:
                 continue
-            if is_public_variable(name, value):
+            if is_variable_safe_to_print(name, value):
                 found.words.extend(["-e", _format_extra_var(name, value)])
             else:
                 found.omitted.append(f"-e {name}")

@@ -49,7 +49,7 @@ def register_exit_callback(callback: Callable[[bool], None]) -> None:
     received: list[int] = []
 
     @functools.cache
-    def stop_workers_and_call_back() -> None:
+    def stop_workers_then_run_callback() -> None:
         _terminate_workers()
         callback(bool(received))
 
@@ -62,7 +62,7 @@ def register_exit_callback(callback: Callable[[bool], None]) -> None:
                     signal.signal(other, signal.SIG_IGN)
                 signal.signal(signal.SIGALRM, signal.SIG_DFL)
                 signal.alarm(_FORCED_EXIT_SECONDS)
-                stop_workers_and_call_back()
+                stop_workers_then_run_callback()
         finally:
             signal.signal(number, signal.SIG_DFL)
             signal.raise_signal(number)
@@ -79,7 +79,7 @@ def register_exit_callback(callback: Callable[[bool], None]) -> None:
     @atexit.register
     def handle_normal_exit() -> None:
         signal.alarm(0)
-        stop_workers_and_call_back()
+        stop_workers_then_run_callback()
 
     if threading.current_thread() is threading.main_thread():
         for number in _EXIT_SIGNALS:

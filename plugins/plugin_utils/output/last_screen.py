@@ -45,7 +45,7 @@ _EXIT_STATE = mmap.mmap(-1, 1 << 16)
 _JOURNAL_COPY = open_memory_file()
 
 
-def remember_journal_line(path: str, playbook: str, line: JournalLine) -> None:
+def save_journal_line_for_exit(path: str, playbook: str, line: JournalLine) -> None:
     """Copy a ``line`` of the journal at ``path`` into shared memory, for the final message of an interrupted run.
 
     ``playbook`` is the run's, such as ``migrate.yml``.
@@ -56,12 +56,12 @@ def remember_journal_line(path: str, playbook: str, line: JournalLine) -> None:
         _store_exit_state({"journal": path, "run": line["run"], "playbook": playbook})
 
 
-def remember_verdict(screen: list[str]) -> None:
-    """Record that the run has reached its verdict, with the lines to print at exit; none if it ended well."""
+def save_verdict_for_exit(screen: list[str]) -> None:
+    """Save the lines of the run's final result, to print them when Ansible exits. There are none if it ended well."""
     _store_exit_state({"screen": screen})
 
 
-def remember_success_verdict(lines: list[str]) -> None:
+def save_success_summary_for_exit(lines: list[str]) -> None:
     """Record the summary ``lines`` of a run in which no service has failed, to repeat them at exit.
 
     Only the last lines that fit on a screen are kept.
@@ -71,7 +71,7 @@ def remember_success_verdict(lines: list[str]) -> None:
     _store_exit_state({"good": lines if more <= 0 else [*above, *lines[more + 1 :]]})
 
 
-def remember_servers_lock(is_held: bool) -> None:
+def save_server_lock_state_for_exit(is_held: bool) -> None:
     """Record, for the exit message, whether the run holds the lock of TimeLock's servers.
 
     Without that lock it changes no server.
@@ -79,9 +79,9 @@ def remember_servers_lock(is_held: bool) -> None:
     _store_exit_state({"servers": is_held})
 
 
-def remember_servers_failure() -> None:
-    """Record, for the exit message, that the run has failed on a TimeLock server after it began to change them."""
-    _store_exit_state({"screen": build_unfinished_servers_message(find_invoked_playbook(), has_failed=True)})
+def save_server_failure_for_exit() -> None:
+    """Record, for the exit message, that the run has failed on a TimeLock server while changing the cluster."""
+    _store_exit_state({"screen": describe_unfinished_server_change(find_invoked_playbook(), has_failed=True)})
 
 
 def _store_exit_state(state: Mapping[str, object]) -> None:
@@ -97,7 +97,7 @@ def _print_final_message(was_interrupted: bool) -> None:
         lines = [line for line in written if line["run"] == state["run"]]
         folder = os.path.dirname(os.path.expanduser(os.path.expandvars(state["journal"])))
         headline, *rest = build_interruption_message(lines, state["playbook"])
-        _print_error_lines([headline, *_write_and_describe_report(folder, lines), *rest])
+        _print_error_lines([headline, *_write_report_and_describe_result(folder, lines), *rest])
     # Another callback has shown the verdict in its own way, which may be one JSON document.
     elif state.get("screen") and uses_default_stdout_callback():
         _print_error_lines(state["screen"])
@@ -105,7 +105,7 @@ def _print_final_message(was_interrupted: bool) -> None:
         with contextlib.suppress(OSError, RuntimeError):
             Display().display("\n".join(state["good"]), color=constants.COLOR_OK)
     elif state.get("servers") and was_interrupted:
-        _print_error_lines(build_unfinished_servers_message(find_invoked_playbook()))
+        _print_error_lines(describe_unfinished_server_change(find_invoked_playbook()))
     elif not state and was_interrupted and (playbook := find_invoked_playbook()):
         status = [] if playbook in _PLAYBOOKS_WITHOUT_STATUS_HINT else format_command_hint(STATUS, _STATUS_HINT)
         _print_error_lines(["The run was interrupted. It has stopped and started nothing.", *status])
@@ -114,7 +114,7 @@ def _print_final_message(was_interrupted: bool) -> None:
 register_exit_callback(_print_final_message)
 
 
-def _write_and_describe_report(folder: str, lines: list[JournalLine]) -> list[str]:
+def _write_report_and_describe_result(folder: str, lines: list[JournalLine]) -> list[str]:
     """Write the run's report from its journal ``lines``, and return a message with its path or with the error.
 
     The services that are down are printed whatever becomes of the report.
@@ -141,7 +141,7 @@ def _print_error_lines(lines: list[str]) -> None:
             os.write(2, f"{text}\n".encode())
 
 
-def build_unfinished_servers_message(playbook: str | None, has_failed: bool = False) -> list[str]:
+def describe_unfinished_server_change(playbook: str | None, has_failed: bool = False) -> list[str]:
     """Return the final message for a run that ended while it was changing TimeLock's servers.
 
     A ``playbook`` of the user's own may set variables, such as the version, that the collection's would lack.
@@ -163,7 +163,7 @@ def build_interruption_message(lines: list[JournalLine], playbook: str) -> list[
     down, summaries, unfinished = left_down(lines), [], []
     for name, service_lines in journal.by_service(lines).items():
         if name in down:
-            since, nodes = _format_down_since(down[name]["since"]), ", ".join(down[name]["nodes"])
+            since, nodes = _format_outage_start(down[name]["since"]), ", ".join(down[name]["nodes"])
             summaries.append(f"{name}: told to stop, and not seen to serve since {since}: {nodes}.")
         elif _is_service_unfinished(service_lines):
             summaries.append(f"{name}: begun, and not finished. No node that this run has stopped is still down.")
@@ -182,7 +182,7 @@ def build_interruption_message(lines: list[JournalLine], playbook: str) -> list[
 
 
 def _is_service_unfinished(lines: list[JournalLine]) -> bool:
-    """Return whether a service's journal ``lines`` show that the run has begun on it and not released its lock."""
+    """Return whether the journal ``lines`` show that the run began to change a service and still holds its lock."""
     effects = [line for line in lines if "effect" in line]
     if not any(line["came"] in SUCCESS_OUTCOMES for line in effects):
         return False
@@ -200,5 +200,5 @@ def uses_default_stdout_callback() -> bool:
     return any(vars(kind).get("CALLBACK_NAME") == "default" for kind in callback.__mro__)
 
 
-def _format_down_since(since: str | None) -> str:
+def _format_outage_start(since: str | None) -> str:
     return f"{since[:19]}Z" if since else "an earlier run"

@@ -11,7 +11,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 
 from ...module_utils.planning.service_plan import parse_service_plans
-from ...module_utils.procedures.handover_step import find_task
+from ...module_utils.procedures.handover_step import find_step_task
 from ...module_utils.procedures.table import WaitSpec, get_step_title
 
 WAITS = {
@@ -58,7 +58,7 @@ class Task:
     def waits(self) -> tuple:
         """The description and time limit of the task's wait, as in WAITS."""
         if self.module == "handover_step":
-            task = find_task(self.arguments["step"])
+            task = find_step_task(self.arguments["step"])
             wait = task.waits_for or task.effect or _FOR_NO_MODULE
             return WAITS[wait] if isinstance(wait, str) else wait
         if self.module not in WAITS:

@@ -11,7 +11,7 @@ import re
 import shlex
 from functools import cache
 
-from ...module_utils.masking import is_secret, redact
+from ...module_utils.masking import is_secret_name, redact
 from ..inventory.internal_variables import COLLECTION, read_yaml
 
 _PUBLIC_ANSIBLE_VARIABLE = re.compile(
@@ -34,23 +34,23 @@ _PLAIN_PROXY_COMMAND = re.compile(r"(ssh (.* )?-W ?\S+( -\S+( \S+)?)*( \S+)?|(ss
 """Matches an SSH ProxyCommand that only forwards: neither ssh nor nc takes a password as an argument."""
 
 
-def is_public_variable(name: str, value: object) -> bool:
+def is_variable_safe_to_print(name: str, value: object) -> bool:
     """Return whether the Ansible variable ``name`` with this ``value`` is known to hold no secret.
 
     A variable of the user's own may be a secret whatever its name, unless it is a boolean.
     """
     if _SSH_ARGS_VARIABLE.fullmatch(name):
-        return isinstance(value, str) and are_public_ssh_options(value)
+        return isinstance(value, str) and are_ssh_options_safe_to_print(value)
     if name in _PROGRAM_VARIABLES:
         return isinstance(value, str) and bool(_NAMES_OR_PATHS.fullmatch(value))
-    if name in _list_public_role_options() or _PUBLIC_ANSIBLE_VARIABLE.fullmatch(name):
+    if name in _list_non_secret_role_options() or _PUBLIC_ANSIBLE_VARIABLE.fullmatch(name):
         return _is_free_of_credentials(value)
     return (
         isinstance(value, (bool, str)) and str(value).lower() in _BOOLEAN_WORDS and redact(f"{name}=x") == f"{name}=x"
     )
 
 
-def is_public_env_variable(name: str, value: str, declared_type: str | None) -> bool:
+def is_env_variable_safe_to_print(name: str, value: str, declared_type: str | None) -> bool:
     """Return whether the environment variable ``name`` with this ``value`` is known to hold no secret.
 
     ``declared_type`` is None if Ansible does not define the variable.
@@ -61,17 +61,17 @@ def is_public_env_variable(name: str, value: str, declared_type: str | None) -> 
     if (
         declared_type in _NON_TEXT_TYPES
         or is_file
-        or (value.lower() in (*_BOOLEAN_WORDS, "0", "1") and not is_secret(name))
+        or (value.lower() in (*_BOOLEAN_WORDS, "0", "1") and not is_secret_name(name))
     ):
         return True
-    if not declared_type or is_secret(name):
+    if not declared_type or is_secret_name(name):
         return False
     if name.endswith("_ARGS"):
-        return are_public_ssh_options(value)
+        return are_ssh_options_safe_to_print(value)
     return bool(_NAMES_OR_PATHS.fullmatch(value))
 
 
-def are_public_ssh_options(options: str) -> bool:
+def are_ssh_options_safe_to_print(options: str) -> bool:
     """Return whether these ssh options have no command or environment variable that could contain a password."""
     try:
         words = shlex.split(options)
@@ -81,7 +81,7 @@ def are_public_ssh_options(options: str) -> bool:
     return not _URL_WITH_LOGIN_OR_QUERY.search(options) and all(
         _PLAIN_PROXY_COMMAND.fullmatch(command)
         and not re.search(r"[;|&$`]|sshpass", command)
-        and are_public_ssh_options(command)
+        and are_ssh_options_safe_to_print(command)
         for command in commands
     )
 
@@ -95,7 +95,7 @@ def _is_free_of_credentials(value: object) -> bool:
 
 
 @cache
-def _list_public_role_options() -> set[str]:
+def _list_non_secret_role_options() -> set[str]:
     """Return the names of the roles' options that are safe to print: names, numbers, paths, reasons, or such lists."""
     specs = [read_yaml(file)["argument_specs"] for file in COLLECTION.glob("roles/*/meta/argument_specs.yml")]
     options = [option for spec in specs for entry in spec.values() for option in entry.get("options", {}).items()]

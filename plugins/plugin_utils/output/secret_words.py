@@ -17,7 +17,7 @@ from enum import IntEnum
 from itertools import filterfalse
 from urllib.parse import quote, unquote
 
-from ...module_utils.masking import find_secrets, is_secret
+from ...module_utils.masking import find_secrets, is_secret_name
 
 _MIN_SECRET_LENGTH = 4
 """The length of the shortest secret that is masked. Masking a shorter word would only garble the text."""
@@ -36,7 +36,7 @@ _NEVER_SECRET = re.compile(r"-.*|[~.]*/.*|.*(://|%[hpr]|[{}]{2}).*|(?i:true|fals
 _ORDINARY_WORD = re.compile(r"[a-z]{1,7}|[\d.]{1,5}")
 
 
-class Secrecy(IntEnum):
+class SecretCertainty(IntEnum):
     """How certain it is that a word is a secret: not at all, possibly, or surely."""
 
     PUBLIC = 0
@@ -44,22 +44,28 @@ class Secrecy(IntEnum):
     SURE = 2
 
 
-def find_secret_words(name: str, value: object) -> dict[str, Secrecy]:
-    """Return the words to mask in the ``value`` of a non-public setting, each with how certainly it is a secret.
+def find_secret_words(name: str, value: object) -> dict[str, SecretCertainty]:
+    """Return the words in a setting's ``value`` that are to be masked, each with how certain it is to be a secret.
 
-    A word in a variable of the user's own is only a possible secret, unless a key or a URL marks it as one.
+    The setting is one that is not known to be safe to print. A word in a variable of the user's own is only a possible
+    secret, unless a key or a URL marks it as one.
     """
     is_user_variable = not name.startswith((*_ANSIBLE_PREFIXES, *_ROLE_PREFIXES))
-    found: dict[str, Secrecy] = {}
+    found: dict[str, SecretCertainty] = {}
     for key, text in _flatten_to_key_value_pairs(name, value):
         if not name.startswith(_ROLE_PREFIXES) or name.endswith(_FREE_FORM_SUFFIXES):
             for word in _find_possibly_secret_arguments(text, is_strict=name.startswith(_ANSIBLE_PREFIXES)):
                 found.setdefault(
-                    word, Secrecy.POSSIBLE if is_user_variable or _ORDINARY_WORD.fullmatch(word) else Secrecy.SURE
+                    word,
+                    SecretCertainty.POSSIBLE
+                    if is_user_variable or _ORDINARY_WORD.fullmatch(word)
+                    else SecretCertainty.SURE,
                 )
-        whole = [text, *filterfalse(_ORDINARY_WORD.fullmatch, _SHELL_TOKEN.findall(text))] if is_secret(key) else []
+        whole = (
+            [text, *filterfalse(_ORDINARY_WORD.fullmatch, _SHELL_TOKEN.findall(text))] if is_secret_name(key) else []
+        )
         sure = [*whole, *find_secrets(text), *_find_url_secrets(text)]
-        found.update((word, Secrecy.SURE) for word in sure if not (os.sep in word and os.path.exists(word)))
+        found.update((word, SecretCertainty.SURE) for word in sure if not (os.sep in word and os.path.exists(word)))
     return {
         spelling: secrecy
         for word, secrecy in found.items()
@@ -75,7 +81,7 @@ def _flatten_to_key_value_pairs(key: str, value: object) -> Iterator[tuple[str, 
     """
     if isinstance(value, Mapping):
         for inner_key, inner in value.items():
-            yield from _flatten_to_key_value_pairs(key if is_secret(key) else str(inner_key), inner)
+            yield from _flatten_to_key_value_pairs(key if is_secret_name(key) else str(inner_key), inner)
     elif isinstance(value, list):
         for inner in value:
             yield from _flatten_to_key_value_pairs(key, inner)

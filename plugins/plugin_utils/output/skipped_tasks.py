@@ -22,7 +22,7 @@ from ansible.plugins.loader import callback_loader
 from ansible.utils.display import Display
 
 from ..ansible_insides.features import HIDDEN_SKIPS
-from ..ansible_insides.names import PrivateNameMissing
+from ..ansible_insides.names import PrivateApiMissing
 
 if TYPE_CHECKING:
     from ansible.playbook.task import Task
@@ -45,7 +45,7 @@ def hide_skipped_tasks() -> None:
     """
     callback = callback_loader.get(constants.DEFAULT_STDOUT_CALLBACK, class_only=True)
     if callback and vars(callback).get("CALLBACK_NAME") == "default" and not Display().verbosity:
-        with suppress(PrivateNameMissing):
+        with suppress(PrivateApiMissing):
             _wrap_callback_methods(callback)
 
 
@@ -54,7 +54,7 @@ def _wrap_callback_methods(callback: Any) -> None:
 
     Ansible then shows a task's name with its first result.
     """
-    original = SimpleNamespace(**{method.attribute: method.read_from(callback) for method in HIDDEN_SKIPS})
+    original = SimpleNamespace(**{method.attribute: method.read_attribute_from(callback) for method in HIDDEN_SKIPS})
     switched_off: list[str] = []
 
     def on_task_start(self: Any, task: Task, is_conditional: bool) -> None:

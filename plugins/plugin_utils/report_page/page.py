@@ -20,7 +20,7 @@ from ...module_utils.planning.outputs.time_estimates import get_elapsed_seconds
 from ...module_utils.planning.procedure import MIGRATION, OUTCOMES, PROCEDURES, ROLLBACK
 from ...module_utils.planning.service_plan import ServicePlan
 from ...module_utils.procedures import table as steps
-from ...module_utils.report.outage import ServiceRun
+from ...module_utils.report.outage import JournaledServiceRun
 from ...module_utils.report.unchecked import UNPROVABLE
 from . import words
 from .charts import SERIES, charts, find_zero_step
@@ -113,7 +113,7 @@ def _outage(service: Reported) -> str:
     end = service.end
     if end["down_since"]:
         return f"down since {_clock(end['down_since'])}"
-    if end["outage_seconds"] is None and ServiceRun(service.plan, end["effects"]).began_with_nodes_down:
+    if end["outage_seconds"] is None and JournaledServiceRun(service.plan, end["effects"]).began_with_nodes_down:
         return "began before this run"
     expected = end["outage_seconds"] and end["expected_seconds"]
     return _seconds(end["outage_seconds"]) + (f" (expected {_seconds(expected)})" if expected else "")

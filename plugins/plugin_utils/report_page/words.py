@@ -28,7 +28,7 @@ from ...module_utils.procedures.table import RECOVERY_STEP, list_procedure_steps
 from ...module_utils.report.history import BOUND, FRESH
 from ...module_utils.run import journal
 from ...module_utils.stores.clients.sessions import HOSTS, NODES, STORE
-from ...module_utils.stores.record import EffectSummary
+from ...module_utils.stores.record import JournalEntrySummary
 
 _SESSIONS = {
     STORE: "the database's own list of its sessions",
@@ -138,7 +138,7 @@ def _of_numbers(service: Reported) -> list:
     if given and end["ts"]:
         above = "above TS" if int(given) > int(end["ts"]) else "not above TS"
         said.append(f"TimeLock gave {grouped(given)} after it was fast-forwarded, {above}.")
-    effects: list[EffectSummary] = end["effects"]
+    effects: list[JournalEntrySummary] = end["effects"]
     came = [one["came"] for one in effects if one["effect"] == journal.EFFECTS["timestamp_invalidate"]]
     if journal.CHANGED in came:
         said.append("The old timestamp service was invalidated, on condition that its bound was still TS.")
@@ -188,7 +188,7 @@ def caption(service: Reported) -> str:
     if service.plan.procedure.reactivates_bound:
         above = "All that TimeLock gave out is below the bound that was made live; all that is taken now is above."
         return above if end["restored_to"] else ""
-    if not end["ts"] or (service.plan.todo in RUN_ACTIONS and not service.plan.procedure.changes_source):
+    if not end["ts"] or (service.plan.todo in RUN_ACTIONS and not service.plan.procedure.changes_timestamp_source):
         return ""
     is_rename = service.plan.procedure.enters_new_namespace
     old, new = ("old namespace", "the new one") if is_rename else ("old timestamp service", "TimeLock")

@@ -10,5 +10,5 @@
 
 - name: Stop here, before another service is touched
   ansible.builtin.fail:
-    msg: "{{ timelock_service_play.voice.timelock_failure.msg }}"
-  when: timelock_service_play.voice.timelock_failure is defined
+    msg: "{{ timelock_played.voice.timelock_failure.msg }}"
+  when: timelock_played.voice.timelock_failure is defined

@@ -8,6 +8,6 @@
     plan: "{{ timelock_planned }}"
     max_failed: "{{ timelock_max_failed_services }}"
   throttle: "{{ hostvars['localhost'].timelock_at_once }}"
-  register: timelock_service_play
+  register: timelock_played
   # The recap counts the changes of the steps themselves.
   changed_when: false

@@ -14,7 +14,7 @@ import threading
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.workflow_job import (
     JOB_VARIABLE,
-    build_success_stats,
+    build_job_success_artifact,
     check_workflow_job,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.document import FORMAT
@@ -133,7 +133,7 @@ def test_after_a_job_that_did_not_succeed_no_later_one_changes_anything_and_the_
                 return FAILED, {}
             begun.add(node["identifier"])
             # A playbook of the user's own may fail the job after the migration has ended well.
-            return fate, {} if fate in NOT_WEIGHED else build_success_stats(job)
+            return fate, {} if fate in NOT_WEIGHED else build_job_success_artifact(job)
 
         return begun, set(run_workflow(made["nodes"], run).values())
 

@@ -34,7 +34,10 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.sessions import sessions_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import INVALIDATE, Trial
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening import open_store
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import PunchEntry, encode_punch_key
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import (
+    PunchTimeAndTimestamp,
+    encode_time_as_punch_key,
+)
 from cassandra import (
     ConsistencyLevel,
     InvalidRequest,
@@ -483,7 +486,7 @@ def punch(service):
     service.session.execute(f"CREATE TABLE {table} ({columns})")
 
     def write(minute: int, timestamp: int) -> None:
-        key = encode_punch_key(PUNCHED_SINCE + 60_000 * minute).hex()
+        key = encode_time_as_punch_key(PUNCHED_SINCE + 60_000 * minute).hex()
         service.session.execute(
             f"INSERT INTO {table} (key, column1, column2, value)"
             f" VALUES (0x{key}, 0x74, {~timestamp}, 0x{encode(timestamp).hex()})"
@@ -535,7 +538,11 @@ def test_what_was_written_down_last_is_told_for_any_time_and_not_hidden_by_a_wro
     for minute in (10**6, 10**6 + 1, 10**6 + 2):
         punch(minute, 5)
     times = [PUNCHED_SINCE + 60_000 * minute + 1 for minute in (39, 20, -1)]
-    assert store.punches(times) == [PunchEntry(times[0] - 1, 40_000), PunchEntry(times[1] - 1, 21_000), None]
+    assert store.punches(times) == [
+        PunchTimeAndTimestamp(times[0] - 1, 40_000),
+        PunchTimeAndTimestamp(times[1] - 1, 21_000),
+        None,
+    ]
 
 
 def test_when_the_live_bound_was_written_is_told_by_the_ballot_of_its_write(service, opened):
@@ -981,7 +988,7 @@ def test_thrift_and_cql_are_shown_to_be_one_cluster_or_the_plan_says_that_they_w
     assert finding.found.startswith("not checked: ") and "port in atlasdb_kvs_overrides" in finding.do
     assert store.other_ports({service.cluster.port}) == []
     if port:
-        name, versions = cassandra_thrift._identify_by_thrift(None, service.cluster.addresses[0], port)
+        name, versions = cassandra_thrift._identify_cluster_by_thrift(None, service.cluster.addresses[0], port)
         ((own_name, version),) = service.cql("SELECT cluster_name, schema_version FROM system.local")
         assert name == own_name and str(version).encode() in versions
         assert opened(service.kvs).other_ports({port}) == []

@@ -19,7 +19,9 @@ from typing import NamedTuple
 import ansible.plugins.become
 import pytest
 import yaml
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.ansible_errors import refuse_unreadable_host
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.ansible_errors import (
+    refuse_failed_or_unreachable_host,
+)
 
 from lab import playbooks
 from support.machine import awx_here
@@ -173,7 +175,7 @@ def test_a_failure_of_become_is_named_and_no_password_is_sent_twice(tmp_path, ca
     cases = {name: case for name, case in cases.items() if (case.method in NEED_TERMINAL) == has_terminal}
     for name, results in call_twice(tmp_path, cases, ssh_args).items():
         case, sent = cases[name], (tmp_path / name / "passwords").read_text().count(PASSWORD)
-        for refusal in (refuse_unreadable_host(name, result) for result in results):
+        for refusal in (refuse_failed_or_unreachable_host(name, result) for result in results):
             is_named = refusal.found.startswith(f"{name}: become has failed: ") and case.found in refusal.found
             if not is_named or case.do not in refusal.do or sent != case.sent or PASSWORD in str(refusal):
                 wrong[name] = (sent, str(refusal))

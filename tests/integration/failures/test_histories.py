@@ -69,6 +69,13 @@ def test_no_result_of_a_failed_attempt_stands_in_for_one_of_its_rollback(command
     assert "the run has rolled it back" in simulation.screen.text and len(serving(simulation)) == 3
 
 
+def test_a_rollback_whose_first_step_fails_keeps_every_node_in_the_run_and_can_be_resumed():
+    events = (Event("break_new_file", step="restart_first"), Event("lose_store", step="give_up"))
+    simulation = after(MIGRATE._replace(events=events))
+    assert simulation.history.entries[-1].events == events and simulation.screen.offers
+    simulation.recover()
+
+
 def test_the_sessions_of_a_node_that_an_earlier_hold_let_go_stop_a_rename():
     history, without_mend = CASES["a held file allows nothing that is unsafe"]
     with edited([edit for edit in without_mend if edit.file.endswith("hold.py")]):

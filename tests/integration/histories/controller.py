@@ -169,7 +169,7 @@ def simulating():
         (fleet_plan, "ThreadPoolExecutor", lambda _size: contextlib.nullcontext(SimpleNamespace(map=map))),
         *(
             (client_config_info, name, lambda *_: None)
-            for name in ("build_first_reachability_request", "resolve_reachability", "check_login_from_node")
+            for name in ("build_default_reachability_request", "get_or_retest_reachability", "check_login_from_node")
         ),
         (fleet, "add_task_variables", lambda hostvars: hostvars),
         (fleet, "_Readable", lambda variables: variables),
@@ -260,7 +260,7 @@ class Run(Interpreter):
             return make() if call.module in ("fleet_plan", "handover_check") else self._call(call.module, None, make)
 
         around = functools.partial(self._journalled, host)
-        return task_caller.TaskCaller(
+        return task_caller.JournalingOperationCaller(
             False, SimpleNamespace(around=around, life_sign=dict, summary=self._effects.copy), run
         )
 

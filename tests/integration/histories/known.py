@@ -48,7 +48,7 @@ CASES = {
             *[Command(f"abort.yml -e timelock_confirmed_down={ONE}")] * 6,
         ],
         Edit("planning/facts.py", "or is_on_record", ""),
-        Edit("planning/facts.py", 'bool(self.trusted_sources_entry.get("renamed"))'),
+        Edit("planning/facts.py", 'bool(self.trusted_node_sources_record.get("renamed"))'),
     ),
     "a run that goes on forgets no node": _case(
         [
@@ -92,7 +92,7 @@ CASES = {
         Edit(
             _UNLISTED, "if elsewhere:",
             "if elsewhere or (service.record.has_unfinished_run"
-            " and set(service.node_names) - set(service.recorded_sources)):",
+            " and set(service.node_names) - set(service.recorded_timestamp_sources)):",
         ),
         Edit(_UNLISTED, " or not unlisted", ""),
     ),

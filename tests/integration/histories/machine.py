@@ -80,7 +80,7 @@ class Machine(Manager):
             (disk.Ownership, "of", lambda _path: _OWNERSHIP),
             *((module, "require_plain", _nothing) for module in (hold, staging)),
             *(
-                (module, "check_moved_link", lambda *_arguments, **_named: None)
+                (module, "check_release_link_not_moved", lambda *_arguments, **_named: None)
                 for module in (info, node_offline, node_online)
             ),
             *(
@@ -89,7 +89,7 @@ class Machine(Manager):
             ),
             *(
                 (saved_environment, name, _nothing)
-                for name in ("save_environment", "move_to_tmpfs", "load_without_secrets", "is_owned_by_login")
+                for name in ("save_environment", "move_to_tmpfs", "load_without_secrets", "is_owned_by_current_user")
             ),
             *((launch, name, _nothing) for name in ("build_stop_options", "build_start_options", "start_needs_root")),
             *((module, "Command", self.run_command) for module in (offline, online)),
@@ -97,18 +97,18 @@ class Machine(Manager):
             (offline, "_signal", lambda _node, processes, _signal: list(processes) and self.run_command(self.stop)),
             (
                 online,
-                "RewriteDetector",
+                "ConfigRewriteDetector",
                 lambda _node: SimpleNamespace(find_rewritten_files=_none_of, record_rewrites=_nothing),
             ),
             (online, "is_wanted", _nothing),
-            (online, "resolve_as_service", lambda _node, _look, endpoints: set(endpoints)),
+            (online, "resolve_hosts_as_service", lambda _node, _look, endpoints: set(endpoints)),
             (info, "_file", self.describe_file),
             (info, "_which_file", lambda *_: str(self.host.number)),
-            (info, "list_override_options", lambda *_: {}),
-            (info, "find_path_mismatches", _none_of),
-            (info, "predict_stop", lambda *_: self.after_stop()),
+            (info, "list_config_override_options", lambda *_: {}),
+            (info, "find_config_path_mismatches", _none_of),
+            (info, "predict_stop_consequences", lambda *_: self.after_stop()),
             (info, "estimate_restarts", lambda *_: (0, None)),
-            (info, "inspect_jars_and_stores", lambda *_: jars),
+            (info, "inspect_jars_and_tls_stores", lambda *_: jars),
         ]
 
     # The disk.

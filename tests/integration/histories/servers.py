@@ -11,7 +11,7 @@ from dataclasses import replace
 from ansible_collections.atlasdb.timelock.plugins.module_utils import bound
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores import bound_changes, interface, lock
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import PunchEntry
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import PunchTimeAndTimestamp
 
 from .world import CLOSED, INVALIDATED, OPEN, Violation
 
@@ -49,11 +49,12 @@ class Store(interface.Store):
 
     def punches(self, times):
         return [
-            next((PunchEntry(*punch) for punch in self._world.punches if punch[0] <= until), None) for until in times
+            next((PunchTimeAndTimestamp(*punch) for punch in self._world.punches if punch[0] <= until), None)
+            for until in times
         ]
 
     def punch_rows(self, until):
-        return [PunchEntry(*punch) for punch in self._world.punches if punch[0] <= until]
+        return [PunchTimeAndTimestamp(*punch) for punch in self._world.punches if punch[0] <= until]
 
     def missing_rights(self):
         return []

@@ -17,7 +17,7 @@ from pathlib import Path
 
 import psycopg
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.route import DnsViewpoint
+from ansible_collections.atlasdb.timelock.plugins.module_utils.route import KubernetesDnsViewpoint
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.kubernetes_route import KubernetesRoute
 
 from lab import processes
@@ -33,9 +33,9 @@ pytestmark = pytest.mark.long("kubernetes")
 
 OPEN_A_ROUTE = """
 import sys
-from ansible_collections.atlasdb.timelock.plugins.module_utils.route import DnsViewpoint
+from ansible_collections.atlasdb.timelock.plugins.module_utils.route import KubernetesDnsViewpoint
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.kubernetes_route import KubernetesRoute
-route = KubernetesRoute([sys.argv[1]], DnsViewpoint("", sys.argv[1]))
+route = KubernetesRoute([sys.argv[1]], KubernetesDnsViewpoint("", sys.argv[1]))
 print(route.resolve_host("timelock"), flush=True)
 input()
 """
@@ -53,7 +53,7 @@ def postgres(inside):
 def route(inside, monkeypatch, tmp_path):
     for name, value in {**inside.cluster.environment(), "LAB_ROUTE": str(tmp_path)}.items():
         monkeypatch.setenv(name, value)
-    made = KubernetesRoute([inside.namespace], DnsViewpoint("", inside.namespace))
+    made = KubernetesRoute([inside.namespace], KubernetesDnsViewpoint("", inside.namespace))
     with inside.controller.inside(), contextlib.closing(made):
         yield made
     wait_for(lambda: not _proxies(f"LAB_ROUTE={tmp_path}"), "kubectl ends with the route")
@@ -107,8 +107,8 @@ def test_a_named_target_port_is_that_of_the_pod_and_what_does_not_listen_on_loop
                 sent = os.urandom(100_000)
                 first_there.sendall(sent)
                 assert received.read(len(sent)) == sent, "a connection outlives the reset of another"
-            assert route.find_obstacle("echo", 80) is None
-            obstacle = route.find_obstacle("echo", 81)
+            assert route.diagnose_unreachable("echo", 80) is None
+            obstacle = route.diagnose_unreachable("echo", 81)
     assert f"Port 7002 of the pod echo-0 in {inside.namespace} takes no connection" in obstacle.found
     assert "127.0.0.1" in obstacle.do
 

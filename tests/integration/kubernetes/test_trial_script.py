@@ -17,7 +17,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import N
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.preflight.handshake import RelayedHandshake
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.preflight.pod_files import (
     WITHHELD,
-    PodStoreFiles,
+    PodTlsStoreFiles,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.preflight.script import (
     PRINT_ALL,
@@ -46,7 +46,7 @@ def run(stores, urls=(), path=os.environ["PATH"]):
 
 def of_a_pod(settings, *urls):
     printed = run({path: PRINT_ALL for key, path in settings.items() if key.endswith("Path")}, urls)
-    read = read_tls_stores(settings, PodStoreFiles(printed.entries, printed.user, "unseen"))
+    read = read_tls_stores(settings, PodTlsStoreFiles(printed.entries, printed.user, "unseen"))
     return [*read.findings, *(printed.attempts[url].find_failure(read) for url in urls)]
 
 

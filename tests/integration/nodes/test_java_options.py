@@ -12,7 +12,7 @@ import shutil
 import subprocess
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.java import list_override_options
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.java import list_config_override_options
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.procfs import Processes
 
 from support.node_parts.host import wait_for
@@ -46,7 +46,7 @@ def test_what_is_seen_of_a_process_is_what_java_has(tmp_path):
     )  # fmt: skip
     try:
         assert wait_for((tmp_path / "paused").exists, 60)
-        seen = list_override_options(Processes(), [process.pid])
+        seen = list_config_override_options(Processes(), [process.pid])
         (tmp_path / "paused").unlink()
         told = set(re.findall(r"^    (\S+) = ", process.communicate(timeout=60)[1], re.MULTILINE))
     finally:

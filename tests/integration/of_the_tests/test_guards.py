@@ -47,7 +47,7 @@ class Guard(NamedTuple):
 
 GUARDS = {
     "a_pod_is_seen_to_end": Guard(
-        "kubernetes/offline.py", "workload.pods_not_seen_to_end and not _may_skip_end_proof(workload)",
+        "kubernetes/offline.py", "workload.pods_not_confirmed_ended and not _may_skip_pod_exit_proof(workload)",
         f"{WORKLOAD}::test_a_pod_that_is_not_seen_to_end_proves_nothing_and_the_others_come_back",
     ),
     "a_running_container_is_no_end": Guard(
@@ -59,11 +59,11 @@ GUARDS = {
         f"{WORKLOAD}::test_nothing_is_proved_until_the_cluster_has_acted_on_the_stop",
     ),
     "every_pod_that_may_run_is_deleted": Guard(
-        "kubernetes/offline.py", "not all(pod.is_deleted for pod in workload.live_pods)",
+        "kubernetes/offline.py", "not all(pod.is_terminating for pod in workload.live_pods)",
         f"{WORKLOAD}::test_nothing_is_proved_until_the_cluster_has_acted_on_the_stop",
     ),
     "a_gated_pod_has_not_ended": Guard(
-        "kubernetes/workload.py", "pod.is_deleted or not is_gated(pod.spec)",
+        "kubernetes/workload.py", "pod.is_terminating or not is_gated(pod.spec)",
         f"{WORKLOAD}::test_a_gated_pod_has_not_ended_since_its_gate_may_be_lifted", "True",
     ),
     "no_rollout_starts_a_second_embedded_pod": Guard(
@@ -75,7 +75,7 @@ GUARDS = {
         f"{WRITERS}::test_no_answer_to_a_rehearsal_makes_two_embedded_pods_and_one_serves_in_the_end", "True",
     ),
     "no_other_pod_has_the_configuration": Guard(
-        "kubernetes/sharing.py", "pod.may_run and workload.find_shared_key(pod.spec)",
+        "kubernetes/sharing.py", "pod.may_run and workload.find_shared_config_key(pod.spec)",
         f"{WORKLOAD}::test_a_pod_of_nobody_with_the_configuration_is_found_by_the_plan_and_by_the_proof",
     ),
     "a_shared_file_is_switched_only_when_all_its_pods_have_ended": Guard(
@@ -291,11 +291,11 @@ GUARDS = {
         "planning/checks/node_checks.py", "if silent:", f"{PLAN}/test_fleet_plan.py", "if False:",
     ),
     "the_probe_of_the_sessions_must_see_the_node": Guard(
-        "planning/sessions/visibility.py", "[_refuse_hidden_nodes(service, hidden)] if hidden else []",
+        "planning/sessions/visibility.py", "[_refuse_nodes_without_session(service, hidden)] if hidden else []",
         f"{PLAN}/test_fleet_plan.py", "[]",
     ),
     "pods_on_cassandra_need_a_fence_if_nobody_sees_them": Guard(
-        "planning/sessions/visibility.py", "node.workload and is_fence_requested(service.store)",
+        "planning/sessions/visibility.py", "node.workload and is_login_fence_requested(service.store)",
         f"{PLAN}/checks/test_workloads.py::test_on_cassandra_a_workload_needs_its_hosts_or_a_fence", "node.workload",
     ),
     "the_hosts_of_cassandra_must_show_each_pod": Guard(
@@ -324,7 +324,7 @@ GUARDS = {
         "planning/checks/kept_plan.py", "was != is_now", f"{PLAN}/checks/test_kept_plan.py",
     ),
     "no_way_begins_while_another_is_unfinished": Guard(
-        "planning/checks/store_checks.py", "check_no_other_procedure(service) or ",
+        "planning/checks/store_checks.py", "check_no_other_unfinished_run(service) or ",
         f"{PLAN}/procedures/test_rollback.py", "",
     ),
     "a_timelock_that_answers_is_not_lost": Guard(
@@ -338,7 +338,7 @@ GUARDS = {
         f"{PLAN}/procedures/test_rollback.py", "True",
     ),
     "a_node_that_a_run_has_left_behind_may_have_joined_the_others": Guard(
-        "planning/timestamp_sources.py", "service.recorded_sources[name] in (HELD, EMBEDDED)",
+        "planning/timestamp_sources.py", "service.recorded_timestamp_sources[name] in (HELD, EMBEDDED)",
         f"{PLAN}/test_nodes_on_record.py",
     ),
     "no_number_is_needed_only_if_every_node_is_still_held": Guard(
@@ -351,7 +351,7 @@ GUARDS = {
         "planning/procedures/rename.py", "name not in _serving_renamed(service)", f"{PLAN}/procedures/test_rename.py",
     ),
     "but_those_that_serve_after_its_read_back": Guard(
-        "planning/procedures/rename.py", "if is_target_cleared_for_starts(service)",
+        "planning/procedures/rename.py", "if may_start_on_target_source(service)",
         f"{PLAN}/test_timestamp_sources.py", "if True",
     ),
     "a_repair_takes_no_node_for_gone_without_a_word": Guard(
@@ -371,16 +371,16 @@ GUARDS = {
         "planning/sessions/visibility.py", "service.record.has_unfinished_run or node.is_down", NEXT, "True",
     ),
     "only_a_namespace_that_was_opened_is_left_again": Guard(
-        "planning/facts.py", " and self.is_rename_target_forwarded", NEXT, "",
+        "planning/facts.py", " and self.is_rename_target_fast_forwarded", NEXT, "",
     ),
     "a_rename_back_is_not_undone_before_it_has_ended": Guard(
-        "planning/facts.py", ' and (self.undo_waits_for_absent_node or not document.get("renames_back"))', NEXT, "",
+        "planning/facts.py", ' and (self.absent_node_blocks_undo or not document.get("renames_back"))', NEXT, "",
     ),
     "a_rename_back_goes_above_the_new_namespace": Guard(
-        "planning/procedures/rename.py", "if service.requests_rename_back\n", NEXT, "if False\n",
+        "planning/procedures/rename.py", "if service.requests_undo_of_rename\n", NEXT, "if False\n",
     ),
     "a_rollback_does_without_timelock_by_itself_only_if_no_node_was_on_it": Guard(
-        "planning/procedures/rollback.py", " or prove_highest_timestamp(service) is None", NEXT, "",
+        "planning/procedures/rollback.py", " or find_proven_highest_timestamp(service) is None", NEXT, "",
     ),
     "no_node_is_started_by_hand_beside_another_refusal": Guard(
         "planning/next_command.py", '{refusal["code"] for refusal in refusals} != {UNHEALTHY_CODE}',
@@ -648,7 +648,7 @@ GUARDS = {
         "planning/checks/unlisted_nodes.py", "if elsewhere:", f"{PLAN}/test_nodes_on_record.py", "if False:",
     ),
     "a_rename_that_was_opened_is_renamed_back": Guard(
-        "planning/resume_abort.py", "if service.is_rename_target_forwarded",
+        "planning/resume_abort.py", "if service.is_rename_target_fast_forwarded",
         f"{PLAN}/test_nodes_on_record.py", "if service.renamed_node_names",
     ),
     "a_rename_that_may_have_been_opened_is_not_put_back": Guard(
@@ -662,10 +662,10 @@ GUARDS = {
         "procedures/coordinator.py", "_may_sessions_use_old_namespace(caller, inputs.context)", STEPS,
     ),
     "no_node_is_put_back_beside_a_second_service": Guard(
-        "procedures/failure/recover.py", "check_second_service(caller, inputs, store)", STEPS,
+        "procedures/failure/recover.py", "check_second_timestamp_service(caller, inputs, store)", STEPS,
     ),
     "leave_to_start_is_on_record": Guard(
-        "procedures/migrate.py", ", **build_target_sources_update(inputs, is_open=True)", STEPS, "",
+        "procedures/migrate.py", ", **build_update_to_target_source(inputs, is_open=True)", STEPS, "",
     ),
     "leave_to_go_back_is_on_record": Guard(
         "procedures/failure/recover.py", "inputs.bound.ts or inputs.idle.nodes or ", STEPS, "False and ",
@@ -677,7 +677,8 @@ GUARDS = {
     "a_rehearsal_asks_timelock_nothing": Guard("procedures/prepare.py", "if plan.rehearsal:", STEPS, "if False:"),
     "every_node_is_proved_gone": Guard(
         "procedures/node_progress.py",
-        "require_task_proofs(inputs, exclude_dropped_nodes(inputs, plan.nodes_to_stop), inputs.offline)", STEPS, "[]",
+        "require_task_success_proofs(inputs, exclude_dropped_nodes(inputs, plan.nodes_to_stop), inputs.offline)",
+        STEPS, "[]",
     ),
     "ts_is_read_when_nobody_uses_the_store": Guard(
         "procedures/migrate.py", "bound.proofs = prove_service_offline(caller, inputs)", STEPS, "pass",
@@ -740,10 +741,10 @@ GUARDS = {
         "procedures/checks/start_proofs.py", "require_namespace_idle(earlier, later)", STEPS, "pass",
     ),
     "another_list_leads_to_the_same_leader": Guard(
-        "procedures/rolling.py", "require_same_cluster(node, used, fresh)", STEPS, "pass",
+        "procedures/rolling.py", "require_same_timelock_cluster(node, used, fresh)", STEPS, "pass",
     ),
     "a_lost_invalidation_is_made_to_fail_before_nodes_are_put_back": Guard(
-        "procedures/failure/recover.py", "raised = _raise_bound(caller, inputs)", STEPS, "pass",
+        "procedures/failure/recover.py", "raised = _raise_timestamp_bound(caller, inputs)", STEPS, "pass",
     ),
     "the_raise_after_a_lost_invalidation_takes_none_back": Guard(
         "procedures/failure/recover.py", "raise_only=True", STEPS, "raise_only=False",
@@ -752,7 +753,7 @@ GUARDS = {
         "procedures/failure/decision.py", "else plan.has_served", STEPS, "else False",
     ),
     "a_failed_rename_is_over_only_when_every_node_is_switched": Guard(
-        "procedures/failure/recover.py", " and _are_all_nodes_switched(inputs)",
+        "procedures/failure/recover.py", " and _has_rename_switched_all_nodes(inputs)",
         f"{UNITS}/procedures/test_failure.py", "",
     ),
     "a_rename_whose_namespace_does_not_move_is_not_over": Guard(
@@ -779,7 +780,7 @@ GUARDS = {
         f"{UNITS}/procedures/checks/test_rollback.py",
     ),
     "a_client_that_has_migrated_itself_is_not_believed": Guard(
-        "procedures/checks/migration.py", "return prove_handover(plan, store, expected, fresh)",
+        "procedures/checks/migration.py", "return prove_timestamp_handover(plan, store, expected, fresh)",
         f"{UNITS}/procedures/test_handover_check.py", "return {}",
     ),
 }  # fmt: skip

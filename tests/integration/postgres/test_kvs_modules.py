@@ -20,7 +20,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import stamp_now
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.holder import holder_of
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import encode_punch_key
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import encode_time_as_punch_key
 
 from support.fleets.module_calls import ansible, call
 
@@ -164,7 +164,7 @@ def test_proofs_of_a_run_that_lost_the_lock_do_nothing(database, handover, check
 
 def test_a_client_that_writes_down_a_timestamp_when_none_is_to_run_is_noticed_whatever_its_counter(database):
     def punch(seconds: int, timestamp: int) -> None:
-        key = encode_punch_key(int((time.time() + seconds) * 1000)).hex()
+        key = encode_time_as_punch_key(int((time.time() + seconds) * 1000)).hex()
         database.run(f"INSERT INTO _punch VALUES ('\\x{key}', {timestamp})")
 
     database.run("CREATE TABLE _punch (row_name bytea, ts int8)")

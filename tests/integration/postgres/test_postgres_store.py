@@ -24,9 +24,9 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres i
     table as postgres_table,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import (
-    PunchEntry,
-    encode_punch_key,
-    merge_punch_rows,
+    PunchTimeAndTimestamp,
+    encode_time_as_punch_key,
+    find_max_time_and_timestamp,
 )
 
 from lab import ports
@@ -327,7 +327,7 @@ def punched(database, rows: list) -> None:
     """Write rows of AtlasDB's table of timestamps by wall clock: milliseconds since 1970, and a timestamp."""
     with database.session() as session, session.cursor().copy("COPY _punch FROM STDIN") as copy:
         for millis, timestamp in rows:
-            copy.write_row((encode_punch_key(millis), b"t", timestamp, b""))
+            copy.write_row((encode_time_as_punch_key(millis), b"t", timestamp, b""))
 
 
 def test_the_puncher_table_is_a_witness_where_there_is_one(database, opened):
@@ -350,10 +350,10 @@ def test_of_the_puncher_table_the_newest_rows_are_read_and_not_those_of_years_or
     cursor = database.session(autocommit=False).cursor()
     assert postgres_punch.read_highest_timestamp(cursor, postgres_table.Place("public"), "_timestamp") == 200_000
     times = [now, now - 90 * minute, 0]
-    found = postgres_punch.read_rows_at(cursor, postgres_table.Place("public"), "_timestamp", times, 3)
-    assert list(map(merge_punch_rows, found)) == [
-        PunchEntry(now, 200_000),
-        PunchEntry(now - 90 * minute, 199_910),
+    found = postgres_punch.read_punch_rows_up_to(cursor, postgres_table.Place("public"), "_timestamp", times, 3)
+    assert list(map(find_max_time_and_timestamp, found)) == [
+        PunchTimeAndTimestamp(now, 200_000),
+        PunchTimeAndTimestamp(now - 90 * minute, 199_910),
         None,
     ]
     cursor.execute("SELECT seq_scan FROM pg_stat_xact_user_tables WHERE relname = '_punch'")

@@ -19,7 +19,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts im
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.nodes import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.punches import read_punches
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import encode_punch_key
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import encode_time_as_punch_key
 
 from support.databases.stores import opened
 
@@ -37,7 +37,7 @@ def use(schema: str, bound: int, database, last_minutes_ago: int) -> None:
         f"CREATE TABLE {schema}._punch (row_name bytea, col_name bytea, ts int8, val bytea)",
     )
     for minute in range(10):
-        key = encode_punch_key(now - (last_minutes_ago + minute) * MINUTE).hex()
+        key = encode_time_as_punch_key(now - (last_minutes_ago + minute) * MINUTE).hex()
         database.run(f"INSERT INTO {schema}._punch VALUES ('\\x{key}', 't', {bound - 10 - minute}, '')")
 
 
@@ -78,7 +78,7 @@ def test_a_service_that_was_moved_by_another_table_is_found_by_its_record_and_by
     wrong.invalidate(1_010_001, guard)
     wrong.note(guard, {"nodes": ["orders-1"], "outcome": "migrated"}, release=True)
     for minute in range(3):
-        key = encode_punch_key(int(time.time() * 1000) - minute * MINUTE).hex()
+        key = encode_time_as_punch_key(int(time.time() * 1000) - minute * MINUTE).hex()
         empty_database.run(f"INSERT INTO orders._punch VALUES ('\\x{key}', 't', {1_010_010 - minute}, '')")
     store = opened(empty_database.kvs)
     (refusal,) = weighed(store, wall_clock_checks.check_timestamps_rose, "timelock")

@@ -21,7 +21,7 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import get_steps_for_role
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import get_task_file_and_step_titles
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run import journal
 
 from lab import by_hand
@@ -211,7 +211,7 @@ def test_a_limit_to_one_service_migrates_that_one_alone(story):
 def test_a_node_is_called_twice_while_its_service_is_down(story):
     """However slow a machine is: what the window costs is these calls. It ends before the last step begins."""
     lines = story.runs["one"].output.splitlines()
-    titles = [get_steps_for_role("migrate")["titles"][step] for step in ("stop", "report")]
+    titles = [get_task_file_and_step_titles("migrate")["titles"][step] for step in ("stop", "report")]
     began, ended = (next(n for n, line in enumerate(lines) if f": {title}" in line) for title in titles)
     for node in story.fleet.services[0].nodes:
         calls = [line for line in lines[began:ended] if line.startswith(f"<{node.name}> EXEC ")]

@@ -9,7 +9,7 @@ from __future__ import annotations
 import time
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import decode_punch_key
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import decode_time_from_punch_key
 
 from lab import by_hand
 from lab.lab import Lab
@@ -40,7 +40,7 @@ def test_timelocks_clock_dates_the_punches_and_is_named_and_its_step_is_no_alarm
     with services.lab.postgres.connect(service.name) as session:
         above = ("SELECT row_name FROM _punch WHERE ts > %s", [services.store(service)[1]])
         for (key,) in wait_for(lambda: session.execute(*above).fetchall(), "no node punches"):
-            assert decode_punch_key(key) / 1000 <= time.time() - BEHIND
+            assert decode_time_from_punch_key(key) / 1000 <= time.time() - BEHIND
     status = services.play("status.yml", "-e", "timelock_history_hours=1")
     said = " ".join(status.said())
     assert status.ok and "its timestamps only rose" in said and "20 min behind" in said, status.tail

@@ -9,7 +9,7 @@ from __future__ import annotations
 import contextlib
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import get_steps_for_role
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import get_task_file_and_step_titles
 
 from ansible_runs.test_hooks import Balancer
 from lab.callback.breakpoints import moment_of
@@ -73,7 +73,9 @@ def test_with_one_fork_all_nodes_are_on_their_way_at_once_and_the_coordinators_s
         services.assert_migrated()
 
         tasks = [event.get("name", "") for event in run.events]
-        of_coordinator = run.events[tasks.index(get_steps_for_role("migrate")["titles"]["read"]) : tasks.index(TELL)]
+        of_coordinator = run.events[
+            tasks.index(get_task_file_and_step_titles("migrate")["titles"]["read"]) : tasks.index(TELL)
+        ]
         assert {event["host"] for event in of_coordinator if "host" in event} == {first.name}
         ended = services.report()[0]["services"][first.service.name]["end"]
         assert ended["outage_seconds"] > 0 and "begun" not in [effect["came"] for effect in ended["effects"]]

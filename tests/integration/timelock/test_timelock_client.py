@@ -17,7 +17,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Re
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import client as client_module, transport
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.client import TimeLock
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.cluster import (
-    fast_forward_above,
+    fast_forward_past_timestamp,
     inspect_cluster,
 )
 
@@ -91,7 +91,7 @@ def test_a_cluster_is_looked_at_woken_and_fast_forwarded(start, settings):
     assert len({node["uuid"] for node in seen["nodes"]}) == 3
     assert seen["namespaces"] == []
 
-    moved = fast_forward_above(client(cluster), "orders", 5_000_000)
+    moved = fast_forward_past_timestamp(client(cluster), "orders", 5_000_000)
     assert (moved["changed"], moved["before"], moved["fresh_timestamp"]) == (True, 1, 5_000_002)
     assert moved["leader"] == cluster.urls[cluster.leader()]
 
@@ -99,7 +99,7 @@ def test_a_cluster_is_looked_at_woken_and_fast_forwarded(start, settings):
     assert seen["leader"] == moved["leader"]
     assert seen["namespaces"] == ["orders"]
     assert seen["fresh_timestamp"] == 5_000_003
-    assert fast_forward_above(client(cluster), "orders", 5_000_000)["changed"] is False
+    assert fast_forward_past_timestamp(client(cluster), "orders", 5_000_000)["changed"] is False
 
 
 @pytest.mark.parametrize("settings", FLAVOURS[:2])
@@ -111,7 +111,7 @@ def test_a_cluster_whose_namespaces_have_leaders_of_their_own_is_one_like_any_ot
     assert (seen["leader"], {node["is_leader"] for node in seen["nodes"]}) == (None, {None})
     assert len({node["uuid"] for node in seen["nodes"]}) == 3, "so that one server under two names is noticed"
     for namespace in "orders", "users", "billing":
-        assert fast_forward_above(client(cluster), namespace, 5_000_000)["fresh_timestamp"] == 5_000_002
+        assert fast_forward_past_timestamp(client(cluster), namespace, 5_000_000)["fresh_timestamp"] == 5_000_002
         seen = inspect_cluster(client(cluster), namespace)
         assert {node["leader_seen"] for node in seen["nodes"][:2]} == {seen["leader"]}
     cluster.kill(1)
@@ -123,7 +123,7 @@ def test_looking_and_check_mode_create_no_namespace(start, settings):
     cluster = start(**settings)
     cluster.wake("billing")
     inspect_cluster(client(cluster))
-    fast_forward_above(client(cluster), "orders", 5_000_000, check_mode=True)
+    fast_forward_past_timestamp(client(cluster), "orders", 5_000_000, check_mode=True)
     assert client(cluster).namespaces() == ["billing"]
     assert [request for request in cluster.requests() if "orders" in request["target"]] == []
 
@@ -156,7 +156,7 @@ def test_a_leader_killed_while_it_fast_forwards_is_replaced(cluster):
     leader = cluster.urls.index(timelock.ping("orders")["leader"])
     cluster.slow(leader, 1.0)
     wait = after(0.4, cluster.kill, leader)
-    moved = fast_forward_above(timelock, "orders", 5_000_000)
+    moved = fast_forward_past_timestamp(timelock, "orders", 5_000_000)
     wait()
     assert moved["fresh_timestamp"] > 5_000_000
     assert moved["leader"] is not None
@@ -178,12 +178,12 @@ def test_a_paused_leader_is_replaced_and_its_return_changes_nothing(start):
     found = client(cluster).ping("orders")["leader"]
     assert found != cluster.urls[leader]
     assert timelock.fresh_timestamp("orders") > moved
-    assert fast_forward_above(client(cluster), "orders", 5_000_000)["changed"] is False
+    assert fast_forward_past_timestamp(client(cluster), "orders", 5_000_000)["changed"] is False
 
 
 def test_without_a_quorum_nothing_is_issued_and_with_it_again_all_goes_on(start):
     cluster = start(no_quorum_wait=0.5)
-    before = fast_forward_above(client(cluster), "orders", 5_000_000)["fresh_timestamp"]
+    before = fast_forward_past_timestamp(client(cluster), "orders", 5_000_000)["fresh_timestamp"]
     killed = cluster.lose_quorum()
     refused = refusal(client(cluster, deadline=3.0).fresh_timestamp, "orders")
     assert refused.code == "timelock-unreachable"
@@ -195,20 +195,20 @@ def test_without_a_quorum_nothing_is_issued_and_with_it_again_all_goes_on(start)
 
 
 def test_timestamps_survive_the_loss_of_all_servers(cluster):
-    before = fast_forward_above(client(cluster), "orders", 5_000_000)["fresh_timestamp"]
+    before = fast_forward_past_timestamp(client(cluster), "orders", 5_000_000)["fresh_timestamp"]
     for index in range(3):
         cluster.kill(index)
     assert refusal(inspect_cluster, client(cluster, deadline=1.0)).code == "timelock-unreachable"
     cluster.start()
     assert client(cluster).fresh_timestamp("orders") > before
-    assert fast_forward_above(client(cluster), "orders", before)["changed"] is False
+    assert fast_forward_past_timestamp(client(cluster), "orders", before)["changed"] is False
 
 
 def test_a_fast_forward_whose_answer_is_lost_is_repeated_and_counts_once(cluster):
     timelock = client(cluster)
     leader = cluster.urls.index(timelock.ping("orders")["leader"])
     cluster.drop_answers(leader, 1, "fast-forward")
-    moved = fast_forward_above(timelock, "orders", 5_000_000)
+    moved = fast_forward_past_timestamp(timelock, "orders", 5_000_000)
     assert (moved["changed"], moved["before"], moved["fresh_timestamp"]) == (True, 1, 5_000_002)
     sent = [request for request in cluster.requests(leader) if "fast-forward" in request["target"]]
     assert [request["dropped"] for request in sent] == [True, False]
@@ -230,7 +230,7 @@ def test_a_namespace_that_was_fast_forwarded_too_far_is_stuck(cluster):
         connection.request("POST", overflow)
         assert connection.getresponse().status == 500
     with without_pauses():
-        refused = refusal(fast_forward_above, client(cluster, deadline=120), "orders", 5_000_000)
+        refused = refusal(fast_forward_past_timestamp, client(cluster, deadline=120), "orders", 5_000_000)
     assert refused.code == "timelock-stuck"
     assert "answered 500" in refused.found
     assert client(cluster).fresh_timestamp("billing") == 1
@@ -249,7 +249,7 @@ def test_servers_of_two_clusters_are_refused_before_any_is_fast_forwarded(start)
     one.wake("billing")
     other.wake("billing")
     servers = [*one.urls[:2], other.urls[0]]
-    refused = refusal(fast_forward_above, TimeLock(servers), "orders", 5_000_000)
+    refused = refusal(fast_forward_past_timestamp, TimeLock(servers), "orders", 5_000_000)
     assert refused.code == "timelock-clusters-differ"
     sent = [request for cluster in (one, other) for request in cluster.requests()]
     assert [request for request in sent if "fast-forward" in request["target"]] == []
@@ -261,7 +261,10 @@ def test_a_wrong_context_path_is_refused_at_once(start):
     for base in ("", "/timelock", "/api"):
         servers = [url.replace("/timelock/api", base) for url in cluster.urls]
         assert refusal(inspect_cluster, TimeLock(servers, deadline=600)).code == "timelock-not-timelock"
-        assert refusal(fast_forward_above, TimeLock(servers, deadline=600), "orders", 5).code == "timelock-not-timelock"
+        assert (
+            refusal(fast_forward_past_timestamp, TimeLock(servers, deadline=600), "orders", 5).code
+            == "timelock-not-timelock"
+        )
     assert time.monotonic() - began < 300
 
 
@@ -279,7 +282,7 @@ def test_many_services_are_brought_above_at_once(cluster):
     results = {}
 
     def bring(number):
-        results[number] = fast_forward_above(client(cluster), f"service-{number}", 1000 * number)
+        results[number] = fast_forward_past_timestamp(client(cluster), f"service-{number}", 1000 * number)
 
     threads = [threading.Thread(target=bring, args=(number,)) for number in range(8)]
     for thread in threads:

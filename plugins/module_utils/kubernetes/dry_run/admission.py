@@ -14,14 +14,14 @@ from ...refusal import Refusal
 from ..kubectl import WriteRequest
 from ..workload import Workload
 from .next_pod import check_new_pod_admission
-from .recording import DryRunChange, record_writes
+from .recording import DryRunConfigChange, record_writes
 
 _MAX_PARALLEL_CALLS = 4
 _CONFLICT_CODE = "config-changed"
 """The refusal code for an object that was created, changed or deleted since it was read. No rule has objected."""
 
 
-def check_admission(workload: Workload, change: DryRunChange) -> list[FindingData]:
+def check_admission(workload: Workload, change: DryRunConfigChange) -> list[FindingData]:
     """Return the findings from server-side dry runs of the ``change`` and of a new pod. Nothing is stored.
 
     A workload without a ready pod is not asked about: a refusal would only keep it down.
@@ -36,7 +36,7 @@ def check_admission(workload: Workload, change: DryRunChange) -> list[FindingDat
     else:
         write_findings = list(_dry_run_writes(workload, writes))
     return [
-        finding.copy_with(concerns=DRY_RUN).as_objection_entry()
+        finding.copy_with(concerns=DRY_RUN).as_stop_check_entry()
         for finding in (*write_findings, *check_new_pod_admission(workload))
     ]
 

@@ -14,7 +14,7 @@ from decimal import Decimal
 
 from ...findings import NOTE, Finding
 from ...refusal import Refusal
-from ..kubectl import ApiObject, WriteRequest, get_kind_name
+from ..kubectl import ApiObject, WriteRequest, get_kind_and_name
 from ..workload import Workload
 
 _EXCEEDED_QUOTA_PATTERN = re.compile(r"exceeded quota: \S+ requested: (\S+), used: (\S+), limited: (\S+)")
@@ -35,7 +35,7 @@ def check_new_pod_admission(workload: Workload) -> Iterator[Finding]:
     """Yield a refusal if the cluster would reject a new pod of the workload, or a note if the login may not ask."""
     namespace = workload.manifest["metadata"]["namespace"]
     (may_create,) = workload.kubectl.query_permissions([{"verb": "create", "resource": "pods", "namespace": namespace}])
-    if reason := _dry_run_new_pod(workload) if may_create else _dry_run_pod_security(workload):
+    if reason := _find_new_pod_rejection(workload) if may_create else _find_pod_security_rejection(workload):
         found = f"The pods of {workload.name} would not come back after the stop. {reason}"
         yield Refusal("workload-denied", found, _ADMISSION_ADVICE)
     elif not may_create:
@@ -46,7 +46,7 @@ def check_new_pod_admission(workload: Workload) -> Iterator[Finding]:
         yield Finding("workload-denied", found, "Give it that right for a dry run.", NOTE)
 
 
-def _dry_run_new_pod(workload: Workload) -> str | None:
+def _find_new_pod_rejection(workload: Workload) -> str | None:
     """Create a pod as a dry run, and return why the pods would be rejected after the stop; None if they would not."""
     rejection = workload.kubectl.dry_run(WriteRequest("create", ("pod",), _build_new_pod_manifest(workload)))
     if rejection and _fits_quota_after_stop(workload, rejection.printed):
@@ -54,7 +54,7 @@ def _dry_run_new_pod(workload: Workload) -> str | None:
     return f"In a dry run, {rejection.refusal.found}" if rejection else None
 
 
-def _dry_run_pod_security(workload: Workload) -> str | None:
+def _find_pod_security_rejection(workload: Workload) -> str | None:
     """Return why Pod Security would reject a pod like one that is ready now, or None.
 
     It judges an update only if that names another image, so the dry run changes the image. Other rules may object to
@@ -95,7 +95,7 @@ def _is_label_set_by_controller(key: str) -> bool:
 
 
 def _fits_quota_after_stop(workload: Workload, printed: str) -> bool:
-    """Return whether a quota has rejected the pod only because the pods that serve still count.
+    """Return whether a new pod that a quota has rejected would fit once the workload's current pods are stopped.
 
     Quotas are asked last, so every rule has admitted such a pod.
     """
@@ -111,9 +111,9 @@ def _fits_quota_after_stop(workload: Workload, printed: str) -> bool:
 
 
 def _find_exceeded_quota(workload: Workload) -> str | None:
-    """Return a sentence that names a quota for all pods which is exceeded already, if the login may list quotas.
+    """Describe a ResourceQuota that is already exceeded and applies to every pod; None if none is found.
 
-    A dry run names only the first quota that is full, which may hide such a one.
+    A dry run names only the first quota that is full, which may hide such a one. The login may be unable to list them.
     """
     with contextlib.suppress(Refusal):
         for quota in workload.kubectl.list_objects("resourcequotas"):
@@ -121,7 +121,7 @@ def _find_exceeded_quota(workload: Workload) -> str | None:
             for resource, used in status.get("used", {}).items() if is_for_all else ():
                 limit = status["hard"][resource]
                 if _PER_POD_RESOURCE_PATTERN.fullmatch(resource) and _parse_quantity(used) > _parse_quantity(limit):
-                    return f"{get_kind_name(quota)} allows {resource}={limit}, and {used} are in use."
+                    return f"{get_kind_and_name(quota)} allows {resource}={limit}, and {used} are in use."
     return None
 
 

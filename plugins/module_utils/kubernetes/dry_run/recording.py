@@ -15,7 +15,7 @@ from typing import Any, NamedTuple, cast
 from ...node.files.epoch import Run
 from ...refusal import Refusal
 from .. import offline, online, switching
-from ..kubectl import ApiObject, Kubectl, WriteRequest, get_kind_name
+from ..kubectl import ApiObject, Kubectl, WriteRequest, get_kind_and_name
 from ..pods import GATE_AND_FINALIZER, Pod, is_gated
 from ..revisions import get_revision_resource, read_revisions
 from ..workload import StopProgress, Workload
@@ -29,8 +29,11 @@ _ENDED_POD_STATUS = {
 }
 
 
-class DryRunChange(NamedTuple):
-    """The new configuration files whose writes a dry run is to test. Without ``runtime`` that file stays."""
+class DryRunConfigChange(NamedTuple):
+    """The new install and runtime configuration files whose deployment is to be tested by a dry run.
+
+    If ``runtime`` is None, the runtime file stays as it is.
+    """
 
     install: bytes
     runtime: bytes | None
@@ -38,22 +41,22 @@ class DryRunChange(NamedTuple):
     from_timelock: bool
 
 
-def record_writes(workload: Workload, change: DryRunChange) -> list[WriteRequest]:
-    """Return the API writes with which a run would make the ``change``, restore the files instead, or roll back.
+def record_writes(workload: Workload, change: DryRunConfigChange) -> list[WriteRequest]:
+    """Simulate a configuration change, its abort and its rollback, and return the API writes that they need.
 
     Each is given as the difference from the object that the cluster has now. Raises Refusal where that code does.
     """
-    original = workload.original_hashes
+    original = workload.original_config_hashes
     runtime = workload.get_file_by_hash(original.runtime) if original.runtime and change.runtime else None
-    rollback = DryRunChange(
+    rollback = DryRunConfigChange(
         workload.get_file_by_hash(original.install), runtime, not change.from_timelock, not change.embedded
     )
     writes = _WriteRecorder(workload)
-    _SimulatedWorkload(workload, writes).stop_and_restore(change)
+    _SimulatedWorkload(workload, writes).simulate_stop_and_restore(change)
     moved = _SimulatedWorkload(workload, writes)
     # No run rolls a rollback back.
     for files in (change,) if change.embedded else (change, rollback):
-        moved.stop_and_switch(files)
+        moved.simulate_config_switch(files)
     return writes.list_merged_writes()
 
 
@@ -75,7 +78,7 @@ class _WriteRecorder:
 
     def record_write(self, written: ApiObject) -> None:
         """Record the create or patch request that turns the cluster's object into ``written``."""
-        name = get_kind_name(written)
+        name = get_kind_and_name(written)
         if (stored := self.read_real_object(name)) is None:
             self._writes.append(WriteRequest("create", (name,), written))
         else:
@@ -85,7 +88,11 @@ class _WriteRecorder:
         self._writes.append(WriteRequest("delete", (name,)))
 
     def list_merged_writes(self) -> list[WriteRequest]:
-        """Return the recorded writes, with equal ones merged for each kind, and only the largest of the saved state."""
+        """Return the recorded API writes, combined into as few requests as possible.
+
+        Equal writes to objects of one kind become one request. Of the writes to the saved state, only the largest is
+        kept.
+        """
         state_writes = [write for write in self._writes if write.names == (self._workload.state_secret,)]
         largest = max(state_writes, key=lambda write: len(json.dumps(write.body)))
         requests: dict[tuple[str, str, str], WriteRequest] = {}
@@ -118,7 +125,10 @@ class _InMemoryKubectl:
         return self._list_pods() if kinds == "pods" else []
 
     def _fake_gated_revision(self) -> list[ApiObject]:
-        """Return an existing revision, idle if possible, altered to stand for the one that the gate will create."""
+        """Fake the ReplicaSet or ControllerRevision that adding the scheduling gate would create.
+
+        It is an existing revision, idle if possible, with an altered template.
+        """
         spec = {"template": {"spec": {"schedulingGates": [{"name": GATE_AND_FINALIZER}]}}}
         by_replicas = sorted(self._writes.revisions, key=lambda revision: revision.get("spec", {}).get("replicas", 0))
         return [
@@ -130,17 +140,17 @@ class _InMemoryKubectl:
         for name, pod in pods.items():
             if name in self._deleted:
                 pod["metadata"]["deletionTimestamp"] = ""
-            if Pod(pod).is_deleted or Pod(pod).has_kill_deadline:
+            if Pod(pod).is_terminating or Pod(pod).has_kill_deadline:
                 pod["status"] = _ENDED_POD_STATUS
-        return [pod for pod in pods.values() if Pod(pod).has_finalizer or not Pod(pod).is_deleted]
+        return [pod for pod in pods.values() if Pod(pod).has_finalizer or not Pod(pod).is_terminating]
 
     def create(self, new: ApiObject) -> ApiObject:
-        self._written[get_kind_name(new)] = copy.deepcopy(new)
+        self._written[get_kind_and_name(new)] = copy.deepcopy(new)
         self._writes.record_write(new)
         return new
 
     def patch(self, manifest: ApiObject, patch: ApiObject) -> ApiObject:
-        name = get_kind_name(manifest)
+        name = get_kind_and_name(manifest)
         before = self._written.get(name) or self._writes.read_real_object(name) or {}
         after = self._written[name] = _apply_strategic_merge(before, patch)
         self._writes.record_write(after)
@@ -165,7 +175,7 @@ class _SimulatedWorkload(Workload):
     def __init__(self, real: Workload, writes: _WriteRecorder) -> None:
         self.run = Run(real.settings.service, (real.saved.epoch or {}).get("epoch", 0) + 1, "dry-run", "")
         settings = real.settings._replace(watch_seconds=0, accept_unproven="a dry run")
-        super().__init__(settings, self.run, True, _refuse_kubectl)
+        super().__init__(settings, self.run, True, _fail_on_real_kubectl_call)
         self.kubectl = cast(Kubectl, _InMemoryKubectl(real, writes))
         self.templates, self._waits = real.templates, 0
 
@@ -175,35 +185,35 @@ class _SimulatedWorkload(Workload):
             raise Refusal("node-still-running", f"The stop of {self.name} waits for something else than its pods.")
         self.refresh()
 
-    def stop_and_restore(self, change: DryRunChange) -> None:
+    def simulate_stop_and_restore(self, change: DryRunConfigChange) -> None:
         self._stop_and_start(change, lambda: switching.restore_config(self, self.run, change.from_timelock))
 
-    def stop_and_switch(self, change: DryRunChange) -> None:
+    def simulate_config_switch(self, change: DryRunConfigChange) -> None:
         self._stop_and_start(change, lambda: switching.switch_to_staged_config(self, self.run, None))
 
-    def _stop_and_start(self, change: DryRunChange, end_hold: Callable[[], None]) -> None:
-        self._begin_module_call()
+    def _stop_and_start(self, change: DryRunConfigChange, end_hold: Callable[[], None]) -> None:
+        self._reset_for_next_step()
         switching.stage_config(
-            self, change.install, change.runtime, self.original_hashes, change.embedded, change.from_timelock
+            self, change.install, change.runtime, self.original_config_hashes, change.embedded, change.from_timelock
         )
-        self._begin_module_call()
+        self._reset_for_next_step()
         offline.stop_workload(self, self.run, {})
-        self._begin_module_call()
+        self._reset_for_next_step()
         end_hold()
         online.ungate_and_scale_up(self, at_least=1)
         if self.starts_pods_in_order:
             for index in (self.replicas - 1, 1, 0):
-                online.skip_to_ordinal(self, self.replicas, index)
+                online.set_statefulset_start_ordinal(self, self.replicas, index)
         self.refresh()
         online.clean_up_after_start(self)
 
-    def _begin_module_call(self) -> None:
+    def _reset_for_next_step(self) -> None:
         self.stop_progress, self.ended_uids = StopProgress(), set()
         self.refresh()
         self.save_state(replace(self.saved, epoch=self.run.noted()))
 
 
-def _refuse_kubectl(*_call: object) -> Any:
+def _fail_on_real_kubectl_call(*_call: object) -> Any:
     raise OSError("a copy in memory runs no kubectl")
 
 

@@ -35,7 +35,7 @@ FileTree = Dict[str, PathEntry]
 """The entries, by path, of a trust store or key store and of all that is below it."""
 
 
-class PodStoreFiles(TlsStoreFiles):
+class PodTlsStoreFiles(TlsStoreFiles):
     """A pod's trust store and key store files, served from ``entries`` that were read before.
 
     ``unseen`` says what is not checked for want of a file that is not among them.
@@ -93,7 +93,10 @@ def find_mounts_at_or_below(container: ApiObject, path: str) -> list[ApiObject]:
 
 
 def read_mounted_tree(workload: Workload, spec: ApiObject, container: ApiObject, path: str) -> FileTree | None:
-    """Return the files that a new pod gets at ``path``; None unless readable ConfigMaps and Secrets give them all."""
+    """Return the files that a new pod would find at ``path``, read from its mounted ConfigMaps and Secrets.
+
+    Return None if some of the files come from elsewhere, or the login may not read those objects.
+    """
     mount = find_mount(container, path)
     if (
         mount is None

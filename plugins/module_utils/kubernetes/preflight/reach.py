@@ -26,7 +26,7 @@ from ..kubectl import ApiObject
 from ..mounts import is_within_folder
 from ..workload import Workload
 from .handshake import RelayedHandshake
-from .pod_files import DENIED, UNKNOWN, FileTree, PodStoreFiles, read_mounted_tree
+from .pod_files import DENIED, UNKNOWN, FileTree, PodTlsStoreFiles, read_mounted_tree
 from .script import (
     PRINT_ALL,
     PRINT_CERTIFICATES,
@@ -49,7 +49,7 @@ _CHECKED_LATER_REASON = "step 1 tries that, if the login may"
 _NO_PERMISSION_REASON = "the login may neither run a command in a pod, nor make a pod or an ephemeral container"
 
 
-def check_timelock_reach(workload: Workload, question: Mapping[str, Any], may_try: bool) -> TimelockReachability:
+def check_pods_reach_timelock(workload: Workload, question: Mapping[str, Any], may_try: bool) -> TimelockReachability:
     """Check whether the pods can reach and trust TimeLock, and return node_info's result ``reach``.
 
     ``question`` is its option ``timelock``. Without ``may_try`` only objects are read.
@@ -59,7 +59,7 @@ def check_timelock_reach(workload: Workload, question: Mapping[str, Any], may_tr
         key: path for key in _LOGGABLE_CONTENT if (path := settings.get(key) or "").startswith("/") and "${" not in path
     }
     stores = {posixpath.normpath(path): _LOGGABLE_CONTENT[key] for key, path in paths.items()}
-    preflight = _ReachPreflight(stores, question["servers"] if question["connect"] else [])
+    preflight = _TimelockConnectivityCheck(stores, question["servers"] if question["connect"] else [])
     # A workload that does not serve is in its outage.
     pod = None if workload.saved.hold else next(iter(workload.ready_pods), None)
     spec = pod.spec if pod else workload.pod_spec
@@ -75,13 +75,13 @@ def check_timelock_reach(workload: Workload, question: Mapping[str, Any], may_tr
         return preflight.build_result(settings, "no pod serves")
     return preflight.build_result(
         settings,
-        preflight.run_until_certain(list_permitted_runners(workload, pod, container, stores))
+        preflight.try_runners_until_conclusive(list_permitted_runners(workload, pod, container, stores))
         if may_try
         else _CHECKED_LATER_REASON,
     )
 
 
-class _ReachPreflight:
+class _TimelockConnectivityCheck:
     """Collects what pods see of their TLS ``stores`` and of the TimeLock ``servers``, and turns it into findings.
 
     An observation without a caveat replaces one that has a caveat.
@@ -96,14 +96,17 @@ class _ReachPreflight:
         self._route_caveat = ""
         self._user: int | None = None
 
-    def run_until_certain(self, allowed: Sequence[PodScriptRunner]) -> str:
-        """Run the preflight script with one runner after another until all is certain. Return why some may not be."""
+    def try_runners_until_conclusive(self, allowed: Sequence[PodScriptRunner]) -> str:
+        """Run the preflight script with each ``allowed`` runner in turn, until its results are conclusive.
+
+        Return the reason to report for whatever remains unchecked.
+        """
         errors, was_in_the_pod = [], False
         for runner in allowed:
             if was_in_the_pod and isinstance(runner, EphemeralContainerRunner):
                 break
             try:
-                missing_tool = self._run_and_collect(runner)
+                missing_tool = self._run_script_and_keep_results(runner)
             except ImageHasNoShell as error:
                 return str(error)
             except (ScriptNotRun, Refusal) as error:
@@ -112,15 +115,18 @@ class _ReachPreflight:
             if missing_tool:
                 return f"the image has no {missing_tool}"
             was_in_the_pod = was_in_the_pod or isinstance(runner, KubectlExecRunner)
-            if not (self._list_open_questions() or self._route_caveat or any(self._caveats.values())):
+            if not (self._list_unfinished_checks() or self._route_caveat or any(self._caveats.values())):
                 break
         return "; ".join(errors) or ("the trial does not see where they are" if allowed else _NO_PERMISSION_REASON)
 
-    def _run_and_collect(self, runner: PodScriptRunner) -> str:
-        """Run the preflight script with one ``runner`` and keep its results. Return the tool that the image lacks."""
+    def _run_script_and_keep_results(self, runner: PodScriptRunner) -> str:
+        """Run the preflight script with one ``runner``, and store its results.
+
+        Return the name of a program that the script needs and the image lacks; empty if there is none.
+        """
         handshakes = {url: RelayedHandshake(url) for url in self._servers if self._route_caveat or not self._attempts}
         stores = {
-            path: PRINT_NOTHING if self._is_store_certain(path) else logged if runner.is_logged else PRINT_ALL
+            path: PRINT_NOTHING if self._is_tls_store_content_known(path) else logged if runner.is_logged else PRINT_ALL
             for path, logged in self._stores.items()
             if runner.can_see_path(path)
         }
@@ -135,16 +141,19 @@ class _ReachPreflight:
             self._attempts, self._route_caveat = output.attempts, runner.route_caveat
         for path in stores:
             tree = {name: entry for name, entry in output.entries.items() if is_within_folder(name, path)}
-            if self._is_store_certain(path):  # an object does not show who may read its files
+            if self._is_tls_store_content_known(path):  # an object does not show who may read its files
                 self.trees[path].update({name: entry for name, entry in tree.items() if entry.kind == DENIED})
             elif path in tree and tree[path].kind != UNKNOWN:
-                self.trees[path], self._caveats[path] = tree, runner.describe_path_caveat(path, path in output.writable)
+                self.trees[path], self._caveats[path] = (
+                    tree,
+                    runner.explain_why_files_may_differ(path, path in output.writable),
+                )
         return output.missing_tool
 
-    def _is_store_certain(self, path: str) -> bool:
+    def _is_tls_store_content_known(self, path: str) -> bool:
         return path in self.trees and not self._caveats.get(path)
 
-    def _list_open_questions(self) -> list[str]:
+    def _list_unfinished_checks(self) -> list[str]:
         return [
             *(["reach TimeLock"] if self._servers and not self._attempts else []),
             *(["have the files of timelock_client_ssl"] if self._stores.keys() - self.trees.keys() else []),
@@ -152,10 +161,10 @@ class _ReachPreflight:
 
     def build_result(self, settings: dict[str, str], unknown_reason: str) -> TimelockReachability:
         """Return the findings on the TLS stores and on each server. An uncertain failure becomes a note."""
-        unknown = self._list_open_questions()
+        unknown = self._list_unfinished_checks()
         unseen = f"whether the pods {', and '.join(unknown)}: {unknown_reason}" if unknown else "a store behind a link"
         entries = {name: entry for tree in self.trees.values() for name, entry in tree.items()}
-        read = read_tls_stores(settings, PodStoreFiles(entries, self._user, unseen))
+        read = read_tls_stores(settings, PodTlsStoreFiles(entries, self._user, unseen))
         caveats = [f"what a new pod finds in its stores: {doubt}" for doubt in self._caveats.values() if doubt]
         findings = [_downgrade_to_note(finding) if caveats else finding for finding in read.findings]
         if read.trust and read.trust.has_hidden_certificates and not self._attempts:

@@ -137,7 +137,10 @@ class PodConnectionAttempt(NamedTuple):
 
 
 class PreflightOutput(NamedTuple):
-    """The parsed output of the preflight script. The ``user`` may change the ``writable`` stores."""
+    """The parsed output of the preflight script: the TLS files that it found, and its connection attempts.
+
+    ``writable`` are the trust and key stores that the script's ``user`` may change.
+    """
 
     entries: FileTree
     writable: list[str]

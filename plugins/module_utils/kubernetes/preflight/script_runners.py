@@ -69,8 +69,8 @@ class PodScriptRunner(ABC):
         """Return whether the script sees the same files at a path as the service does."""
         return True
 
-    def describe_path_caveat(self, path: str, _is_writable: bool) -> str:
-        """Return why the service's next pod may find other files at ``path`` than the script did; empty if not."""
+    def explain_why_files_may_differ(self, path: str, _is_writable: bool) -> str:
+        """Return why the files that the script saw at ``path`` may differ in the service's next pod, or ""."""
         is_fixed = any(
             mount.get("subPath") or mount.get("subPathExpr") for mount in find_mounts_at_or_below(self._container, path)
         )
@@ -145,13 +145,13 @@ class ShortLivedPodRunner(PodScriptRunner):
     def can_see_path(self, path: str) -> bool:
         return all(map(self._can_mount, find_mounts_at_or_below(self._container, path)))
 
-    def describe_path_caveat(self, path: str, is_writable: bool) -> str:
+    def explain_why_files_may_differ(self, path: str, is_writable: bool) -> str:
         may_differ = is_writable and not find_mounts_at_or_below(self._container, path)
         return f"{path} was seen as the image has it, and the service's start may write it" if may_differ else ""
 
     def run_script(self, script: str) -> str:
         labels = self._workload.manifest["spec"]["template"].get("metadata", {}).get("labels", {})
-        if not self._can_use_labels(labels):
+        if not self._can_use_labels_without_traffic(labels):
             labels, self.route_caveat = {}, "the pod that has tried it lacked the labels by which NetworkPolicies go"
         elif self._has_sidecars_or_extra_networks():
             self.route_caveat = "the pod that has tried it lacked the service's sidecars or further networks"
@@ -174,9 +174,9 @@ class ShortLivedPodRunner(PodScriptRunner):
         fits = self._SHAREABLE_VOLUME_TYPES.intersection(volume) or (
             _PVC_KEY in volume and (has_store or mount.get("readOnly"))
         )
-        return bool(fits) and not mount.get("subPathExpr") and not self._workload.find_shared_key(alone)
+        return bool(fits) and not mount.get("subPathExpr") and not self._workload.find_shared_config_key(alone)
 
-    def _can_use_labels(self, labels: ApiObject) -> bool:
+    def _can_use_labels_without_traffic(self, labels: ApiObject) -> bool:
         """Return whether the temporary pod can have these ``labels`` without getting a Service's traffic.
 
         A pod that is never ready gets the traffic only of a Service that asks for such pods.

@@ -46,7 +46,10 @@ class ExecutionContext:
 
     @classmethod
     def from_probe(cls, node: LocalNode, probe: Look, marker: HoldMarker | LastConfigSwitch | None) -> ExecutionContext:
-        """Return the user, folder and main pid of the probed service; of a held node, the user in its ``marker``."""
+        """Build the execution context (main pid, user, working directory) of a service from its probed processes.
+
+        If it has no process, as on a held node, the user is the one recorded in ``marker``.
+        """
         main = sorted(probe.state.main & set(probe.pids))
         if not main:
             folder = node.service.unit if node.service.manager == "sls" else None
@@ -88,7 +91,7 @@ class ExecutionContext:
                     raise RunAsServiceError(f"the service has {what} of its own, which only root can enter")
 
 
-def run_as_service(context: ExecutionContext, work: Callable[[], _Result], seconds: float) -> _Result:
+def run_in_service_context(context: ExecutionContext, work: Callable[[], _Result], seconds: float) -> _Result:
     """Call ``work`` in a child process with the service's user, folder and namespaces, and return its result.
 
     JSON must be able to hold the result. The child may be unable to read Python's files, so ``work`` must import
@@ -113,7 +116,7 @@ def run_as_service(context: ExecutionContext, work: Callable[[], _Result], secon
     return cast("_Result", outcome["result"])
 
 
-def resolve_as_service(node: LocalNode, probe: Look, endpoints: list[str]) -> set[str]:
+def resolve_hosts_as_service(node: LocalNode, probe: Look, endpoints: list[str]) -> set[str]:
     """Resolve each ``host:port`` to all its addresses as the service would: a container has names of its own."""
     return set(run_in_container(ExecutionContext.from_probe(node, probe, None), lambda: sorted(resolve(endpoints))))
 
@@ -121,13 +124,15 @@ def resolve_as_service(node: LocalNode, probe: Look, endpoints: list[str]) -> se
 def run_in_container(context: ExecutionContext, work: Callable[[], _Result]) -> _Result:
     """Call ``work`` in the service's container, or on the host if there is none or it cannot be entered.
 
-    Return its result. In a container the limits of ``run_as_service`` apply.
+    Return its result. In a container the limits of ``run_in_service_context`` apply.
     """
     processes = Processes()
-    if context.pid and (ProcessFileView(processes, context.pid).is_isolated or processes.is_apart(context.pid, "net")):
+    if context.pid and (
+        ProcessFileView(processes, context.pid).has_own_root_or_mounts or processes.is_apart(context.pid, "net")
+    ):
         codecs.lookup("idna")
         with contextlib.suppress(RunAsServiceError):
-            return run_as_service(context, work, _CONTAINER_TIMEOUT_SECONDS)
+            return run_in_service_context(context, work, _CONTAINER_TIMEOUT_SECONDS)
     return work()
 
 

@@ -20,7 +20,7 @@ import socket
 import time
 from dataclasses import dataclass
 
-from ...masking import find_environment_secrets, hide_secrets
+from ...masking import find_environment_secrets, mask_known_and_likely_secrets
 from . import logind, output, program
 from .launch import LaunchOptions
 
@@ -89,7 +89,9 @@ class Command:
                 secrets = find_environment_secrets(
                     self.launch.setting.environment if self.launch.setting else os.environ
                 )
-                self._outcome = Outcome(told["status"], hide_secrets(self.printed(), secrets)[-_WORDS:])
+                self._outcome = Outcome(
+                    told["status"], mask_known_and_likely_secrets(self.printed(), secrets)[-_WORDS:]
+                )
         if not data and self._outcome is None:
             self._outcome = Outcome(None, "the process that ran it was killed")
         if self._outcome is not None:
@@ -120,7 +122,7 @@ def _run(arguments: list[str], folder: str, asked: socket.socket, writer: int, l
     for descriptor in (0, 1, 2):
         os.dup2(null, descriptor)
     try:
-        words, reader = output.start_collector(asked)
+        words, reader = output.start_output_collector(asked)
         if launch.scope:
             logind.move_to_new_scope(launch.scope, [reader] if launch.opens_session else [reader, os.getpid()])
         pid = program.begin(arguments, folder, words, words, launch.user, launch.setting)

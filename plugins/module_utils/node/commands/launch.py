@@ -60,7 +60,9 @@ _NEEDS_ROOT_MESSAGE = re.compile(
 
 
 class LaunchOptions(NamedTuple):
-    """The ``user`` and the environment (``setting``) with which a command is run; None stands for the login's.
+    """The user, environment and systemd scope with which a service's start or stop command is run.
+
+    ``setting`` has the environment. If that or ``user`` is None, the one of Ansible's login is used.
 
     ``scope`` names the service, if what the command leaves behind is to live outside the login's control group. With
     ``opens_session`` it leaves only after its start: outside a session, su opens one, which may take it along.
@@ -88,7 +90,10 @@ def build_start_options(node: LocalNode, user: ProcessUser | None, as_login: boo
 
 
 def build_stop_options(node: LocalNode, user: ProcessUser | None) -> LaunchOptions:
-    """Return how to run the stop command: as the login, with the service's variables, which its script may need."""
+    """Return the options for running the service's stop command: as Ansible's user, with the service's variables.
+
+    The stop script may need those variables.
+    """
     saved = None if node.manager.start_ends else saved_environment.load_environment(node)
     if saved is None:
         return LaunchOptions()
@@ -102,11 +107,11 @@ def start_needs_root(node: LocalNode, launch: LaunchOptions, printed: str | None
 
     ``printed`` is its output, or None if it could not be run.
     """
-    guessed = not node.manager.starts_as_caller and not _is_login_user(launch.user)
+    guessed = not node.manager.starts_as_caller and not _is_current_user(launch.user)
     return guessed and (printed is None or bool(_NEEDS_ROOT_MESSAGE.search(printed)))
 
 
-def _is_login_user(user: ProcessUser | None) -> bool:
+def _is_current_user(user: ProcessUser | None) -> bool:
     return user is None or user["uid"] == os.geteuid()
 
 
@@ -151,7 +156,7 @@ def _merge_environments(saved: ProcessEnvironment, user: ProcessUser | None, as_
     # The client of another manager may find that by the login's variables.
     delegates = not as_user and bool(_MANAGER_COMMAND.search(scripts))
     login_variables = dict(os.environ) if delegates else _drop_session_variables(dict(os.environ))
-    if as_user or (_is_login_user(user) and not delegates):
+    if as_user or (_is_current_user(user) and not delegates):
         # A process without a PATH was started with an emptied environment, and does not show what its script needs.
         defaults = {**login_variables, **(variables_of(user["uid"]) if user else {})}
         return saved.setting._replace(
@@ -162,7 +167,7 @@ def _merge_environments(saved: ProcessEnvironment, user: ProcessUser | None, as_
         **{
             name: saved_variables[name]
             for name in saved_variables
-            if not (_is_unsafe_for_root(name) or name in _USER_VARIABLES)
+            if not (_is_variable_unsafe_for_root(name) or name in _USER_VARIABLES)
         },
     }
     folders = f"{login_variables.get('PATH', os.defpath)}:{saved_variables.get('PATH', '')}".split(":")
@@ -174,21 +179,21 @@ def _drop_session_variables(environment: dict[str, str]) -> dict[str, str]:
     return {name: value for name, value in environment.items() if not _SESSION_VARIABLE.fullmatch(name)}
 
 
-def _is_unsafe_for_root(name: str) -> bool:
+def _is_variable_unsafe_for_root(name: str) -> bool:
     return bool(_UNSAFE_FOR_ROOT.fullmatch(name))
 
 
-def predict_stop(node: LocalNode, probe: Look) -> StopConsequences:
+def predict_stop_consequences(node: LocalNode, probe: Look) -> StopConsequences:
     """Predict the consequences of stopping the service: whether it can be started again, and what it would lose.
 
     This is the manager's prediction, with what a start from this login adds to it: ``not_carried``.
     """
     prediction = node.manager.after_stop()
-    refusal = prediction["why_not_startable"] or _check_survives_logout(node)
-    return {**prediction, "why_not_startable": refusal, "not_carried": _list_restart_losses(node, probe)}
+    refusal = prediction["why_not_startable"] or _check_service_survives_logout(node)
+    return {**prediction, "why_not_startable": refusal, "not_carried": _list_settings_lost_on_restart(node, probe)}
 
 
-def _check_survives_logout(node: LocalNode) -> FindingData | None:
+def _check_service_survives_logout(node: LocalNode) -> FindingData | None:
     """Return a finding if logind would kill the restarted service when Ansible logs out, and else None."""
     if node.manager.start_ends or logind.can_create_scope() or not logind.is_killed_at_logout(os.getpid()):
         return None
@@ -200,10 +205,10 @@ def _check_survives_logout(node: LocalNode) -> FindingData | None:
         " systemd of its own to start it in."
     )
     do = f"Let Ansible become root, or run on the node: loginctl enable-linger {shlex.quote(user)}."
-    return Finding("probe-blind", found, do).as_advice()
+    return Finding("probe-blind", found, do).as_text_and_advice()
 
 
-def _list_restart_losses(node: LocalNode, probe: Look) -> list[str]:
+def _list_settings_lost_on_restart(node: LocalNode, probe: Look) -> list[str]:
     """List what the running service has and would lose in a restart by the collection, such as limits or agents.
 
     No value of a variable is named.
@@ -215,8 +220,8 @@ def _list_restart_losses(node: LocalNode, probe: Look) -> list[str]:
         return []
     variables = live.setting.environment
     lost = [f"the Java agent in {name}" for name in sorted(variables) if _JAVA_AGENT_OPTION.search(variables[name])]
-    if not _is_login_user(node.processes.user(pid)) and not _starts_as_service_user(node, live, scripts):
-        withheld = "".join(f", and {name}" for name in sorted(variables) if _is_unsafe_for_root(name))
+    if not _is_current_user(node.processes.user(pid)) and not _starts_as_service_user(node, live, scripts):
+        withheld = "".join(f", and {name}" for name in sorted(variables) if _is_variable_unsafe_for_root(name))
         lost.append(f"the variables and limits that its start command resets when it changes the user{withheld}")
     if not _read_capabilities(os.getpid(), "CapEff") & _CAP_SYS_RESOURCE:
         lost += [

@@ -61,8 +61,8 @@ def get_user_name(uid: int) -> str:
         return str(uid)
 
 
-def _find_bus_option() -> list[str] | None:
-    """Return the busctl option by which this login reaches a systemd that outlives it; None if there is none."""
+def _find_persistent_systemd_bus() -> list[str] | None:
+    """Return the busctl option that selects a systemd instance which outlives the logout; None if there is none."""
     uid = os.geteuid()
     if not os.path.isdir("/run/systemd/system"):
         return None
@@ -74,13 +74,13 @@ def _find_bus_option() -> list[str] | None:
 
 
 def can_create_scope() -> bool:
-    """Return whether there is a systemd in whose scope a process would survive the logout of Ansible's login."""
-    return _find_bus_option() is not None
+    """Return whether a systemd scope unit can be created that keeps a process alive after Ansible logs out."""
+    return _find_persistent_systemd_bus() is not None
 
 
 def move_to_new_scope(service: str, pids: list[int]) -> None:
     """Move processes into a new scope of systemd, if that can be done. The scope ends with its last process."""
-    bus = _find_bus_option()
+    bus = _find_persistent_systemd_bus()
     if bus is None or not pids:
         return
     unit = f"atlasdb-{re.sub(r'[^A-Za-z0-9_.-]', '_', service)[:100]}-{os.urandom(4).hex()}.scope"

@@ -20,7 +20,7 @@ _MAX_TAIL_BYTES = 16384
 _READ_BYTES = 1 << 20
 
 
-def start_collector(requests: socket.socket) -> tuple[int, int]:
+def start_output_collector(requests: socket.socket) -> tuple[int, int]:
     """Fork a process that keeps the end of a command's output. Return the descriptor to write to, and its pid.
 
     It answers ``fetch_output`` on the socket ``requests``.
@@ -37,14 +37,14 @@ def start_collector(requests: socket.socket) -> tuple[int, int]:
                 if int(name) > 2 and int(name) != requests.fileno():
                     with contextlib.suppress(OSError):  # the descriptor that listdir used is closed
                         os.close(int(name))
-            _run_collector(requests)
+            _run_output_collector(requests)
         finally:
             os._exit(0)
     os.close(reader)
     return writer, pid
 
 
-def _run_collector(requests: socket.socket) -> None:
+def _run_output_collector(requests: socket.socket) -> None:
     tail, sources = b"", [0, requests.fileno()]
     with contextlib.suppress(OSError):  # who asked was killed
         while True:

@@ -40,9 +40,9 @@ _LIMIT_LINE = re.compile(r"^Max ([a-z]+(?: [a-z]+)*?) +(\d+|unlimited) +(\d+|unl
 
 
 class ProcessEnvironment(NamedTuple):
-    """The variables, limits and umask of a service's process, and whether the service's user wrote its pid file.
+    """The environment variables, resource limits and umask of a service's process.
 
-    That user does so if it is the one who starts the service.
+    ``own_pid_file``: the service's user wrote the pid file, as it does if it is the one who starts the service.
     """
 
     setting: Setting
@@ -101,13 +101,16 @@ def save_environment(node: LocalNode, probe: Look) -> None:
         disk.write_json(node.install.heritage, {**found.setting._asdict(), "own_pid_file": found.own_pid_file})
 
 
-def is_owned_by_login(path: str) -> bool:
-    """Return whether the file belongs to Ansible's login and is no link. The service may write in its folder too."""
+def is_owned_by_current_user(path: str) -> bool:
+    """Return whether the file is owned by the user that this module runs as, and is not a symbolic link.
+
+    The service may write in the file's folder too.
+    """
     return _read_owner_uid(path) == os.geteuid() and not os.path.islink(path)
 
 
-def _read_saved_file(path: str) -> SavedEnvironmentData | None:
-    return disk.read_json(path, (*Setting._fields, "own_pid_file")) if is_owned_by_login(path) else None
+def _read_environment_file(path: str) -> SavedEnvironmentData | None:
+    return disk.read_json(path, (*Setting._fields, "own_pid_file")) if is_owned_by_current_user(path) else None
 
 
 def _get_tmpfs_path(node: LocalNode) -> str:
@@ -115,19 +118,19 @@ def _get_tmpfs_path(node: LocalNode) -> str:
     return f"{folder}/atlasdb-timelock-heritage-{disk.sha256(os.fsencode(node.install.path))[:16]}"
 
 
-def _find_saved_data(node: LocalNode) -> SavedEnvironmentData | None:
-    if (saved := _read_saved_file(node.install.heritage)) is not None:
+def _find_saved_environment(node: LocalNode) -> SavedEnvironmentData | None:
+    if (saved := _read_environment_file(node.install.heritage)) is not None:
         return saved
     record: LastConfigSwitch | None = (
-        disk.read_json(node.install.switched, ()) if is_owned_by_login(node.install.switched) else None
+        disk.read_json(node.install.switched, ()) if is_owned_by_current_user(node.install.switched) else None
     )
     recorded = record.get("heritage") if record else None
-    return (_read_saved_file(_get_tmpfs_path(node)) or recorded) if recorded else None
+    return (_read_environment_file(_get_tmpfs_path(node)) or recorded) if recorded else None
 
 
 def load_without_secrets(node: LocalNode) -> SavedEnvironmentData | None:
     """Return the service's saved environment without the variables that may be secrets; None if none was saved."""
-    saved = _find_saved_data(node)
+    saved = _find_saved_environment(node)
     if saved is None:
         return None
     plain = {
@@ -140,7 +143,7 @@ def load_without_secrets(node: LocalNode) -> SavedEnvironmentData | None:
 
 def load_environment(node: LocalNode) -> ProcessEnvironment | None:
     """Return the variables, limits and umask that were saved for the service's next start; None if none were."""
-    saved = _find_saved_data(node)
+    saved = _find_saved_environment(node)
     if saved is None:
         return None
     limits = [(limit[0], limit[1], limit[2]) for limit in saved["limits"]]
@@ -151,6 +154,6 @@ def move_to_tmpfs(node: LocalNode) -> None:
     """Move the saved environment, which has secrets, from the configuration's folder to a file system in memory."""
     if os.path.lexists(node.install.heritage):
         with contextlib.suppress(Refusal, OSError):  # then only the part without secrets is left
-            if (saved := _read_saved_file(node.install.heritage)) is not None:
+            if (saved := _read_environment_file(node.install.heritage)) is not None:
                 disk.write_json(_get_tmpfs_path(node), saved)
         disk.discard(node.install.heritage)

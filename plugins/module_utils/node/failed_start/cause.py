@@ -48,7 +48,7 @@ class StartDiagnosis(NamedTuple):
     lacks_cause: bool = False
 
     def choose_cause(self, symptom: FailureCause, port_holders: str = "") -> FailureCause:
-        """Choose the one-line cause to show for a node that does not serve: a taken port, the diagnosis or the symptom.
+        """Return the one-line reason why a node does not serve: a port in use, else the diagnosis, else ``symptom``.
 
         ``symptom`` is what the node lacks to count as serving. A node whose health check is refused or cut short may be
         well, so its log does not explain that. A full disk explains a check that hangs.
@@ -86,8 +86,11 @@ class StartDiagnoser:
         self._ended_before = probe.state.ended
 
     def observe_processes(self, probe: Look) -> None:
-        """Record what is lost once a start has failed: the secrets of the service's processes, and how one ended."""
-        self.logs.note_emptied_files()
+        """Remember the secrets and the exit status of a starting service's processes, for a later diagnosis.
+
+        Neither can be read any more once the start has failed.
+        """
+        self.logs.track_truncated_files()
         for pid in set(probe.pids) - self._seen_pids:
             self._seen_pids.add(pid)
             with contextlib.suppress(Refusal):  # this login may not see it
@@ -125,15 +128,15 @@ class StartDiagnoser:
         logs = [command_log, *logged] if status else [*logged, command_log]
         reason = find_logged_cause(logs, secrets, probe.running, is_restarted)
         lacks_cause = not reason and bool(self.logs.locations or any(logged))
-        ended = self._find_process_ending(probe, began)
-        reason = combine_log_and_exit(reason, ended)
+        ended = self._find_how_process_ended(probe, began)
+        reason = choose_log_or_exit_cause(reason, ended)
         if status and not (reason or probe.running):
             reason = FailureCause(kinds.PROCESS_EXITED, f"its start command ended with exit status {status}")
         if full := self._describe_full_disk(probe):
             reason, evidence = FailureCause(kinds.DISK_FULL, full), [f"On the node, {full}.", *evidence]
         return StartDiagnosis(reason, " ".join(evidence), ended.words if ended else "", lacks_cause)
 
-    def _find_process_ending(self, probe: Look, began: float) -> Ending | None:
+    def _find_how_process_ended(self, probe: Look, began: float) -> Ending | None:
         exited = self._seen_pids - set(probe.pids)
         for path in () if probe.running else probe.state.pid_files:
             with contextlib.suppress(ValueError):  # it names no process
@@ -153,7 +156,10 @@ class StartDiagnoser:
         return next((f"the disk of {path} is full" for path in dict.fromkeys(folders) if plain_file.why_full(path)), "")
 
     def _collect_secrets(self) -> set[str]:
-        """Return the secrets to mask: of all configuration versions, the start command, environment and health URL."""
+        """Return the secrets to mask in log excerpts, from configuration, start command, environment and health login.
+
+        All versions of the configuration count.
+        """
         texts = list(self._node.manager.start)
         texts.append(" ".join(texts))
         texts += [disk.peek(path) for beside in self._node.files for path in (beside.path, *beside.all_kept())]
@@ -169,7 +175,10 @@ def _shorten(text: str, end: str = "") -> str:
 
 
 def excerpt_log(text: str, secrets: set[str]) -> str:
-    """Return a log's last distinct lines as one line, without secrets. An earlier line with the cause comes first."""
+    """Return an excerpt of a log for a message: its last distinct lines, joined into one, with secrets masked.
+
+    An earlier line that has the cause of a failure is put in front.
+    """
     return _excerpt_entries(parse_log(text), secrets)
 
 
@@ -182,17 +191,17 @@ def find_logged_cause(
     """
     causes = filter(None, (find_cause_entry(log, is_running, is_restarted) for log in logs))
     if cause := min(causes, key=lambda entry: entry.level == WARN, default=None):
-        return find_root_cause(_mask_and_drop_frames(cause, secrets))
+        return find_root_cause(_redact_and_drop_stack_frames(cause, secrets))
     last = None if is_running else next(filter(None, map(find_trailing_output, logs)), None)
-    if not last or not (reason := find_root_cause(_mask_and_drop_frames(last, secrets))).line:
+    if not last or not (reason := find_root_cause(_redact_and_drop_stack_frames(last, secrets))).line:
         return None
     return (
         reason._replace(kind=kinds.PROCESS_EXITED) if reason.kind == kinds.LOGGED_ERROR and not last.level else reason
     )
 
 
-def combine_log_and_exit(logged: FailureCause | None, ended: Ending | None) -> FailureCause | None:
-    """Return the cause of a failure, given the ``logged`` cause and how the last process ``ended``, if known.
+def choose_log_or_exit_cause(logged: FailureCause | None, ended: Ending | None) -> FailureCause | None:
+    """Return the cause of a failed start, chosen from the ``logged`` error and the way the process ``ended``.
 
     An error explains an exit status or a manager's signal. It does not explain a kill for lack of memory.
     """
@@ -212,13 +221,16 @@ def _excerpt_entries(log: list[LogEntry], secrets: set[str]) -> str:
     """
     shown: dict[str, None] = {}
     for line in (
-        line for entry in reversed(log) if not entry.status for line in reversed(_mask_and_drop_frames(entry, secrets))
+        line
+        for entry in reversed(log)
+        if not entry.status
+        for line in reversed(_redact_and_drop_stack_frames(entry, secrets))
     ):
         shown[line.strip()] = None
         if len(shown) == _MAX_EXCERPT_LINES:
             break
     if cause := find_cause_entry(log, True, True):
-        root = find_root_cause(_mask_and_drop_frames(cause, secrets)).line
+        root = find_root_cause(_redact_and_drop_stack_frames(cause, secrets)).line
         shown.update({} if any(root in line for line in shown) else {root: None})
     half = _MAX_LINE_LENGTH // 2
     return " | ".join(
@@ -226,6 +238,6 @@ def _excerpt_entries(log: list[LogEntry], secrets: set[str]) -> str:
     )
 
 
-def _mask_and_drop_frames(entry: LogEntry, secrets: set[str]) -> list[str]:
-    masked = masking.hide_secrets("\n".join(entry.lines), secrets)
+def _redact_and_drop_stack_frames(entry: LogEntry, secrets: set[str]) -> list[str]:
+    masked = masking.mask_known_and_likely_secrets("\n".join(entry.lines), secrets)
     return [line for line in masked.splitlines() if line.strip() and not _STACK_FRAME.fullmatch(line)]

@@ -74,14 +74,17 @@ class LogEntry:
 
 @dataclass(frozen=True)
 class _LogTime:
-    """A log line's time as written, in ``seconds`` as if it were UTC. Without a date it is less than a day."""
+    """A log line's timestamp in ``seconds`` since 1970, read as UTC if it names no time zone.
+
+    A timestamp without a date counts from midnight.
+    """
 
     seconds: float
     has_zone: bool
 
 
 @dataclass
-class _DraftEntry:
+class _PartialLogEntry:
     """A log entry whose lines are still being collected. ``end`` is the number of its last line.
 
     ``has_plain_traces`` is False for Dropwizard's layouts, where a trace as Java prints it is no part of the entry.
@@ -96,7 +99,10 @@ class _DraftEntry:
 
 
 def parse_log(text: str, written_at: float | None = None) -> list[LogEntry]:
-    """Parse a log's ``text`` into entries. ``written_at``, the time of its last line, gives their zone and date."""
+    """Parse a log's ``text`` into entries, each with its level, time and stack trace.
+
+    ``written_at`` is the Unix time of the last line. It supplies the time zone and date that the lines lack.
+    """
     drafts = sorted(_group_lines(text), key=lambda draft: draft.end)
     times = _convert_to_unix_times([draft.stamp for draft in drafts], written_at)
     return [LogEntry(draft.level, at, draft.lines, draft.status) for draft, at in zip(drafts, times)]
@@ -111,20 +117,20 @@ def _read_lines(text: str) -> Iterator[tuple[str, _LogTime | None]]:
             yield own, prefix and _parse_time(prefix[0])
 
 
-def _group_lines(text: str) -> list[_DraftEntry]:
+def _group_lines(text: str) -> list[_PartialLogEntry]:
     """Group a log's lines into entries.
 
     Other threads write requests and entries, also into the middle of a stack trace that is printed.
     """
-    drafts: list[_DraftEntry] = []
+    drafts: list[_PartialLogEntry] = []
     last = printed = None  # the last entry that is no request, and the last one without a level
     in_key = False
     for number, (line, collected_at) in enumerate(_read_lines(text)):
         record = _parse_json_line(line)
         if status := _parse_http_status(line, record):
-            drafts.append(_DraftEntry(number, INFO, None, [line], status))
+            drafts.append(_PartialLogEntry(number, INFO, None, [line], status))
         elif record:
-            drafts.append(last := _DraftEntry(number, *_unpack_json_record(record)))
+            drafts.append(last := _PartialLogEntry(number, *_unpack_json_record(record)))
         else:
             level, stamp = _parse_level(line), _parse_time(line)
             owner = None
@@ -136,15 +142,17 @@ def _group_lines(text: str) -> list[_DraftEntry]:
                 owner.end = number
             else:
                 has_plain_traces = bool(level and stamp and not _DROPWIZARD_LINE.match(line))
-                drafts.append(last := _DraftEntry(number, level, collected_at or stamp, [line], None, has_plain_traces))
+                drafts.append(
+                    last := _PartialLogEntry(number, level, collected_at or stamp, [line], None, has_plain_traces)
+                )
                 printed = printed if level else last
             in_key = "-----END" not in line and (in_key or "-----BEGIN" in line)
     return drafts
 
 
 def _find_continued_entry(
-    line: str, may_be_new: bool, last: _DraftEntry, printed: _DraftEntry | None
-) -> _DraftEntry | None:
+    line: str, may_be_new: bool, last: _PartialLogEntry, printed: _PartialLogEntry | None
+) -> _PartialLogEntry | None:
     """Return the log entry that a ``line`` without a level continues, or None if the line begins a new one."""
     if _PLAIN_TRACE_LINE.match(line):
         return printed if printed and not last.has_plain_traces else last
@@ -241,7 +249,10 @@ def _convert_to_unix_times(stamps: list[_LogTime | None], written_at: float | No
 
 
 def _guess_utc_offsets(last: _LogTime, written_at: float | None) -> list[float]:
-    """Return the possible UTC offsets of a log, in seconds: the one its ``last`` time shows, else 0 and the host's."""
+    """Guess a log's time zone, as a list of possible UTC offsets in seconds.
+
+    That is the offset between its ``last`` timestamp and ``written_at`` if it is plausible, and else 0 and the host's.
+    """
     if written_at is not None:
         ahead = (
             last.seconds - written_at

@@ -42,18 +42,18 @@ def find_cause_entry(entries: list[LogEntry], is_running: bool, is_restarted: bo
         if _is_below_warning(entry) and any(b.search(entry.lines[0]) for b in bounds)
     ]
     recent = [entry for entry in entries[max(passed, default=0) :] if not _HARMLESS_MESSAGE.search(entry.lines[0])]
-    recent = recent if is_running else _drop_survived_entries(recent)
+    recent = recent if is_running else _drop_nonfatal_entries(recent)
     errors = [
         entry
         for entry in recent
         if entry.level == ERROR or (not entry.level and any(map(_mentions_error, entry.lines)))
     ]
-    warnings = [entry for entry in recent if entry.level == WARN and any(map(_mentions_failure, entry.lines))]
+    warnings = [entry for entry in recent if entry.level == WARN and any(map(_mentions_error_or_failure, entry.lines))]
     return next(reversed(errors or warnings), None)
 
 
-def _drop_survived_entries(entries: list[LogEntry]) -> list[LogEntry]:
-    """Return the log entries that may explain why a process has ended, without those that it has survived.
+def _drop_nonfatal_entries(entries: list[LogEntry]) -> list[LogEntry]:
+    """Return the log entries that may explain a process's exit, dropping those after which it kept working.
 
     It has survived all before a request that it has served, or before any request with which its log ends. Once it
     serves, it does not end of a warning or of one request's error.
@@ -76,18 +76,18 @@ def _drop_survived_entries(entries: list[LogEntry]) -> list[LogEntry]:
 
 
 def find_trailing_output(entries: list[LogEntry]) -> LogEntry | None:
-    """Return what a script or the JVM has printed after the service's last log entry, unless it reports a stop.
+    """Return the plain output of a script or the JVM that follows the last log entry; None if it is a normal stop.
 
     In logback's layout a trace that is printed past the log looks like a part of the entry before it.
     """
     last = next((entry for entry in reversed(entries) if not entry.is_systemd_message), None)
-    if last and last.level == INFO and not _mentions_failure(last.lines[0]):
+    if last and last.level == INFO and not _mentions_error_or_failure(last.lines[0]):
         return last if any(map(_mentions_error, last.lines[1:2])) else None
     return last if last and not last.level and not _SHUTDOWN_LINE.search(last.lines[-1]) else None
 
 
 def count_crashes(began: float, entries: list[LogEntry]) -> int:
-    """Count the service's crashes: its logged starts since its last orderly stop, before the Unix time ``began``."""
+    """Count a service's crashes in its log: the starts after its last clean shutdown and before the time ``began``."""
     starts: list[str] = []
     for entry in entries:
         if entry.at is not None and entry.at < began and _is_below_warning(entry):
@@ -109,5 +109,5 @@ def _mentions_error(line: str) -> bool:
     return bool(ERROR_KEYWORD.search(line) or CONFIG_ERROR_HEADING.search(line))
 
 
-def _mentions_failure(line: str) -> bool:
+def _mentions_error_or_failure(line: str) -> bool:
     return bool(ERROR_KEYWORD.search(line) or _FAILURE_KEYWORD.search(line))

@@ -29,8 +29,10 @@ _TIME_SLACK_SECONDS = 1
 _IRRELEVANT_FILE_NAME = re.compile(r"\.(gz|zip|xz|zst|hprof|jfr)$|^(gc|requests?|access|metrics?|trace|audit)\b")
 
 
-class LogMarks(NamedTuple):
-    """Where a node's logs ended at the Unix time ``at``, as sizes and checksums, without any of their text.
+class LogEndPositions(NamedTuple):
+    """The positions at which a node's log files ended at the Unix time ``at``, as file sizes and checksums.
+
+    It holds none of the logs' text.
 
     ``ends``: the size of each file, and a checksum of its last bytes. ``lines``: checksums of the last lines, with
     blanks between them. They identify the old lines of a log that was cut or written anew.
@@ -42,7 +44,7 @@ class LogMarks(NamedTuple):
 
 
 class NodeLogs:
-    """The logs of a node since a run last started it; if none did, their recent lines.
+    """Reads what a node has logged since a playbook run last started it, or else in the last hour.
 
     ``log_path`` is a file, a folder or a pattern, or empty.
     """
@@ -50,7 +52,7 @@ class NodeLogs:
     def __init__(self, node: LocalNode, log_path: str):
         self.locations = [location for location in (log_path, node.manager.log_folder) if location]
         noted = (switching.read_record(node.install) or {}).get("log_marks")
-        self.marks = LogMarks(*noted) if noted else None
+        self.marks = LogEndPositions(*noted) if noted else None
         self._node = node
         self._filled: set[str] = set()
         self._emptied: set[str] = set()
@@ -63,13 +65,16 @@ class NodeLogs:
         if self._node.service.manager == "supervisord":  # the other managers print their log from a given time
             texts += self._node.manager.logs(at).values()
         lines = [_hash_line(line) for text in texts for line in text.splitlines()[-_MAX_MARKED_LINES:]]
-        self.marks = LogMarks(
+        self.marks = LogEndPositions(
             at, [(size, _hash_last_bytes(path, size)) for path, size in sizes.items()], " ".join(lines)
         )
         self._filled, self._emptied = set(sizes), set()
 
-    def note_emptied_files(self) -> None:
-        """Note the log files that the start has truncated: they may get the very lines again that they had."""
+    def track_truncated_files(self) -> None:
+        """Remember which log files were truncated since the start, so that all of their lines count as new.
+
+        They may get the very lines again that they had.
+        """
         for path in self._filled - self._emptied:
             with contextlib.suppress(OSError):  # it was rotated away
                 if not os.stat(path).st_size:
@@ -89,19 +94,24 @@ class NodeLogs:
         """Return the new entries of the most recently written log files, by path, except those before ``began``."""
         by_path = {}
         for path, found in self._find_log_files().items():
-            if found.st_mtime >= began and (entries := _drop_older_entries(began, self._read_new_entries(path, found))):
+            if found.st_mtime >= began and (
+                entries := _drop_entries_older_than(began, self._read_new_entries(path, found))
+            ):
                 by_path[path] = entries
             if len(by_path) == _MAX_FILES:
                 break
         return by_path
 
     def read_manager_logs(self, began: float = 0.0) -> dict[str, list[LogEntry]]:
-        """Return the new entries of the service manager's logs, by heading, leaving out those before ``began``."""
+        """Return the entries that the service manager has logged since the node's start, keyed by each log's title.
+
+        Entries before the Unix time ``began`` are left out.
+        """
         logs = self._node.manager.logs(max(self.cutoff_time, began))
         # Its times may be of any zone, and only supervisord prints older lines.
         oldest = max(self.cutoff_time - _RECENT_SECONDS, began) if self._node.service.manager == "supervisord" else 0.0
         return {
-            heading: _drop_older_entries(oldest, parse_log(self._drop_old_lines(text)))
+            heading: _drop_entries_older_than(oldest, parse_log(self._drop_lines_before_start(text)))
             for heading, text in logs.items()
         }
 
@@ -127,7 +137,7 @@ class NodeLogs:
         size, written = found.st_size, found.st_mtime
         if self.marks is None:
             return (
-                _drop_older_entries(self.cutoff_time, parse_log(_read_tail(path, 0, size), written))
+                _drop_entries_older_than(self.cutoff_time, parse_log(_read_tail(path, 0, size), written))
                 if written > self.cutoff_time
                 else []
             )
@@ -140,11 +150,15 @@ class NodeLogs:
         text, oldest = _read_tail(path, begin, size), written - _RECENT_SECONDS
         if not begin:
             is_recent = written > self.marks.at - _RECENT_SECONDS
-            return _drop_older_entries(oldest, parse_log(self._drop_old_lines(text), written)) if is_recent else []
+            return (
+                _drop_entries_older_than(oldest, parse_log(self._drop_lines_before_start(text), written))
+                if is_recent
+                else []
+            )
         # A node may have served for days since its start.
-        return _drop_older_entries(oldest if oldest > self.marks.at else 0.0, parse_log(text, written))
+        return _drop_entries_older_than(oldest if oldest > self.marks.at else 0.0, parse_log(text, written))
 
-    def _drop_old_lines(self, text: str) -> str:
+    def _drop_lines_before_start(self, text: str) -> str:
         """Return a log's ``text`` without the lines that it already had before the node's start."""
         text = text if len(text) <= _MAX_TAIL_BYTES else text[-_MAX_TAIL_BYTES:].partition("\n")[2]
         known, lines = Counter(self.marks.lines.split() if self.marks else ()), []
@@ -157,8 +171,8 @@ class NodeLogs:
         return "\n".join(lines)
 
 
-def _drop_older_entries(oldest: float, entries: list[LogEntry]) -> list[LogEntry]:
-    """Return the log ``entries`` that follow the last one dated before the Unix time ``oldest``."""
+def _drop_entries_older_than(oldest: float, entries: list[LogEntry]) -> list[LogEntry]:
+    """Return the log ``entries`` from the Unix time ``oldest`` on: those after the last entry that is older."""
     old = [at for at, entry in enumerate(entries) if entry.at is not None and entry.at < oldest - _TIME_SLACK_SECONDS]
     return entries[max(old, default=-1) + 1 :]
 

@@ -15,7 +15,7 @@ from .logs import NodeLogs
 
 
 def estimate_restarts(node: LocalNode, probe: Look, log_path: str) -> tuple[int | None, float | None]:
-    """Return the service's least number of restarts and its present process's Unix start time; each None if unknown.
+    """Return a lower bound on the service's restarts, and its current process's start time; each None if unknown.
 
     A wrapper outlives the service that it restarts, so the process that counts is the first that listens. Without the
     manager's count, the evidence is a wrapper that is older by more than a start may take, or starts in the log without

@@ -38,7 +38,10 @@ _KIND_PATTERNS = (
 
 
 def find_root_cause(entry: list[str]) -> FailureCause:
-    """Return the root cause in a log entry's lines, which come with their indentation and without stack frames."""
+    """Return the root cause of the error in a log entry, as its kind and one line of text.
+
+    The lines of ``entry`` come with their indentation, and without stack frames.
+    """
     lines = [re.sub("^! ", "", line[:_MAX_SCANNED_LENGTH].rstrip()) for line in entry]
     if refusal := _describe_config_errors(lines):
         return FailureCause(kinds.CONFIG_REJECTED, refusal)
@@ -81,7 +84,10 @@ def _join_exception_messages(lines: list[str]) -> list[str]:
 
 
 def _describe_root_exception(lines: list[str]) -> str:
-    """Return the root exception of the last stack trace, with its message, or else the nearest wrapper's message."""
+    """Return the class and message of the innermost exception of the last Java stack trace.
+
+    If it has no message, that of the nearest exception which wraps it is used.
+    """
     chain: list[re.Match[str]] = []  # the root first
     for thrown in filter(None, map(_EXCEPTION_LINE.fullmatch, lines)):
         if thrown["link"] == "Caused by":

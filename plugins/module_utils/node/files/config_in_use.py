@@ -36,8 +36,8 @@ _TIME_SLACK_SECONDS = 1.0
 """Seconds by which the times of a file and of a process may be off."""
 
 
-def find_path_mismatches(processes: Processes, pids: list[int], paths: list[str]) -> list[ConfigPathMismatch]:
-    """Find configured ``paths`` that no process has in its arguments, while one has a file of a similar name.
+def find_config_path_mismatches(processes: Processes, pids: list[int], paths: list[str]) -> list[ConfigPathMismatch]:
+    """Find inventory configuration ``paths`` where the service's command line names a similar file instead.
 
     A path that is no backup may be right all the same, since a start script may make the named file from it.
     """
@@ -65,8 +65,10 @@ def _refers_to_file(view: ProcessFileView, name: str, path: str) -> bool:
     return view.is_same_file(name, path) or (_is_config_file(view, name) and name in view.find_file_mounts(path))
 
 
-def check_hold_is_visible(processes: Processes, pid: int, own: set[int], path: str) -> Refusal | None:
-    """Return a refusal if process ``pid``, once restarted, would not read a file that is renamed over ``path``.
+def check_service_sees_replaced_file(processes: Processes, pid: int, own: set[int], path: str) -> Refusal | None:
+    """Return a refusal if the service, once restarted, would not see a new configuration file put at ``path``.
+
+    ``pid`` is a process of the service. The new file is renamed over the old one, as a hold is.
 
     ``own`` are all processes of the service: a namespace that has no other ends with them, and is mounted anew.
     """
@@ -90,19 +92,19 @@ def check_hold_is_visible(processes: Processes, pid: int, own: set[int], path: s
             f"Name {linked[0]} in the inventory (atlasdb_config_path), or make it a symbolic link.",
         )
     read = mounts if view.has_own_root else sorted(named.intersection(mounts))
-    if not read and view.is_isolated and not view.find_paths_seeing_rename(path):
+    if not read and view.has_own_root_or_mounts and not view.find_paths_via_shared_folder(path):
         read = mounts
-    if read and (keeper := _describe_mount_keeper(processes, pid, own, path)):
+    if read and (keeper := _describe_why_mount_persists(processes, pid, own, path)):
         found = f"{path} is mounted by itself at {read[0]}, and {keeper}: the service would keep seeing the old file."
         do = f"Mount its folder {os.path.dirname(path)} instead, or name a manager that stops the whole container."
         return Refusal("hold-impossible", found, do)
-    if view.is_isolated and not mounts and not view.find_paths_seeing_rename(path):
+    if view.has_own_root_or_mounts and not mounts and not view.find_paths_via_shared_folder(path):
         found = f"The service has mounts of its own, and {path} is in none of them: the service reads another file."
         return Refusal("hold-impossible", found, _format_mount_advice(path))
-    return _check_container_reads_other_config(processes, pid, own, path) if view.has_own_root else None
+    return _check_container_uses_config(processes, pid, own, path) if view.has_own_root else None
 
 
-def _describe_mount_keeper(processes: Processes, pid: int, own: set[int], path: str) -> str | None:
+def _describe_why_mount_persists(processes: Processes, pid: int, own: set[int], path: str) -> str | None:
     """Return a phrase for what keeps a bind mount of ``path`` alive after the service stops; None if nothing does."""
     if ProcessFileView(processes, os.getpid()).find_file_mounts(path):
         return "the host keeps that mount"
@@ -123,8 +125,11 @@ def _build_container_path_refusal(view: ProcessFileView, path: str) -> Refusal:
     return Refusal("config-missing", found, do)
 
 
-def _check_container_reads_other_config(processes: Processes, pid: int, own: set[int], path: str) -> Refusal | None:
-    """Return a refusal if the container reads another AtlasDB configuration, not made from ``path`` at its start."""
+def _check_container_uses_config(processes: Processes, pid: int, own: set[int], path: str) -> Refusal | None:
+    """Return a refusal if the service's container reads an AtlasDB configuration file other than ``path``.
+
+    A file that was written at the container's start may be made from ``path``, and is accepted.
+    """
     view = ProcessFileView(processes, pid)
     if any(_refers_to_file(view, name, path) for name in view.list_argument_paths()) or not _mentions_key_value_service(
         path

@@ -9,7 +9,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from ...refusal import Refusal
-from ...snapshot import RunEpoch
+from ...snapshot import RunIdAndLockEpoch
 from . import disk
 from .names import Beside
 
@@ -27,11 +27,11 @@ class Run:
     operator: str
     playbook: str = MIGRATE
 
-    def noted(self) -> RunEpoch:
+    def noted(self) -> RunIdAndLockEpoch:
         return {"service": self.service, "epoch": self.epoch, "run_id": self.run_id}
 
 
-def read_epoch(beside: Beside) -> RunEpoch | None:
+def read_epoch(beside: Beside) -> RunIdAndLockEpoch | None:
     """The run that this node obeyed last; None if there was none. It has a playbook once it has held the node."""
     return disk.read_json(beside.epoch, ("service", "epoch", "run_id"))
 
@@ -41,7 +41,7 @@ def require_current(beside: Beside, run: Run) -> bool:
     return is_new_run(read_epoch(beside), run, beside.path)
 
 
-def is_new_run(found: RunEpoch | None, run: Run, where: str) -> bool:
+def is_new_run(found: RunIdAndLockEpoch | None, run: Run, where: str) -> bool:
     """The same, given the epoch that was ``found`` for the configuration ``where``."""
     if found is None:
         return True
@@ -67,5 +67,5 @@ def obey(beside: Beside, run: Run, holds: bool = False) -> None:
     Only a call that ``holds`` the node is told the run's playbook.
     """
     if require_current(beside, run) or (holds and "playbook" not in (read_epoch(beside) or {})):
-        epoch: RunEpoch = {**run.noted(), "playbook": run.playbook} if holds else run.noted()
+        epoch: RunIdAndLockEpoch = {**run.noted(), "playbook": run.playbook} if holds else run.noted()
         disk.write_json(beside.epoch, epoch)

@@ -36,7 +36,7 @@ def _unescape_octal(field: str) -> str:
 
 
 def _translate_path(path: str, here: list[Mount], there: list[Mount]) -> dict[str, bool]:
-    """Translate ``path`` from the mount table ``here`` to the paths at which the table ``there`` shows the same file.
+    """Translate ``path`` between mount namespaces: from the mount table ``here`` to the same file's paths ``there``.
 
     Each of these maps to whether the file is mounted there by itself.
     """
@@ -58,7 +58,10 @@ def _make_relative(folder: str, path: str) -> str | None:
 
 
 class ProcessFileView:
-    """The file system as process ``pid`` sees it. A ``host_path`` is the caller's; other paths are the process's."""
+    """A view of the file system as process ``pid`` sees it, through its own root directory, mounts and links.
+
+    A ``host_path`` is the caller's; other paths are the process's.
+    """
 
     def __init__(self, processes: Processes, pid: int):
         self._processes = processes
@@ -71,7 +74,7 @@ class ProcessFileView:
         return os.path.isdir(self._root) and not _is_same_inode(self._root, "/")
 
     @property
-    def is_isolated(self) -> bool:
+    def has_own_root_or_mounts(self) -> bool:
         """Whether the process has its own root or mount namespace, so that a path may lead it to another file."""
         return self.has_own_root or self._processes.is_apart(self._pid, "mnt")
 
@@ -79,8 +82,11 @@ class ProcessFileView:
         """Return the path under /proc/PID/root by which the host reaches what the process has at ``path``."""
         return self._root + self.resolve_path(path)
 
-    def find_paths_seeing_rename(self, host_path: str) -> list[str]:
-        """Return the paths at which the process sees a host's file through its folder, and so sees a rename over it."""
+    def find_paths_via_shared_folder(self, host_path: str) -> list[str]:
+        """Return the paths at which the process sees a host's file because it shares the file's whole folder.
+
+        At these paths it also sees a new file that is renamed over the old one.
+        """
         real = os.path.realpath(host_path)
         below_root = _make_relative(os.path.realpath(self._root), real)
         translated = _translate_path(real, self._read_host_mounts(), self._read_process_mounts())
@@ -138,7 +144,9 @@ class ProcessFileView:
         return done
 
     def is_same_dir_entry(self, path: str, host_path: str) -> bool:
-        """Return whether the resolved ``path`` is the same name in the same folder as ``host_path``, so sees a rename.
+        """Return whether the process's ``path`` and ``host_path`` are the same file name in the same directory.
+
+        The process then sees a file that is renamed over ``host_path``. ``path`` must be resolved.
         """
         folder, name = os.path.split(os.path.realpath(host_path))
         return os.path.basename(path) == name and _is_same_inode(self._root + os.path.dirname(path), folder)

@@ -19,7 +19,7 @@ _ATLASDB_JAR = re.compile(r"atlasdb-([a-z][a-z0-9-]*?)-([0-9]+\.[0-9]+\.[0-9]+(?
 _NON_LIBRARY_SUFFIXES = ("-sources", "-javadoc", "-tests")
 
 
-def inspect_jars_and_stores(
+def inspect_jars_and_tls_stores(
     node: LocalNode, probe: Look, folders: list[str], required: list[str]
 ) -> JarAndKeyStoreInfo:
     """Return the AtlasDB version of the service's jars, and which ``required`` files are missing or unreadable.

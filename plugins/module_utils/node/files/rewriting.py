@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from ...snapshot import RewrittenFile
+from ...snapshot import ConfigRewrittenAtStart
 from ..node import LocalNode
 from . import disk, hold, switching
 from .names import Beside
@@ -34,23 +34,23 @@ class _FileBeforeStart(NamedTuple):
     write_stamp: tuple[int, int] | None
 
 
-class RewriteDetector:
+class ConfigRewriteDetector:
     """Remembers a node's configuration files just before a start, to detect and undo a rewrite by that start."""
 
     def __init__(self, node: LocalNode):
         self._node = node
         self._originals = [
             _FileBeforeStart(
-                beside, content, disk.Ownership.of(os.path.realpath(beside.path)), _read_write_stamp(beside.path)
+                beside, content, disk.Ownership.of(os.path.realpath(beside.path)), _read_inode_and_mtime(beside.path)
             )
             for beside in node.files
             if (content := disk.read(beside.path)) is not None
         ]
 
-    def find_rewritten_files(self) -> list[RewrittenFile]:
+    def find_rewritten_files(self) -> list[ConfigRewrittenAtStart]:
         """Return the configuration files written since just before the start, each with the kind of change."""
-        written = [file for file in self._originals if _read_write_stamp(file.beside.path) != file.write_stamp]
-        return [RewrittenFile(path=file.beside.path, how=self._classify_change(file)) for file in written]
+        written = [file for file in self._originals if _read_inode_and_mtime(file.beside.path) != file.write_stamp]
+        return [ConfigRewrittenAtStart(path=file.beside.path, how=self._classify_change(file)) for file in written]
 
     def _classify_change(self, placed: _FileBeforeStart) -> str:
         # A node that never left its embedded timestamps is not harmed by a former file for them.
@@ -70,7 +70,7 @@ class RewriteDetector:
             with disk.prepared(file.beside.next, file.content, file.ownership):
                 disk.move(file.beside.next, file.beside.path)
 
-    def record_rewrites(self, rewritten: list[RewrittenFile]) -> None:
+    def record_rewrites(self, rewritten: list[ConfigRewrittenAtStart]) -> None:
         """Save which files this start has rewritten in the node's switch record, where plan and status read it."""
         record = switching.read_record(self._node.install)
         if record is not None and record.get("rewritten", []) != rewritten:
@@ -97,7 +97,7 @@ def _split_words(text: bytes) -> list[bytes]:
     return _WORD.findall(_COMMENT.sub(b"", text))
 
 
-def _read_write_stamp(path: str) -> tuple[int, int] | None:
+def _read_inode_and_mtime(path: str) -> tuple[int, int] | None:
     """Return a file's inode and mtime, which differ after any write, even of the same bytes; None if it is missing.
 
     The ctime would also count a chown in a start script.

@@ -40,7 +40,7 @@ def note(beside: Beside, more: LastConfigSwitch) -> None:
     record = read_record(beside)
     if record is not None:
         # The new file is this login's own, and would vouch for an environment that another user has written.
-        if not saved_environment.is_owned_by_login(beside.switched):
+        if not saved_environment.is_owned_by_current_user(beside.switched):
             record.pop("heritage", None)
         with contextlib.suppress(Refusal):
             disk.write_json(beside.switched, {**record, **more})

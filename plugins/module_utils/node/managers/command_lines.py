@@ -117,7 +117,10 @@ def parse_container_command(
 
 
 def _strip_python_prefix(arguments: list[str]) -> list[str]:
-    """Return a command line without a leading Python interpreter: the first version of compose is a script."""
+    """Return a command line without its leading Python interpreter and that interpreter's options.
+
+    docker-compose 1 is a Python script.
+    """
     if arguments and os.path.basename(arguments[0]).startswith(("python", "platform-python")):
         return next((arguments[at:] for at in range(1, len(arguments)) if arguments[at][:1] != "-"), [])
     return arguments
@@ -202,15 +205,15 @@ def find_service_container(pids: set[int], processes: Processes) -> ContainerTar
 
     A script may also run containers beside the service, such as its tools. They count only if the command names one.
     """
-    shells = {pid for pid in pids if _runs_any_program(_SHELLS, pid, processes)}
+    shells = {pid for pid in pids if _is_program_among(_SHELLS, pid, processes)}
     children = {child.pid for child in processes.all().values() if child.parent in shells} if shells else set()
     workers = [
-        pid for pid in sorted((pids | children) - shells) if not _runs_any_program(_HELPER_PROGRAMS, pid, processes)
+        pid for pid in sorted((pids | children) - shells) if not _is_program_among(_HELPER_PROGRAMS, pid, processes)
     ]
     clients = [find_process_container(pid, processes) for pid in workers]
     counted = [target for target in clients if target and target.action != ENDS and (target.name or all(clients))]
     return min(counted, key=lambda target: target.action != RUNS, default=None)
 
 
-def _runs_any_program(programs: tuple[str, ...], pid: int, processes: Processes) -> bool:
+def _is_program_among(programs: tuple[str, ...], pid: int, processes: Processes) -> bool:
     return os.path.basename(processes.program(pid)) in programs

@@ -66,7 +66,7 @@ class ContainerManager(Manager):
             )
         for pid in self._processes.pids():
             target = command_lines.find_process_container(pid, self._processes)
-            if target is None or not self._runs_or_follows_container(target):
+            if target is None or not self._client_runs_or_tails_container(target):
                 continue
             unit = unit_of(pid, self._processes)
             if (
@@ -74,11 +74,11 @@ class ContainerManager(Manager):
                 and (client := (wrapper := self._build_systemd_manager(*unit)).client())
                 and self._matches_container(client)
             ):
-                if self._exits_with_container(client):
+                if self._client_exits_with_container(client):
                     return wrapper.recalling(facts)
                 self._compose_unit = list(unit)
                 return self
-            if target.project and target.action == command_lines.RUNS and self._exits_with_container(target):
+            if target.project and target.action == command_lines.RUNS and self._client_exits_with_container(target):
                 self._compose_pid = pid
         if (
             "unit" in facts
@@ -102,8 +102,8 @@ class ContainerManager(Manager):
             return target.name == self._name
         return self._first_inspection is not None and target.project.matches_labels(self._first_inspection.labels)
 
-    def _runs_or_follows_container(self, target: ContainerTarget) -> bool:
-        """Return whether a client process with this ``target`` runs this container or follows its log.
+    def _client_runs_or_tails_container(self, target: ContainerTarget) -> bool:
+        """Return whether a podman or Docker command, parsed as ``target``, runs this container or tails its log.
 
         Each user of podman has their own container names.
         """
@@ -112,7 +112,7 @@ class ContainerManager(Manager):
         is_same_engine = target.engine != "podman" or is_same_user or bool(self._service.manager_command)
         return target.action != command_lines.ENDS and is_same_engine and self._matches_container(target)
 
-    def _exits_with_container(self, target: ContainerTarget) -> bool:
+    def _client_exits_with_container(self, target: ContainerTarget) -> bool:
         if target.project is None or target.project.ends_with_any:
             return True
         return all(
@@ -155,7 +155,10 @@ class ContainerManager(Manager):
             self.start = unit.start
 
     def slips(self) -> list[Finding]:
-        """Return a note if a compose process ends with this container, whose parent may then remove or restart it."""
+        """Return a note if stopping this container also ends the compose process that runs it.
+
+        Whatever runs that process may then remove or restart the container.
+        """
         if self._compose_pid is None:
             return []
         found = (
@@ -173,7 +176,7 @@ class ContainerManager(Manager):
             return super().after_stop()
         found = f"The container {self._name} was made with --rm: once it stops, it is gone."
         do = "Make it without --rm. If a unit or supervisord makes it anew, name that as the service's manager."
-        return {**super().after_stop(), "why_not_startable": Finding("probe-blind", found, do).as_advice()}
+        return {**super().after_stop(), "why_not_startable": Finding("probe-blind", found, do).as_text_and_advice()}
 
     def logs(self, since: float | None) -> dict[str, str]:
         return {LOGGED: engine.read_container_log(self._client, self._name, since)}

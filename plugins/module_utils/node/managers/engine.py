@@ -33,7 +33,7 @@ class NoSuchContainer(Refusal):
 
 
 class ComposeContainer(NamedTuple):
-    """A container of a project of compose. ``pid`` is 0 unless it runs."""
+    """The name and main pid of a container in a Docker Compose project. ``pid`` is 0 unless it runs."""
 
     name: str
     pid: int
@@ -41,7 +41,10 @@ class ComposeContainer(NamedTuple):
 
 @dataclass(frozen=True)
 class ContainerDetails:
-    """A container's ``name``, ``labels``, ``status`` (the engine's term), ``state``, and whether a stop removes it."""
+    """What ``container inspect`` reports of a container: name, labels, status, state, and whether it has ``--rm``.
+
+    ``status`` is the engine's own term.
+    """
 
     name: str
     labels: dict[str, str]
@@ -93,13 +96,19 @@ def inspect_container(client: ManagerCli, name: str, processes: Processes) -> Co
 
 
 def _is_cleanup_running(container_id: str, processes: Processes) -> bool:
-    """Return whether podman is still cleaning up after a container's exit, during which it restarts it unreported."""
+    """Return whether podman's cleanup process for an exited container is still running.
+
+    That process may restart the container, which podman does not report meanwhile.
+    """
     lines = map(processes.command_line, processes.pids())
     return any(container_id in words and "cleanup" in words and "--exec" not in words for words in lines)
 
 
 def _list_container_pids(name: str, pid: int, processes: Processes) -> set[int]:
-    """Return a container's pids: all in the mount namespace of its first process, of which an exec is no child."""
+    """Return the pids of all processes in a container, found by the mount namespace of its first process.
+
+    A process started by ``exec`` is no child of the first one.
+    """
     mounts = processes.namespace(pid, "mnt")
     if not mounts:
         processes.sockets(pid)  # raises if this login may not look; else the process has just ended
@@ -146,7 +155,10 @@ def list_container_names(target: ContainerTarget) -> list[str]:
 
 
 def check_container_identifiable(manager: str, target: ContainerTarget | None) -> list[Finding]:
-    """Return a refusal if the ``manager`` runs an unnamed Docker container or several, so the service's is unknown."""
+    """Return a refusal if the service's Docker container cannot be identified: it has no name, or there are several.
+
+    ``manager`` names the unit or program that runs the container.
+    """
     if target is None or target.name or os.path.basename(target.engine) != "docker":
         return []
     if target.project is None:
@@ -158,8 +170,8 @@ def check_container_identifiable(manager: str, target: ContainerTarget | None) -
     return [report_slip(found, do, is_grave=True)] if len(running) > 1 else []
 
 
-def check_stop_spares_others(manager: str, others: set[ComposeContainer], processes: Processes) -> list[Finding]:
-    """Return a finding if stopping the ``manager`` also stops other containers: a refusal if one is a database.
+def check_no_other_container_stops(manager: str, others: set[ComposeContainer], processes: Processes) -> list[Finding]:
+    """Return a note if stopping the service also stops other containers, or a refusal if one is a database.
 
     Without its store a service cannot even be restored.
     """
@@ -179,7 +191,7 @@ def read_container_log(client: ManagerCli, name: str, since: float | None) -> st
 
 
 def merge_container_state(state: State, container: ContainerTarget | None, processes: Processes) -> State:
-    """Return a manager's ``state`` with the processes and ports of the ``container`` whose client it runs."""
+    """Return a service manager's ``state``, extended by the processes and ports of the container that it runs."""
     if container is None:
         return state
     try:

@@ -32,7 +32,7 @@ class SysVInitManager(Manager):
 
     def state(self, remembered: ProcessSnapshot | None) -> State:
         if not (os.path.isfile(self._script) and os.access(self._script, os.X_OK)):
-            raise _build_unrunnable_refusal(self._script, "correct atlasdb_service_manager or atlasdb_service_unit")
+            raise _refuse_unrunnable_script(self._script, "correct atlasdb_service_manager or atlasdb_service_unit")
         return state_of([self._pid_file], os.path.dirname(self._pid_file), self._processes, remembered)
 
 
@@ -56,7 +56,7 @@ class SlsManager(Manager):
 
     def state(self, remembered: ProcessSnapshot | None) -> State:
         if not os.access(self._script, os.X_OK):
-            raise _build_unrunnable_refusal(
+            raise _refuse_unrunnable_script(
                 self._script, f"set atlasdb_service_unit to the folder that has {SLS_SCRIPT}"
             )
         run_folder = glob.escape(os.path.join(self.folder, "var", "run"))
@@ -64,6 +64,6 @@ class SlsManager(Manager):
         return state_of(paths, self.folder, self._processes, remembered)
 
 
-def _build_unrunnable_refusal(script: str, if_missing: str) -> Refusal:
+def _refuse_unrunnable_script(script: str, if_missing: str) -> Refusal:
     do = f"If it is missing, {if_missing}. Otherwise make it executable."
     return Refusal("probe-blind", f"{script} is missing, or cannot be executed.", do)

@@ -78,7 +78,10 @@ class SupervisordManager(Manager):
         return engine.check_container_identifiable(self._name, self._container)
 
     def _is_supervisord_child(self, pid: int) -> bool:
-        """Return whether ``pid`` is a child of supervisord on this host: one in a container numbers pids otherwise."""
+        """Return whether the process ``pid`` is a child of supervisord, in this host's pid namespace.
+
+        A supervisord in a container reports pids of another namespace.
+        """
         process = self._processes.get(pid)
         if process is None or self._processes.namespace(pid, "pid") != self._processes.namespace(os.getpid(), "pid"):
             return False
@@ -90,7 +93,10 @@ class SupervisordManager(Manager):
             self._client.run("stop", self._name)
 
     def logs(self, since: float | None) -> dict[str, str]:
-        """Return the end of the program's stdout and stderr logs, which are two files without redirect_stderr."""
+        """Return the last lines of the supervisord program's stdout log and stderr log.
+
+        They are two files unless redirect_stderr is set.
+        """
         return {heading: self._read_log_tail(stream) for stream, heading in _STREAM_HEADINGS.items()}
 
     def _read_log_tail(self, stream: str) -> str:

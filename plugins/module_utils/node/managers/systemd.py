@@ -195,7 +195,7 @@ class Systemd(Manager):
             for command in (named, *self._commands(found, *_AT_STOP))
             for one in engine.list_compose_containers(command)
         }
-        return engine.check_stop_spares_others(
+        return engine.check_no_other_container_stops(
             self._unit, {one for one in stopped if one.name not in own}, self._processes
         )
 
@@ -205,12 +205,12 @@ class Systemd(Manager):
         why_not = None
         if found.get("Transient") == "yes":
             said = f"{self._unit} is transient: once it stops, systemd does not know it any more."
-            why_not = Finding("probe-blind", said, "Give the service a unit file of its own.").as_advice()
+            why_not = Finding("probe-blind", said, "Give the service a unit file of its own.").as_text_and_advice()
         elif found.get("CanStart") == "no":
             said = f"systemd would not start {self._unit} again: LoadState={found['LoadState']}, CanStart=no."
             unmask = shlex.join(["systemctl", "unmask", self._unit])
             do = f"Run: {unmask}." if found["LoadState"] == "masked" else "Correct the unit (systemctl status)."
-            why_not = Finding("probe-blind", said, do).as_advice()
+            why_not = Finding("probe-blind", said, do).as_text_and_advice()
         stopped, started = (
             {name for key in keys for name in _listed(found, key)} for keys in (_STOP_ALONG, _START_ALONG)
         )

@@ -155,7 +155,7 @@ class _WireSession:
         return struct.unpack("!I", body[:4])[0], body[4:]
 
     def _wait_for_message(self, wanted: bytes) -> bytes:
-        """Return the body of PostgreSQL's next message of the type ``wanted``. An error message is raised."""
+        """Return the body of PostgreSQL's next message of the type ``wanted``; raise if the server reports an error."""
         while True:
             kind, length = struct.unpack("!cI", self._read_exactly(5))
             if not 4 <= length <= _MAX_MESSAGE_BYTES:

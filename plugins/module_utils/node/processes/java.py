@@ -38,7 +38,7 @@ OPTION_VARIABLES = ("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS")
 _OPTIONS_FILE = re.compile(r"(@|-XX:VMOptionsFile=)(.+)", re.DOTALL)
 
 
-def list_override_options(processes: Processes, pids: list[int]) -> list[str]:
+def list_config_override_options(processes: Processes, pids: list[int]) -> list[str]:
     """Return the names of the processes' Java -D options that may override AtlasDB's configuration or redirect it.
 
     They are read from command lines, environments and the files that these name.
@@ -48,7 +48,7 @@ def list_override_options(processes: Processes, pids: list[int]) -> list[str]:
     )
 
 
-def parse_override_options(text: str) -> list[str]:
+def parse_config_override_options(text: str) -> list[str]:
     """Return the names of a command line's Java -D options that may override AtlasDB's configuration or redirect it.
 
     The command line may be a shell's.
@@ -61,7 +61,7 @@ ROUTING_OPTION = re.compile(
 )
 
 
-def list_routing_options(processes: Processes, pids: list[int]) -> list[str]:
+def list_proxy_and_dns_options(processes: Processes, pids: list[int]) -> list[str]:
     """Return the names of the processes' Java options that set a proxy or change how host names are resolved."""
     return sorted({name for pid in pids for name in _read_property_names(processes, pid) if ROUTING_OPTION.match(name)})
 
@@ -81,7 +81,10 @@ def _read_property_names(processes: Processes, pid: int) -> set[str]:
 
 
 def _split_options(text: str, is_argfile: bool = False) -> list[str]:
-    """Split ``text`` into single Java options. Only the launcher's @-files have comments, and escapes in quotes."""
+    """Split ``text`` into single Java options, honouring quotes.
+
+    Only the launcher's @-files (``is_argfile``) have comments, and escapes in quotes.
+    """
     lexer = shlex.shlex(text, posix=True, punctuation_chars=False)
     lexer.whitespace_split = True
     lexer.commenters = "#" if is_argfile else ""

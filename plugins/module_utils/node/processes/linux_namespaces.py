@@ -34,7 +34,7 @@ def enter_namespaces(pid: int) -> None:
     if processes.is_apart(pid, "net"):
         with open(f"/proc/{pid}/ns/net", "rb") as network:
             _set_network_namespace(network.fileno())
-    if not view.is_isolated:
+    if not view.has_own_root_or_mounts:
         return
     _open_fd_folder(os.getpid())
     libc = _preload_libc() if view.has_own_root else None
@@ -75,7 +75,7 @@ def _open_fd_folder(pid: int) -> int:
 
 
 @contextlib.contextmanager
-def enter_network_temporarily(pid: int) -> Iterator[None]:
+def enter_netns_temporarily(pid: int) -> Iterator[None]:
     """Put the calling thread into the network namespace of ``pid`` for the ``with`` block. Raises OSError."""
     with open("/proc/self/ns/net", "rb") as original, open(f"/proc/{pid}/ns/net", "rb") as target:
         _set_network_namespace(target.fileno())
@@ -93,7 +93,10 @@ def _set_network_namespace(network: int) -> None:
 
 
 def _preload_libc() -> Any:
-    """Load and return the C library, with the parts that it would otherwise look for in a container's files later."""
+    """Load and return the C library, with its lazily loaded parts, before a chroot into a container.
+
+    It would otherwise look for these parts in the container's files later.
+    """
     ctypes = _import_ctypes()
     for name in _LAZY_GLIBC_LIBRARIES:
         with contextlib.suppress(OSError):  # this C library has no such part

@@ -36,7 +36,9 @@ class ServerProcess(NamedTuple):
 def inspect_sockets_and_servers(
     sockets: Sockets, ports: list[int], waiting: Waiting
 ) -> tuple[dict[str, object], float]:
-    """Return the processes that serve on ``ports``, the sockets on all of their ports, and the time of the reading.
+    """Return a snapshot of the server processes that listen on ``ports`` and of their sockets, and when it was read.
+
+    The sockets are those on all ports of these processes.
 
     It waits and returns as ``sockets.look`` does, and adds the key ``servers``.
     """

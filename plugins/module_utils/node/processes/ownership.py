@@ -38,15 +38,18 @@ _MAX_CONFIG_DEPTH = 3
 
 
 @dataclass(frozen=True)
-class OwnershipVerdict:
-    """The pids that are ``proved`` or ``likely`` to be the service's, and the ``foreign`` ones, each with a reason."""
+class ClassifiedPids:
+    """Pids sorted into those ``proved`` to be the service's, those ``likely`` to be, and ``foreign`` ones.
+
+    ``foreign`` maps each pid to the reason.
+    """
 
     proved: set[int]
     likely: set[int]
     foreign: dict[int, str]
 
 
-class OwnershipJudge:
+class ServiceProcessClassifier:
     """Decides which of a host's processes belong to a service, by the service's ports and its configuration file.
 
     ``all_processes`` are those of one moment. ``before`` describes the service before its last hold; it is empty if
@@ -73,8 +76,8 @@ class OwnershipJudge:
             pid = self._all_processes[pid].parent
         return found
 
-    def find_exclusion_reason(self, pid: int) -> str | None:
-        """Return why ``pid`` can never be the service's (it is init, a supervisor or this login); None if it can be.
+    def explain_why_never_service(self, pid: int) -> str | None:
+        """Return why ``pid`` cannot be the service (it is init, a supervisor or Ansible's session); None if it can be.
 
         The reason is worded as the end of a sentence.
         """
@@ -120,30 +123,32 @@ class OwnershipJudge:
         sockets = {f"socket:[{sock.inode}]" for sock in self._read_table().listening if sock.port == port}
         return [pid for pid in sorted(self._all_processes) if self._has_any_socket(pid, sockets)]
 
-    def classify_pids(self, hinted: set[int]) -> OwnershipVerdict:
+    def classify_pids(self, hinted: set[int]) -> ClassifiedPids:
         """Classify the ``hinted`` pids and their descendants as proved to be the service's, likely so, or foreign."""
-        verdict = OwnershipVerdict(set(), set(), {})
+        verdict = ClassifiedPids(set(), set(), {})
         hinted = hinted & set(self._all_processes)
-        exclusions = {pid: self.find_exclusion_reason(pid) for pid in hinted}
+        exclusions = {pid: self.explain_why_never_service(pid) for pid in hinted}
         family = self._add_descendants({pid for pid in hinted if not exclusions[pid]})
-        evident = {pid for pid in family if self.has_port_or_config(pid)}
-        rival = self._describe_rival_process(family, evident) if family else None
+        evident = {pid for pid in family if self.uses_service_port_or_config(pid)}
+        rival = self._describe_likelier_service_process(family, evident) if family else None
         connected = set() if evident else {pid for pid in family if self._has_outgoing_connection(pid)}
         for pid in sorted(hinted):
             tree = self._add_descendants({pid})
-            reason = exclusions[pid] or rival or self._find_rejection_reason(pid, tree & (evident or connected))
+            reason = exclusions[pid] or rival or self._explain_why_tree_is_foreign(pid, tree & (evident or connected))
             if reason:
                 verdict.foreign[pid] = reason
             else:
                 (verdict.proved if tree & evident else verdict.likely).update(tree)
         return verdict
 
-    def has_port_or_config(self, pid: int) -> bool:
+    def uses_service_port_or_config(self, pid: int) -> bool:
         """Return whether the process itself listens on a port of the service, or uses its configuration file."""
         return self.listens_on_service_port(pid) or ProcessFileView(self._processes, pid).uses_file(self._config_path)
 
-    def has_weak_evidence(self, pid: int) -> bool:
-        """Return whether the process itself has an outgoing connection, or works in a folder above the configuration.
+    def has_connection_or_service_cwd(self, pid: int) -> bool:
+        """Return whether the process has an outgoing connection, or its working directory holds the configuration.
+
+        The configuration may be in a subfolder. Either is weak evidence of being the service. Descendants do not count.
         """
         return self._has_outgoing_connection(pid) or self._has_cwd_above_config(pid)
 
@@ -151,7 +156,7 @@ class OwnershipJudge:
         """Return a process's pid and program for a message, without its arguments, which may hold secrets."""
         return f"process {pid} ({self._processes.program(pid).partition(' ')[0] or 'of the kernel'})"
 
-    def _find_rejection_reason(self, pid: int, evident: set[int]) -> str | None:
+    def _explain_why_tree_is_foreign(self, pid: int, evident: set[int]) -> str | None:
         if not evident:
             return (
                 None if self._has_cwd_above_config(pid) else "holds no port, connection or configuration of the service"
@@ -174,7 +179,7 @@ class OwnershipJudge:
         leading = {
             child
             for child in children
-            if self._add_descendants({child}) & evident and not self.find_exclusion_reason(child)
+            if self._add_descendants({child}) & evident and not self.explain_why_never_service(child)
         }
         others = children - self._add_pipe_readers(self._add_descendants(leading), self._add_descendants({pid}))
         found = [child for child in others if not self._is_transient(child)]
@@ -189,27 +194,28 @@ class OwnershipJudge:
         return is_fork or not any(words) or bool(_SHORT_SLEEP.fullmatch(" ".join(words)))
 
     def _add_pipe_readers(self, writers: set[int], among: set[int]) -> set[int]:
-        """Return the pids ``writers``, plus those in ``among`` that read their output by pipes, as a log rotator does.
+        """Return the pids ``writers``, plus the processes that read their stdout or stderr through pipes.
+
+        A log rotator does that. Only the pids in ``among`` are considered.
         """
         written = {self._processes.stream(pid, number) for pid in writers for number in (1, 2)}
         pipes = {name for name in written if name.startswith("pipe:")}
         readers = {pid for pid in among - writers if self._processes.stream(pid, 0) in pipes}
         return self._add_pipe_readers(writers | readers, among) if readers else writers
 
-    def _describe_rival_process(self, family: set[int], evident: set[int]) -> str | None:
-        """Return a reason that names a process outside ``family`` with better evidence of being the service; else None.
-        """
+    def _describe_likelier_service_process(self, family: set[int], evident: set[int]) -> str | None:
+        """Return a message that names a process outside the pids ``family`` as more likely the service; else None."""
         # The engine holds the host's port of a container.
         if any(self.listens_on_service_port(pid) or self._processes.is_apart(pid, "net") for pid in evident):
             return None
-        others = [pid for pid in sorted(set(self._all_processes) - family) if not self.find_exclusion_reason(pid)]
+        others = [pid for pid in sorted(set(self._all_processes) - family) if not self.explain_why_never_service(pid)]
         found = [
             pid
             for pid in others
             if self.listens_on_service_port(pid) and not (evident and self.is_foreign_process(pid))
         ]
         if not found and not evident:
-            found = [pid for pid in others if self._has_outgoing_connection(pid) and self.has_port_or_config(pid)]
+            found = list(filter(self.uses_service_port_or_config, filter(self._has_outgoing_connection, others)))
         return f"is not the service: that is {self.describe_process(found[0])}" if found else None
 
     def _add_descendants(self, pids: set[int]) -> set[int]:

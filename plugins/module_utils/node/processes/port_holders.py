@@ -13,7 +13,7 @@ from collections.abc import Iterable
 from ... import masking
 from ...printable import printable
 from ...refusal import Refusal
-from ...snapshot import PortHolder
+from ...snapshot import OtherProcessOnPort
 from .procfs import Processes
 
 _MAX_COMMAND_LENGTH = 100
@@ -28,11 +28,13 @@ def describe_command(processes: Processes, pid: int) -> str:
         secrets = masking.find_environment_secrets(processes.environment(pid))
     program, *arguments = processes.command_line(pid) or [""]
     words = " ".join([program.rpartition("/")[2], *arguments]).split()
-    text = printable(_POSSIBLE_PASSWORD.sub(rf"\1{masking.MASK}", masking.hide_secrets(" ".join(words), secrets)))
+    text = printable(
+        _POSSIBLE_PASSWORD.sub(rf"\1{masking.MASK}", masking.mask_known_and_likely_secrets(" ".join(words), secrets))
+    )
     return text if len(text) <= _MAX_COMMAND_LENGTH else f"{text[: _MAX_COMMAND_LENGTH - 3]}..."
 
 
-def describe_port_holders(holders: Iterable[PortHolder]) -> str:
+def describe_port_holders(holders: Iterable[OtherProcessOnPort]) -> str:
     """Describe which processes occupy the service's ports, as in ``process 7 (nc -l 8080) has its port 8080``.
 
     The first holder of a port stands for its workers.

@@ -16,14 +16,14 @@ from urllib.parse import urlsplit
 from ...addresses import Endpoints
 from ...findings import FindingData
 from ...refusal import Refusal
-from ...snapshot import HealthCheckResult, PortHolder, ProcessOrPod, ProcessSnapshot
-from ..files.config_in_use import check_hold_is_visible
+from ...snapshot import HealthCheckResult, OtherProcessOnPort, ProcessOrPod, ProcessSnapshot
+from ..files.config_in_use import check_service_sees_replaced_file
 from ..files.file_view import ProcessFileView
 from ..managers.interface import Manager, State
 from ..service import Service
 from . import linux_namespaces
 from .conntrack import read_nat_translations
-from .ownership import OwnershipJudge, OwnershipVerdict
+from .ownership import ClassifiedPids, ServiceProcessClassifier
 from .port_holders import describe_command
 from .procfs import GRAIN_SECONDS, Process, Processes, descendants
 from .sockets import Socket, Sockets, Table
@@ -50,7 +50,7 @@ class Look:
     processes: list[Process]
     ports: list[int]
     read_table: Callable[[], Table]
-    ownership: OwnershipJudge
+    ownership: ServiceProcessClassifier
     vouched: set[int]
 
     @property
@@ -58,7 +58,7 @@ class Look:
         return self.read_table()
 
     @functools.cached_property
-    def verdict(self) -> OwnershipVerdict:
+    def verdict(self) -> ClassifiedPids:
         """The verdict on the processes that only a pid file names."""
         return self.ownership.classify_pids(set(self.state.hints) - self.vouched)
 
@@ -109,8 +109,10 @@ class Probe:
         everything = self._processes.all()
         read_table = functools.lru_cache(maxsize=None)(self._sockets.table)
         before = remembered or self._before
-        ownership = OwnershipJudge(self._service.ports, self._paths[0], self._processes, everything, read_table, before)
-        never = {pid for pid in state.hints if ownership.find_exclusion_reason(pid)}
+        ownership = ServiceProcessClassifier(
+            self._service.ports, self._paths[0], self._processes, everything, read_table, before
+        )
+        never = {pid for pid in state.hints if ownership.explain_why_never_service(pid)}
         if never:
             left = state.main - never
             state = replace(state, main=left, active=bool(left | state.others))
@@ -133,21 +135,22 @@ class Probe:
         return remembered.get("own_network", False) if remembered else state.published is not None
 
     def _recalled(
-        self, remembered: ProcessSnapshot, everything: dict[int, Process], ownership: OwnershipJudge
+        self, remembered: ProcessSnapshot, everything: dict[int, Process], ownership: ServiceProcessClassifier
     ) -> set[int]:
         """The remembered processes, and those just like them.
 
         Releases up to 0.2.0 remembered whatever a pid file named, so each of theirs needs some evidence now.
         """
         found = self._remembered(remembered, everything) | self._alike(remembered, everything)
-        possible = {pid for pid in found if not ownership.find_exclusion_reason(pid)}
+        possible = {pid for pid in found if not ownership.explain_why_never_service(pid)}
         if "proved" in remembered:
             return possible
         was_misled = possible != found
         return {
             pid
             for pid in possible
-            if ownership.has_port_or_config(pid) or (not was_misled and ownership.has_weak_evidence(pid))
+            if ownership.uses_service_port_or_config(pid)
+            or (not was_misled and ownership.has_connection_or_service_cwd(pid))
         }
 
     def proved(self, look: Look, planned: list[ProcessOrPod] | None = None) -> list[Process]:
@@ -157,11 +160,13 @@ class Probe:
         """
         ownership = look.ownership
         unnamed = {
-            pid for pid in set(look.pids) - look.vouched - set(look.state.hints) if ownership.has_port_or_config(pid)
+            pid
+            for pid in set(look.pids) - look.vouched - set(look.state.hints)
+            if ownership.uses_service_port_or_config(pid)
         }
         confirmed = look.verdict.likely & _among(look.processes, planned or [])
         own = look.vouched | look.verdict.proved | confirmed | ownership.classify_pids(unnamed).proved
-        return [one for one in look.processes if one.pid in own and not ownership.find_exclusion_reason(one.pid)]
+        return [one for one in look.processes if one.pid in own and not ownership.explain_why_never_service(one.pid)]
 
     def doubt(self, look: Look, planned: list[ProcessOrPod] | None = None) -> Refusal | None:
         """Why the service must not be stopped: the stop could hit another process, or a start would miss the hold.
@@ -175,12 +180,12 @@ class Probe:
         if look.main is None:
             return None
         readers = [look.main]
-        if not ProcessFileView(self._processes, look.main).is_isolated:
+        if not ProcessFileView(self._processes, look.main).has_own_root_or_mounts:
             # It may be a wrapper, which has given its child other mounts.
             connections = {found.inode for table in self._tables(look) for found in table.outgoing()}
             readers = [pid for pid in look.pids if self._processes.sockets(pid) & connections] or readers
         for path in self._paths:
-            refusals = [check_hold_is_visible(self._processes, pid, set(look.pids), path) for pid in readers]
+            refusals = [check_service_sees_replaced_file(self._processes, pid, set(look.pids), path) for pid in readers]
             # A process that has ended meanwhile, as a held one does, sees no file at all.
             if all(refusals) and all(map(self._processes.working_folder, readers)):
                 return refusals[0]
@@ -206,14 +211,16 @@ class Probe:
         ]
         return Refusal("probe-blind", " ".join(said), _NAME_THE_SERVICE) if said else None
 
-    def port_holders(self, look: Look) -> list[PortHolder]:
+    def port_holders(self, look: Look) -> list[OtherProcessOnPort]:
         """Who has those ports of the service that it does not listen on itself, as far as this login sees."""
         own, is_stranger = self._own(look), look.ownership.is_foreign_process
         # The engine's own process has the published ports of a container that runs.
         ports = {*look.ports, *(() if look.running else look.state.published or ())}
         taken = ports - {found.port for found in look.table.listening if found.inode in own}
         return [
-            PortHolder(port=port, pid=pid, command=describe_command(self._processes, pid), is_stranger=is_stranger(pid))
+            OtherProcessOnPort(
+                port=port, pid=pid, command=describe_command(self._processes, pid), is_stranger=is_stranger(pid)
+            )
             for port in sorted(taken)
             for pid in look.ownership.find_listener_pids(port)
             if pid not in look.pids
@@ -328,13 +335,13 @@ class Probe:
                 port = port_of(parts)
                 is_inner = port in {found.port for found in inside} - set(look.state.published or {})
                 if is_inner and parts.hostname in LOOPBACK:
-                    with linux_namespaces.enter_network_temporarily(look.main):
+                    with linux_namespaces.enter_netns_temporarily(look.main):
                         return self._health.ask(is_last, was_accepted)
         return self._health.ask(is_last, was_accepted)
 
     def objections(self, look: Look) -> list[FindingData]:
         """What speaks against a stop and a start."""
-        return [finding.as_objection_entry() for finding in (self.doubt(look), *self._manager.slips()) if finding]
+        return [finding.as_stop_check_entry() for finding in (self.doubt(look), *self._manager.slips()) if finding]
 
     def connected(self, endpoints: Endpoints) -> list[str]:
         """The remote end of each connection to ``endpoints`` in our network namespace, from any process."""

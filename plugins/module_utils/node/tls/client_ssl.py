@@ -100,7 +100,10 @@ def read_tls_stores(ssl: dict[str, str], files: TlsStoreFiles) -> ClientTlsStore
 
 
 class _TlsStoreReader:
-    """The base for readers of a trust store or key store, whose keys in sslConfiguration begin with ``prefix``."""
+    """The base class of the readers of a TLS trust store and a key store.
+
+    A store's settings in sslConfiguration begin with ``prefix``.
+    """
 
     prefix: str
     label: str
@@ -139,7 +142,7 @@ class _TlsStoreReader:
 
     @contextlib.contextmanager
     def _refuse_if_damaged(self, path: str, do: str) -> Iterator[None]:
-        """Turn a RejectedByJava error within the ``with`` block into a refusal that names the file and the remedy."""
+        """Turn a RejectedByJava error in the ``with`` block into a refusal that names the file and the remedy."""
         try:
             yield
         except RejectedByJava as error:
@@ -171,7 +174,7 @@ class _TlsStoreReader:
         except OSError as error:
             raise self._build_unreadable_error(path, error) from None
 
-    def _require_puppet_folder(self, name: str) -> str:
+    def _require_puppet_ssl_subfolder(self, name: str) -> str:
         path = os.path.join(self._path, name)
         if not self._store_files.is_folder(path):
             self._read_file(path)  # which says so if it is missing, or out of reach
@@ -212,7 +215,9 @@ class _TrustStoreReader(_TlsStoreReader):
     def read_certificates(self) -> TrustedCertificates:
         self._require_resolvable_settings()
         if self._type in ("PEM", "PUPPET"):
-            return self._read_pem_store(self._require_puppet_folder("certs") if self._type == "PUPPET" else self._path)
+            return self._read_pem_store(
+                self._require_puppet_ssl_subfolder("certs") if self._type == "PUPPET" else self._path
+            )
         store, path = self._parse_binary_store(), os.path.abspath(self._path)
         if isinstance(store, Pkcs12Store) and store.has_encrypted_part and store.is_written_by_java():
             return self._explain_encrypted_pkcs12(store, path)
@@ -231,7 +236,7 @@ class _TrustStoreReader(_TlsStoreReader):
         return f"{stem}-plain.{ending}" if self._store_files.exists(f"{stem}.{ending}") else f"{stem}.{ending}"
 
     def _explain_non_java_pkcs12(self, store: Pkcs12Store, path: str) -> TrustedCertificates:
-        """Return the certificates that Java finds in a PKCS12 not made by keytool, with advice to convert it to PEM.
+        """Return what Java can read of a PKCS12 trust store that keytool did not make, with advice to use PEM.
 
         keytool would copy nothing from such a store, with or without its password.
         """
@@ -254,7 +259,7 @@ class _TrustStoreReader(_TlsStoreReader):
         )
 
     def _explain_encrypted_pkcs12(self, store: Pkcs12Store, path: str) -> TrustedCertificates:
-        """Return the certificates that Java finds in keytool's encrypted PKCS12, with advice to convert it to JKS.
+        """Return what Java can read of an encrypted PKCS12 trust store made by keytool, with advice to use JKS.
 
         A trust store is opened without a password, and keytool's default since Java 9 then shows nothing.
         """
@@ -357,7 +362,7 @@ class _KeyStoreReader(_TlsStoreReader):
         with self._refuse_if_damaged(self._path, _REEXPORT_ADVICE):
             if password and not store.accepts_password(password):
                 raise self._build_password_error()
-            store.require_java_ciphers()
+            store.require_ciphers_known_to_java()
         if not re.fullmatch("[ -~]*", password):
             found = f"the password of {self._name} is not ASCII, and Java 17 opens no PKCS12 with such a one"
             self._findings.append(Finding(STORE_FINDING_CODE, found, "Give the store a password in ASCII.", NOTE))
@@ -393,7 +398,7 @@ class _KeyStoreReader(_TlsStoreReader):
         for more in ([], ["-legacy"]):
             with contextlib.suppress(OSError), self._store_files.provide_real_path(
                 self._path
-            ) as path, _export_password(password):
+            ) as path, _set_password_env_var(password):
                 answer = program.ask([*command, "-in", path, *more], _OPENSSL_TIMEOUT_SECONDS)
                 if answer.status == 0:
                     return answer.output
@@ -413,7 +418,10 @@ class _KeyStoreReader(_TlsStoreReader):
                 for file in self._list_files(self._path)
             ]
         else:
-            key_dir, cert_dir = self._require_puppet_folder("private_keys"), self._require_puppet_folder("certs")
+            key_dir, cert_dir = (
+                self._require_puppet_ssl_subfolder("private_keys"),
+                self._require_puppet_ssl_subfolder("certs"),
+            )
             keys = [
                 _ClientKey(
                     name[: -len(".pem")],
@@ -439,7 +447,7 @@ class _KeyStoreReader(_TlsStoreReader):
 
 
 @contextlib.contextmanager
-def _export_password(password: str) -> Iterator[None]:
+def _set_password_env_var(password: str) -> Iterator[None]:
     os.environ[_PASSWORD_VARIABLE] = password
     try:
         yield

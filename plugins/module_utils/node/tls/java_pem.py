@@ -52,7 +52,7 @@ One is named only after Java's rules have refused the file.
 def parse_trusted_certificates(content: bytes) -> list[Certificate]:
     """Return the certificates in a file of a trust store: PEM with any label, DER, or one bundle in PKCS #7."""
     found: list[Certificate] = []
-    with _explain_damage(content):
+    with _explain_pem_damage_on_error(content):
         for label, body in _split_blocks(content):
             if label.endswith("PRIVATE KEY"):
                 raise RejectedByJava("holds a private key")
@@ -89,11 +89,11 @@ def parse_private_key(content: bytes) -> tuple[str, bytes]:
 
 
 def parse_certificate_chain(content: bytes) -> list[Certificate]:
-    """Return the certificate chain in a file of a key store: the key's own first, and then the issuer of each."""
+    """Parse the certificate chain in a PEM key store file: the client's certificate first, then each issuer."""
     chain: list[Certificate] = []
     for found in _CERTIFICATE_BLOCK.finditer(content):
         if found[1]:
-            with _explain_damage(found[0]):
+            with _explain_pem_damage_on_error(found[0]):
                 chain.append(_parse_certificate_block(*next(_split_blocks(found[0])), len(chain) + 1))
     if not chain:
         raise RejectedByJava("holds no certificate for the client's key")
@@ -110,7 +110,7 @@ def parse_certificate_chain(content: bytes) -> list[Certificate]:
 
 
 @contextlib.contextmanager
-def _explain_damage(content: bytes) -> Iterator[None]:
+def _explain_pem_damage_on_error(content: bytes) -> Iterator[None]:
     try:
         yield
     except RejectedByJava as error:
@@ -119,12 +119,15 @@ def _explain_damage(content: bytes) -> Iterator[None]:
 
 
 def _split_blocks(content: bytes) -> Iterator[tuple[str, bytes]]:
-    """Yield the label and the DER of each PEM block. Text around the blocks is skipped, unless it looks like one."""
+    """Yield the label and the DER bytes of each PEM block in a file.
+
+    Text around the blocks is skipped, unless it looks like the start of one.
+    """
     at = 0
     while at < len(content):
         if content[at] == der.SEQUENCE:
             try:
-                whole = der.parse_first(content, at).encoded
+                whole = der.parse_first_element(content, at).encoded
             except RejectedByJava:
                 raise RejectedByJava("is cut short, or has text that begins with 0, which Java takes for DER") from None
             yield "CERTIFICATE", whole
@@ -166,15 +169,15 @@ def _parse_certificate_block(label: str, body: bytes, number: int) -> Certificat
 
 def _parse_pkcs7_bundle(body: bytes) -> list[Certificate]:
     """Return the certificates of a PKCS #7 bundle, as ``openssl crl2pkcs7`` and Windows write it."""
-    tagged = der.parse_first(body).read_sequence(2)[1]
+    tagged = der.parse_first_element(body).read_sequence(2)[1]
     fields = tagged.read_children(1)[0].require_tag(der.SEQUENCE, der.SET).read_children()
-    der.require_valid(len(fields) >= 4)
+    der.reject_unless(len(fields) >= 4)
     version, digests, data, *more = fields
     version.read_integer()
     data.read_sequence(1, 2)[0].read_oid()
     listed = more.pop(0).read_children() if more[0].tag == 0xA0 else []
     revoked = more.pop(0).body if more and more[0].tag == 0xA1 else b""
-    der.require_valid(more)
+    der.reject_unless(more)
     if digests.require_tag(der.SET).body or revoked or more[0].require_tag(der.SET).body:  # a signed message
         raise UnsupportedFormat
     plain = (element.encoded for element in listed if element.tag == der.SEQUENCE)

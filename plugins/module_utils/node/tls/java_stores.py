@@ -18,8 +18,8 @@ import re
 from typing import NamedTuple
 
 from ...tls import der
-from ...tls.certificates import parse_algorithm, parse_certificate
-from ...tls.der import DerElement, RejectedByJava, UnsupportedFormat, require_valid
+from ...tls.certificates import parse_algorithm_identifier, parse_certificate
+from ...tls.der import DerElement, RejectedByJava, UnsupportedFormat, reject_unless
 
 _JKS_MAGIC = bytes.fromhex("feedfeed")
 _KEY_ENTRY, _CERTIFICATE_ENTRY, _SHA1_BYTES = 1, 2, 20
@@ -61,7 +61,10 @@ class JksKey(NamedTuple):
 
     def decrypt(self, password: str) -> bytes | None:
         """Decrypt the private key, and return it in PKCS #8; None if the password is wrong."""
-        secret, sealed = password.encode("utf-16-be"), der.parse_first(self.protected).read_sequence(2)[1].read_octets()
+        secret, sealed = (
+            password.encode("utf-16-be"),
+            der.parse_first_element(self.protected).read_sequence(2)[1].read_octets(),
+        )
         block, cipher, check = sealed[:_SHA1_BYTES], sealed[_SHA1_BYTES:-_SHA1_BYTES], sealed[-_SHA1_BYTES:]
         stream = b""
         while len(stream) < len(cipher):
@@ -81,7 +84,7 @@ class JksStore:
         self._file = io.BytesIO(content)
         self._read_bytes(len(_JKS_MAGIC))
         self._version = self._read_unsigned(4)
-        require_valid(self._version in (1, 2))
+        reject_unless(self._version in (1, 2))
         listed = (self._read_entry() for _entry in range(self._read_count()))
         entries = {alias: entry for alias, entry in listed if alias == alias.lower()}  # Java looks up no other
         self.keys = [entry for entry in entries.values() if isinstance(entry, JksKey)]
@@ -97,7 +100,7 @@ class JksStore:
 
     def _read_entry(self) -> tuple[str, JksKey | bytes]:
         kind = self._read_unsigned(4)
-        require_valid(kind in (_KEY_ENTRY, _CERTIFICATE_ENTRY))
+        reject_unless(kind in (_KEY_ENTRY, _CERTIFICATE_ENTRY))
         alias = self._read_string()
         self._read_bytes(8)  # when it was made
         if kind == _CERTIFICATE_ENTRY:
@@ -106,12 +109,12 @@ class JksStore:
         return alias, JksKey(alias, protected, [self._read_certificate() for _index in range(self._read_count())])
 
     def _read_certificate(self) -> bytes:
-        require_valid(self._version == 1 or self._read_string().upper() in ("X.509", "X509"))
+        reject_unless(self._version == 1 or self._read_string().upper() in ("X.509", "X509"))
         return extract_certificate(self._read_bytes(self._read_unsigned(4)))
 
     def _read_string(self) -> str:
         text = self._read_bytes(self._read_unsigned(2))
-        require_valid(_MODIFIED_UTF_8.fullmatch(text))
+        reject_unless(_MODIFIED_UTF_8.fullmatch(text))
         return text.decode("utf-8", "replace")
 
     def _read_count(self) -> int:
@@ -128,7 +131,10 @@ class JksStore:
 
 
 class Pkcs12Bag(NamedTuple):
-    """A key or a certificate of PKCS12. A key and its own certificate have one ``key_id``, or one ``alias``."""
+    """One entry (bag) of a PKCS12 file: a private key or a certificate.
+
+    A key and its own certificate have the same ``key_id``, or the same ``alias``.
+    """
 
     content: bytes
     alias: str | None
@@ -150,19 +156,19 @@ class Pkcs12Store:
         self._marked: dict[str, bytes] = {}
         self._encrypted: list[DerElement] = []
         self._numbers = map(str, itertools.count(1))
-        whole = der.parse_first(content)
+        whole = der.parse_first_element(content)
         version, safe = whole.read_first_children(2)
-        require_valid(version.read_integer() == 3)
+        reject_unless(version.read_integer() == 3)
         self._mac = whole.body[len(version.encoded) + len(safe.encoded) :]
         kind, signed = _parse_content_info(safe)
-        require_valid(kind == _PLAIN_DATA)
+        reject_unless(kind == _PLAIN_DATA)
         self._signed = _require_first_element(signed).read_octets()
-        for kind, part in map(_parse_content_info, der.parse_first(self._signed).read_sequence()):
-            require_valid(kind in (_PLAIN_DATA, _ENCRYPTED_DATA))
+        for kind, part in map(_parse_content_info, der.parse_first_element(self._signed).read_sequence()):
+            reject_unless(kind in (_PLAIN_DATA, _ENCRYPTED_DATA))
             if kind == _ENCRYPTED_DATA:
                 self._encrypted += part
                 continue
-            for bag in der.parse_first(_require_first_element(part).read_octets()).read_sequence():
+            for bag in der.parse_first_element(_require_first_element(part).read_octets()).read_sequence():
                 self._read_bag(bag)
         self.has_encrypted_part = bool(self._encrypted)
         self.has_mac = bool(self._mac)
@@ -175,7 +181,7 @@ class Pkcs12Store:
     def is_written_by_java(self) -> bool:
         """Return whether Java wrote the PKCS12 file, judged by the size of its salt: OpenSSL's has 8 or 16 bytes."""
         try:
-            return len(der.parse_first(self._mac).read_sequence(2, 3)[1].body) == _JAVA_SALT_BYTES
+            return len(der.parse_first_element(self._mac).read_sequence(2, 3)[1].body) == _JAVA_SALT_BYTES
         except RejectedByJava:
             return False
 
@@ -183,14 +189,14 @@ class Pkcs12Store:
         """Return whether ``password`` verifies the MAC of the PKCS12 file; True if the file has no MAC."""
         if not self._mac:
             return True
-        signature, salt, *counted = der.parse_first(self._mac).read_sequence(2, 3)
+        signature, salt, *counted = der.parse_first_element(self._mac).read_sequence(2, 3)
         identifier, expected = signature.read_sequence(2)
-        algorithm, rounds = parse_algorithm(identifier)[0], counted[0].read_integer() if counted else 1
+        algorithm, rounds = parse_algorithm_identifier(identifier)[0], counted[0].read_integer() if counted else 1
         if algorithm == _PBMAC1:
             raise UnsupportedFormat
         if algorithm not in _DIGESTS_BY_OID:
             raise RejectedByJava(f"has a MAC that Java does not know ({algorithm})")
-        require_valid(0 < rounds <= _MAX_MAC_ROUNDS)
+        reject_unless(0 < rounds <= _MAX_MAC_ROUNDS)
         name = _DIGESTS_BY_OID[algorithm]
         size = hashlib.new(name).block_size
         key = (
@@ -202,20 +208,24 @@ class Pkcs12Store:
             key = hashlib.new(name, key).digest()
         return hmac.digest(key, self._signed, name) == expected.read_octets()
 
-    def require_java_ciphers(self) -> None:
+    def require_ciphers_known_to_java(self) -> None:
         """Raise RejectedByJava if a key or a part of the PKCS12 file is encrypted with a cipher that Java lacks."""
-        identifiers = [der.parse_first(key.content).read_children(2)[0] for key in self.keys]
+        identifiers = [der.parse_first_element(key.content).read_children(2)[0] for key in self.keys]
         identifiers += [part.read_sequence(2, 3)[1].read_sequence(3)[1] for part in self._encrypted]
-        for cipher, parameters in map(parse_algorithm, identifiers):
+        for cipher, parameters in map(parse_algorithm_identifier, identifiers):
             if cipher == _PBES2 and parameters:
-                cipher = parse_algorithm(parameters.read_sequence(2)[1])[0]
+                cipher = parse_algorithm_identifier(parameters.read_sequence(2)[1])[0]
             if cipher not in _JAVA_CIPHER_OIDS:
                 raise RejectedByJava(f"has a cipher that Java does not know ({cipher})")
 
     def _read_bag(self, bag: DerElement) -> None:
         identifier, tagged = bag.require_tag(der.SEQUENCE, der.SET).read_first_children(2)
-        require_valid(tagged.has_context_tag(0))
-        kind, value, attributes = identifier.read_oid(), der.parse_first(tagged.body), _parse_bag_attributes(bag)
+        reject_unless(tagged.has_context_tag(0))
+        kind, value, attributes = (
+            identifier.read_oid(),
+            der.parse_first_element(tagged.body),
+            _parse_bag_attributes(bag),
+        )
         alias = (
             attributes[_ALIAS_OID].require_tag(_BMP_STRING_TAG).body.decode("utf-16-be", "replace")
             if _ALIAS_OID in attributes
@@ -229,8 +239,8 @@ class Pkcs12Store:
             self.keys.append(Pkcs12Bag(value.encoded, alias or next(self._numbers), key_id))
         elif kind == _CERTIFICATE_BAG:
             form, tagged = value.read_sequence(2)
-            require_valid(form.read_oid() and tagged.has_context_tag(0))
-            content = extract_certificate(der.parse_first(tagged.body).read_octets())
+            reject_unless(form.read_oid() and tagged.has_context_tag(0))
+            content = extract_certificate(der.parse_first_element(tagged.body).read_octets())
             if _JAVA_TRUST_OID in attributes:
                 self._marked[(alias or next(self._numbers)).lower()] = content
             else:
@@ -259,7 +269,7 @@ def parse_binary_store(content: bytes) -> JksStore | Pkcs12Store | None:
 def extract_certificate(content: bytes) -> bytes:
     """Return the DER certificate at the start of a key store's entry. Raises RejectedByJava if it is not valid."""
     try:
-        return parse_certificate(der.parse_first(content).encoded).encoded
+        return parse_certificate(der.parse_first_element(content).encoded).encoded
     except RejectedByJava as error:
         raise RejectedByJava(f"holds a certificate that {error}") from None
 
@@ -271,7 +281,7 @@ def _parse_content_info(info: DerElement) -> tuple[str, list[DerElement]]:
 
 
 def _require_first_element(content: list[DerElement]) -> DerElement:
-    require_valid(content)
+    reject_unless(content)
     return content[0]
 
 

@@ -26,7 +26,7 @@ from urllib.parse import SplitResult, urlsplit
 from ...findings import NOTE, UNCHECKED, Finding
 from ...snapshot import TimelockReachability
 from ...tls.context import JAVA_CIPHERS, NO_CHECK_TIME, PARTIAL_CHAIN, UNTRUSTED_CHAIN_CODES, DecodedCertificate
-from ..commands.as_service import ExecutionContext, RunAsServiceError, run_as_service
+from ..commands.as_service import ExecutionContext, RunAsServiceError, run_in_service_context
 from ..processes import linux_namespaces
 from ..processes.health import port_of
 from .client_ssl import STORE_FINDING_CODE, TrustedCertificates, read_tls_stores
@@ -49,7 +49,7 @@ _ROUTE_ADVICE = "Let the node resolve and reach these addresses, or correct time
 def check_timelock_access(
     context: ExecutionContext, servers: list[str], settings: dict[str, str], connect: bool
 ) -> TimelockReachability:
-    """Check, as the service, that its TLS stores load and, with ``connect``, that it reaches each TimeLock server.
+    """Check, as the service's user, that its TLS stores load and, with ``connect``, that each TimeLock server answers.
 
     ``settings`` is its sslConfiguration. This returns the result ``reach`` of node_info.
     """
@@ -58,8 +58,8 @@ def check_timelock_access(
     codecs.lookup("utf-16-be")
     ssl.cert_time_to_seconds("Jan  1 00:00:00 2000 GMT")
     try:
-        return run_as_service(
-            context, lambda: _check_stores_and_servers(context, servers, settings, connect), _TOTAL_TIMEOUT_SECONDS
+        return run_in_service_context(
+            context, lambda: _check_tls_stores_and_servers(context, servers, settings, connect), _TOTAL_TIMEOUT_SECONDS
         )
     except RunAsServiceError as error:
         unchecked = Finding(
@@ -70,7 +70,7 @@ def check_timelock_access(
         return {"findings": [unchecked.as_reachability_entry()], "servers": {}}
 
 
-def _check_stores_and_servers(
+def _check_tls_stores_and_servers(
     context: ExecutionContext, servers: list[str], settings: dict[str, str], connect: bool
 ) -> TimelockReachability:
     stores = read_tls_stores(settings, LocalTlsStoreFiles(context))

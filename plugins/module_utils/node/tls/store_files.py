@@ -17,7 +17,10 @@ from ..files import disk
 
 
 class FileContentUnknown(Exception):
-    """The content of a trust store's or key store's file is not known. The text says what is therefore not checked."""
+    """Raised when the content of a trust store or key store file cannot be obtained, so that it goes unchecked.
+
+    The message says what is not checked.
+    """
 
 
 class TlsStoreFiles(ABC):

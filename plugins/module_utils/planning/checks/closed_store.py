@@ -9,7 +9,7 @@ Sources of the client's messages: AtlasDB InvalidationRunner.java and CassandraT
 
 from __future__ import annotations
 
-from ...findings import CLOSED_STORE, note
+from ...findings import CLOSED_STORE, build_note
 from ...node.files.switching import SWITCHED
 from ...refusal import Refusal
 from ..action_plan import MIGRATED, RENAMED, ROLLED_BACK, ActionPlan
@@ -28,7 +28,10 @@ _REMOVE_BACKUP_ADVICE = (
 
 
 def is_closed_mid_rollback(service: ServiceFacts) -> bool:
-    """Return whether an unfinished rollback has reactivated the bound, and has not yet reopened the store."""
+    """Return whether an unfinished rollback has left the store closed, so that no client can migrate it by itself.
+
+    The rollback has reactivated the bound, and has not yet reopened the store.
+    """
     return bool(service.store.get("guarded")) and service.state is ServiceState.ROLLING_BACK
 
 
@@ -42,8 +45,8 @@ def _was_rolled_back(service: ServiceFacts) -> bool:
     return is_embedded and (outcome == ROLLED_BACK or "fresh" in record.recorded_timestamps)
 
 
-def check_closed_by_rollback(service: ServiceFacts) -> Refusal | None:
-    """Refuse a store that is closed (a backup beside a live bound), unless a rollback on record explains that.
+def check_closure_is_from_rollback(service: ServiceFacts) -> Refusal | None:
+    """Refuse a store that has both a live timestamp bound and a backup of one, unless a recorded rollback left it so.
 
     Its bound may be below TimeLock's timestamps.
     """
@@ -65,12 +68,12 @@ def _is_closed_after_rollback(service: ServiceFacts) -> bool:
     return bool(service.store.get("guarded")) and is_at_rest and _was_rolled_back(service)
 
 
-def blocks_starts_on_timelock(service: ServiceFacts) -> bool:
-    """Return whether a rollback has left the store closed, so that a node fails to start on TimeLock."""
-    return _is_closed_after_rollback(service) and _clients_detect_closure(service)
+def would_start_on_timelock_fail(service: ServiceFacts) -> bool:
+    """Return whether a node's start on TimeLock would fail, because a rollback has closed the store to migration."""
+    return _is_closed_after_rollback(service) and _all_clients_notice_closed_store(service)
 
 
-def _clients_detect_closure(service: ServiceFacts) -> bool:
+def _all_clients_notice_closed_store(service: ServiceFacts) -> bool:
     """Return whether every node's AtlasDB client reads the store when it starts on TimeLock.
 
     Only the clients that can migrate by themselves do.
@@ -78,22 +81,24 @@ def _clients_detect_closure(service: ServiceFacts) -> bool:
     return not any(unsuitable(AUTOMATED, node.config) for node in service.readable_nodes)
 
 
-def has_kept_nodes_off_timelock(service: ServiceFacts) -> bool:
-    """Return whether the closed store has made every node's start on TimeLock fail since the rollback.
+def was_timelock_blocked_since_rollback(service: ServiceFacts) -> bool:
+    """Return whether no node can have started on TimeLock since the rollback, because the store has blocked that.
 
     That holds only while no run has let a node start there.
     """
-    sources = service.trusted_sources_entry.get("nodes") if service.state.is_migrating else None
+    sources = service.trusted_node_sources_record.get("nodes") if service.state.is_migrating else None
     if not sources:
-        return blocks_starts_on_timelock(service)
+        return would_start_on_timelock_fail(service)
     was_switched = any(node.switched.get("how") == SWITCHED for node in service.readable_nodes)
-    is_closed = bool(service.store.get("guarded")) and _was_rolled_back(service) and _clients_detect_closure(service)
+    is_closed = (
+        bool(service.store.get("guarded")) and _was_rolled_back(service) and _all_clients_notice_closed_store(service)
+    )
     return is_closed and not was_switched and set(sources.values()) <= {HELD, EMBEDDED}
 
 
 def note_closed_store(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
-    """Return a note on what happens if a node starts on TimeLock while a rollback has left the store closed."""
-    if blocks_starts_on_timelock(service):
+    """Return a note on what a node's start on TimeLock would do, for a store that a rollback closed to migration."""
+    if would_start_on_timelock_fail(service):
         error = _CASSANDRA_START_ERROR if service.config["shared"]["store"] == "cassandra" else _POSTGRES_START_ERROR
         found = f"its store is closed: until a run migrates it, a start with a file for TimeLock fails with '{error}'"
     elif _is_closed_after_rollback(service):
@@ -103,11 +108,11 @@ def note_closed_store(service: ServiceFacts, _action_plan: ActionPlan) -> Findin
         )
     else:
         return []
-    return [note(found, CLOSED_STORE)]
+    return [build_note(found, CLOSED_STORE)]
 
 
 def find_unrecorded_invalidation(service: ServiceFacts) -> list[Refusal]:
-    """Return an alarm if the store was invalidated after a rollback, and no run on record did that.
+    """Return a refusal if the store's bound was invalidated again after a rollback, and not by a recorded run.
 
     A run would have recorded its intent before. An invalidation by hand that no client has followed to TimeLock is left
     to the repair.
@@ -116,7 +121,7 @@ def find_unrecorded_invalidation(service: ServiceFacts) -> list[Refusal]:
         not service.is_bound_invalidated
         or service.record.has_unfinished_run
         or not _was_rolled_back(service)
-        or service.needed_repair
+        or service.required_repair_kind
     ):
         return []
     found = (

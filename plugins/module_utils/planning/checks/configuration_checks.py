@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 
 from ...bound import ACTIVE, INVALIDATED
 from ...client_config.reading import LEADER
-from ...findings import Finding, note, note_unchecked
+from ...findings import Finding, build_note, build_unchecked_note
 from ...refusal import Refusal
 from ...timelock.servers import in_common, in_order
 from ..action_plan import MIGRATE, ROLL_BACK, ActionPlan
@@ -30,37 +30,39 @@ COPY_PEER_CONFIG_ADVICE = (
 )
 
 
-def check_nodes_agree(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
+def check_node_configs_agree(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
     """Return refusals if the nodes' configurations do not describe the same service."""
     # check_same_timelock judges the lists of an unfinished run.
-    return refuse_differing_keys(service.readable_nodes, ("timelock_servers",) if _is_mid_procedure(service) else ())
+    return refuse_differing_config_keys(
+        service.readable_nodes, ("timelock_servers",) if _has_unfinished_run_or_migration(service) else ()
+    )
 
 
-def _is_mid_procedure(service: ServiceFacts) -> bool:
-    """Return whether the service has an unfinished run, or is migrated and further nodes are to join it.
+def _has_unfinished_run_or_migration(service: ServiceFacts) -> bool:
+    """Return whether the service has an unfinished run, or is migrated but still has nodes to switch to TimeLock.
 
     The run must then come before server_list.yml, which takes no service that is in between.
     """
     return service.record.has_unfinished_run or service.migrates_remaining_nodes
 
 
-def refuse_differing_keys(nodes: Sequence[Node], except_keys: tuple[str, ...] = ()) -> list[Refusal]:
+def refuse_differing_config_keys(nodes: Sequence[Node], except_keys: tuple[str, ...] = ()) -> list[Refusal]:
     """Return a refusal for each configuration key in which the ``nodes`` differ, apart from ``except_keys``."""
     shared = {node.name: node.config["shared"] for node in nodes}
     switched = [node.name for node in nodes if node.own_mode == TIMELOCK]
     others = [name for name in shared if name not in switched]
     refusals = (
-        [_check_key_agrees(shared, list(shared), key) for key in _KEYS_SHARED_BY_ALL if key not in except_keys]
+        [_check_config_key_agrees(shared, list(shared), key) for key in _KEYS_SHARED_BY_ALL if key not in except_keys]
         if shared
         else []
     )
     for group in (switched, others):
         keys = sorted(set(shared[group[0]]) - {*_KEYS_SHARED_BY_ALL, *except_keys}) if group else []
-        refusals += [_check_key_agrees(shared, group, key) for key in keys]
+        refusals += [_check_config_key_agrees(shared, group, key) for key in keys]
     return [refusal for refusal in refusals if refusal]
 
 
-def _check_key_agrees(shared: Mapping[str, Mapping[str, object]], names: list[str], key: str) -> Refusal | None:
+def _check_config_key_agrees(shared: Mapping[str, Mapping[str, object]], names: list[str], key: str) -> Refusal | None:
     values = {name: shared[name][key] for name in names}
     if all(value == values[names[0]] for value in values.values()):
         return None
@@ -75,8 +77,8 @@ _SERVICE_MIXUP_ADVICE = (
 )
 
 
-def note_harmless_keys(service: ServiceFacts, _action_plan: ActionPlan) -> list[Finding]:
-    """Return notes on the configuration keys that are tolerated because they are harmless.
+def note_harmless_config_keys(service: ServiceFacts, _action_plan: ActionPlan) -> list[Finding]:
+    """Return notes on suspicious configuration keys that are accepted, as they change neither store nor namespace.
 
     Either atlasdb_config_harmless_keys names them, or they cannot matter.
     """
@@ -91,7 +93,7 @@ def note_harmless_keys(service: ServiceFacts, _action_plan: ActionPlan) -> list[
         " atlasdb_config_harmless_keys"
         for key, names in names_by_key.items()
     ]
-    return [note(text) for text in (*harmless, *remarks)]
+    return [build_note(text) for text in (*harmless, *remarks)]
 
 
 def check_inventory_has_all_leaders(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
@@ -117,11 +119,16 @@ def check_inventory_has_all_leaders(service: ServiceFacts, action_plan: ActionPl
     return [service.request.refuse_unless_accepted(Refusal("inventory-node-missing", found))]
 
 
-_UNCOUNTED_NOTE = note_unchecked("whether the inventory has every node. The list in the leader block is a placeholder")
+_UNCOUNTED_NOTE = build_unchecked_note(
+    "whether the inventory has every node. The list in the leader block is a placeholder"
+)
 
 
 def _count_leaders(node: Node, action_plan: ActionPlan) -> int | None:
-    """Return how many nodes the leader block of ``node`` names: 0 for a placeholder, and None without a block."""
+    """Return how many nodes the ``leader`` block in the AtlasDB configuration of ``node`` lists.
+
+    That is 0 if the list is a placeholder, and None without a block.
+    """
     if node.own_mode == LEADER:
         return node.config["shared"].get("leader_count")
     return node.config.get("leaders_back") if action_plan.todo == ROLL_BACK else None
@@ -146,9 +153,9 @@ def check_same_timelock(service: ServiceFacts, _action_plan: ActionPlan) -> Find
             continue
         message = f"The node {node.name} uses {', '.join(in_order(used)) or 'no server'}."
         message += f" The inventory names {', '.join(in_order(named)) or 'none'}."
-        if same_cluster and _is_mid_procedure(service) and not lost:
+        if same_cluster and _has_unfinished_run_or_migration(service) and not lost:
             found.append(
-                note(f"{message} If the service stays on TimeLock, run server_list.yml when this run has ended")
+                build_note(f"{message} If the service stays on TimeLock, run server_list.yml when this run has ended")
             )
         else:
             do = _NAME_LOST_SERVERS_ADVICE if lost else _LISTS_OVERLAP_ADVICE if same_cluster else None
@@ -193,31 +200,33 @@ def list_used_and_wanted_servers(service: ServiceFacts) -> list[tuple[Node, list
     ]
 
 
-def check_namespace_on_record(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
+def check_namespace_matches_record(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
     """Return refusals for nodes whose namespace differs from the recorded one, unless a run is about to change it."""
     record = service.record
     # Once an unfinished migration has let nodes start, no other namespace of TimeLock tells what they were given.
-    may_have_served = service.trusted_sources_entry.get("open") and service.namespace in service.timelock.namespaces
+    may_have_served = (
+        service.trusted_node_sources_record.get("open") and service.namespace in service.timelock.namespaces
+    )
     has_let_start = service.is_bound_invalidated and service.state.is_migrating and bool(may_have_served)
     is_migrated = service.handover_evidence is HandoverEvidence.FINISHED or has_let_start
     if service.state is ServiceState.RENAMING or (record.has_unfinished_run and not is_migrated):
         return []
-    return _refuse_old_namespace(service.readable_nodes, record) + _refuse_unknown_namespace(
+    return _refuse_pre_rename_namespace(service.readable_nodes, record) + _refuse_unknown_namespace(
         service.readable_nodes, record, is_migrated
     )
 
 
-def _is_ahead_of_record(node: Node, record: ServiceRecord) -> bool:
-    """Return whether ``node`` has obeyed a later run (a higher epoch) than the service's ``record`` knows."""
+def _has_newer_epoch_than_record(node: Node, record: ServiceRecord) -> bool:
+    """Return whether ``node`` has seen a later run (a higher epoch) than the last one in the service's ``record``."""
     return node.obeyed_epoch > record.epoch
 
 
 def has_config_from_unrecorded_run(node: Node, record: ServiceRecord) -> bool:
     """Return whether ``node`` got its configuration file from a later run than the service's ``record`` knows."""
-    return _is_ahead_of_record(node, record) and bool(node.probe.get("as_switched"))
+    return _has_newer_epoch_than_record(node, record) and bool(node.probe.get("as_switched"))
 
 
-def _drop_nodes_ahead_of_record(record: ServiceRecord, nodes: Sequence[Node]) -> list[Node]:
+def _drop_nodes_with_unrecorded_config(record: ServiceRecord, nodes: Sequence[Node]) -> list[Node]:
     """Return the ``nodes`` without those whose configuration comes from a later run than the ``record`` knows.
 
     A record restored from an older copy of the store does not know the files that a later run has switched in.
@@ -225,10 +234,12 @@ def _drop_nodes_ahead_of_record(record: ServiceRecord, nodes: Sequence[Node]) ->
     return [node for node in nodes if not has_config_from_unrecorded_run(node, record)]
 
 
-def _refuse_old_namespace(nodes: Sequence[Node], record: ServiceRecord) -> list[Refusal]:
-    """Return refusals for nodes that have the service's namespace from before a rename again."""
+def _refuse_pre_rename_namespace(nodes: Sequence[Node], record: ServiceRecord) -> list[Refusal]:
+    """Return refusals for nodes whose configuration has gone back to the namespace from before a rename."""
     left, now = record.document.get("renamed_from"), record.document.get("namespace")
-    reverted = [node for node in _drop_nodes_ahead_of_record(record, nodes) if left and node.namespace == left != now]
+    reverted = [
+        node for node in _drop_nodes_with_unrecorded_config(record, nodes) if left and node.namespace == left != now
+    ]
     down = [node.name for node in reverted if node.mode == HELD and not node.running]
     names = [node.name for node in reverted if node.name not in down]
     refusals = []
@@ -255,7 +266,9 @@ def _refuse_unknown_namespace(nodes: Sequence[Node], record: ServiceRecord, is_m
     an embedded or held node counts too: a run would ask TimeLock for its namespace.
     """
     now, own = record.document.get("namespace"), (record.document.get("namespace"), record.document.get("renamed_from"))
-    judged = [node for node in _drop_nodes_ahead_of_record(record, nodes) if is_migrated or node.mode == TIMELOCK]
+    judged = [
+        node for node in _drop_nodes_with_unrecorded_config(record, nodes) if is_migrated or node.mode == TIMELOCK
+    ]
     others = [node for node in judged if node.namespace not in own]
     if not now or not others:
         return []
@@ -269,11 +282,13 @@ def _refuse_unknown_namespace(nodes: Sequence[Node], record: ServiceRecord, is_m
 
 
 def _choose_namespace_advice(do: str, nodes: Sequence[Node], record: ServiceRecord) -> str:
-    """Return the advice ``do``, or a more cautious one if a node has obeyed a later run than the ``record`` knows.
+    """Return the advice for nodes with a wrong namespace: ``do``, or a cautious one if the ``record`` may be stale.
+
+    It may be if a node has seen a later run than the record knows.
 
     That run may have renamed the service.
     """
-    return _FIND_NAMESPACE_ADVICE if any(_is_ahead_of_record(node, record) for node in nodes) else do
+    return _FIND_NAMESPACE_ADVICE if any(_has_newer_epoch_than_record(node, record) for node in nodes) else do
 
 
 _FIND_NAMESPACE_ADVICE = (

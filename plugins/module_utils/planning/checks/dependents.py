@@ -11,18 +11,18 @@ from urllib.parse import urlsplit
 
 from ...bound import INVALIDATED
 from ...client_config.versions import parse_version
-from ...findings import Finding, note
+from ...findings import Finding, build_note
 from ...refusal import Refusal
 from ..grouping import group_by_key
 from ..nodes import FleetNode, config_of
-from ..service_plan import TimestampDependency
+from ..service_plan import ServiceTimestampDependency
 from ..store_snapshot import StoreSnapshots
 
 NO_ENDPOINTS_SINCE = (0, 903, 0)
 """From this version on, a service issues no timestamps to other services (release notes 0.903.0)."""
 
 
-def depends(services: dict[str, list[FleetNode]], servers: list, resolve: Callable) -> list[TimestampDependency]:
+def depends(services: dict[str, list[FleetNode]], servers: list, resolve: Callable) -> list[ServiceTimestampDependency]:
     """The timestamp dependencies. ``services`` has the nodes by service.
 
     ``servers`` are TimeLock's URLs from the inventory: they never count as nodes, even behind a proxy on loopback.
@@ -44,7 +44,7 @@ def depends(services: dict[str, list[FleetNode]], servers: list, resolve: Callab
     return found
 
 
-def dependents(edges: list[TimestampDependency], bounds: dict, stores: StoreSnapshots, forward: bool) -> dict:
+def dependents(edges: list[ServiceTimestampDependency], bounds: dict, stores: StoreSnapshots, forward: bool) -> dict:
     """Refusals, by service, if a dependent would be or was left behind, or if one service would be split.
 
     ``bounds`` has the identifier of each service's bound, or None. ``stores`` has what could be read of each store.
@@ -86,13 +86,13 @@ def unseen(left_out: list, version: str) -> Finding | None:
     """
     if not left_out or parse_version(version) >= NO_ENDPOINTS_SINCE:
         return None
-    return note(
+    return build_note(
         f"services that take timestamps from it were not looked for among those that --limit leaves out"
         f" ({', '.join(left_out)}): see a plan of all services"
     )
 
 
-def words(edges: list[TimestampDependency]) -> list:
+def words(edges: list[ServiceTimestampDependency]) -> list:
     """The graph, a line for each dependent and provider."""
     lines = group_by_key(((edge["dependent"], edge["provider"]), edge["server"]) for edge in edges)
     return [

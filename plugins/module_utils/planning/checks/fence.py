@@ -9,17 +9,17 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Mapping
 
-from ...findings import Finding, note, note_unchecked
+from ...findings import Finding, build_note, build_unchecked_note
 from ...identity import Identity, same_kvs
 from ...refusal import Refusal
-from ...stores.clients.messages import select_node_like_sessions
-from ...stores.record import FenceLogins, FlatRecord
+from ...stores.clients.messages import select_sessions_matching_nodes
+from ...stores.record import FenceOldAndNewLogins, FlatHandoverRecord
 from ...stores.session_names import describe_sessions
 from ..action_plan import ActionPlan
 from ..facts import Findings, ServiceFacts
 from ..nodes import TIMELOCK, Node
 from ..service_state import HandoverEvidence
-from ..store_snapshot import FenceSnapshot, StoreSnapshot, StoreSnapshots
+from ..store_snapshot import LoginFenceSnapshot, StoreSnapshot, StoreSnapshots
 from ..timestamp_sources import get_target_source
 
 _KNOWN = (
@@ -38,7 +38,7 @@ _REPLICATE_APART = "Give each standby, subscriber and backup a login of its own.
 _OWN_LOGINS = f"Take user= out of the connection pooler's entry for the database. If you cannot, {_NO_FENCE}."
 
 
-def old_login(nodes: list[Node], record: FlatRecord) -> str | None:
+def old_login(nodes: list[Node], record: FlatHandoverRecord) -> str | None:
     """The login to shut out: the one that an unfinished run has on record, else that of the ``nodes``.
 
     If all nodes are on TimeLock, it is the old login that the handover recorded.
@@ -63,7 +63,7 @@ def shuts_out_the_old_login(service: ServiceFacts, course: ActionPlan) -> list:
     return against_shutting_out(service, look) + _announced(service, look)
 
 
-def against_shutting_out(service: ServiceFacts, look: FenceSnapshot) -> list:
+def against_shutting_out(service: ServiceFacts, look: LoginFenceSnapshot) -> list:
     """Refusals to shut out the service's old login, from a ``look`` at the fence."""
     record = service.record
     before = record.document.get("fence")
@@ -103,7 +103,7 @@ def lets_the_old_login_in(service: ServiceFacts, course: ActionPlan) -> list:
     return _against_letting_in(service, look, fence) + _check_fenced_service_ended(service, fence)
 
 
-def _check_fenced_service_ended(service: ServiceFacts, fence: FenceLogins) -> Findings:
+def _check_fenced_service_ended(service: ServiceFacts, fence: FenceOldAndNewLogins) -> Findings:
     """Refuse to let a second timestamp service in again. No run can see whether it has ended behind the fence."""
     if not (seen := service.record.document.get("fenced_service")):
         return []
@@ -112,7 +112,7 @@ def _check_fenced_service_ended(service: ServiceFacts, fence: FenceLogins) -> Fi
     return [service.request.refuse_unless_accepted(Refusal("proof-missing", found, do))]
 
 
-def _against_letting_in(service: ServiceFacts, look: FenceSnapshot, fence: FenceLogins) -> list[Refusal]:
+def _against_letting_in(service: ServiceFacts, look: LoginFenceSnapshot, fence: FenceOldAndNewLogins) -> list[Refusal]:
     if look["new"] != fence["new"]:
         found = f"The service {service.name} was given the login {fence['new']} in place of the login {fence['old']}"
         return [Refusal("fence-changed", f"{found}, and a rollback needs both logins.")]
@@ -123,7 +123,7 @@ def _against_letting_in(service: ServiceFacts, look: FenceSnapshot, fence: Fence
     return _rights(look)
 
 
-def _changed(service: ServiceFacts, look: FenceSnapshot, before: FenceLogins | None) -> Refusal | None:
+def _changed(service: ServiceFacts, look: LoginFenceSnapshot, before: FenceOldAndNewLogins | None) -> Refusal | None:
     """The nodes of one service never have more than two logins: one that is shut out, and one that is not."""
     if before and (before["old"], before["new"]) != (look["old"], look["new"]):
         found = f"An unfinished run of the service {service.name} replaces the login {before['old']} by {before['new']}"
@@ -131,16 +131,20 @@ def _changed(service: ServiceFacts, look: FenceSnapshot, before: FenceLogins | N
     return None
 
 
-def _check_none_is_cut_off(service: ServiceFacts, look: FenceSnapshot) -> list[Refusal]:
+def _check_none_is_cut_off(service: ServiceFacts, look: LoginFenceSnapshot) -> list[Refusal]:
     """Refuse a fence that would shut out nodes on TimeLock, which the run does not give the new login."""
     left = [node.name for node in service.nodes if node.mode == TIMELOCK and node.config.get("login") == look["old"]]
     if service.handover_evidence is HandoverEvidence.FINISHED and not service.record.document.get("fence"):
-        left += [name for name in service.absent if service.recorded_sources.get(name) == get_target_source(service)]
+        left += [
+            name
+            for name in service.absent
+            if service.recorded_timestamp_sources.get(name) == get_target_source(service)
+        ]
     found = f"{', '.join(left)} is on TimeLock already, with the login {look['old']} that would be shut out."
     return [Refusal("fence-changed", found, f"For this service, {_NO_FENCE}.")] if left else []
 
 
-def _unknown(service: ServiceFacts, look: FenceSnapshot) -> Refusal | None:
+def _unknown(service: ServiceFacts, look: LoginFenceSnapshot) -> Refusal | None:
     named = {node.name: node.config.get("login") for node in service.nodes if node.own_mode != TIMELOCK}
     if None in named.values():
         found = "The login in the configuration is encrypted or missing, so the run cannot tell whom to shut out."
@@ -166,7 +170,7 @@ def _no_such_login(login: str) -> Refusal:
     )
 
 
-def _of_old(look: FenceSnapshot, fenced: bool) -> list:
+def _of_old(look: LoginFenceSnapshot, fenced: bool) -> list:
     old, state = look["old"], look["state"]
     if state["own"]:
         return [Refusal("fence-denied", f"The collection itself uses the login {old}, which is to be shut out.")]
@@ -196,7 +200,7 @@ def _of_old(look: FenceSnapshot, fenced: bool) -> list:
     return found
 
 
-def _rights(look: FenceSnapshot) -> list:
+def _rights(look: LoginFenceSnapshot) -> list:
     missing = look["state"]["missing_rights"]
     said = f"The collection's login may not shut out the login {look['old']} and its sessions, or let it in again."
     return (
@@ -204,7 +208,7 @@ def _rights(look: FenceSnapshot) -> list:
     )
 
 
-def _of_new(look: FenceSnapshot, store: StoreSnapshot) -> list:
+def _of_new(look: LoginFenceSnapshot, store: StoreSnapshot) -> list:
     new, trial = look["new"], look["trial"]
     if "refusal" in trial:
         return [Refusal("fence-login", f"The new login {new} cannot be used: {trial['refusal']}")]
@@ -249,7 +253,7 @@ def _untried(service: ServiceFacts, new: str) -> list[Finding]:
     """Notes on the nodes that could not try the ``new`` login."""
     trials = {node.name: node.facts.get("login_tried") for node in service.nodes}
     return [
-        note_unchecked(f"whether {new} gets in from {name}: {'; '.join(tried['untried'])}")
+        build_unchecked_note(f"whether {new} gets in from {name}: {'; '.join(tried['untried'])}")
         for name, tried in trials.items()
         if tried and tried["untried"] and not tried["sessions"]
     ]
@@ -279,7 +283,7 @@ def _server_of(identity: Identity):
     return identity.get("system_identifier") or identity.get("started") or tuple(identity.get("host_ids") or ())
 
 
-def _announced(service: ServiceFacts, look: FenceSnapshot) -> list[Finding]:
+def _announced(service: ServiceFacts, look: LoginFenceSnapshot) -> list[Finding]:
     """Notes on what the fence will do, and on the sessions outside the known nodes that it will cut off."""
     if look["new"] is None or look.get("refusal"):
         return []
@@ -287,22 +291,28 @@ def _announced(service: ServiceFacts, look: FenceSnapshot) -> list[Finding]:
     sessions = [one for one in service.store.get("sessions") or [] if one["user"] == look["old"]]
     others = [one for one in sessions if f"{one['address']}:{one['port']}" not in own]
     if service.store.get("shown"):
-        theirs = select_node_like_sessions(others, service.store["view"]["names"])
+        theirs = select_sessions_matching_nodes(others, service.store["view"]["names"])
         others = [one for one in others if one["application"] and one not in theirs]
-    said = [note(f"fence: {look['old']} will be shut out, and {look['new']} stand in its place")]
+    said = [build_note(f"fence: {look['old']} will be shut out, and {look['new']} stand in its place")]
     said += _untried(service, look["new"])
     if (look["state"] or {}).get("replicas") == []:
         found = f"{look['old']} may replicate: a backup or a standby that logs in with it will be shut out too"
-        said.append(note(found))
+        said.append(build_note(found))
     return said + (
-        [note(f"the fence will cut off sessions that are of no node: {describe_sessions(others)}")] if others else []
+        [build_note(f"the fence will cut off sessions that are of no node: {describe_sessions(others)}")]
+        if others
+        else []
     )
 
 
-def _weakened(look: FenceSnapshot, fence: FenceLogins | None) -> list[Finding]:
+def _weakened(look: LoginFenceSnapshot, fence: FenceOldAndNewLogins | None) -> list[Finding]:
     """A note if the fence has weakened since the handover, or cannot be checked."""
     if fence and look.get("refusal"):
-        return [note(f"whether its old login {fence['old']} is still shut out is not seen: {look['refusal'].found}")]
+        return [
+            build_note(f"whether its old login {fence['old']} is still shut out is not seen: {look['refusal'].found}")
+        ]
     if not fence or not look.get("state") or look["state"]["shut_out"]:
         return []
-    return [note(f"its old login {fence['old']}, which the handover shut out, may log in again, or use what it could")]
+    return [
+        build_note(f"its old login {fence['old']}, which the handover shut out, may log in again, or use what it could")
+    ]

@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 from ...addresses import split
-from ...findings import Finding, note
+from ...findings import Finding, build_note
 from ...timelock.servers import places
 from ..action_plan import ActionPlan
 from ..facts import Findings, ServiceFacts
@@ -16,12 +16,12 @@ from ..service_state import is_above_bound
 
 
 def has_served_on_timelock(service: ServiceFacts) -> bool:
-    """Return whether any node is known to have served on TimeLock since the store's bound was last used."""
+    """Return whether any node is known to have served on TimeLock since the embedded timestamps were last in use."""
     written = [entry["number"] for entry in service.store.get("corroboration") or []]
     if (
         service.began_on_timelock
         or has_migration_finished(service)
-        or any(_is_above_bound(service, number) for number in written)
+        or any(_is_timestamp_above_bound(service, number) for number in written)
     ):
         return True
     return any(
@@ -44,14 +44,14 @@ def has_migration_finished(service: ServiceFacts) -> bool:
 
     Later runs may have renamed the service since.
     """
-    return _is_above_bound(service, service.record.recorded_timestamps.get("fresh", 0))
+    return _is_timestamp_above_bound(service, service.record.recorded_timestamps.get("fresh", 0))
 
 
-def _is_above_bound(service: ServiceFacts, number: int | str) -> bool:
+def _is_timestamp_above_bound(service: ServiceFacts, number: int | str) -> bool:
     return is_above_bound(number, service.store.get("backup"), service.store.get("bound"))
 
 
-def find_stranded_nodes(service: ServiceFacts) -> list[Node]:
+def find_switched_nodes_not_serving(service: ServiceFacts) -> list[Node]:
     """Return the nodes that an unfinished migration has switched to TimeLock, and that do not serve there.
 
     They still have the file which that migration gave them.
@@ -69,8 +69,11 @@ def find_stranded_nodes(service: ServiceFacts) -> list[Node]:
 
 
 def find_nodes_to_reconfigure(service: ServiceFacts) -> list[Node]:
-    """Return the nodes that are switched to TimeLock, do not serve, and get other files from today's inventory."""
-    return [node for node in find_stranded_nodes(service) if node.anew["changed"]]
+    """Return the nodes that are switched to TimeLock but do not serve, and whose configuration must be rewritten.
+
+    The present inventory gives them other files than they have.
+    """
+    return [node for node in find_switched_nodes_not_serving(service) if node.anew["changed"]]
 
 
 def list_nodes_to_restart(service: ServiceFacts) -> list[str]:
@@ -78,20 +81,22 @@ def list_nodes_to_restart(service: ServiceFacts) -> list[str]:
 
     Either they get other files, or their start hangs.
     """
-    hanging = [node for node in find_stranded_nodes(service) if node.is_stuck]
+    hanging = [node for node in find_switched_nodes_not_serving(service) if node.is_stuck]
     return [node.name for node in (*find_nodes_to_reconfigure(service), *hanging)]
 
 
 def check_regenerated_configs(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
-    """Return refusals for switched nodes that do not serve, if their TimeLock configuration cannot be made anew.
+    """Return refusals for nodes that fail to serve on TimeLock, if their configuration cannot be generated again.
 
     A note names the nodes whose files will change.
     """
     found: Findings = [
         node.refusal(Finding.from_data(problem))
-        for node in find_stranded_nodes(service)
+        for node in find_switched_nodes_not_serving(service)
         for problem in node.anew["problems"]
     ]
     if names := ", ".join(node.name for node in find_nodes_to_reconfigure(service)):
-        found.append(note(f"{names}: switched to TimeLock and not serving. The run writes what the inventory says now"))
+        found.append(
+            build_note(f"{names}: switched to TimeLock and not serving. The run writes what the inventory says now")
+        )
     return found

@@ -13,7 +13,7 @@ from typing import Dict, List
 
 from ...addresses import unusable_host_names
 from ...client_config.reading import LEADER
-from ...findings import note
+from ...findings import build_note
 from ...printable import limit_to
 from ...proofs import REASONS, require_reason
 from ...refusal import Refusal
@@ -94,7 +94,7 @@ def disputed_nodes(nodes: list[FleetNode], stores: StoreSnapshots, procedure: Pr
         ]
         if losers and not _on_record(stores, winner):
             losers.append(winner)
-        notes.setdefault(winner, note(f"{found}. Ansible takes {winner}"))
+        notes.setdefault(winner, build_note(f"{found}. Ansible takes {winner}"))
         for service in losers:
             refusals.setdefault(service, Refusal("inventory-vars-disagree", f"{found}.", _ONE_NAME))
     return {**notes, **refusals}

@@ -12,7 +12,7 @@ step.
 from __future__ import annotations
 
 from ...bound import ACTIVE
-from ...findings import note
+from ...findings import build_note
 from ...refusal import Refusal
 from ...stores.interface import MANUAL_BACKUP
 from ..action_plan import ActionPlan
@@ -27,30 +27,32 @@ RUN_REPAIR_ADVICE = (
 
 def get_requested_repair(service: ServiceFacts) -> str | None:
     """Return the kind of repair that a manual migration needs, if the operator asked for a repair; else None."""
-    return service.needed_repair if service.request.repair else None
+    return service.required_repair_kind if service.request.repair else None
 
 
 def check_manual_migration(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
-    """Return a note on what was migrated by hand, and a refusal if a repair cannot prove that all nodes stopped.
+    """Return a note on the migration steps done by hand, and a refusal if their repair cannot prove the nodes stopped.
 
     Only a probe that has seen a node run can prove that it has stopped, and no probe sees a node that cannot start.
     """
     if service.store_state is None or not service.all_nodes_readable:
         return []
-    repair = service.needed_repair
+    repair = service.required_repair_kind
     description = _describe_manual_steps(service, repair)
     # During a rollback or a rename, repair.yml repairs nothing, and the refusal says what to do instead.
-    findings: Findings = [note(description)] if description and not service.state.is_leaving_namespace else []
+    findings: Findings = (
+        [build_note(description)] if description and not service.state.is_rolling_back_or_renaming else []
+    )
     is_new_repair = repair == REPAIR_HANDOVER and not service.record.has_unfinished_run
     if is_new_repair or (
         get_requested_repair(service) == REPAIR_BACKUP and service.store["code"] == MISPLACED_BACKUP_CODE
     ):
-        findings += refuse_never_seen_running(service, [node.name for node in service.nodes if not node.running])
+        findings += refuse_nodes_never_seen_running(service, [node.name for node in service.nodes if not node.running])
     return findings
 
 
-def refuse_never_seen_running(service: ServiceFacts, names: list[str]) -> Findings:
-    """Return a refusal for stopped nodes that no probe has seen running, so that none can prove them stopped."""
+def refuse_nodes_never_seen_running(service: ServiceFacts, names: list[str]) -> Findings:
+    """Return a refusal for nodes that were never seen running, since the check that they have stopped is untested."""
     names = [name for name in names if name not in service.confirmed_down]
     if not names:
         return []

@@ -10,19 +10,19 @@ from collections.abc import Sequence
 from typing import Callable
 
 from ...bound import ACTIVE
-from ...findings import DRY_RUN, Finding, note
+from ...findings import DRY_RUN, Finding, build_note
 from ...node.failed_start.kinds import ADVICE_BY_KIND, HEALTH_TIMEOUT
 from ...node.files.hold import GIVE_BACK
 from ...refusal import Refusal
 from ...snapshot import ConfigPathMismatch
 from ..action_plan import RENAME, ROLL_BACK, ActionPlan
-from ..ansible_errors import refuse_unreadable_host
+from ..ansible_errors import refuse_failed_or_unreachable_host
 from ..facts import Findings, ServiceFacts
 from ..grouping import group_by_key
 from ..nodes import EMBEDDED_MODES, HELD, TIMELOCK, Node
 from ..sessions.visibility import list_nodes_seen_with_session, list_nodes_without_session
-from .manual_migration import refuse_never_seen_running
-from .record_checks import check_no_other_procedure
+from .manual_migration import refuse_nodes_never_seen_running
+from .record_checks import check_no_other_unfinished_run
 
 UNHEALTHY_CODE = "node-unhealthy-before"
 """The refusal code for a node that was not seen to serve before the run."""
@@ -39,7 +39,7 @@ def check_nodes_ready(service: ServiceFacts, action_plan: ActionPlan, store_ok: 
     refusals = []
     for node in service.nodes:
         if not node.facts or node.facts.get("unreachable") or node.facts.get("failed"):
-            refusals.append(_refuse_unread_node(node))
+            refusals.append(_refuse_uninspected_node(node))
             continue
         unsafe = _check_restart_is_safe(node, action_plan)
         # Why a file is not on the host says more than that it is not.
@@ -49,7 +49,7 @@ def check_nodes_ready(service: ServiceFacts, action_plan: ActionPlan, store_ok: 
         problems = [problem for problem in node.problems if problem.code not in ignored_codes]
         refusals += [node.refusal(problem) for problem in problems] + unsafe
         if node.config:
-            refusals += [] if unsafe else _check_seen_running(service, node, action_plan, store_ok)
+            refusals += [] if unsafe else _check_node_is_visibly_serving(service, node, action_plan, store_ok)
             backups = [file for file in node.probe.get("named_instead", []) if file["is_backup"]]
             refusals += [
                 Refusal("config-missing", f"{_describe_path_mismatch(node, file)}.", _CONFIG_PATH_ADVICE)
@@ -72,14 +72,14 @@ def _check_restart_is_safe(node: Node, action_plan: ActionPlan) -> list[Refusal]
 
 
 def note_inventory_mistakes(nodes: Sequence[Node]) -> list[Finding]:
-    """Return notes on what looks wrong in the inventory of ``nodes``, and may work all the same."""
+    """Return notes on inventory settings of the ``nodes`` that look wrong but may still work."""
     notes = [
-        note(f"{node.name}: {finding.found} {(finding.do or '').rstrip('.')}")
+        build_note(f"{node.name}: {finding.found} {(finding.do or '').rstrip('.')}")
         for node in nodes
         for finding in node.objections
     ]
     return notes + [
-        note(
+        build_note(
             f"{_describe_path_mismatch(node, file)}."
             " Correct the inventory, unless each start makes the one file from the other"
         )
@@ -95,18 +95,23 @@ def _describe_path_mismatch(node: Node, mismatch: ConfigPathMismatch) -> str:
 _CONFIG_PATH_ADVICE = "Name the file that the service reads in atlasdb_config_path or atlasdb_runtime_config_path."
 
 
-def _refuse_unread_node(node: Node) -> Refusal:
+def _refuse_uninspected_node(node: Node) -> Refusal:
     """Return the refusal that explains why ``node`` was not inspected."""
     if not node.facts:
         return Refusal("node-unreachable", f"{node.name} was not looked at: this run leaves it out.", _LIMIT_ADVICE)
-    return refuse_unreadable_host(node.name, node.facts)
+    return refuse_failed_or_unreachable_host(node.name, node.facts)
 
 
 _LIMIT_ADVICE = "Run it with all nodes of the service: without --limit, or with the service's group there."
 
 
-def _check_seen_running(service: ServiceFacts, node: Node, action_plan: ActionPlan, store_ok: bool) -> list[Refusal]:
-    """Return refusals if ``node`` does not serve, or the probes that must later prove it stopped do not see it run."""
+def _check_node_is_visibly_serving(
+    service: ServiceFacts, node: Node, action_plan: ActionPlan, store_ok: bool
+) -> list[Refusal]:
+    """Return refusals if ``node`` does not serve, or if the process and port probes cannot see it running.
+
+    The same probes must later prove that it has stopped.
+    """
     if node.mode == HELD:
         rewritten = action_plan.held and not node.probe["hold_intact"] and not node.probe["hold_undone"]
         found = f"{node.name} is held, and somebody has rewritten its configuration file."
@@ -147,7 +152,7 @@ def _check_seen_running(service: ServiceFacts, node: Node, action_plan: ActionPl
     return []
 
 
-def check_down_nodes_were_seen(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
+def check_down_nodes_once_seen_running(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
     """Refuse nodes that are down if no run has ever seen them running, since the run could not prove them stopped."""
     if (
         service.requires_healthy_nodes
@@ -156,7 +161,7 @@ def check_down_nodes_were_seen(service: ServiceFacts, action_plan: ActionPlan) -
         or "sessions" not in service.store
     ):
         return []
-    if check_no_other_procedure(service):
+    if check_no_other_unfinished_run(service):
         return []
     # Only the effect on the bound asks for these proofs.
     if not (
@@ -170,7 +175,7 @@ def check_down_nodes_were_seen(service: ServiceFacts, action_plan: ActionPlan) -
     unseen = [node.name for node in down if not (node.was_seen and node.name in seen)]
     if not (service.request.puts_back or action_plan.only_back):
         unseen += [node.name for node in service.nodes if node.mode == HELD and not node.was_seen]
-    return refuse_never_seen_running(service, unseen)
+    return refuse_nodes_never_seen_running(service, unseen)
 
 
 def check_no_unmanaged_process(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
@@ -208,7 +213,7 @@ def _refuse_not_serving(service: ServiceFacts, node: Node, found: str, store_ok:
         return []
     if not store_ok:
         return [Refusal(UNHEALTHY_CODE, found, _DO_NOT_START_YET_ADVICE)]
-    if service.has_rival_embedded_nodes and not node.running:
+    if service.risks_embedded_split_brain and not node.running:
         return [Refusal(UNHEALTHY_CODE, found, _NO_LEADER_BLOCK_ADVICE)]
     old, do = (
         node.mode in EMBEDDED_MODES and service.is_bound_invalidated,
@@ -240,16 +245,18 @@ _KEEP_STOPPED_ADVICE = (
 )
 
 
-def note_left_out_nodes(action_plan: ActionPlan) -> list[Finding]:
+def note_nodes_not_to_be_started(action_plan: ActionPlan) -> list[Finding]:
     """Return notes on the nodes that the run will not start."""
     outcome = (
         "It is not proved gone, so the others are put back" if action_plan.only_back else "The run goes on without it"
     )
-    return [note(f"{reason.found} {outcome}. {reason.do.rstrip('.')}") for reason in action_plan.left_out.values()]
+    return [
+        build_note(f"{reason.found} {outcome}. {reason.do.rstrip('.')}") for reason in action_plan.left_out.values()
+    ]
 
 
-def note_undone_holds(service: ServiceFacts, _action_plan: ActionPlan) -> list[Finding]:
-    """Return a note on held nodes that have their original configuration again, so that nothing keeps them down.
+def note_held_nodes_with_old_config(service: ServiceFacts, _action_plan: ActionPlan) -> list[Finding]:
+    """Return a note on nodes marked as held down that could start, since their original configuration is back.
 
     The next run holds them again, and stops them.
     """
@@ -258,7 +265,7 @@ def note_undone_holds(service: ServiceFacts, _action_plan: ActionPlan) -> list[F
     if not names:
         return []
     found = f"{', '.join(names)} is held, and has its file of before again: nothing keeps it down. The next run"
-    return [note(f"{found} holds it again, and stops it if it runs")]
+    return [build_note(f"{found} holds it again, and stops it if it runs")]
 
 
 def note_held_but_running(service: ServiceFacts) -> list[Finding]:
@@ -271,14 +278,14 @@ def note_held_but_running(service: ServiceFacts) -> list[Finding]:
         outcome = "it is down as soon as that ends, and stays down"
         if node.process.suspended:
             outcome = f"that is suspended, and ends only after kill -CONT {pids}, or kill -KILL {pids}"
-        notes.append(note(f"{node.name} is held, and its process {pids} still runs: {outcome}"))
+        notes.append(build_note(f"{node.name} is held, and its process {pids} still runs: {outcome}"))
     return notes
 
 
-def note_units_stopped_too(nodes: Sequence[Node]) -> list[Finding]:
+def note_units_stopped_with_service(nodes: Sequence[Node]) -> list[Finding]:
     """Return notes on the other units that stop together with the service on the ``nodes``, and stay down."""
     return [
-        note(
+        build_note(
             f"{unit} stops with the service on {names}, and does not start again by itself: have"
             " atlasdb_after_start_tasks start it"
         )
@@ -289,15 +296,15 @@ def note_units_stopped_too(nodes: Sequence[Node]) -> list[Finding]:
 def note_settings_lost_on_restart(nodes: Sequence[Node]) -> list[Finding]:
     """Return notes on settings that the nodes' running processes have, and that a restart may lose."""
     return [
-        note(f"on {names} the service comes back without {setting}, unless its start command sees to that")
+        build_note(f"on {names} the service comes back without {setting}, unless its start command sees to that")
         for setting, names in _group_nodes_by_finding(nodes, lambda node: node.probe.get("not_carried", []))
     ]
 
 
-def note_unchecked_includes(nodes: Sequence[Node]) -> list[Finding]:
+def note_unchecked_task_includes(nodes: Sequence[Node]) -> list[Finding]:
     """Return notes on the includes in the nodes' hook task files that could not be checked before the run."""
     return [
-        note(f"{include}, which only the run can name on {names}: whether Ansible can load it was not looked at")
+        build_note(f"{include}, which only the run can name on {names}: whether Ansible can load it was not looked at")
         for include, names in _group_nodes_by_finding(nodes, lambda node: node.facts.get("unseen_tasks", []))
     ]
 

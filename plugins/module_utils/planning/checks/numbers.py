@@ -10,14 +10,16 @@ from collections.abc import Sequence
 
 from ...bound import ACTIVE, INVALIDATED
 from ...refusal import Refusal
-from ...run.journal_line import CorroboratingTimestamp
+from ...run.journal_line import IssuedTimestampEvidence
 from ...stores.interface import PUNCH_TABLE
-from ...stores.record import FlatRecord
+from ...stores.record import FlatHandoverRecord
 from ..service_record import ServiceRecord
 from ..store_snapshot import StoreSnapshot
 
 
-def issued(backup: int | None, corroboration: Sequence[CorroboratingTimestamp], record: FlatRecord | None) -> list:
+def issued(
+    backup: int | None, corroboration: Sequence[IssuedTimestampEvidence], record: FlatHandoverRecord | None
+) -> list:
     """(source, number) pairs for the timestamps known to be issued, from backup, corroboration and record.
 
     ``record`` is the record's document.
@@ -31,8 +33,8 @@ def issued(backup: int | None, corroboration: Sequence[CorroboratingTimestamp], 
 
 
 def of_left_namespace(
-    corroboration: Sequence[CorroboratingTimestamp], renamed: Sequence[str]
-) -> list[CorroboratingTimestamp]:
+    corroboration: Sequence[IssuedTimestampEvidence], renamed: Sequence[str]
+) -> list[IssuedTimestampEvidence]:
     """The entries of ``corroboration`` that show how far the old namespace has counted.
 
     Once any node is ``renamed``, the punch table gets timestamps from the new namespace.
@@ -49,7 +51,7 @@ def highest_of_rename(own: int, other: int, backup: int | None) -> int:
 
 
 def witness_above(
-    number: int, corroboration: Sequence[CorroboratingTimestamp], fresh: int | None = None
+    number: int, corroboration: Sequence[IssuedTimestampEvidence], fresh: int | None = None
 ) -> Refusal | None:
     """A refusal if a store's ``corroboration`` contradicts ``number`` as the largest timestamp issued, or None.
 
@@ -67,7 +69,7 @@ def witness_above(
 
 
 def contradiction(
-    state: StoreSnapshot, record: FlatRecord | None, fresh: int | None = None, lost: bool = False
+    state: StoreSnapshot, record: FlatHandoverRecord | None, fresh: int | None = None, lost: bool = False
 ) -> Refusal | None:
     """Why the bound of ``state`` (a result of timestamp_info) cannot be the largest number issued, or None.
 
@@ -96,7 +98,9 @@ def contradiction(
     return None
 
 
-def behind(state: StoreSnapshot, record: FlatRecord | None, fresh: int, repairing: bool = False) -> Refusal | None:
+def behind(
+    state: StoreSnapshot, record: FlatHandoverRecord | None, fresh: int, repairing: bool = False
+) -> Refusal | None:
     """Why a TimeLock that gave out ``fresh`` cannot serve the store of ``state``, or None.
 
     TimeLock must be above the backup, the timestamps that clients have recorded since, and its own earlier timestamps.

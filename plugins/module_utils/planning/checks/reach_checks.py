@@ -9,7 +9,17 @@ from __future__ import annotations
 from collections.abc import Container, Mapping
 
 from ...client_config.versions import parse_version
-from ...findings import NAMED_NODE, NODE_REACH, NOTE, REFUSAL, UNCHECKED, Finding, FindingData, note, note_unchecked
+from ...findings import (
+    NAMED_NODE,
+    NODE_REACH,
+    NOTE,
+    REFUSAL,
+    UNCHECKED,
+    Finding,
+    FindingData,
+    build_note,
+    build_unchecked_note,
+)
 from ...node.tls.reach import ROUTE_FINDING_CODE
 from ...refusal import Refusal
 from ..action_plan import LEFT_ALONE, NOTHING, ActionPlan
@@ -26,24 +36,24 @@ def check_nodes_reach_timelock(service: ServiceFacts, action_plan: ActionPlan) -
         return []
     started = [node for node in service.nodes if node.name in action_plan.stop or not node.serves]
     names = group_by_key((finding, node.name) for node in started for finding in _collect_node_findings(node, service))
-    return [_attribute_to_nodes(finding, ", ".join(nodes)) for finding, nodes in names.items()]
+    return [_add_node_names_to_finding(finding, ", ".join(nodes)) for finding, nodes in names.items()]
 
 
-def _attribute_to_nodes(finding: Finding, nodes: str) -> Finding:
-    """Return a ``finding`` of the connection test, worded for the plan with the names of the ``nodes`` that have it."""
+def _add_node_names_to_finding(finding: Finding, nodes: str) -> Finding:
+    """Return a ``finding`` of the TimeLock connection test, reworded to name the ``nodes`` that it concerns."""
     if finding.kind is UNCHECKED:
-        return note_unchecked(f"on {nodes}, {finding.found}", NODE_REACH)
+        return build_unchecked_note(f"on {nodes}, {finding.found}", NODE_REACH)
     if finding.is_refusal:
         do = f"{finding.do} {_SKIP_CHECK_ADVICE}" if finding.code == ROUTE_FINDING_CODE else finding.do
         return Refusal(finding.code, f"{nodes} would not start: {finding.found}.", do, NAMED_NODE)
-    return note(f"{nodes} may not get timestamps: {finding.found}. {finding.do}".rstrip("."), NODE_REACH)
+    return build_note(f"{nodes} may not get timestamps: {finding.found}. {finding.do}".rstrip("."), NODE_REACH)
 
 
 def _collect_node_findings(node: Node, service: ServiceFacts) -> list[Finding]:
     reach = node.facts.get("reach")
     if not reach:
         return []
-    of_tls_stores = [_escalate_by_client_version(Finding.from_data(data), node) for data in reach["findings"]]
+    of_tls_stores = [_make_refusal_if_client_affected(Finding.from_data(data), node) for data in reach["findings"]]
     if reach["unchecked"]:
         skipped = f"the route to TimeLock and the handshake, by timelock_reach_unchecked ({reach['unchecked']})"
         return [*map(_downgrade_to_note, of_tls_stores), Finding("", skipped, kind=UNCHECKED)]
@@ -56,7 +66,7 @@ def _collect_node_findings(node: Node, service: ServiceFacts) -> list[Finding]:
     return [*of_tls_stores, *map(_downgrade_to_note, of_servers), Finding("", detour, kind=UNCHECKED)]
 
 
-def _escalate_by_client_version(finding: Finding, node: Node) -> Finding:
+def _make_refusal_if_client_affected(finding: Finding, node: Node) -> Finding:
     try:
         is_sure = parse_version(node.config.get("version", "")) >= parse_version(finding.sure_since)
     except Refusal:  # no version makes it sure, or the client's is not known

@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from ...findings import note, note_accepted
+from ...findings import build_accepted_risk_note, build_note
 from ...identity import later_identity
 from ...node.files.epoch import SERVER_LIST
 from ...refusal import Refusal
@@ -25,8 +25,10 @@ _UNFINISHED_RUN_REFUSALS = {
 }
 
 
-def refuse_other_procedure(began: str | None, direction: str, name: str) -> Refusal | None:
-    """Return the refusal of a run in ``direction`` while a run in another direction is unfinished; else None.
+def refuse_other_unfinished_run(began: str | None, direction: str, name: str) -> Refusal | None:
+    """Return a refusal to migrate, roll back or rename while a run of another of these kinds is unfinished; else None.
+
+    ``direction`` is the kind of the requested run.
 
     ``began`` is the direction of the unfinished run. An unfinished migration may be rolled back.
     """
@@ -37,25 +39,25 @@ def refuse_other_procedure(began: str | None, direction: str, name: str) -> Refu
     return Refusal(code, f"{found.format(name)}, and did not end.", do)
 
 
-def check_no_other_procedure(service: ServiceFacts) -> Refusal | None:
+def check_no_other_unfinished_run(service: ServiceFacts) -> Refusal | None:
     """Return a refusal if a run of another playbook, or a rename to another namespace, is unfinished."""
     record, request = service.record, service.request
-    if service.abandons_blocked_undo:
+    if service.request_abandons_blocked_undo:
         return None
     if request.procedure.enters_new_namespace and service.state is ServiceState.RENAMING:
-        if service.unfinished_rename_target == request.rename_to or service.requests_rename_back:
+        if service.unfinished_rename_target == request.rename_to or service.requests_undo_of_rename:
             return None
         found = (
             f"A rename of {service.name} to {service.unfinished_rename_target} began, and did not end: end that first."
         )
         return Refusal("rename-unfinished", found)
-    refusal = refuse_other_procedure(record.unfinished_direction, request.direction, service.name)
+    refusal = refuse_other_unfinished_run(record.unfinished_direction, request.direction, service.name)
     if refusal and request.rolls_back_without_timelock:
-        return Refusal(refusal.code, refusal.found, advise_on_loss_mid_rename(service))
+        return Refusal(refusal.code, refusal.found, advise_on_timelock_lost_in_rename(service))
     return refusal
 
 
-def advise_on_loss_mid_rename(service: ServiceFacts) -> str | None:
+def advise_on_timelock_lost_in_rename(service: ServiceFacts) -> str | None:
     """Return the advice for a TimeLock that was lost during a namespace rename; None if no rename is unfinished."""
     if service.state is not ServiceState.RENAMING:
         return None
@@ -68,12 +70,12 @@ def advise_on_loss_mid_rename(service: ServiceFacts) -> str | None:
     )
 
 
-def check_not_locked(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
+def check_service_not_locked(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
     """Return a refusal while another run has the service's lock."""
-    return [refuse_locked(service, service.blocking_lock_holder)] if service.blocking_lock_holder else []
+    return [refuse_locked_service(service, service.blocking_lock_holder)] if service.blocking_lock_holder else []
 
 
-def refuse_locked(service: ServiceFacts, holder: RunLockHolder) -> Refusal:
+def refuse_locked_service(service: ServiceFacts, holder: RunLockHolder) -> Refusal:
     """Return the refusal that names the ``holder`` of the service's lock."""
     found = (
         f"The service {service.name} is held by run {holder['run_id']} of {holder['user']} on {holder['host']} since"
@@ -82,7 +84,7 @@ def refuse_locked(service: ServiceFacts, holder: RunLockHolder) -> Refusal:
     return service.request.refuse_suspended(holder, found) or Refusal("operator-locked", found)
 
 
-def check_same_store(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
+def check_store_matches_earlier_runs(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
     """Return refusals if the store is not the one that earlier runs have used, or has lost its record of them.
 
     The operator can accept the store by declaring that it has lost nothing.
@@ -90,12 +92,12 @@ def check_same_store(service: ServiceFacts, action_plan: ActionPlan) -> Findings
     if service.store_state is None:
         return []
     findings = [] if action_plan.held else check_no_orphaned_holds(service)
-    refusal = _check_store_identity(service) or check_no_node_ahead_of_record(service)
+    refusal = _check_store_identity(service) or check_no_node_epoch_above_record(service)
     reason = service.request.accept_identity
     if refusal and reason:
-        return [*findings, note_accepted(reason, refusal.found)]
+        return [*findings, build_accepted_risk_note(reason, refusal.found)]
     if refusal and service.is_fully_on_timelock:
-        return [*findings, note(refusal.found)]
+        return [*findings, build_note(refusal.found)]
     is_repeat = refusal and refusal.code in [finding.code for finding in findings]
     return [*findings, refusal] if refusal and not is_repeat else [*findings]
 
@@ -139,8 +141,8 @@ def _check_store_identity(service: ServiceFacts) -> Refusal | None:
     return None
 
 
-def check_no_node_ahead_of_record(service: ServiceFacts) -> Refusal | None:
-    """Return a refusal if a node has obeyed a later run (a higher epoch) than the store's record knows.
+def check_no_node_epoch_above_record(service: ServiceFacts) -> Refusal | None:
+    """Return a refusal if a node has seen a later run (a higher epoch) than the last one in the store's record.
 
     The record has lost writes or was restored from an older copy of the store, and the same may be true of the bound.
     """

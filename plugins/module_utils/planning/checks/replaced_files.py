@@ -6,14 +6,14 @@
 
 from __future__ import annotations
 
-from ...findings import Finding, note
+from ...findings import Finding, build_note
 from ...node.files.switching import SWITCHED
 from ...refusal import Refusal
 from ..action_plan import ActionPlan
 from ..facts import ServiceFacts
 from ..nodes import TIMELOCK, Node
 from ..service_state import HandoverEvidence
-from .closed_store import blocks_starts_on_timelock
+from .closed_store import would_start_on_timelock_fail
 
 _WRONG_CONFIG_CODES = ("config-mixed-active", "config-drifted", "config-other-timelock")
 _PATCH_CHART_ADVICE = "Give its chart the patch that the run has left, or the next deployment brings that file again."
@@ -31,14 +31,14 @@ def find_reverted_workloads(service: ServiceFacts) -> list[Refusal]:
     return [Refusal("config-drifted", message, _PATCH_CHART_ADVICE) for message in messages]
 
 
-def note_fix_without_outage(action_plan: ActionPlan) -> list[Finding]:
+def note_config_fix_without_outage(action_plan: ActionPlan) -> list[Finding]:
     """Return a note on the workloads that get their TimeLock configuration back without being stopped."""
     message = "a run only puts the file for TimeLock back, and deletes the pods that have the old one"
-    return [note(f"{', '.join(action_plan.in_place)}: {message}")] if action_plan.in_place else []
+    return [build_note(f"{', '.join(action_plan.in_place)}: {message}")] if action_plan.in_place else []
 
 
 def add_pod_details_to_refusals(service: ServiceFacts, refusals: list[Refusal]) -> list[Refusal]:
-    """Return the ``refusals``, adding which pods have a wrong configuration and a command that replaces it.
+    """Extend the wrong-configuration ``refusals`` with the affected pods, and a command that fixes their file.
 
     This applies if a deployment has overwritten the file of a rollback or a rename. The advice spares the right pods.
     """
@@ -48,7 +48,7 @@ def add_pod_details_to_refusals(service: ServiceFacts, refusals: list[Refusal]) 
     wrong = [node for node in service.readable_nodes if node.mode == TIMELOCK]
     # A workload that has missed the rollback has no embedded pods, and no embedded file to be put back.
     missed_rollback = any(node.switched.get("how") == SWITCHED for node in wrong)
-    if service.is_bound_live and blocks_starts_on_timelock(service) and not missed_rollback:
+    if service.is_bound_live and would_start_on_timelock_fail(service) and not missed_rollback:
         labels = "Embedded", "With the file for TimeLock, and no timestamps"
     elif service.handover_evidence is HandoverEvidence.FINISHED:
         wrong = [node for node in wrong if node.namespace != namespace]

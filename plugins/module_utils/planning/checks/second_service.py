@@ -18,7 +18,7 @@ from ..nodes import HELD
 from ..service_record import ServiceRecord
 from ..sessions.visibility import list_unrelated_client_addresses
 from ..store_snapshot import StoreSnapshot, will_fence_old_login
-from ..timestamp_sources import find_node_sources
+from ..timestamp_sources import find_node_timestamp_sources
 
 SECOND_SERVICE_CODE = "second-timestamp-service"
 
@@ -41,7 +41,9 @@ def has_bound_moved_since_stop(store: StoreSnapshot) -> bool:
     return 0 < before < bound and any(int(witness["number"]) > before for witness in store["corroboration"])
 
 
-def refuse_second_service(bound: int | None, sessions: Sequence[StoreSession], may_run: Sequence[str]) -> Refusal:
+def refuse_second_timestamp_service(
+    bound: int | None, sessions: Sequence[StoreSession], may_run: Sequence[str]
+) -> Refusal:
     """Return the refusal which says that a second timestamp service is live, and names its ``sessions``.
 
     If nodes ``may_run``, it says that the sessions may be theirs instead.
@@ -62,7 +64,7 @@ def find_second_timestamp_service(service: ServiceFacts) -> list[Refusal]:
     if any(node.running and not node.is_down for node in service.nodes):
         return []
     sources, stopped = (
-        find_node_sources(service),
+        find_node_timestamp_sources(service),
         [node.name for node in service.nodes if node.is_down and not node.running],
     )
     may_run = [name for name, source in sources.items() if name not in stopped and source != HELD]
@@ -70,13 +72,13 @@ def find_second_timestamp_service(service: ServiceFacts) -> list[Refusal]:
     own = AddressSet([address for host in hosts for address in service.request.resolve(host)])
     others = strangers(store["sessions"], AddressSet(list_unrelated_client_addresses(service)), store["view"])
     sessions = [session for session in others if session["address"] not in own]
-    return [refuse_second_service(store["bound"], sessions, may_run)] if sessions else []
+    return [refuse_second_timestamp_service(store["bound"], sessions, may_run)] if sessions else []
 
 
-def check_no_second_service(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
-    """Refuse to start nodes beside a second timestamp service, unless a fence will shut that service out.
+def check_no_second_timestamp_service(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
+    """Refuse to start nodes while a second timestamp service is live, unless the run will lock out its login.
 
-    The record then notes that.
+    The record then notes that fence.
     """
     request = service.request
     is_shut_out = will_fence_old_login(service.store, request.procedure) and not (

@@ -16,7 +16,7 @@ from typing import TypedDict
 from ..nodes import FleetNode, Node, config_of
 
 
-class SharedFileFields(TypedDict):
+class SharedRuntimeFileInfo(TypedDict):
     """The fields of a ServicePlan that say which other services share its runtime configuration file."""
 
     shares_with: list[str]
@@ -24,10 +24,10 @@ class SharedFileFields(TypedDict):
     from_template: bool
 
 
-def find_shared_runtime_files(services: Mapping[str, list[FleetNode]]) -> dict[str, SharedFileFields]:
-    """Return, for each service, which others have a block in its runtime configuration file, and its own digests.
+def find_shared_runtime_files(services: Mapping[str, list[FleetNode]]) -> dict[str, SharedRuntimeFileInfo]:
+    """Return, for each service, the other services that share its runtime configuration file.
 
-    ``services`` has the nodes of each service, by its name.
+    ``services`` has the nodes of each service, by its name. The result also has the digest of the service's own part.
     """
     readers = defaultdict(list)
     for name, nodes in services.items():

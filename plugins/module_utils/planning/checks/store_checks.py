@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 from ...bound import ACTIVE
-from ...findings import NOTE, Finding, note
+from ...findings import NOTE, Finding, build_note
 from ...printable import printable
 from ...refusal import Refusal
 from ...stores.interface import BOUND_CHANGE, THE_STORE, WAY_BACK
@@ -15,10 +15,10 @@ from ..action_plan import ActionPlan
 from ..facts import Findings, ServiceFacts
 from ..service_state import MISPLACED_BACKUP_CODE, ServiceState
 from ..store_snapshot import list_replication_findings
-from .closed_store import check_closed_by_rollback, is_closed_mid_rollback, note_closed_store
+from .closed_store import check_closure_is_from_rollback, is_closed_mid_rollback, note_closed_store
 from .manual_migration import get_requested_repair
 from .numbers import contradiction
-from .record_checks import check_no_other_procedure
+from .record_checks import check_no_other_unfinished_run
 
 
 def check_store_was_read(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
@@ -30,19 +30,19 @@ def check_store_usable(service: ServiceFacts, _action_plan: ActionPlan) -> Findi
     """Return a refusal if no run can begin with the store's state, or another playbook's run is unfinished."""
     if service.store_state is None:
         return []
-    refusal = check_no_other_procedure(service) or check_store_state(service)
+    refusal = check_no_other_unfinished_run(service) or check_timestamp_table_state(service)
     return [refusal] if refusal else []
 
 
-def check_store_state(service: ServiceFacts) -> Refusal | None:
+def check_timestamp_table_state(service: ServiceFacts) -> Refusal | None:
     """Return a refusal if the store's timestamp table is in a state that no run can begin with."""
     code = service.store.get("code")
     if not code:
-        return check_closed_by_rollback(service)
+        return check_closure_is_from_rollback(service)
     if (get_requested_repair(service) and code == MISPLACED_BACKUP_CODE) or service.began_on_timelock:
         return None
     reason = service.store["reason"]
-    if code == MISPLACED_BACKUP_CODE and service.state.is_leaving_namespace:
+    if code == MISPLACED_BACKUP_CODE and service.state.is_rolling_back_or_renaming:
         return Refusal(code, reason, _MOVE_BACKUP_ADVICE)
     return Refusal(code, reason)
 
@@ -55,7 +55,7 @@ _MOVE_BACKUP_ADVICE = (
 
 def note_began_on_timelock(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
     """Return a note if the service has used TimeLock from its first start, so that its store never had a bound."""
-    return [note("its store never held a bound: it began on TimeLock")] if service.began_on_timelock else []
+    return [build_note("its store never held a bound: it began on TimeLock")] if service.began_on_timelock else []
 
 
 def check_not_rolled_back_by_hand(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
@@ -75,7 +75,7 @@ def check_not_rolled_back_by_hand(service: ServiceFacts, _action_plan: ActionPla
         return []
     bound, fresh = service.store["bound"] or 0, service.fresh_timestamp
     if fresh is None or fresh <= bound:
-        return [note(_MANUAL_ROLLBACK_NOTE)]
+        return [build_note(_MANUAL_ROLLBACK_NOTE)]
     found = (
         f"The service {service.name} was on TimeLock, and its store is active again with the bound {bound}. That is"
         f" below TimeLock's fresh timestamp {fresh}."
@@ -113,7 +113,7 @@ def check_record_is_durable(service: ServiceFacts, action_plan: ActionPlan) -> F
         return []
     is_urgent = service.record.has_unfinished_run or service.request.procedure.reactivates_bound
     refusal = Refusal.from_data({**risk, "code": "kvs-record-at-risk"})
-    return [note(f"{refusal.found} {refusal.do}") if is_urgent else refusal]
+    return [build_note(f"{refusal.found} {refusal.do}") if is_urgent else refusal]
 
 
 def check_replication(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
@@ -146,7 +146,7 @@ def list_rollback_prerequisites(service: ServiceFacts) -> list[str]:
     ]
 
 
-def check_bound_is_highest(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
+def check_no_timestamp_above_bound(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
     """Return a refusal if a timestamp that is known to have been issued is above the store's bound.
 
     A store restored to an older state is allowed if the nodes are on TimeLock, since it does not affect them.
@@ -160,7 +160,7 @@ def check_bound_is_highest(service: ServiceFacts, _action_plan: ActionPlan) -> F
     if refusal.code == "bound-below-record" and (
         service.is_fully_on_timelock or service.state is ServiceState.RENAMING
     ):
-        return [note(f"{refusal.found} The store was put back to an older state; its nodes are on TimeLock.")]
+        return [build_note(f"{refusal.found} The store was put back to an older state; its nodes are on TimeLock.")]
     return [refusal]
 
 

@@ -16,7 +16,7 @@ import shlex
 from collections.abc import Mapping, Sequence
 from typing import cast
 
-from ...findings import FindingData, note
+from ...findings import FindingData, build_note
 from ...printable import printable
 from ...refusal import Refusal
 from ...stores.record import TaskFiles
@@ -51,7 +51,7 @@ def format_task_file_options(nodes: Sequence[FleetNode], record: ServiceRecord) 
 
 
 def check_no_task_file_missing(plan: ServicePlan, nodes: Sequence[FleetNode], is_resume_or_abort: bool) -> ServicePlan:
-    """Return the ``plan``, refused if resume or abort lacks a task file that the unfinished run had.
+    """Return the ``plan``, marked as refused if a resume or abort lacks a task file that the unfinished run had.
 
     The same goes for what a hook needs, such as a variable. Other playbooks get a note instead.
     """
@@ -68,7 +68,7 @@ def check_no_task_file_missing(plan: ServicePlan, nodes: Sequence[FleetNode], is
     else:
         return plan
     if not is_resume_or_abort:
-        return plan.copy_with_notes([*plan.notes_as_findings, note(printable(f"its {found}"))])
+        return plan.copy_with_notes([*plan.notes_as_findings, build_note(printable(f"its {found}"))])
     without = " ".join(
         f"-e {option}=" for option in lacking or sorted({*_get_recorded_files(record)} - {_CLEANUP_OPTION})
     )
@@ -83,7 +83,10 @@ def _get_recorded_files(record: ServiceRecord) -> TaskFiles:
 
 
 def _find_missing_task_files(nodes: Sequence[FleetNode], record: ServiceRecord) -> TaskFiles:
-    """Return the unfinished run's task files whose option this run does not set, not even to nothing."""
+    """Return the task files that the unfinished run had and this run was not given.
+
+    An option that is set to nothing counts as given.
+    """
     recorded = _get_recorded_files(record)
     missing: TaskFiles = {}
     for option in TASK_FILE_OPTIONS:
@@ -94,7 +97,10 @@ def _find_missing_task_files(nodes: Sequence[FleetNode], record: ServiceRecord) 
 
 
 def _find_failing_hook_task(nodes: Sequence[FleetNode], record: ServiceRecord) -> str | None:
-    """Return why a hook's task will fail (a missing variable, say) on a node that had a hook in the unfinished run."""
+    """Return why a hook would fail in this run, such as for a missing variable; None if none would.
+
+    Only nodes that had a hook in the unfinished run count.
+    """
     hooked = {
         name for option, paths in _get_recorded_files(record).items() if option != _CLEANUP_OPTION for name in paths
     }
@@ -104,7 +110,7 @@ def _find_failing_hook_task(nodes: Sequence[FleetNode], record: ServiceRecord) -
 
 
 def _format_extra_var(option: str, paths: Mapping[str, str], nodes: Sequence[FleetNode]) -> str:
-    """Return the -e argument that sets ``option`` to the one path that all nodes have in ``paths``.
+    """Return the command-line argument ``-e option=path``, if ``paths`` has the same path for every node.
 
     It is empty if the nodes differ in their paths, or Ansible would take the path for a template.
     """

@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from ...findings import note
+from ...findings import build_note
 from ...refusal import Refusal
 from ..action_plan import RUN_ACTIONS, ActionPlan
 from ..facts import Findings, ServiceFacts
@@ -49,5 +49,5 @@ def check_pods_match_templates(service: ServiceFacts, action_plan: ActionPlan) -
                 )
             )
         else:
-            findings.append(note(f"{made}. The run changes that template"))
+            findings.append(build_note(f"{made}. The run changes that template"))
     return findings

@@ -10,12 +10,12 @@ from itertools import takewhile
 from typing import Callable
 
 from ...bound import INVALIDATED
-from ...findings import WHOLE_FLEET, Finding, note
+from ...findings import WHOLE_FLEET, Finding, build_note
 from ...node.files.switching import PUT_BACK
 from ...refusal import Refusal
 from ...run.journal import CHANGED, EFFECTS
 from ...server.configuration import SMALLEST_CLUSTER
-from ...stores.record import EffectSummary, RunLockHolder
+from ...stores.record import JournalEntrySummary, RunLockHolder
 from ...timelock.servers import in_common
 from ..action_plan import RENAME, ActionPlan
 from ..facts import ServiceFacts
@@ -26,10 +26,10 @@ from .configuration_checks import has_config_from_unrecorded_run
 from .inventory import services_of
 from .manual_migration import RUN_REPAIR_ADVICE, get_requested_repair
 from .numbers import behind, highest_of_rename, of_left_namespace
-from .record_checks import advise_on_loss_mid_rename
+from .record_checks import advise_on_timelock_lost_in_rename
 
 
-def find_owned_namespaces(
+def find_namespaces_of_services(
     nodes: list[FleetNode], stores: StoreSnapshots, servers: list[str], take_over: str | None,
     holder_gone: Callable[[RunLockHolder], bool],
 ) -> list[str]:  # fmt: skip
@@ -43,13 +43,13 @@ def find_owned_namespaces(
         store = stores.get(name) or {}
         record = ServiceRecord(store.get("record") or {})
         if record.find_blocking_lock_holder(take_over, holder_gone) is None:
-            owned |= _find_owned_by_service(
+            owned |= _find_namespaces_of_service(
                 [Node.of(node) for node in members], members[0]["adopt_namespace"], store, record, servers
             )
     return sorted(filter(None, owned))
 
 
-def _find_owned_by_service(
+def _find_namespaces_of_service(
     nodes: list[Node], adopted: bool, store: StoreSnapshot, record: ServiceRecord, servers: list[str]
 ) -> set[str | None]:
     read = [node for node in nodes if node.config]
@@ -67,7 +67,7 @@ _STOP_EFFECT, _FAST_FORWARD_EFFECT = EFFECTS["node_offline"], EFFECTS["timelock_
 _INVALIDATE_EFFECT = EFFECTS["timestamp_invalidate"]
 
 
-def prove_highest_timestamp(service: ServiceFacts) -> int | None:
+def find_proven_highest_timestamp(service: ServiceFacts) -> int | None:
     """Return the largest timestamp that the service may have been given; None if that cannot be proved.
 
     It is the backup, if the recorded run has invalidated the store with every node held, and still holds them all. No
@@ -86,15 +86,15 @@ def prove_highest_timestamp(service: ServiceFacts) -> int | None:
         "repair"
     )
     below = all(int(entry["number"]) <= backup for entry in store["corroboration"])
-    held = all(_is_held_since_epoch(node, record.epoch) for node in service.nodes)
+    held = all(_is_still_held_by_run(node, record.epoch) for node in service.nodes)
     journal = record.document.get("journal") or []
-    return backup if alone and below and held and _shows_safe_invalidation(journal, service.node_names) else None
+    return backup if alone and below and held and _was_bound_invalidated_safely(journal, service.node_names) else None
 
 
-def _shows_safe_invalidation(journal: list[EffectSummary], names: list[str]) -> bool:
-    """Return whether the ``journal`` shows each node held and TimeLock fast-forwarded before the invalidation.
+def _was_bound_invalidated_safely(journal: list[JournalEntrySummary], names: list[str]) -> bool:
+    """Return whether the run held every node and fast-forwarded TimeLock before it invalidated the store's bound.
 
-    TimeLock was not above the handover bound (TS) before, or the run would not have changed it.
+    The ``journal`` must show it. TimeLock was not above the handover bound (TS), or the run would not have changed it.
     """
     done = [(entry["effect"], entry["node"]) for entry in journal if entry["came"] == CHANGED]
     before = list(takewhile(lambda step: step[0] != _INVALIDATE_EFFECT, done))
@@ -102,8 +102,8 @@ def _shows_safe_invalidation(journal: list[EffectSummary], names: list[str]) -> 
     return len(before) < len(done) and forwarded and all((_STOP_EFFECT, name) in before for name in names)
 
 
-def _is_held_since_epoch(node: Node, epoch: int) -> bool:
-    """Return whether ``node`` is stopped and still held by the run with ``epoch``, and was never on TimeLock.
+def _is_still_held_by_run(node: Node, epoch: int) -> bool:
+    """Return whether the run numbered ``epoch`` still keeps ``node`` stopped, and the node was never on TimeLock.
 
     It must be held with its embedded configuration, untouched by later runs, and must never have got a file for
     TimeLock from any run.
@@ -131,7 +131,7 @@ def note_unresponsive_servers(service: ServiceFacts) -> list[Finding]:
         return []
     verb = "does" if len(silent) == 1 else "do"
     errors = "; ".join(f"{url} {error}" for url, error in silent.items())
-    return [note(f"TimeLock: {len(silent)} of {len(listed)} servers {verb} not answer: {errors}", WHOLE_FLEET)]
+    return [build_note(f"TimeLock: {len(silent)} of {len(listed)} servers {verb} not answer: {errors}", WHOLE_FLEET)]
 
 
 def note_too_few_servers(service: ServiceFacts) -> list[Finding]:
@@ -146,7 +146,7 @@ def note_too_few_servers(service: ServiceFacts) -> list[Finding]:
         f"TimeLock: only {count} {'server is' if count == 1 else 'servers are'} listed, and a cluster has"
         f" {SMALLEST_CLUSTER} or more. List them all: the nodes get no timestamps while an unlisted server leads"
     )
-    return [note(found, WHOLE_FLEET)]
+    return [build_note(found, WHOLE_FLEET)]
 
 
 def check_timelock_ready(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
@@ -160,9 +160,9 @@ def check_timelock_ready(service: ServiceFacts, _action_plan: ActionPlan) -> lis
             f"The store of {name} was invalidated at the bound {service.store['backup']}, but TimeLock has no"
             f" namespace {namespace}."
         )
-        do = RUN_REPAIR_ADVICE if service.needed_repair else advise_on_loss_mid_rename(service)
+        do = RUN_REPAIR_ADVICE if service.required_repair_kind else advise_on_timelock_lost_in_rename(service)
         return [Refusal("timelock-behind-backup", found, do)]
-    refusal = check_timelock_above_store(service)
+    refusal = check_timelock_ahead_of_store(service)
     if refusal:
         return [refusal]
     own = service.record.document.get("namespace") == namespace and service.uses_recorded_timelock_cluster
@@ -174,22 +174,22 @@ def check_timelock_ready(service: ServiceFacts, _action_plan: ActionPlan) -> lis
 
 
 def _explain_foreign_namespace(service: ServiceFacts) -> str:
-    """Return the end of a sentence on why a namespace that TimeLock already has is not taken for the service's."""
+    """Return a clause on why an existing TimeLock namespace does not count as this service's own."""
     if service.record.document.get("namespace") == service.namespace:
         servers = ", ".join(service.record.document.get("servers") or ["not named"])
         return f"and the one on record is on other servers: {servers}"
     return f"and no record says that it belongs to {service.name}"
 
 
-def check_timelock_above_store(service: ServiceFacts) -> Refusal | None:
-    """Return a refusal if TimeLock gave no fresh timestamp when asked, or one too low for what the store shows."""
+def check_timelock_ahead_of_store(service: ServiceFacts) -> Refusal | None:
+    """Return a refusal if TimeLock's next timestamp is not above the store's, or the request for it failed."""
     fresh = service.timelock.get_timestamp_or_refusal(service.namespace)
     if not isinstance(fresh, int):
         return fresh
     if service.may_have_used_rename_target:
         other = max(service.timelock.get_fresh_timestamp(name) or 0 for name in service.record.namespaces)
         fresh = highest_of_rename(fresh, other, service.store["backup"])
-    unused = bool(service.needed_repair) and not any(node.runs_on_timelock for node in service.nodes)
+    unused = bool(service.required_repair_kind) and not any(node.runs_on_timelock for node in service.nodes)
     store, record = service.store.copy(), service.record.document
     if service.unfinished_rename_target is not None and service.namespace == service.unfinished_rename_target:
         # The recorded numbers belong to the old namespace.
@@ -198,7 +198,7 @@ def check_timelock_above_store(service: ServiceFacts) -> Refusal | None:
         store["corroboration"] = of_left_namespace(store["corroboration"], service.renamed_node_names)
     refusal = behind(store, record, fresh, bool(get_requested_repair(service)) and unused)
     return refusal and Refusal(
-        refusal.code, refusal.found, RUN_REPAIR_ADVICE if unused else advise_on_loss_mid_rename(service)
+        refusal.code, refusal.found, RUN_REPAIR_ADVICE if unused else advise_on_timelock_lost_in_rename(service)
     )
 
 

@@ -10,7 +10,7 @@ from typing import Iterable
 
 from ...addresses import Endpoints
 from ...bound import ACTIVE
-from ...findings import Finding, note
+from ...findings import Finding, build_note
 from ...node.files.rewriting import REWRITE_ADJECTIVES, UNDONE
 from ...refusal import Refusal
 from ...route import get_current_route
@@ -19,14 +19,14 @@ from ..action_plan import ActionPlan
 from ..facts import Findings, ServiceFacts
 from ..nodes import EMBEDDED_MODES, TIMELOCK, Node
 from ..service_state import ServiceState
-from .closed_store import find_unrecorded_invalidation, has_kept_nodes_off_timelock, is_closed_mid_rollback
+from .closed_store import find_unrecorded_invalidation, is_closed_mid_rollback, was_timelock_blocked_since_rollback
 from .configuration_checks import is_on_another_timelock
-from .manual_migration import refuse_never_seen_running
-from .record_checks import check_no_node_ahead_of_record
+from .manual_migration import refuse_nodes_never_seen_running
+from .record_checks import check_no_node_epoch_above_record
 
 
-def check_nodes_restarted(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
-    """Return refusals for nodes not restarted since their switch to TimeLock, while the store is invalidated.
+def check_restarted_since_switch(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
+    """Refuse nodes that were not restarted since they were configured for TimeLock, if the store is invalidated.
 
     A process reads the file at its start, and a TimeLock client has a connection to TimeLock. Until the service is
     done, a connection counts only if the file is the one that was switched in: a run proves each node before it starts
@@ -35,7 +35,7 @@ def check_nodes_restarted(service: ServiceFacts, _action_plan: ActionPlan) -> li
     if not service.is_bound_invalidated:
         return []
     refusals = []
-    for node in _find_started_before_config(service):
+    for node in _find_nodes_older_than_config(service):
         connected = _is_connected_to_timelock(service, node)
         if not connected or not (service.is_fully_on_timelock or node.probe.get("as_switched")):
             detail = "was last changed" if connected else "was written, and has no connection to TimeLock"
@@ -47,7 +47,7 @@ def check_nodes_restarted(service: ServiceFacts, _action_plan: ActionPlan) -> li
 RESTART_ADVICE = "Stop it now: it may issue timestamps from memory. When it is gone, start it: it reads its file then."
 
 
-def _find_started_before_config(service: ServiceFacts) -> list[Node]:
+def _find_nodes_older_than_config(service: ServiceFacts) -> list[Node]:
     """Return the nodes whose process started before their configuration for TimeLock was last changed."""
     switched = [node for node in service.readable_nodes if node.mode == TIMELOCK]
     return [node for node in switched if node.running and node.process.older_than_file]
@@ -76,13 +76,13 @@ def check_pending_self_migration(service: ServiceFacts, _action_plan: ActionPlan
     """
     if service.store_state != ACTIVE or not service.record.client_may_self_migrate:
         return []
-    findings: Findings = [note(_SELF_MIGRATION_NOTE)]
+    findings: Findings = [build_note(_SELF_MIGRATION_NOTE)]
     running = [node.name for node in service.nodes if node.runs_old]
     if running and not service.is_locked_by_live_run:
         message = f"{', '.join(running)} runs with its old configuration, beside a node that may be on TimeLock."
         findings.append(Refusal("config-mixed-active", message, _STOP_OLD_NODE_ADVICE))
     down = [node.name for node in service.readable_nodes if node.mode in EMBEDDED_MODES and node.name not in running]
-    return findings + refuse_never_seen_running(service, down)
+    return findings + refuse_nodes_never_seen_running(service, down)
 
 
 _SELF_MIGRATION_NOTE = (
@@ -111,7 +111,7 @@ def refuse_live_bound_with_timelock(service: ServiceFacts, do: str | None = None
     return Refusal("config-mixed-active", found, do)
 
 
-def check_invalidated_if_on_timelock(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
+def check_store_invalidated_for_timelock(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
     """Return refusals if the store is still active, although nodes are configured for TimeLock.
 
     If the store has lost its invalidation, the operator can declare that no other client is left.
@@ -122,7 +122,7 @@ def check_invalidated_if_on_timelock(service: ServiceFacts, _action_plan: Action
     may_serve = [
         node for node in service.readable_nodes if node.mode == TIMELOCK and node.serves and node.name not in stale
     ]
-    if has_kept_nodes_off_timelock(service) and not (check_no_node_ahead_of_record(service) or may_serve):
+    if was_timelock_blocked_since_rollback(service) and not (check_no_node_epoch_above_record(service) or may_serve):
         return [refuse_live_bound_with_timelock(service, _CLOSED_STORE_ADVICE)]
     refusals: Findings = [_refuse_unrestarted_nodes(service, stale)] if stale else []
     refusal = _refuse_active_store(service)
@@ -131,10 +131,10 @@ def check_invalidated_if_on_timelock(service: ServiceFacts, _action_plan: Action
     return [*refusals, service.request.refuse_unless_accepted(refusal) if service.store_lost_invalidation else refusal]
 
 
-def find_accepted_lost_invalidation(service: ServiceFacts) -> list[Refusal]:
-    """Return the refusal for a store that has lost its invalidation, if the operator has accepted that risk.
+def report_lost_store_invalidation(service: ServiceFacts) -> list[Refusal]:
+    """Return an alarm if the store's invalidated bound is live again, as after a failover.
 
-    The state is still wrong.
+    This is only for an operator who has accepted that risk, so that the checks do not refuse. The state is still wrong.
     """
     forward = service.request.procedure.starts_embedded
     if not forward or not _has_timelock_nodes_on_active_store(service) or not service.store_lost_invalidation:
@@ -150,7 +150,9 @@ def _has_timelock_nodes_on_active_store(service: ServiceFacts) -> bool:
 
 def _list_unrestarted_nodes(service: ServiceFacts) -> list[str]:
     """Return the names of the nodes that were not restarted since their configuration was switched to TimeLock."""
-    return [node.name for node in _find_started_before_config(service) if not _is_connected_to_timelock(service, node)]
+    return [
+        node.name for node in _find_nodes_older_than_config(service) if not _is_connected_to_timelock(service, node)
+    ]
 
 
 def _may_never_have_used_timelock(service: ServiceFacts) -> bool:
@@ -160,7 +162,7 @@ def _may_never_have_used_timelock(service: ServiceFacts) -> bool:
     """
     return [node.name for node in service.readable_nodes if node.running] == _list_unrestarted_nodes(
         service
-    ) and service.was_not_migrated_by_run
+    ) and service.no_run_left_it_on_timelock
 
 
 def _refuse_unrestarted_nodes(service: ServiceFacts, names: list[str]) -> Refusal:
@@ -169,10 +171,10 @@ def _refuse_unrestarted_nodes(service: ServiceFacts, names: list[str]) -> Refusa
     Such a process may keep running if TimeLock has issued no timestamp to the service, and issues none now.
     """
     found = f"{', '.join(names)} started before its file for TimeLock was written, and has no connection to TimeLock"
-    if not service.was_not_migrated_by_run:
+    if not service.no_run_left_it_on_timelock:
         return Refusal("node-on-old-service", f"{found}.", _STOP_UNTIL_INVALIDATED_ADVICE)
     found += ": it still uses embedded timestamps."
-    unused = _may_never_have_used_timelock(service) and _is_unknown_to_timelock(service)
+    unused = _may_never_have_used_timelock(service) and _timelock_lacks_namespace(service)
     return Refusal(
         "node-on-old-service", found, _RESTORE_CONFIG_ADVICE if unused else f"Stop it. {_CHECK_IF_SERVED_ADVICE}"
     )
@@ -189,13 +191,13 @@ def _refuse_active_store(service: ServiceFacts) -> Refusal | None:
     renamed = service.state is ServiceState.RENAMING and not service.embedded_node_names
     everywhere = len(service.timelock_node_names) == len(service.nodes) or renamed
     do = _LOST_INVALIDATION_ADVICE if service.store_lost_invalidation else None
-    if not everywhere or (stale and service.was_not_migrated_by_run and not unused):
+    if not everywhere or (stale and service.no_run_left_it_on_timelock and not unused):
         found = f"{', '.join(service.timelock_node_names)} are configured for TimeLock, and the store is still active."
-        waiting = service.was_not_migrated_by_run and not any(node.may_be_on_timelock for node in service.nodes)
+        waiting = service.no_run_left_it_on_timelock and not any(node.may_be_on_timelock for node in service.nodes)
         return Refusal("config-mixed-active", found, _MIXED_CONFIGS_ADVICE if waiting else do)
     if unused and stale:
         return None
-    if unused and not service.record.document.get("namespace") and _is_unknown_to_timelock(service):
+    if unused and not service.record.document.get("namespace") and _timelock_lacks_namespace(service):
         found = (
             f"All nodes of {service.name} are down and configured for TimeLock. TimeLock has no namespace"
             f" {service.namespace}, and"
@@ -207,7 +209,7 @@ def _refuse_active_store(service: ServiceFacts) -> Refusal | None:
     )
 
 
-def _is_unknown_to_timelock(service: ServiceFacts) -> bool:
+def _timelock_lacks_namespace(service: ServiceFacts) -> bool:
     """Return whether the nodes' TimeLock lacks their namespace, so that it never gave them a timestamp."""
     known = {node.namespace for node in service.readable_nodes} & set(service.timelock.namespaces)
     return service.all_nodes_readable and not (service.timelock.refusals or known or is_on_another_timelock(service))
@@ -218,7 +220,7 @@ def _advise_on_repeated_timestamps(service: ServiceFacts) -> str | None:
 
     That is possible if a run has left the bound live, and no later run is known. A reactivated store has an old bound.
     """
-    left_live = service.record.last_run_ended_embedded and service.was_not_migrated_by_run
+    left_live = service.record.last_run_ended_embedded and service.no_run_left_it_on_timelock
     if service.fresh_timestamp is None:
         return _STOP_ALL_ADVICE if left_live else None
     if service.fresh_timestamp <= (service.store["bound"] or 0):
@@ -273,7 +275,7 @@ def find_unsafe_drift(service: ServiceFacts) -> list[Refusal]:
     store is unreadable or inconclusive, the nodes alone are judged.
     """
     undone = [Refusal("config-rewritten", f"{found}.") for found, alarms in _list_rewritten_files(service) if alarms]
-    return undone + _find_source_conflicts(service) + find_unrecorded_invalidation(service)
+    return undone + _find_timestamp_source_conflicts(service) + find_unrecorded_invalidation(service)
 
 
 def note_config_rewritten_at_start(service: ServiceFacts) -> list[Finding]:
@@ -282,11 +284,14 @@ def note_config_rewritten_at_start(service: ServiceFacts) -> list[Finding]:
     It is no refusal, since only a start shows that it is mended.
     """
     do = "unless that is fixed, or gives the new configuration, the next start undoes what a run puts there"
-    return [note(f"{found}: {do}") for found, _alarms in _list_rewritten_files(service)]
+    return [build_note(f"{found}: {do}") for found, _alarms in _list_rewritten_files(service)]
 
 
 def _list_rewritten_files(service: ServiceFacts) -> list[tuple[str, bool]]:
-    """Return (message, whether the node is down for it) for each file that a node's last start by a run overwrote."""
+    """List the configuration files that were overwritten when a run last started their node.
+
+    Each entry is a message, and whether the node is down because of it.
+    """
     return [
         (
             f"The last start of {node.name} by a run has rewritten {file['path']},"
@@ -298,13 +303,15 @@ def _list_rewritten_files(service: ServiceFacts) -> list[tuple[str, bool]]:
     ]
 
 
-def _find_source_conflicts(service: ServiceFacts) -> list[Refusal]:
+def _find_timestamp_source_conflicts(service: ServiceFacts) -> list[Refusal]:
     if service.is_bound_live:
-        return find_accepted_lost_invalidation(service) + _refuse_reverted_on_old_backup(service)
+        return report_lost_store_invalidation(service) + _refuse_embedded_on_restored_store(service)
     if not service.is_bound_invalidated or service.state is ServiceState.ROLLING_BACK:
-        return [] if service.is_locked_by_live_run else _refuse_mixed_sources(service)
+        return [] if service.is_locked_by_live_run else _refuse_mixed_timestamp_sources(service)
     refusals = (
-        [] if service.is_locked_by_live_run else _refuse_running_old_config(service) + _refuse_mixed_namespaces(service)
+        []
+        if service.is_locked_by_live_run
+        else _refuse_nodes_on_old_config(service) + _refuse_mixed_namespaces(service)
     )
     if not service.all_nodes_readable or service.record.has_unfinished_run:
         return refusals
@@ -329,9 +336,9 @@ def _refuse_reverted_nodes(nodes: Iterable[Node], do: str | None = None) -> list
     ]
 
 
-def _refuse_reverted_on_old_backup(service: ServiceFacts) -> list[Refusal]:
-    """Return refusals for migrated nodes that run embedded again, on a store restored from before the migration."""
-    if service.is_locked_by_live_run or not check_no_node_ahead_of_record(service):
+def _refuse_embedded_on_restored_store(service: ServiceFacts) -> list[Refusal]:
+    """Refuse migrated nodes that use embedded timestamps again, on a store restored from a pre-migration backup."""
+    if service.is_locked_by_live_run or not check_no_node_epoch_above_record(service):
         return []
     return _refuse_reverted_nodes([node for node in service.readable_nodes if node.runs_old], _RESTORED_BACKUP_ADVICE)
 
@@ -342,7 +349,7 @@ _RESTORED_BACKUP_ADVICE = (
 )
 
 
-def _refuse_running_old_config(service: ServiceFacts) -> list[Refusal]:
+def _refuse_nodes_on_old_config(service: ServiceFacts) -> list[Refusal]:
     """Return refusals for nodes that run with their old configuration, although the store is invalidated.
 
     Such a node issues what is left of its block from memory, below what TimeLock issues. A handover stops it.
@@ -357,7 +364,7 @@ def _refuse_running_old_config(service: ServiceFacts) -> list[Refusal]:
     ]
 
 
-def _refuse_mixed_sources(service: ServiceFacts) -> list[Refusal]:
+def _refuse_mixed_timestamp_sources(service: ServiceFacts) -> list[Refusal]:
     """Return a refusal if one node runs on TimeLock while another runs with its old, embedded configuration.
 
     A held node is judged by its saved original configuration.

@@ -13,7 +13,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from ...client_config.versions import parse_version
-from ...findings import note, note_unchecked
+from ...findings import build_note, build_unchecked_note
 from ...refusal import Refusal
 from ...server.versions import ISSUES_ONCE, PACKAGED
 from ..action_plan import LEFT_ALONE, NOTHING, ActionPlan
@@ -32,7 +32,7 @@ AtlasDB 0.737.0 asks for it, and needs paths that are newer than the last race.
 
 
 class _MinServerVersion(NamedTuple):
-    """The oldest TimeLock version that AtlasDB clients need from version ``client`` on.
+    """The minimum TimeLock version that is required by AtlasDB clients of version ``client`` or later.
 
     It is given as an AtlasDB ``tag`` and as a Palantir ``package``. Unless it is ``sure``, only some calls need it.
     """
@@ -81,7 +81,7 @@ def check_server_version(version: str) -> list[Refusal]:
     return [Refusal("timelock-too-old", found)] if server.numbers < ISSUES_ONCE else []
 
 
-def check_client_fits_server(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
+def check_client_server_compatible(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
     """Return a refusal if TimeLock is too old for the service's AtlasDB client, and a note if it may be."""
     version = service.request.server_version
     if not version or action_plan.todo in (NOTHING, LEFT_ALONE) or check_server_version(version):
@@ -98,14 +98,14 @@ def check_client_fits_server(service: ServiceFacts, action_plan: ActionPlan) -> 
     if not unmet:
         unknown = server.is_packaged and server.numbers < _FIRST_SAFE_PACKAGE
         race = f"whether TimeLock {version} is built from AtlasDB {_format_version(ISSUES_ONCE)} or later"
-        return [note_unchecked(f"{race}. An earlier one can issue a timestamp twice")] if unknown else []
+        return [build_unchecked_note(f"{race}. An earlier one can issue a timestamp twice")] if unknown else []
     wanted = f"{PACKAGED if server.is_packaged else ''}{_format_version(max(unmet)[0])}"
     intro = f"The client of {service.name} is AtlasDB {_format_version(client)}"
     if any(sure for _oldest, sure in unmet):
         found = f"{intro}, and asks for timestamps and locks by paths that TimeLock {version} does not have."
         return [Refusal("timelock-too-old", found, f"Upgrade TimeLock to {wanted} or later first. {_NUMBERING_HINT}.")]
     found = f"{intro}, and may use calls that TimeLock {version} does not have."
-    return [note(f"{found} Upgrade that to {wanted} or later")]
+    return [build_note(f"{found} Upgrade that to {wanted} or later")]
 
 
 def _format_version(numbers: tuple[int, ...]) -> str:

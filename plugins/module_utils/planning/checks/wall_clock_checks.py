@@ -14,12 +14,12 @@ from datetime import datetime, timezone
 
 from ...client_config.reading import LEADER
 from ...client_config.versions import parse_version
-from ...findings import STORE_USE, WHOLE_FLEET, note, note_unchecked
+from ...findings import STORE_USE, WHOLE_FLEET, build_note, build_unchecked_note
 from ...refusal import Refusal
 from ..action_plan import RUN_ACTIONS, ActionPlan
 from ..facts import Findings, ServiceFacts
 from ..nodes import EMBEDDED_MODES, Node
-from ..store_snapshot import PunchData
+from ..store_snapshot import PunchedTimestamp
 
 IDLE_PUNCH_MIN_VERSION = (0, 158, 6)
 """The first AtlasDB version whose client writes punches even while it is idle (release notes)."""
@@ -37,8 +37,11 @@ def check_nodes_write_to_store(service: ServiceFacts, action_plan: ActionPlan) -
         return []
     silent = _list_nodes_missing_punches(service)
     if not silent:
-        question, reason = "whether the running service writes to this very store", explain_unproven_store_use(service)
-        return [note_unchecked(f"{question}. {reason}", STORE_USE)] if reason else []
+        question, reason = (
+            "whether the running service writes to this very store",
+            explain_why_no_write_was_seen(service),
+        )
+        return [build_unchecked_note(f"{question}. {reason}", STORE_USE)] if reason else []
     identity, version = service.store["identity"], service.config["version"]
     table = f"{identity.get('schema') or identity.get('keyspace')}.{identity['table']}"
     snapshot = service.store["punches"]
@@ -59,7 +62,7 @@ _FIND_TABLE_ADVICE = (
 )
 
 
-def explain_unproven_store_use(service: ServiceFacts) -> str | None:
+def explain_why_no_write_was_seen(service: ServiceFacts) -> str | None:
     """Return a sentence on why it cannot be confirmed that the running service writes to the store that was read.
 
     Returns None if a write was seen, or no store was read.
@@ -82,7 +85,7 @@ def explain_unproven_store_use(service: ServiceFacts) -> str | None:
 
 
 def _list_nodes_missing_punches(service: ServiceFacts) -> list[str]:
-    """Return the names of the nodes that must have written a punch into this store by now, and did not."""
+    """Return the names of the nodes that should have logged a timestamp (a punch) in this store by now, and did not."""
     if service.store["punches"]["unread"]:
         return []
     unseen = [node for node in _list_running_nodes(service) if not _has_recent_punch(service, node)]
@@ -95,7 +98,10 @@ def _list_running_nodes(service: ServiceFacts) -> list[Node]:
 
 
 def _has_recent_punch(service: ServiceFacts, node: Node) -> bool:
-    """Return whether the store has a punch of the last minutes, by any clock that may date the punches of ``node``."""
+    """Return whether the store has a recently logged timestamp (a punch) that ``node`` may have written.
+
+    Any clock that may date the punches of ``node`` counts.
+    """
     snapshot = service.store["punches"]
     if node.runs_on_timelock and snapshot.get("servers"):
         return bool(_list_recent_timelock_punches(service, node))
@@ -104,22 +110,28 @@ def _has_recent_punch(service: ServiceFacts, node: Node) -> bool:
         if node.own_mode == LEADER
         else [node]
     )
-    latest = [(_get_clock_ms(peer), snapshot["nodes"].get(peer.name)) for peer in leaders]
+    latest = [(_get_node_clock_ms(peer), snapshot["nodes"].get(peer.name)) for peer in leaders]
     if node.runs_on_timelock:
         latest += [(snapshot["now"], punch) for punch in snapshot["punches"]]
-    return any(punch and abs(clock - punch["at"]) <= _get_punch_timeout(node) for clock, punch in latest)
+    return any(punch and abs(clock - punch["at"]) <= _get_max_punch_gap_ms(node) for clock, punch in latest)
 
 
-def _list_recent_timelock_punches(service: ServiceFacts, node: Node) -> list[PunchData]:
-    """Return the punches of the last minutes by the clocks of TimeLock's servers; ``node`` must have one of them."""
+def _list_recent_timelock_punches(service: ServiceFacts, node: Node) -> list[PunchedTimestamp]:
+    """Return the logged timestamps (punches) that are recent by the clock of any TimeLock server.
+
+    ``node`` must have one of them.
+    """
     snapshot = service.store["punches"]
     clocks = (snapshot.get("servers") or {}).values()
     rows = snapshot.get("of_servers") or []
-    return [punch for punch in rows if any(abs(clock - punch["at"]) <= _get_punch_timeout(node) for clock in clocks)]
+    return [punch for punch in rows if any(abs(clock - punch["at"]) <= _get_max_punch_gap_ms(node) for clock in clocks)]
 
 
 def _explain_missing_punch(service: ServiceFacts, node: Node) -> str | None:
-    """Return why ``node`` need not have written a punch lately, worded to follow its name; None if it must have."""
+    """Return why ``node`` may rightly have logged no timestamp (punch) lately; None if it has no excuse.
+
+    The text is worded to follow the node's name.
+    """
     try:
         idle = parse_version(node.config["version"]) < IDLE_PUNCH_MIN_VERSION
     except Refusal:
@@ -134,33 +146,33 @@ def _explain_missing_punch(service: ServiceFacts, node: Node) -> str | None:
         return "is not healthy"
     if node.runs_on_timelock and service.record.has_unfinished_run and node.probe.get("as_switched"):
         return "was started by an unfinished run, and may not have come to serve"
-    return "started a moment ago" if _get_uptime_ms(node) <= _get_punch_timeout(node) else None
+    return "started a moment ago" if _get_uptime_ms(node) <= _get_max_punch_gap_ms(node) else None
 
 
 def _get_punch_interval(node: Node) -> int | None:
-    """Return the node's punch interval in milliseconds; None if the configured value is not decimal digits."""
+    """Return the milliseconds between the node's timestamp logs (punches); None if the setting is not a number."""
     value = node.config.get("punch_interval")
     if value is None:
         return _DEFAULT_INTERVAL_MS
     return int(value) if value.isascii() and value.isdecimal() else None
 
 
-def _get_punch_timeout(node: Node) -> int:
-    """Return how many milliseconds may pass without a new punch of ``node``.
+def _get_max_punch_gap_ms(node: Node) -> int:
+    """Return for how many milliseconds ``node`` may go without logging a timestamp (a punch) in the store.
 
     A failed write is retried at the next interval.
     """
     return 2 * (_get_punch_interval(node) or _DEFAULT_INTERVAL_MS) + _SLACK_MS
 
 
-def _get_clock_ms(node: Node) -> int:
+def _get_node_clock_ms(node: Node) -> int:
     return int(node.probe["clock"] * 1000)
 
 
 def _get_uptime_ms(node: Node) -> float:
     """Return the age of the node's process in milliseconds."""
     started = node.probe["process"].get("started_at")
-    return 0 if started is None else _get_clock_ms(node) - started * 1000
+    return 0 if started is None else _get_node_clock_ms(node) - started * 1000
 
 
 def _was_bound_written_since_start(service: ServiceFacts) -> bool:
@@ -172,7 +184,7 @@ def _was_bound_written_since_start(service: ServiceFacts) -> bool:
     embedded = [node for node in _list_running_nodes(service) if node.mode in EMBEDDED_MODES]
     if not written or not embedded:
         return False
-    return written >= min(_get_clock_ms(node) - _get_uptime_ms(node) for node in embedded)
+    return written >= min(_get_node_clock_ms(node) - _get_uptime_ms(node) for node in embedded)
 
 
 def check_timestamps_rose(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
@@ -182,19 +194,24 @@ def check_timestamps_rose(service: ServiceFacts, _action_plan: ActionPlan) -> Fi
     beside that table.
     """
     messages, elsewhere = [], service.store.get("elsewhere") or []
-    regression = _find_current_regression(service) if any(node.runs_on_timelock for node in service.nodes) else None
+    regression = (
+        _find_current_timestamp_regression(service) if any(node.runs_on_timelock for node in service.nodes) else None
+    )
     if regression:
-        messages.append(_describe_regression(*regression))
+        messages.append(_describe_timestamp_regression(*regression))
     moved = [f"Run {run['run_id']} has moved it by another table: {run['table']}." for run in elsewhere if run["moved"]]
     if service.is_bound_live and service.timelock_node_names:
         messages += moved
     if messages:
         return [Refusal("timestamps-went-back", " ".join(messages))]
-    return [note(f"run {run['run_id']} has its record with another table, {run['table']}") for run in elsewhere]
+    return [build_note(f"run {run['run_id']} has its record with another table, {run['table']}") for run in elsewhere]
 
 
-def _find_current_regression(service: ServiceFacts) -> tuple[PunchData, PunchData] | None:
-    """Return (earlier punch, present punch) if an earlier punch has a larger timestamp than clients get now."""
+def _find_current_timestamp_regression(service: ServiceFacts) -> tuple[PunchedTimestamp, PunchedTimestamp] | None:
+    """Return two logged timestamps (punches) if an earlier one is larger than what clients get now; else None.
+
+    The earlier one comes first, then the present one.
+    """
     snapshot = service.store.get("punches")
     if not snapshot or not snapshot["punches"]:
         return None
@@ -205,10 +222,10 @@ def _find_current_regression(service: ServiceFacts) -> tuple[PunchData, PunchDat
     ]
     # While TimeLock's clock repeats minutes that the nodes' clock had, the punches of both lie between each other.
     recent = _list_recent_timelock_punches(service, on_timelock[0]) if on_timelock else []
-    highest = max(recent, key=_get_timestamp, default=None)
+    highest = max(recent, key=_get_punch_timestamp, default=None)
     if highest and highest["timestamp"] <= _get_handover_timestamp(service):
-        present.append(min(recent, key=_get_timestamp))
-    regression = _find_first_regression(service, samples, present)
+        present.append(min(recent, key=_get_punch_timestamp))
+    regression = _find_first_timestamp_regression(service, samples, present)
     if (
         regression
         or not highest
@@ -221,15 +238,15 @@ def _find_current_regression(service: ServiceFacts) -> tuple[PunchData, PunchDat
     return next(((punch, highest) for punch in larger if abs(punch["at"] - highest["at"]) > _SLACK_MS), None)
 
 
-def _find_first_regression(
-    service: ServiceFacts, earlier: list[PunchData], later: list[PunchData]
-) -> tuple[PunchData, PunchData] | None:
-    """Return the first pair of an ``earlier`` and a ``later`` punch between which the timestamp went down.
+def _find_first_timestamp_regression(
+    service: ServiceFacts, earlier: list[PunchedTimestamp], later: list[PunchedTimestamp]
+) -> tuple[PunchedTimestamp, PunchedTimestamp] | None:
+    """Return the first pair of logged timestamps (punches) of which the ``later`` is smaller than the ``earlier``.
 
     A pair counts only if its dates are further apart than different clocks explain.
     """
     edge, snapshot = _get_handover_timestamp(service), service.store["punches"]
-    of_nodes = [_get_clock_ms(node) for node in service.readable_nodes if "clock" in node.probe]
+    of_nodes = [_get_node_clock_ms(node) for node in service.readable_nodes if "clock" in node.probe]
     of_servers = list((snapshot.get("servers") or {}).values())
     of_all = _measure_clock_skew([*of_nodes, *of_servers, snapshot["now"]])
     # The numbers of earlier handovers are not kept.
@@ -258,11 +275,11 @@ def _measure_clock_skew(clocks: list[int]) -> int:
     return max(clocks, default=0) - min(clocks, default=0)
 
 
-def _get_timestamp(punch: PunchData) -> int:
+def _get_punch_timestamp(punch: PunchedTimestamp) -> int:
     return punch["timestamp"]
 
 
-def _describe_regression(before: PunchData, after: PunchData) -> str:
+def _describe_timestamp_regression(before: PunchedTimestamp, after: PunchedTimestamp) -> str:
     return (
         f"At {_format_utc(before['at'])} its clients wrote down the timestamp {before['timestamp']}, and at"
         f" {_format_utc(after['at'])} {after['timestamp']}."
@@ -279,16 +296,18 @@ def note_timestamp_history(service: ServiceFacts, _action_plan: ActionPlan) -> F
         not snapshot
         or not snapshot["hours"]
         or find_timestamps_going_back(service)
-        or _find_current_regression(service)
+        or _find_current_timestamp_regression(service)
     ):
         return []
-    punches = sorted(snapshot["punches"], key=_get_timestamp)
+    punches = sorted(snapshot["punches"], key=_get_punch_timestamp)
     if snapshot["unread"] or len(punches) < 2:
         reason = snapshot["unread"] or "Its clients wrote down too few."
-        return [note_unchecked(f"whether its timestamps only rose in the last {snapshot['hours']} hours. {reason}")]
+        return [
+            build_unchecked_note(f"whether its timestamps only rose in the last {snapshot['hours']} hours. {reason}")
+        ]
     first, last = punches[0], punches[-1]
     return [
-        note(
+        build_note(
             f"its timestamps only rose, from {first['timestamp']} at {_format_utc(first['at'])} to"
             f" {last['timestamp']} at {_format_utc(last['at'])}: {len(punches)} of those were compared that its clients"
             " wrote down by wall clock"
@@ -302,12 +321,12 @@ def find_timestamps_going_back(service: ServiceFacts) -> list[Refusal]:
     A clock that was set back since, or that is wrong on a machine that is gone, looks the same.
     """
     snapshot = service.store.get("punches")
-    if not snapshot or not snapshot["hours"] or _find_current_regression(service):
+    if not snapshot or not snapshot["hours"] or _find_current_timestamp_regression(service):
         return []
-    regression = _find_first_regression(
+    regression = _find_first_timestamp_regression(
         service, [*snapshot.get("before", []), *snapshot["punches"]], snapshot["punches"]
     )
-    return [Refusal("timestamps-went-back", _describe_regression(*regression))] if regression else []
+    return [Refusal("timestamps-went-back", _describe_timestamp_regression(*regression))] if regression else []
 
 
 def note_timelock_clock_skew(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
@@ -325,7 +344,7 @@ def note_timelock_clock_skew(service: ServiceFacts, _action_plan: ActionPlan) ->
         f"TimeLock: the clock of {', and that of '.join(skewed)}. Timestamps do not depend on it, but it dates what"
         " clients write into _punch, by which AtlasDB tells their age. Set the wrong clock before more services move"
     )
-    return [note(found, WHOLE_FLEET)]
+    return [build_note(found, WHOLE_FLEET)]
 
 
 def _format_utc(millis: int) -> str:

@@ -51,7 +51,9 @@ def check_workflow_job(
         do = "Give the job the whole inventory, in one slice, and the limit of its node in the workflow."
         return Refusal("plan-stale", f"The job is to move {wanted}, but has the hosts of {actual}.", do)
     if unfinished := [
-        name for name in job.get("after", ()) if variables is not None and _name_success_variable(name) not in variables
+        name
+        for name in job.get("after", ())
+        if variables is not None and _get_success_variable_name(name) not in variables
     ]:
         found = f"This job comes after the job {', '.join(unfinished)}, which was cancelled or did not end well."
         return Refusal(
@@ -60,12 +62,12 @@ def check_workflow_job(
     return None
 
 
-def build_success_stats(job: object) -> dict[str, bool]:
-    """Return the statistics that mark an AWX workflow's ``job`` as successful for later jobs; empty for other runs."""
-    return {_name_success_variable(job["name"]): True} if isinstance(job, Mapping) and "name" in job else {}
+def build_job_success_artifact(job: object) -> dict[str, bool]:
+    """Return the set_stats data that tells an AWX workflow's later jobs that ``job`` succeeded; empty without one."""
+    return {_get_success_variable_name(job["name"]): True} if isinstance(job, Mapping) and "name" in job else {}
 
 
-def _name_success_variable(name: str) -> str:
+def _get_success_variable_name(name: str) -> str:
     """Return the name of the variable that marks the AWX job ``name`` as successful.
 
     Each job has a variable of its own, since AWX hands on only one value of a name.

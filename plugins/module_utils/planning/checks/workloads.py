@@ -12,12 +12,12 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from ...findings import Finding, note
+from ...findings import Finding, build_note
 from ...refusal import Refusal
 from ..action_plan import NEW_SERVER_LIST, ROLLING, RUN_ACTIONS, ActionPlan
 from ..facts import Findings, ServiceFacts
 from ..nodes import Node
-from ..store_snapshot import is_fence_requested, will_fence_old_login
+from ..store_snapshot import is_login_fence_requested, will_fence_old_login
 from .client_migration import AUTOMATED
 
 _UNSUPPORTED_CODE = "workload-unsupported"
@@ -47,11 +47,15 @@ def check_workloads(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
     findings = [finding for node in nodes for check in checks for finding in check(service, node)]
     return [
         *findings,
-        *(_note_server_list_outage(service, node) for node in nodes if _stops_for_new_server_list(action_plan, node)),
+        *(
+            _note_server_list_outage(service, node)
+            for node in nodes
+            if _will_stop_for_new_server_list(action_plan, node)
+        ),
     ]
 
 
-def _stops_for_new_server_list(action_plan: ActionPlan, node: Node) -> bool:
+def _will_stop_for_new_server_list(action_plan: ActionPlan, node: Node) -> bool:
     return action_plan.todo == NEW_SERVER_LIST and node.name in action_plan.stop and node.process.listening_anywhere
 
 
@@ -62,7 +66,7 @@ def _note_server_list_outage(service: ServiceFacts, node: Node) -> Finding:
     """
     cost = "the service's other nodes serve meanwhile" if len(service.nodes) > 1 else "the service is down meanwhile"
     reason = f"all pods of {node.workload['name']} restart together, and {cost}"
-    return note(f"the new list costs {node.name} an outage: {reason}")
+    return build_note(f"the new list costs {node.name} an outage: {reason}")
 
 
 def _has_unfinished_run(service: ServiceFacts) -> bool:
@@ -91,7 +95,7 @@ def _check_procedure_supported(service: ServiceFacts, node: Node) -> Iterator[Re
 
 
 def _check_no_rollout(service: ServiceFacts, node: Node) -> Iterator[Refusal]:
-    """Refuse a workload whose Kubernetes rollout is under way, unless only a run can end that rollout.
+    """Refuse a workload whose Kubernetes rollout is under way, unless it is one that only this collection can end.
 
     The start by a run, and an old file that has come back, leave such rollouts.
     """
@@ -106,14 +110,14 @@ def _check_no_sidecar_proxy(service: ServiceFacts, node: Node) -> Iterator[Refus
     Such a proxy need not keep a session for a client that the run has missed.
     """
     local = [f"a proxy at {host}" for host, _port in node.store_servers if host and _LOOPBACK_HOST.fullmatch(host)]
-    has_fence = is_fence_requested(service.store)
+    has_fence = is_login_fence_requested(service.store)
     if (proxies := [*node.workload["proxies"], *local]) and service.store_state is not None and not has_fence:
         found = f"{node.name}: its pods reach the store through {proxies[0]}. A service mesh needs a fence."
         yield Refusal(_UNSUPPORTED_CODE, found, f"{_FENCE_ADVICE}.")
 
 
 def _check_no_lost_pods(service: ServiceFacts, node: Node) -> Iterator[Finding]:
-    """Refuse a workload with terminating or vanished pods whose processes may still run, unless it gets a fence.
+    """Refuse a workload whose terminating or vanished pods may still run, unless their login will be locked out.
 
     No stop can be sure to see their end. A rollback lets the old login in again, so no fence helps there.
     """
@@ -125,7 +129,11 @@ def _check_no_lost_pods(service: ServiceFacts, node: Node) -> Iterator[Finding]:
     if node.workload["lost"]:
         found = f"{node.name}: the API has lost {', '.join(node.workload['lost'])}, and no run has seen the end."
         vouch = "see that its processes are gone, and say so in timelock_accept_unproven."
-        do = f"{_FENCE_ADVICE}. Or {vouch}" if service.request.procedure.may_fence else f"On its machine, {vouch}"
+        do = (
+            f"{_FENCE_ADVICE}. Or {vouch}"
+            if service.request.procedure.may_fence_old_login
+            else f"On its machine, {vouch}"
+        )
         yield service.request.refuse_unless_accepted(Refusal("proof-missing", found, do))
 
 
@@ -143,13 +151,13 @@ def _check_leader_block(service: ServiceFacts, node: Node) -> Iterator[Refusal]:
         yield Refusal(_UNSUPPORTED_CODE, found, _SCALE_TO_ONE_ADVICE)
         return
     goes_back = service.request.procedure.reactivates_bound or service.request.puts_back
-    if goes_back and node.replicas > 1 and _may_start_leaderless(service, node):
+    if goes_back and node.replicas > 1 and _may_start_without_leader_block(service, node):
         found = f"{node.name} has {node.replicas} replicas, and its embedded configuration has no leader block."
         yield Refusal("reverse-multi-node", found, _SCALE_LATER_ADVICE if node.hold else _SCALE_TO_ONE_ADVICE)
 
 
-def _may_start_leaderless(service: ServiceFacts, node: Node) -> bool:
-    """Return whether the run may start the workload with an embedded file that has no leader block."""
+def _may_start_without_leader_block(service: ServiceFacts, node: Node) -> bool:
+    """Return whether the run may start the workload on embedded timestamps with no leader election configured."""
     is_embedded = node.own_mode == "embedded"
     if not service.request.procedure.reactivates_bound:
         return is_embedded and not service.is_bound_invalidated
@@ -160,17 +168,17 @@ def _may_start_leaderless(service: ServiceFacts, node: Node) -> bool:
 
 
 def _check_autoscalers(service: ServiceFacts, node: Node) -> Iterator[Refusal]:
-    """Refuse a run that may start an embedded pod without a leader block, if an autoscaler may add a second one.
+    """Refuse a workload that may start embedded with no leader election, if an autoscaler can add a second pod.
 
     The load of a starting JVM is enough to set it off.
     """
     for name, limit in node.workload.get("autoscalers", {}).items():
-        if limit > 1 and _may_start_leaderless(service, node):
+        if limit > 1 and _may_start_without_leader_block(service, node):
             found = f"{name} may raise {node.name} to {limit} replicas, and its embedded file has no leader block."
             yield Refusal(_UNSUPPORTED_CODE, found, "Set its maxReplicas to 1 for as long as the service is embedded.")
 
 
-def find_leaderless_pods(service: ServiceFacts) -> list[Refusal]:
+def find_pods_without_leader_block(service: ServiceFacts) -> list[Refusal]:
     """Return an alarm for each workload of which several embedded pods serve without a leader block.
 
     A pod that is being deleted is not ready, and issues timestamps until it has ended.
@@ -201,7 +209,7 @@ def _note_rollout_surge(service: ServiceFacts, node: Node) -> Iterator[Finding]:
         service.request.procedure.changes_bound and node.name not in service.workloads_with_reverted_config
     )
     if node.workload.get("can_surge") and may_be_embedded:
-        yield note(
+        yield build_note(
             f"{node.name}: a rollout of {node.workload['name']} starts a second pod beside its only one, and with"
             " embedded timestamps these then go back. The run sets the strategy Recreate, and leaves it so unless the"
             " service ends on TimeLock. Put that into its chart"
@@ -210,4 +218,6 @@ def _note_rollout_surge(service: ServiceFacts, node: Node) -> Iterator[Finding]:
 
 def _note_ordered_start(_service: ServiceFacts, node: Node) -> Iterator[Finding]:
     if node.workload.get("starts_in_turn"):
-        yield note(f"{node.name}: the {node.replicas} pods of {node.workload['name']} start one by one (OrderedReady)")
+        yield build_note(
+            f"{node.name}: the {node.replicas} pods of {node.workload['name']} start one by one (OrderedReady)"
+        )

@@ -44,10 +44,10 @@ class NodeCondition(NamedTuple):
 
 
 def classify_nodes(service: ServicePlan) -> dict[str, NodeCondition]:
-    """Return the condition of each node that does not serve normally, except held and unread nodes."""
+    """Return the condition, such as starting or hung, of each abnormal node that was read and is not held by a run."""
     conditions = {
         node: _classify_node(
-            state, _was_start_awaited(service, node, state), _has_prerequisites_to_serve(service, state)
+            state, _did_last_run_wait_for_start(service, node, state), _has_prerequisites_to_serve(service, state)
         )
         for node, state in get_node_states(service).items()
         if state.state != UNKNOWN and not state.held
@@ -55,7 +55,7 @@ def classify_nodes(service: ServicePlan) -> dict[str, NodeCondition]:
     return {node: condition for node, condition in conditions.items() if condition}
 
 
-def is_only_starting(service: ServicePlan) -> bool:
+def are_unready_nodes_all_starting(service: ServicePlan) -> bool:
     """Return whether some nodes of the service are still starting, and all its other nodes serve."""
     starting = {node for node, condition in classify_nodes(service).items() if condition.name == STARTING}
     return bool(starting) and starting == {
@@ -71,7 +71,7 @@ def describe_service_nodes(service: ServicePlan) -> str:
 
 
 def format_condition_lines(conditions: Mapping[str, NodeCondition]) -> list[str]:
-    """Return a sentence for each explanation among the nodes' ``conditions``, with the nodes that share it."""
+    """Return sentences that explain the nodes' abnormal ``conditions``; nodes with the same explanation share one."""
     groups = group_by_text(
         {node: condition.explanation for node, condition in conditions.items() if condition.explanation}
     )
@@ -117,7 +117,7 @@ def _has_prerequisites_to_serve(service: ServicePlan, node: NodeState) -> bool:
     return service.store is not None and not (lacks_timelock or node.hold_undone)
 
 
-def _was_start_awaited(service: ServicePlan, name: str, node: NodeState) -> bool:
+def _did_last_run_wait_for_start(service: ServicePlan, name: str, node: NodeState) -> bool:
     """Return whether the last run has already waited for the start of the node's current process.
 
     It has seen this very process serve, or has given up on it. So the start is over.
@@ -141,7 +141,7 @@ def _describe_starting_node(node: NodeState) -> str:
 
 
 def format_log_causes(states: Mapping[str, NodeState]) -> dict[str, str]:
-    """Return up to two lines with the failure causes from the nodes' logs, keyed by the nodes that share each."""
+    """Return up to two failure causes from the nodes' logs as lines of text, keyed by the affected nodes' names."""
     groups = group_by_text({node: state.cause for node, state in states.items() if state.cause})
     return {nodes: shorten_message(f"{nodes}: {cause}") for cause, nodes in groups[:_MAX_CAUSES]}
 

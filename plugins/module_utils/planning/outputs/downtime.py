@@ -45,9 +45,9 @@ def describe_downtime(before: ServicePlan, end: Mapping[str, Any], now: ServiceP
 
 
 def _describe_ongoing_outage(stops: Mapping[str, str], now: ServicePlan | None) -> str:
-    """Return a phrase on since when nodes have been down that are not known to have come back.
+    """Return a phrase that says when an outage began that is not known to have ended.
 
-    ``stops`` has these nodes, and when each was asked to stop.
+    ``stops`` has the nodes that are not known to have come back, and when each was asked to stop.
     """
     since = datetime.fromisoformat(min(stops.values()))
     states = list(get_node_states(now).values()) if now else []

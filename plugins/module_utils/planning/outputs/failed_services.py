@@ -37,7 +37,7 @@ Only nodes that are started by hand, each with its own command, have more. statu
 
 
 def format_plain_command_hint(do: str, purpose: str) -> list[str]:
-    """Return the ``purpose`` and the bare command as two lines, for callers that do not know the run's options."""
+    """Return a two-line hint for the operator: the ``purpose``, then the command without the run's options."""
     return [f"{purpose}, type:", do]
 
 
@@ -66,7 +66,7 @@ class FailedService(NamedTuple):
     """Whether some nodes of the service could not be read, and all the others serve."""
 
     @classmethod
-    def from_last_reading(
+    def from_final_state(
         cls, name: str, result: str, failures: Sequence[Mapping[str, str]], needs: Sequence[str],
         now: ServicePlan | None, own_playbook: str | None, missing: Mapping[str, str],
     ) -> FailedService:  # fmt: skip

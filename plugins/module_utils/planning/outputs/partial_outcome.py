@@ -14,10 +14,10 @@ from ..service_plan import ServicePlan
 from ..service_state import HandoverEvidence
 
 
-def explain_missing_nodes(now: ServicePlan, reasons: Mapping[str, str]) -> dict[str, str]:
-    """Return the reason why each node does not serve in the run's last reading, ``now``.
+def explain_nodes_not_serving(now: ServicePlan, reasons: Mapping[str, str]) -> dict[str, str]:
+    """Return, for each node that does not serve at the end of the run, the reason why.
 
-    It is taken from the run's own ``reasons``, or else from what was read.
+    It is taken from the run's own ``reasons``, or else from its last reading, ``now``.
     """
     return {
         node: reasons.get(node, "").replace(f"{node}: ", "", 1) or state.cause or state.description
@@ -32,7 +32,7 @@ def describe_partial_success(planned: ServicePlan, now: ServicePlan) -> str | No
     serving = [node for node, state in states.items() if state.serves]
     missing = {node: state for node, state in states.items() if state.state != SERVING}
     if not (achieved and serving and missing) or not all(
-        _serves_on_target_source(planned, now, node) for node in serving
+        _uses_target_timestamp_source(planned, now, node) for node in serving
     ):
         return None
     count = sum(state.pods[1] - state.pods[0] if state.pods else 1 for state in missing.values())
@@ -41,7 +41,7 @@ def describe_partial_success(planned: ServicePlan, now: ServicePlan) -> str | No
     return f"{achieved}, and {f'one {noun} is' if count == 1 else f'{count} {noun}s are'} missing{names}"
 
 
-def _serves_on_target_source(planned: ServicePlan, now: ServicePlan, node: str) -> bool:
+def _uses_target_timestamp_source(planned: ServicePlan, now: ServicePlan, node: str) -> bool:
     """Return whether the serving ``node`` has the timestamp source on which the ``planned`` procedure ends."""
     on_timelock = get_node_states(now)[node].on_timelock
     if planned.procedure.ends_embedded:

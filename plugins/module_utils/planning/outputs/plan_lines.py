@@ -17,7 +17,7 @@ from .stops import describe_stops
 from .table import format_plan_table
 
 
-def format_displayed_table(plan: FleetPlan, is_resume_or_abort: bool = False) -> list[str]:
+def format_fleet_plan_table(plan: FleetPlan, is_resume_or_abort: bool = False) -> list[str]:
     """Return the lines of the plan's table; if the whole fleet is refused, no service is shown as moving."""
     if not plan["refusals"]:
         return list(plan["table"])

@@ -11,7 +11,7 @@ from typing import Any, Callable, Mapping, NamedTuple, Optional
 from ...bound import ACTIVE, INVALIDATED
 from ...playbook_command import PlaybookCommand
 from ...printable import printable
-from ...stores.record import FlatRecord
+from ...stores.record import FlatHandoverRecord
 from ..action_plan import NEW
 from ..checks.node_checks import UNHEALTHY_CODE
 from ..grouping import group_by_text
@@ -20,15 +20,15 @@ from ..node_state import DOWN as IS_DOWN, NOT_SERVING, PARTLY_SERVING, describe_
 from ..nodes import EMBEDDED_MODES
 from ..resume_abort import ABORT
 from ..service_plan import FleetPlan, ServicePlan, parse_service_plans
-from ..service_state import HandoverEvidence, ServiceState, TimelockArrival
+from ..service_state import HandoverEvidence, MigrationCompleteness, ServiceState
 from .conditions import (
     RESTARTING,
     STARTING,
+    are_unready_nodes_all_starting,
     classify_nodes,
     describe_service_nodes,
     format_condition_lines,
     format_log_causes,
-    is_only_starting,
 )
 from .table import align_columns, format_note_lines
 
@@ -229,11 +229,11 @@ def status_of(service: ServicePlan) -> dict:
     Its way out is ``first``, the refusal to fix, if any; ``then``, the playbook to run; ``otherwise``, the one for a
     cause that cannot be fixed; ``again``, what the last run has tried in vain; ``start``, the commands by hand.
     """
-    codes = [refusal["code"] for refusal in service.refusals_and_drift]
+    codes = [refusal["code"] for refusal in service.refusals_and_drift_findings]
     wrong = [code for code in (*MUST_NOT_BE, *VANISHED) if code in codes and _must_not_be(code, service)]
-    record: FlatRecord = service.record or {}
+    record: FlatHandoverRecord = service.record or {}
     holder = record.get("holder")
-    waits = is_only_starting(service) and not (wrong or service.resuming or service.repair)
+    waits = are_unready_nodes_all_starting(service) and not (wrong or service.resuming or service.repair)
     state, way_out = _state(service, wrong, codes), _way_out(service, wrong)
     if waits:
         way_out = {**dict.fromkeys(way_out), "start": {}}
@@ -292,7 +292,7 @@ def _state(service: ServicePlan, wrong: list, codes: list) -> str:
         return "wrong"
     if state in _STATE_NAMES:
         return _STATE_NAMES[state]
-    if service.timelock_arrival is TimelockArrival.COMPLETE and not codes:
+    if service.migration_completeness is MigrationCompleteness.COMPLETE and not codes:
         return "migrated"
     if service.todo == NEW:
         return "new"
@@ -304,10 +304,10 @@ def _state(service: ServicePlan, wrong: list, codes: list) -> str:
 def _way_out(service: ServicePlan, wrong: list) -> dict:
     """What must never be comes first. A node that is down comes last: the rest decides whether it may be started."""
     step = _next(service)
-    alarms = [one for code in wrong for one in service.refusals_and_drift if one["code"] == code]
+    alarms = [one for code in wrong for one in service.refusals_and_drift_findings if one["code"] == code]
     # A command that the plan accepts outranks what refuses a migration, such as a list that only some nodes have.
     command = step.do or (step.again if service.refusals else None)
-    refusals = step.refusals if command else step.refusals or service.refusals_and_drift
+    refusals = step.refusals if command else step.refusals or service.refusals_and_drift_findings
     first = next(iter([*alarms, *sorted(refusals, key=lambda refusal: refusal["code"] == UNHEALTHY_CODE)]), None)
     # What follows such a state depends on how it is fixed.
     is_open = bool(alarms and step.refusals)
@@ -363,7 +363,7 @@ def _agree(service: ServicePlan, codes: list) -> str:
     return YES if embedded or service.fresh_timestamp is not None else f"{YES}, TimeLock {NOT_CHECKED}"
 
 
-def _last_run(record: FlatRecord, state: str) -> str:
+def _last_run(record: FlatHandoverRecord, state: str) -> str:
     run = (record.get("holder") or record.get("released") or {}).get("run_id")
     if not run:
         return BY_OTHERS if state == "migrated" else "none"

@@ -18,15 +18,15 @@ RegisteredResults = Mapping[str, Any]
 """The step results that are registered on a service's coordinator, by variable; see verdict.recorded_results."""
 
 
-class SteadyPeriod(NamedTuple):
+class RequiredUptimePeriod(NamedTuple):
     """The period for which a service's nodes must stay up: its start by the controller's clock, and its length."""
 
     since: float
     seconds: float
 
     @classmethod
-    def from_results(cls, recorded: RegisteredResults) -> SteadyPeriod | None:
-        """Return the period since the service's last step; None unless all nodes were started or restored."""
+    def from_results(cls, recorded: RegisteredResults) -> RequiredUptimePeriod | None:
+        """Build the period for which the nodes must stay up after the last step; None unless all were brought up."""
         recovery = recorded.get("timelock_recovery")
         if recovery and (not recovery.get("as_it_was") or recovery.get("way") == "untouched"):
             return None
@@ -34,34 +34,34 @@ class SteadyPeriod(NamedTuple):
         return cls(last["ended"], last["steady_seconds"]) if "ended" in last else None
 
     def get_elapsed_seconds(self, states: Mapping[str, NodeState]) -> float:
-        """Return how many seconds of the period had passed when the nodes were read."""
+        """Return how many seconds of the required uptime had passed when the nodes were read."""
         read_at = min((state.read_at for state in states.values() if state.read_at), default=self.since)
         return min(self.seconds, max(0.0, read_at - self.since))
 
 
-def has_unrestored_service(recorded_by_service: Mapping[str, RegisteredResults]) -> bool:
+def has_unrestored_failed_service(recorded_by_service: Mapping[str, RegisteredResults]) -> bool:
     """Return whether any failed service was not restored, and so waits for the operator."""
     return any(
         (recorded.get("timelock_recovery") or {}).get("as_it_was") is False for recorded in recorded_by_service.values()
     )
 
 
-def get_remaining_steady_seconds(recorded_by_service: Mapping[str, RegisteredResults], now: float) -> float:
+def get_seconds_until_uptime_reached(recorded_by_service: Mapping[str, RegisteredResults], now: float) -> float:
     """Return the seconds until every service has been up for long enough; 0 if a failed one needs the operator."""
     periods = (
         []
-        if has_unrestored_service(recorded_by_service)
-        else filter(None, map(SteadyPeriod.from_results, recorded_by_service.values()))
+        if has_unrestored_failed_service(recorded_by_service)
+        else filter(None, map(RequiredUptimePeriod.from_results, recorded_by_service.values()))
     )
     return max([now, *(period.since + period.seconds for period in periods)]) - now
 
 
 def get_uptime_if_too_short(plan: ServicePlan, recorded: RegisteredResults) -> int | None:
-    """Return for how many seconds the nodes had served when they were read, or None if that was long enough.
+    """Return the seconds that the nodes had been up after the run, if that is less than required; else None.
 
-    The ``plan`` has that reading. The result is also None if the service has no steady period.
+    The ``plan`` has the nodes' last reading. The result is also None if the service has no period to wait for.
     """
-    period, states = SteadyPeriod.from_results(recorded), get_node_states(plan)
+    period, states = RequiredUptimePeriod.from_results(recorded), get_node_states(plan)
     return (
         int(period.get_elapsed_seconds(states))
         if period and period.get_elapsed_seconds(states) < period.seconds
@@ -70,8 +70,8 @@ def get_uptime_if_too_short(plan: ServicePlan, recorded: RegisteredResults) -> i
 
 
 def check_stayed_up(plan: ServicePlan, recorded: RegisteredResults) -> Refusal | None:
-    """Return a refusal unless all nodes, as the ``plan`` has read them, have served ever since the steps ended."""
-    period, states = SteadyPeriod.from_results(recorded), get_node_states(plan)
+    """Return a refusal unless every node in the ``plan`` has served without a break since the run's last step."""
+    period, states = RequiredUptimePeriod.from_results(recorded), get_node_states(plan)
     return check_nodes_serve_steadily(states, period.get_elapsed_seconds(states) if period else 0.0)
 
 

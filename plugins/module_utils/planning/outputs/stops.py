@@ -16,7 +16,7 @@ from ..service_plan import ServicePlan
 from .downtime import format_duration
 
 
-class _StopScope(Enum):
+class _WhichNodesStop(Enum):
     """Which of a service's serving nodes a run stops: all, some, one at a time, or none."""
 
     ALL = auto()
@@ -42,34 +42,34 @@ def _list_serving_nodes_to_stop(plan: ServicePlan) -> list[str]:
     return [node for node in nodes if plan.up.get(node)]
 
 
-def _classify_stop(plan: ServicePlan, seconds: float | None) -> tuple[_StopScope, str | None]:
-    """Return whether a run stops all, some or none of a service's nodes, or takes turns; and the outage, if known."""
+def _classify_stop(plan: ServicePlan, seconds: float | None) -> tuple[_WhichNodesStop, str | None]:
+    """Return which of a service's nodes a run stops (all, some, one at a time, none), and the outage's length."""
     stopping = _list_serving_nodes_to_stop(plan)
     if not stopping:
-        return _StopScope.NONE, None
+        return _WhichNodesStop.NONE, None
     if plan.turns and len(plan.nodes) > 1:
-        return _StopScope.IN_TURNS, None
+        return _WhichNodesStop.IN_TURNS, None
     if any(is_up and node not in stopping for node, is_up in plan.up.items()):
-        return _StopScope.SOME, None
-    return _StopScope.ALL, None if seconds is None else format_duration(seconds)
+        return _WhichNodesStop.SOME, None
+    return _WhichNodesStop.ALL, None if seconds is None else format_duration(seconds)
 
 
-def _describe_stop(stop: _StopScope, duration: str | None, plans: Sequence[ServicePlan]) -> str:
+def _describe_stop(stop: _WhichNodesStop, duration: str | None, plans: Sequence[ServicePlan]) -> str:
     names = ", ".join(plan.service for plan in plans)
-    if stop is _StopScope.NONE:
+    if stop is _WhichNodesStop.NONE:
         return f"No node of {names} that serves will stop."
-    if stop is _StopScope.IN_TURNS:
+    if stop is _WhichNodesStop.IN_TURNS:
         return f"Nodes of {names} will restart one at a time."
-    if stop is _StopScope.SOME:
+    if stop is _WhichNodesStop.SOME:
         nodes = abbreviate_names([node for plan in plans for node in _list_serving_nodes_to_stop(plan)])
         return f"Of the nodes of {names} that serve, only {nodes} will stop."
     down = f"will be down for {f'about {duration}' if duration else 'a time that is not known yet'}"
     if len(plans) > 1:
         return f"All nodes of {names} will stop, and each service {down}."
-    return f"{_describe_all_nodes(plans[0])} will stop, and the service {down}."
+    return f"{_format_all_nodes_phrase(plans[0])} will stop, and the service {down}."
 
 
-def _describe_all_nodes(plan: ServicePlan) -> str:
+def _format_all_nodes_phrase(plan: ServicePlan) -> str:
     """Return a phrase such as "All 3 nodes of orders", to begin a sentence.
 
     A Kubernetes workload counts as one node, so a count of one is left out.

@@ -24,15 +24,15 @@ from ..waves import Waves, processors
 from .document import JsonDocument
 from .downtime import format_duration
 
-_TIMED_OUTCOMES = {procedure.outcome for procedure in PROCEDURES if procedure.changes_source}
+_TIMED_OUTCOMES = {procedure.outcome for procedure in PROCEDURES if procedure.changes_timestamp_source}
 
 
-class _Durations(NamedTuple):
+class _OutageAndTotalSeconds(NamedTuple):
     outage: float
     total: float
 
 
-_OVERHEAD = _Durations(outage=2.0, total=5.0)
+_OVERHEAD = _OutageAndTotalSeconds(outage=2.0, total=5.0)
 """The seconds that a migration takes beyond a plain restart of the service, rounded from docs/benchmarks.md.
 
 They are the controller's work, which takes longer when services compete for its processors. A restart does not.
@@ -41,7 +41,7 @@ They are the controller's work, which takes longer when services compete for its
 _NODES_IN_BENCHMARK = 3
 """The number of nodes with which a migration's overhead (_OVERHEAD) was measured."""
 
-_OVERHEAD_PER_NODE = _Durations(outage=0.4, total=1.5)
+_OVERHEAD_PER_NODE = _OutageAndTotalSeconds(outage=0.4, total=1.5)
 """The seconds that each further node adds to a migration.
 
 All nodes stop and start in parallel, but the controller calls one after another.
@@ -51,7 +51,7 @@ _CPUS_PER_SERVICE = 1.7
 """How many of the controller's processors the work for one service keeps busy, from docs/benchmarks.md."""
 
 
-class _RunKind(NamedTuple):
+class _ComparableRunKey(NamedTuple):
     """The traits that two runs must share, so that the duration of one predicts that of the other."""
 
     outcome: str
@@ -62,7 +62,7 @@ class _RunKind(NamedTuple):
     """How the database's clients are observed. Where they cannot be, a rollback waits until TimeLock is idle."""
 
     @classmethod
-    def from_plan(cls, plan: ServicePlan, outcome: str) -> _RunKind:
+    def from_plan(cls, plan: ServicePlan, outcome: str) -> _ComparableRunKey:
         migration = plan.migration if outcome == MIGRATED else None
         return cls(outcome, frozenset(plan.up.values()), migration, plan.view.get("kind"))
 
@@ -71,7 +71,7 @@ class _PastRun(NamedTuple):
     """The node count and durations of a service's earlier run, scaled as if no other service had run with it."""
 
     nodes: int
-    times: _Durations
+    times: _OutageAndTotalSeconds
 
 
 class PodTiming(NamedTuple):
@@ -100,7 +100,9 @@ def estimate_durations(
     at a time with which it was measured to the number of this run. ``together`` are the services whose nodes all start
     at once. ``workloads`` has the pods of the services on Kubernetes.
     """
-    moving = {name: plan for name, plan in parse_service_plans(services).items() if plan.procedure.changes_source}
+    moving = {
+        name: plan for name, plan in parse_service_plans(services).items() if plan.procedure.changes_timestamp_source
+    }
     side_by_side = batches["at_once"] > 1
     is_apart = side_by_side or len(batches["sizes"]) == len(moving)
     pods = workloads or {}
@@ -113,7 +115,7 @@ def estimate_durations(
     at_once = dict(zip(moving, (min(size, batches["at_once"]) for size in waves for _service in range(size))))
     # A service of which nothing is known gets no estimate of its own, and still takes its time in the run.
     usual = _compute_median_durations(alone.values())
-    times = {name: _add_contention(alone.get(name, usual), at_once.get(name, 1)) for name in moving}
+    times = {name: _add_concurrency_slowdown(alone.get(name, usual), at_once.get(name, 1)) for name in moving}
     queue = (durations.total for durations in times.values())
     run = sum(_estimate_wave_seconds(islice(queue, size), batches["at_once"]) for size in waves)
     outages = {name: 0.0 if moving[name].in_place else times[name].outage for name in alone}
@@ -125,14 +127,14 @@ def estimate_durations(
 
 
 def _estimate_each_service(
-    plans: Mapping[str, ServicePlan], earlier: Mapping[tuple[str, _RunKind], _PastRun], restarts: Mapping[str, float],
-    together: Collection[str], workloads: Mapping[str, PodTiming],
-) -> tuple[dict[str, _Durations], list[str]]:  # fmt: skip
+    plans: Mapping[str, ServicePlan], earlier: Mapping[tuple[str, _ComparableRunKey], _PastRun],
+    restarts: Mapping[str, float], together: Collection[str], workloads: Mapping[str, PodTiming],
+) -> tuple[dict[str, _OutageAndTotalSeconds], list[str]]:  # fmt: skip
     """Return the estimated durations of each service if it ran alone, and notes on the assumptions for workloads.
 
     A service of which nothing is known is left out.
     """
-    kinds = {name: _RunKind.from_plan(plan, plan.procedure.outcome) for name, plan in plans.items()}
+    kinds = {name: _ComparableRunKey.from_plan(plan, plan.procedure.outcome) for name, plan in plans.items()}
     measured = _estimate_from_rehearsals(plans, together)
     for name, plan in plans.items():
         if (last := earlier.get((name, kinds[name]))) and last.nodes == len(plan.up):
@@ -146,23 +148,23 @@ def _estimate_each_service(
         durations, pods = known.get(name) or usual.get(kinds[name]), workloads.get(name, PodTiming())
         if name not in measured and (pods.stop_seconds or pods.starts_in_turn):
             assumed.append(_describe_assumptions(name, pods, knows_start=durations is not None))
-            durations = _add_pod_times(durations or _OVERHEAD, pods)
+            durations = _add_pod_stop_and_start_times(durations or _OVERHEAD, pods)
         if durations:
             times[name] = durations
     return times, assumed
 
 
-def _compute_median_durations(samples: Iterable[_Durations]) -> _Durations:
-    return _Durations(*(round(median(times), 1) for times in zip(*samples)))
+def _compute_median_durations(samples: Iterable[_OutageAndTotalSeconds]) -> _OutageAndTotalSeconds:
+    return _OutageAndTotalSeconds(*(round(median(times), 1) for times in zip(*samples)))
 
 
-def _add_pod_times(times: _Durations, pods: PodTiming) -> _Durations:
+def _add_pod_stop_and_start_times(times: _OutageAndTotalSeconds, pods: PodTiming) -> _OutageAndTotalSeconds:
     """Return ``times`` plus the time that a workload's pods take to stop, and to start one by one.
 
     The outage ends with the first pod that serves, and the run with the last.
     """
     further = (pods.replicas - 1) * max(0.0, times.outage - _OVERHEAD.outage) if pods.starts_in_turn else 0.0
-    return _Durations(times.outage + pods.stop_seconds, times.total + pods.stop_seconds + further)
+    return _OutageAndTotalSeconds(times.outage + pods.stop_seconds, times.total + pods.stop_seconds + further)
 
 
 def _describe_assumptions(name: str, pods: PodTiming, knows_start: bool) -> str:
@@ -186,7 +188,7 @@ def _get_time_span(steps: Iterable[Mapping[str, Any]]) -> tuple[datetime, dateti
 
 def _estimate_from_restarts(
     plans: Mapping[str, ServicePlan], restarts: Mapping[str, float], together: Collection[str]
-) -> dict[str, _Durations]:
+) -> dict[str, _OutageAndTotalSeconds]:
     """Estimate each service's durations from the seconds that its restart takes, plus the controller's overhead.
 
     Where one node starts before the others, a service with several nodes waits for two restarts.
@@ -195,12 +197,18 @@ def _estimate_from_restarts(
     for name in filter(restarts.get, plans):
         nodes = len(plans[name].nodes)
         starts, further = 1 if name in together else min(nodes, 2), max(0, nodes - _NODES_IN_BENCHMARK)
-        added = _Durations(*(fixed + further * per_node for fixed, per_node in zip(_OVERHEAD, _OVERHEAD_PER_NODE)))
-        times[name] = _Durations(round(restarts[name] + added.outage, 1), restarts[name] * starts + added.total)
+        added = _OutageAndTotalSeconds(
+            *(fixed + further * per_node for fixed, per_node in zip(_OVERHEAD, _OVERHEAD_PER_NODE))
+        )
+        times[name] = _OutageAndTotalSeconds(
+            round(restarts[name] + added.outage, 1), restarts[name] * starts + added.total
+        )
     return times
 
 
-def _estimate_from_rehearsals(plans: Mapping[str, ServicePlan], together: Collection[str]) -> dict[str, _Durations]:
+def _estimate_from_rehearsals(
+    plans: Mapping[str, ServicePlan], together: Collection[str]
+) -> dict[str, _OutageAndTotalSeconds]:
     """Estimate the durations of each service that is to be migrated from what its last rehearsal has measured.
 
     Every rehearsal has measured a restart. One that stopped all nodes together has measured the outage too.
@@ -215,7 +223,7 @@ def _estimate_from_rehearsals(plans: Mapping[str, ServicePlan], together: Collec
     }
 
 
-def _collect_past_runs(reports: Iterable[JsonDocument]) -> dict[tuple[str, _RunKind], _PastRun]:
+def _collect_past_runs(reports: Iterable[JsonDocument]) -> dict[tuple[str, _ComparableRunKey], _PastRun]:
     """Return the durations of the latest faultless run for each service and kind of run in the ``reports``.
 
     The reports come oldest first.
@@ -229,14 +237,14 @@ def _collect_past_runs(reports: Iterable[JsonDocument]) -> dict[tuple[str, _RunK
             if plan.resuming or end["outcome"] not in _TIMED_OUTCOMES or end["outage_seconds"] is None:
                 continue
             if not any(effect["came"] in (journal.REFUSED, journal.UNKNOWN) for effect in end.get("effects", ())):
-                measured = _Durations(round(end["outage_seconds"], 1), get_elapsed_seconds(end["steps"]))
-                run = _PastRun(len(plan.up), _remove_contention(measured, at_once[name]))
-                known[name, _RunKind.from_plan(plan, end["outcome"])] = run
+                measured = _OutageAndTotalSeconds(round(end["outage_seconds"], 1), get_elapsed_seconds(end["steps"]))
+                run = _PastRun(len(plan.up), _remove_concurrency_slowdown(measured, at_once[name]))
+                known[name, _ComparableRunKey.from_plan(plan, end["outcome"])] = run
     return known
 
 
 def _count_concurrent_services(services: Mapping[str, Any]) -> dict[str, int]:
-    """Return, for each service of a report that took steps, how many services were in progress at its midpoint."""
+    """Return, for each service in a report, how many services were being worked on halfway through its steps."""
     spans = {
         name: _get_time_span(steps) for name, service in services.items() if (steps := service["end"].get("steps"))
     }
@@ -250,20 +258,22 @@ def _compute_slowdown(at_once: int) -> float:
     return max(1.0, at_once / max(1.0, processors() / _CPUS_PER_SERVICE))
 
 
-def _add_contention(alone: _Durations, at_once: int) -> _Durations:
+def _add_concurrency_slowdown(alone: _OutageAndTotalSeconds, at_once: int) -> _OutageAndTotalSeconds:
     """Scale the durations of a service that runs alone to those with ``at_once`` services at a time."""
     more = _compute_slowdown(at_once) - 1
     return (
-        _Durations(*(round(seconds + min(seconds, work) * more, 1) for seconds, work in zip(alone, _OVERHEAD)))
+        _OutageAndTotalSeconds(
+            *(round(seconds + min(seconds, work) * more, 1) for seconds, work in zip(alone, _OVERHEAD))
+        )
         if more
         else alone
     )
 
 
-def _remove_contention(measured: _Durations, at_once: int) -> _Durations:
+def _remove_concurrency_slowdown(measured: _OutageAndTotalSeconds, at_once: int) -> _OutageAndTotalSeconds:
     """Scale durations that were measured with ``at_once`` services at a time to those of a service that runs alone."""
     slowdown = _compute_slowdown(at_once)
-    return _Durations(
+    return _OutageAndTotalSeconds(
         *(
             round(max(seconds - work * (slowdown - 1), seconds / slowdown), 1)
             for seconds, work in zip(measured, _OVERHEAD)

@@ -20,7 +20,7 @@ from ..node_state import UNKNOWN, describe_availability, get_node_states
 from ..procedure import CHECK_MODE_OUTCOMES, OUTCOMES, ROLLBACK
 from ..resume_abort import ABORT
 from ..service_plan import PlanResult, RunPlan, ServicePlan, parse_service_plans
-from ..service_state import ServiceState, TimelockArrival
+from ..service_state import MigrationCompleteness, ServiceState
 from .conditions import describe_service_nodes, summarize_failure
 from .downtime import describe_downtime
 from .failed_services import (
@@ -32,7 +32,7 @@ from .failed_services import (
     format_plain_command_hint,
     list_commands_after_interruption,
 )
-from .partial_outcome import describe_partial_success, explain_missing_nodes
+from .partial_outcome import describe_partial_success, explain_nodes_not_serving
 from .status import STATUS, CommandFor, ShownCommands, no_command, status_of, trouble
 from .steadiness import check_stayed_up, get_uptime_if_too_short
 
@@ -184,7 +184,7 @@ def _elsewhere(service: ServicePlan, now: ServicePlan, was_moved: bool) -> Refus
         return Refusal.from_data(status["first"])
     on_timelock = service.store != ACTIVE if service.todo == RESTORE_NODES else not service.procedure.ends_embedded
     if on_timelock:
-        is_there = now.timelock_arrival is TimelockArrival.COMPLETE and now.namespace == _namespace(service)
+        is_there = now.migration_completeness is MigrationCompleteness.COMPLETE and now.namespace == _namespace(service)
     else:
         is_there = now.state in (ServiceState.EMBEDDED, ServiceState.LEFT_HELD)
     if is_there or not was_moved or None in now.modes.values():
@@ -215,7 +215,7 @@ def _in_part(service: ServicePlan, voice: dict, end: dict, now: ServicePlan | No
     """The nodes that are ``missing`` from a service that has failed, and whether the others have arrived."""
     if not now or end["outcome"] != FAILED:
         return {"missing": {}, "in_part": None}
-    missing = explain_missing_nodes(now, (voice.get("timelock_recovery") or {}).get("nodes_down") or {})
+    missing = explain_nodes_not_serving(now, (voice.get("timelock_recovery") or {}).get("nodes_down") or {})
     has_not_turned = "timelock_first_attempt" not in voice and not status_of(now)["alarming"]
     return {"missing": missing, "in_part": describe_partial_success(service, now) if has_not_turned else None}
 
@@ -266,7 +266,7 @@ def _failed(
     needs = [*_describe_closed(end, now), *needs]
     if again == f"{ABORT}.yml":
         again = list_commands_after_interruption([service], again)[0].do
-    return FailedService.from_last_reading(
+    return FailedService.from_final_state(
         service.service, result, causes, needs, now, None if was_touched else again, end["missing"]
     )
 

@@ -92,12 +92,12 @@ def build_workflow(plan: SavedPlan, settings: WorkflowSettings) -> WorkflowDefin
     for number, (before, current, following) in enumerate(zip([[], *rounds], rounds, [*rounds[1:], []]), 1):
         children = [*following, *(converging if current[0]["identifier"] == _APPROVAL_NODE_ID else [])]
         related = {"success_nodes": [{"identifier": node["identifier"]} for node in children]}
-        nodes += [{**_add_parent_convergence(before, node), "related": related} for node in current]
+        nodes += [{**_make_node_wait_for_parents(before, node), "related": related} for node in current]
         lines += [f"{number}. {node['identifier']}: {_describe_workflow_node(node)}" for node in current]
     return {"description": DESCRIPTION, "nodes": nodes, "lines": lines or ["The plan moves no service."]}
 
 
-def _add_parent_convergence(parents: list[AwxObject], node: AwxObject) -> AwxObject:
+def _make_node_wait_for_parents(parents: list[AwxObject], node: AwxObject) -> AwxObject:
     if len(parents) < 2:
         return {**node, "all_parents_must_converge": False}
     job = {**node["extra_data"][JOB_VARIABLE], "after": [parent["identifier"] for parent in parents]}
@@ -171,7 +171,7 @@ def require_usable_awx_setup(found: AwxObject, settings: WorkflowSettings) -> No
             raise Refusal("inventory-vars-invalid", taken, "Choose another timelock_workflow_name.")
 
 
-def matches_workflow(nodes: list[AwxObject], found: AwxObject) -> bool:
+def is_awx_workflow_up_to_date(nodes: list[AwxObject], found: AwxObject) -> bool:
     """Return whether the workflow ``found`` in AWX has exactly these ``nodes``, with the same links."""
     names = {node["id"]: node["identifier"] for node in found["nodes"]}
     wanted = {node["identifier"]: node for node in nodes}

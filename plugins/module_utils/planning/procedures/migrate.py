@@ -31,36 +31,36 @@ from ..service_state import MISPLACED_BACKUP_CODE
 from ..sessions import visibility as session_visibility
 
 CHECKS = (
-    second_service.check_no_second_service,
-    node_checks.note_undone_holds,
-    node_checks.check_down_nodes_were_seen,
-    configuration_checks.check_nodes_agree,
-    configuration_checks.note_harmless_keys,
+    second_service.check_no_second_timestamp_service,
+    node_checks.note_held_nodes_with_old_config,
+    node_checks.check_down_nodes_once_seen_running,
+    configuration_checks.check_node_configs_agree,
+    configuration_checks.note_harmless_config_keys,
     configuration_checks.check_inventory_has_all_leaders,
     configuration_checks.check_same_timelock,
-    configuration_checks.check_namespace_on_record,
+    configuration_checks.check_namespace_matches_record,
     first_start.check_regenerated_configs,
     client_migration.suitable,
     session_visibility.check_sessions_visible,
     *store_checks.COMMON_STORE_CHECKS,
-    store_checks.check_bound_is_highest,
+    store_checks.check_no_timestamp_above_bound,
     wall_clock_checks.check_nodes_write_to_store,
     wall_clock_checks.note_timelock_clock_skew,
     wall_clock_checks.check_timestamps_rose,
     wall_clock_checks.note_timestamp_history,
-    record_checks.check_same_store,
+    record_checks.check_store_matches_earlier_runs,
     unlisted_nodes.check_unlisted_nodes,
-    record_checks.check_not_locked,
+    record_checks.check_service_not_locked,
     manual_migration.check_manual_migration,
-    timestamp_source_checks.check_nodes_restarted,
+    timestamp_source_checks.check_restarted_since_switch,
     timestamp_source_checks.check_pending_self_migration,
-    timestamp_source_checks.check_invalidated_if_on_timelock,
+    timestamp_source_checks.check_store_invalidated_for_timelock,
     timestamp_source_checks.check_no_timelock_nodes_mid_rollback,
     timelock_checks.check_timelock_answers,
     timelock_checks.check_timelock_ready,
     reach_checks.check_nodes_reach_timelock,
     fence.shuts_out_the_old_login,
-    version_checks.check_client_fits_server,
+    version_checks.check_client_server_compatible,
 )
 
 
@@ -85,7 +85,7 @@ def plan_actions(service: ServiceFacts) -> ActionPlan:
 
 def _choose_action(service: ServiceFacts) -> str:
     if service.request.repair:
-        return MIGRATE if service.needed_repair else LEFT_ALONE
+        return MIGRATE if service.required_repair_kind else LEFT_ALONE
     return NOTHING if service.is_fully_on_timelock and not service.migrates_remaining_nodes else MIGRATE
 
 

@@ -11,11 +11,11 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ...findings import note
+from ...findings import build_note
 from ...refusal import Refusal
 from ..action_plan import NEW, NOTHING, ActionPlan
 from ..checks import store_checks
-from ..checks.record_checks import check_no_other_procedure
+from ..checks.record_checks import check_no_other_unfinished_run
 from ..facts import Findings, ServiceFacts
 from ..nodes import EMBEDDED_MODES
 from . import migrate
@@ -32,11 +32,11 @@ def plan_actions(service: ServiceFacts) -> ActionPlan:
     return replace(action_plan, todo=NOTHING if service.all_configs_use_timelock else NEW)
 
 
-def check_never_used(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
+def check_new_service_is_unused(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
     """Refuse a service that is declared new, if its store or a running node shows that it has been used."""
     if service.store_state is None:
         return []
-    other_procedure = check_no_other_procedure(service)
+    other_procedure = check_no_other_unfinished_run(service)
     if other_procedure or service.is_fully_on_timelock:
         return store_checks.check_store_usable(service, action_plan)
     evidence = _describe_evidence_of_use(service)
@@ -65,9 +65,11 @@ def _describe_evidence_of_use(service: ServiceFacts) -> str | None:
     return None
 
 
-NEW_SERVICE_NOTE = note(
+NEW_SERVICE_NOTE = build_note(
     "new, as the inventory says, and its store is empty: there is nothing to hand over. Give its nodes the"
     " configuration for TimeLock before their first start."
 )
 
-CHECKS = tuple(check_never_used if check is store_checks.check_store_usable else check for check in migrate.CHECKS)
+CHECKS = tuple(
+    check_new_service_is_unused if check is store_checks.check_store_usable else check for check in migrate.CHECKS
+)

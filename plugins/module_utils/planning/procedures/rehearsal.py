@@ -10,9 +10,9 @@ from dataclasses import replace
 
 from ...bound import ACTIVE
 from ...client_config.reading import LEADER
-from ...findings import Finding, note
+from ...findings import Finding, build_note
 from ...refusal import Refusal
-from ..action_plan import LEFT_ALONE, MIGRATE, ROLLING, ActionPlan, group_into_turns
+from ..action_plan import LEFT_ALONE, MIGRATE, ROLLING, ActionPlan, group_into_restart_batches
 from ..checks import reach_checks, timelock_checks
 from ..checks.configuration_checks import COPY_PEER_CONFIG_ADVICE
 from ..facts import Findings, ServiceFacts
@@ -25,7 +25,7 @@ def plan_actions(service: ServiceFacts) -> ActionPlan:
     It is that of a migration, so that the checks refuse what they would refuse in the real one.
     """
     migration = migrate.plan_actions(service)
-    if migration.todo == MIGRATE and _has_run_gone_beyond_rehearsal(service):
+    if migration.todo == MIGRATE and _is_too_late_to_rehearse(service):
         return replace(migration, todo=LEFT_ALONE)
     if migration.todo == MIGRATE and (down := _list_nodes_left_down(service)):
         return replace(migration, stop=tuple(down), turns=(down,))
@@ -33,11 +33,13 @@ def plan_actions(service: ServiceFacts) -> ActionPlan:
         return migration
     # Requests stall for an election whenever the leader stops. If it stops last, that happens once.
     names = [node.name for node in sorted(service.nodes, key=lambda node: bool(node.probe.get("leads")))]
-    return replace(migration, turns=group_into_turns([node.name for node in service.nodes if not node.serves], names))
+    return replace(
+        migration, turns=group_into_restart_batches([node.name for node in service.nodes if not node.serves], names)
+    )
 
 
 def _list_nodes_left_down(service: ServiceFacts) -> list[str]:
-    """Return the nodes that an earlier rehearsal could not bring back up, if it has restored the others.
+    """Return the nodes that are still down after an earlier rehearsal, which has brought the other nodes back.
 
     The others are not restarted for them.
     """
@@ -46,8 +48,8 @@ def _list_nodes_left_down(service: ServiceFacts) -> list[str]:
     return down if has_ended and len(down) < len(service.nodes) else []
 
 
-def _has_run_gone_beyond_rehearsal(service: ServiceFacts) -> bool:
-    """Return whether an unfinished run has gone further than this rehearsal could undo."""
+def _is_too_late_to_rehearse(service: ServiceFacts) -> bool:
+    """Return whether an earlier run has already changed more of the service than this rehearsal could undo."""
     record = service.record
     all_stopped = record.has_unfinished_run and record.incomplete_rehearsal_kind != ROLLING
     if service.request.rehearsal == ROLLING and all_stopped:
@@ -57,7 +59,11 @@ def _has_run_gone_beyond_rehearsal(service: ServiceFacts) -> bool:
 
 def note_skipped_service(_service: ServiceFacts, action_plan: ActionPlan) -> list[Finding]:
     """Return a note if the rehearsal skips the service, because that is in the middle of another run."""
-    return [note("another run has begun with it: run what status.yml names")] if action_plan.todo == LEFT_ALONE else []
+    return (
+        [build_note("another run has begun with it: run what status.yml names")]
+        if action_plan.todo == LEFT_ALONE
+        else []
+    )
 
 
 def check_quorum_survives_restart(service: ServiceFacts, action_plan: ActionPlan) -> list[Refusal]:
@@ -86,7 +92,7 @@ def check_quorum_survives_restart(service: ServiceFacts, action_plan: ActionPlan
 
 
 def check_saved_configs_are_embedded(service: ServiceFacts, action_plan: ActionPlan) -> list[Refusal]:
-    """Refuse to resume a rehearsal that has held a node with a file for TimeLock: it could not restore that node."""
+    """Refuse to resume a rehearsal if a node's saved configuration is for TimeLock, and so cannot be restored."""
     if action_plan.todo != MIGRATE or not (
         service.record.has_unfinished_run and service.record.incomplete_rehearsal_kind
     ):

@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 from ...bound import ACTIVE
-from ...findings import note
+from ...findings import build_note
 from ...refusal import Refusal
 from ..action_plan import NOTHING, RENAME, ActionPlan
 from ..checks import (
@@ -25,7 +25,7 @@ from ..nodes import TIMELOCK
 from ..service_plan import ServicePlan
 from ..service_state import ServiceState
 from ..sessions import visibility as session_visibility
-from ..timestamp_sources import is_target_cleared_for_starts
+from ..timestamp_sources import may_start_on_target_source
 
 _OF_A_NAMESPACE = ("namespace", "timelock_client")
 """The keys in which nodes differ while only some are renamed."""
@@ -45,7 +45,7 @@ def former(service: ServiceFacts) -> str | None:
     if service.state is ServiceState.RENAMING:
         return (
             service.unfinished_rename_target
-            if service.requests_rename_back
+            if service.requests_undo_of_rename
             else service.record.document.get("renamed_from")
         )
     return next(
@@ -73,7 +73,7 @@ def complete_plan(plan: ServicePlan, service: ServiceFacts) -> ServicePlan:
     return plan._replace(
         namespace=service.request.rename_to,
         renamed_from=former(service),
-        renames_back=service.requests_rename_back != goes_on_back,
+        renames_back=service.requests_undo_of_rename != goes_on_back,
     )
 
 
@@ -83,15 +83,15 @@ def _serving_renamed(service: ServiceFacts) -> list[str]:
         node for node in service.readable_nodes if node.name in service.renamed_node_names and node.mode == TIMELOCK
     ]
     serving = [node.name for node in renamed if node.serves and not node.process.older_than_file]
-    return serving if is_target_cleared_for_starts(service) else []
+    return serving if may_start_on_target_source(service) else []
 
 
 def configurations(service: ServiceFacts, course: ActionPlan) -> list:
     """Refusals if the nodes' configurations disagree. During a rename they may differ in the namespace."""
     if service.state is not ServiceState.RENAMING:
-        return configuration_checks.check_nodes_agree(service, course)
+        return configuration_checks.check_node_configs_agree(service, course)
     found, leaving = (
-        configuration_checks.refuse_differing_keys(service.readable_nodes, _OF_A_NAMESPACE),
+        configuration_checks.refuse_differing_config_keys(service.readable_nodes, _OF_A_NAMESPACE),
         former(service),
     )
     target = service.request.rename_to
@@ -148,7 +148,7 @@ def new_namespace(service: ServiceFacts, course: ActionPlan) -> list:
     unseen = [name for name, namespace in namespaces.items() if namespace is None]
     if unseen and course.todo != NOTHING:
         found.append(
-            note(
+            build_note(
                 f"{target} was not compared with the namespaces of {len(unseen)} services that nobody looked at: "
                 "see in a status of all services that it is none of theirs"
             )
@@ -172,9 +172,9 @@ def _unusable(service: ServiceFacts) -> Refusal | None:
     target, leaving, listed = service.request.rename_to, former(service), service.timelock.namespaces
     if leaving and leaving not in listed:
         found = f"TimeLock has no namespace {leaving}, so it cannot tell the last timestamp that it issued there."
-        return Refusal("timelock-behind-backup", found, record_checks.advise_on_loss_mid_rename(service))
+        return Refusal("timelock-behind-backup", found, record_checks.advise_on_timelock_lost_in_rename(service))
     own = target in service.record.namespaces and service.uses_recorded_timelock_cluster
-    wrong = timelock_checks.check_timelock_above_store(service)
+    wrong = timelock_checks.check_timelock_ahead_of_store(service)
     if wrong or target not in listed or own or service.request.adopt_namespace:
         return wrong
     found = f"TimeLock has a namespace {target} already, and no record says that it is {service.name}'s."
@@ -182,19 +182,19 @@ def _unusable(service: ServiceFacts) -> Refusal | None:
 
 
 CHECKS = (
-    node_checks.note_undone_holds,
-    node_checks.check_down_nodes_were_seen,
+    node_checks.note_held_nodes_with_old_config,
+    node_checks.check_down_nodes_once_seen_running,
     configurations,
-    configuration_checks.note_harmless_keys,
+    configuration_checks.note_harmless_config_keys,
     configuration_checks.check_same_timelock,
-    configuration_checks.check_namespace_on_record,
+    configuration_checks.check_namespace_matches_record,
     session_visibility.check_sessions_visible,
     *store_checks.COMMON_STORE_CHECKS,
-    store_checks.check_bound_is_highest,
+    store_checks.check_no_timestamp_above_bound,
     wall_clock_checks.check_nodes_write_to_store,
-    record_checks.check_same_store,
+    record_checks.check_store_matches_earlier_runs,
     unlisted_nodes.check_unlisted_nodes,
-    record_checks.check_not_locked,
+    record_checks.check_service_not_locked,
     manual_migration.check_manual_migration,
     timestamp_source,
     new_namespace,

@@ -31,8 +31,8 @@ def plan_actions(service: ServiceFacts) -> ActionPlan:
     return replace(original_plan, todo=direction, stop=held, watched=(), turns=())
 
 
-def run_checks_of_unfinished_procedure(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
-    """Return the findings of the unfinished procedure's own checks, without those that only going forward needs.
+def run_checks_of_aborted_procedure(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
+    """Run the checks of the procedure that is being aborted, except those that are only needed to complete it.
 
     TimeLock is not checked, and the fence is checked for letting the old login in again.
     """
@@ -44,7 +44,7 @@ def run_checks_of_unfinished_procedure(service: ServiceFacts, action_plan: Actio
 
 
 def check_can_restore(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
-    """Refuse to restore the nodes if the store alone does not show that they may safely start as they were."""
+    """Refuse to restart nodes with their previous configuration if the store alone does not show that to be safe."""
     procedure, name = service.request.procedure, service.name
     is_switched = any(node.own_mode == TIMELOCK for node in service.readable_nodes)
     if procedure.starts_embedded and (service.record.client_may_self_migrate or is_switched):
@@ -56,4 +56,4 @@ def check_can_restore(service: ServiceFacts, _action_plan: ActionPlan) -> list[R
     return []
 
 
-CHECKS = (run_checks_of_unfinished_procedure, check_can_restore)
+CHECKS = (run_checks_of_aborted_procedure, check_can_restore)

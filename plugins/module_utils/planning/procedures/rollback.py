@@ -11,7 +11,7 @@ from dataclasses import replace
 from ...bound import ACTIVE, out_of_range, parse_number
 from ...client_config.reversal import refuse_new_login
 from ...client_config.versions import parse_version
-from ...findings import note, note_accepted
+from ...findings import build_accepted_risk_note, build_note
 from ...refusal import Refusal
 from ..action_plan import NOTHING, ROLL_BACK, ROLLED_BACK, ActionPlan
 from ..checks import (
@@ -28,14 +28,14 @@ from ..checks import (
     wall_clock_checks,
 )
 from ..checks.numbers import issued
-from ..checks.timelock_checks import prove_highest_timestamp
+from ..checks.timelock_checks import find_proven_highest_timestamp
 from ..facts import ServiceFacts
 from ..nodes import HELD, TIMELOCK
 from ..service_plan import ServicePlan
 from ..service_state import ServiceState
 from ..sessions import visibility as session_visibility
 from ..starts import EMBEDDED
-from ..timestamp_sources import find_node_sources
+from ..timestamp_sources import find_node_timestamp_sources
 
 AWAY = (
     "timelock-unreachable", "timelock-no-leader", "timelock-many-leaders", "timelock-stuck", "timelock-client-limit",
@@ -80,7 +80,9 @@ def _awaited(service: ServiceFacts) -> list[str]:
 def _count_nodes(service: ServiceFacts) -> int:
     """Return how many nodes may come to run with an embedded file, in the inventory or not."""
     unlisted = [
-        side for name, side in find_node_sources(service).items() if name not in (*service.node_names, *service.absent)
+        side
+        for name, side in find_node_timestamp_sources(service).items()
+        if name not in (*service.node_names, *service.absent)
     ]
     return service.replica_count + len(_awaited(service)) + unlisted.count(EMBEDDED)
 
@@ -139,7 +141,7 @@ def proved_highest(service: ServiceFacts) -> str | None:
     named, before = service.request.highest_issued, _on_record(service)
     if before and service.record.document.get("highest_proved") and named in ("", before):
         return before
-    highest = prove_highest_timestamp(service) if named == "" else None
+    highest = find_proven_highest_timestamp(service) if named == "" else None
     return None if highest is None else str(highest + 1)
 
 
@@ -166,7 +168,7 @@ def without_timelock(service: ServiceFacts) -> ServiceFacts:
     refusals = [*timelock.refusals, timelock.get_timestamp_or_refusal(service.namespace)]
     is_away = any(isinstance(one, Refusal) and one.code in AWAY for one in refusals)
     is_away = is_away or service.namespace not in timelock.namespaces
-    if not service.request.procedure.reactivates_bound or not is_away or prove_highest_timestamp(service) is None:
+    if not service.request.procedure.reactivates_bound or not is_away or find_proven_highest_timestamp(service) is None:
         return service
     return replace(service, request=replace(service.request, highest_issued=""))
 
@@ -197,7 +199,7 @@ def _old_configuration(service: ServiceFacts, course: ActionPlan) -> list:
         found.append(Refusal("node-unreachable", said))
     elif needed > count:
         found.append(
-            note(
+            build_note(
                 f"{count} of {needed} nodes that elect a leader are there: none will serve before "
                 "its leader block is changed, see 'A node is gone for good' in the runbook"
             )
@@ -263,7 +265,7 @@ def _can_tell(service: ServiceFacts) -> list:
     ):
         found = f"TimeLock is back with the timestamp {fresh}, but timelock_highest_issued was {named}."
         return [Refusal("reverse-timelock-lost", found, _BRING_IT_ABOVE)]
-    wrong = timelock_checks.check_timelock_above_store(service)
+    wrong = timelock_checks.check_timelock_ahead_of_store(service)
     if wrong and wrong.code == "timelock-behind-backup":
         return [Refusal("reverse-timelock-lost", wrong.found)]
     return [wrong] if wrong else []
@@ -298,8 +300,8 @@ def _number(service: ServiceFacts) -> list:
         found = f"timelock_highest_issued is {number}, which is too low: {', '.join(above)}."
         return [Refusal("reverse-timelock-lost", found, _NAME_IT)]
     if proved_highest(service):
-        return [note(f"no node has had a timestamp of TimeLock: nothing above {number - 1} was given out")]
-    return [note_accepted("timelock_lost", f"TimeLock never gave out more than {number}")]
+        return [build_note(f"no node has had a timestamp of TimeLock: nothing above {number - 1} was given out")]
+    return [build_accepted_risk_note("timelock_lost", f"TimeLock never gave out more than {number}")]
 
 
 _NAME_IT = "Set timelock_highest_issued to a number that no timestamp exceeds: see 'TimeLock is lost' in the runbook."
@@ -335,21 +337,21 @@ _NO_FORMER = (
 )
 
 CHECKS = (
-    second_service.check_no_second_service,
-    node_checks.note_undone_holds,
-    node_checks.check_down_nodes_were_seen,
-    configuration_checks.check_nodes_agree,
-    configuration_checks.note_harmless_keys,
+    second_service.check_no_second_timestamp_service,
+    node_checks.note_held_nodes_with_old_config,
+    node_checks.check_down_nodes_once_seen_running,
+    configuration_checks.check_node_configs_agree,
+    configuration_checks.note_harmless_config_keys,
     configuration_checks.check_inventory_has_all_leaders,
     configuration_checks.check_same_timelock,
-    configuration_checks.check_namespace_on_record,
+    configuration_checks.check_namespace_matches_record,
     session_visibility.check_sessions_visible,
     *store_checks.COMMON_STORE_CHECKS,
     wall_clock_checks.check_nodes_write_to_store,
     wall_clock_checks.note_timelock_clock_skew,
-    record_checks.check_same_store,
+    record_checks.check_store_matches_earlier_runs,
     unlisted_nodes.check_unlisted_nodes,
-    record_checks.check_not_locked,
+    record_checks.check_service_not_locked,
     manual_migration.check_manual_migration,
     timestamp_source,
     check_one_timestamp_service,

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from ...refusal import Refusal
 from ...timelock.servers import in_common, in_order
-from ..action_plan import NEW_SERVER_LIST, NOTHING, ActionPlan, group_into_turns
+from ..action_plan import NEW_SERVER_LIST, NOTHING, ActionPlan, group_into_restart_batches
 from ..checks import (
     configuration_checks,
     node_checks,
@@ -36,7 +36,7 @@ def plan_actions(service: ServiceFacts) -> ActionPlan:
     down = [node.name for node in service.readable_nodes if not node.serves]
     hanging = [node.name for node in service.readable_nodes if node.name in down and node.is_stuck]
     stop = [node.name for node in service.readable_nodes if node.name in (*outdated, *hanging) or node.mode == HELD]
-    turns = group_into_turns(down, stop)
+    turns = group_into_restart_batches(down, stop)
     todo = NEW_SERVER_LIST if turns else NOTHING
     return ActionPlan(todo=todo, stop=tuple(stop), watched=(), changes_store=False, held=True, down=True, turns=turns)
 
@@ -47,7 +47,7 @@ def _server_lists_differ(used: list[str], listed: list[str]) -> bool:
 
 def check_configs_agree_except_servers(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
     """Refuse nodes whose configurations differ in more than their list of TimeLock's servers."""
-    return configuration_checks.refuse_differing_keys(service.readable_nodes, ("timelock_servers",))
+    return configuration_checks.refuse_differing_config_keys(service.readable_nodes, ("timelock_servers",))
 
 
 def check_fully_on_timelock(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
@@ -92,14 +92,14 @@ _MIGRATE_FIRST_ADVICE = "Migrate it: that writes the list into its nodes."
 CHECKS = (
     node_checks.check_no_unmanaged_process,
     check_configs_agree_except_servers,
-    configuration_checks.check_namespace_on_record,
+    configuration_checks.check_namespace_matches_record,
     check_same_cluster,
     store_checks.check_store_was_read,
     store_checks.check_replication,
     check_fully_on_timelock,
-    timestamp_source_checks.check_nodes_restarted,
-    record_checks.check_same_store,
-    record_checks.check_not_locked,
+    timestamp_source_checks.check_restarted_since_switch,
+    record_checks.check_store_matches_earlier_runs,
+    record_checks.check_service_not_locked,
     timelock_checks.check_timelock_answers,
     timelock_checks.check_timelock_ready,
     reach_checks.check_nodes_reach_timelock,

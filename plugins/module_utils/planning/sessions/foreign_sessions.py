@@ -7,18 +7,18 @@
 from __future__ import annotations
 
 from ...addresses import AddressSet, split
-from ...findings import Finding, note
+from ...findings import Finding, build_note
 from ...refusal import Refusal
 from ...stores.clients.messages import (
     TABLE_LOCK_ADVICE,
     build_session_advice,
     describe_lock_holders,
-    format_ignore_entries,
-    select_node_like_sessions,
+    format_ignore_sessions_yaml,
+    select_sessions_matching_nodes,
 )
-from ...stores.clients.poolers import drop_spare_poolers
+from ...stores.clients.poolers import exclude_unused_poolers
 from ...stores.clients.sessions import STORE
-from ...stores.session_names import SessionName, StoreSession, TableLockHolder, describe_sessions
+from ...stores.session_names import SessionUserAndApp, StoreSession, TableLockHolder, describe_sessions
 from ..action_plan import RUN_ACTIONS, ActionPlan
 from ..facts import ServiceFacts
 from ..nodes import Node
@@ -26,12 +26,12 @@ from ..procedure import get_procedure
 from ..service_plan import BlockingSessions
 from ..store_snapshot import will_fence_old_login
 from .route import (
-    find_hidden_nodes,
+    find_nodes_not_seen_in_sessions,
     get_application_name,
     get_endpoint,
     get_local_endpoints,
-    is_newer_than_snapshot,
     list_db_connections,
+    may_session_postdate_snapshot,
 )
 
 _MAX_SHOWN = 5
@@ -48,16 +48,16 @@ def list_database_sessions(service: ServiceFacts) -> list[StoreSession]:
     return [session for session in service.store["sessions"] if "at" not in session]
 
 
-def check_no_node_is_ignored(service: ServiceFacts) -> Refusal | None:
+def check_node_sessions_not_ignored(service: ServiceFacts) -> Refusal | None:
     """Return a refusal if entries of timelock_ignore_sessions match the nodes' own sessions.
 
     A node that is still shown has only a second pool under that name, and a forgotten one is shown as well.
     """
     if not is_postgres(service):
         return None
-    hidden = find_hidden_nodes(list_database_sessions(service), service.nodes, service.store)
+    hidden = find_nodes_not_seen_in_sessions(list_database_sessions(service), service.nodes, service.store)
     ends = get_local_endpoints(*hidden)
-    matches: list[SessionName] = [
+    matches: list[SessionUserAndApp] = [
         session for session in service.store.get("ignored", []) if get_endpoint(session) in ends
     ]
     names = _list_node_logins(service)
@@ -66,10 +66,10 @@ def check_no_node_is_ignored(service: ServiceFacts) -> Refusal | None:
         own = set(map(get_application_name, hidden))
         names = [name for name in names if name["application"] in own]
     if hidden:
-        matches += select_node_like_sessions(service.store.get("ignore", []), names)
+        matches += select_sessions_matching_nodes(service.store.get("ignore", []), names)
     if not matches:
         return None
-    found = f"timelock_ignore_sessions matches the nodes' own sessions with {format_ignore_entries(matches)}"
+    found = f"timelock_ignore_sessions matches the nodes' own sessions with {format_ignore_sessions_yaml(matches)}"
     do = (
         "Take that entry out of the variable. If a pooler's idle connections were the reason for it, the plan then"
         " says what to add."
@@ -90,7 +90,7 @@ def find_blocking_sessions(service: ServiceFacts, action_plan: ActionPlan) -> Bl
         "locks": _find_foreign_locks(service, action_plan),
     }
     return {
-        kind: [item for item in items if not _may_be_ended_by_run(service, item)] for kind, items in foreign.items()
+        kind: [item for item in items if not _may_run_end_session(service, item)] for kind, items in foreign.items()
     }
 
 
@@ -115,7 +115,7 @@ def note_other_sessions(service: ServiceFacts, action_plan: ActionPlan) -> list[
     if locks:
         message = f"a lock on the timestamp table must be gone before the outage: {describe_lock_holders(locks)}."
         messages.append(f"{message} {TABLE_LOCK_ADVICE}")
-    return [note(text) for text in messages]
+    return [build_note(text) for text in messages]
 
 
 def note_ignored_sessions(service: ServiceFacts, action_plan: ActionPlan) -> list[Finding]:
@@ -127,22 +127,22 @@ def note_ignored_sessions(service: ServiceFacts, action_plan: ActionPlan) -> lis
     messages = []
     if ignore:
         messages.append(
-            f"ignored (timelock_ignore_sessions): {format_ignore_entries(ignore)},"
+            f"ignored (timelock_ignore_sessions): {format_ignore_sessions_yaml(ignore)},"
             f" now {describe_sessions(ignored or []) or 'nobody'}"
         )
     if known and service.store["view"]["kind"] != STORE:
         messages.append(f"ignored (timelock_kvs_known_clients): every connection from {', '.join(known)}")
-    return [note(text) for text in messages]
+    return [build_note(text) for text in messages]
 
 
 def _will_stop_postgres_service(service: ServiceFacts, action_plan: ActionPlan) -> bool:
     """Return whether the run will stop a running node of a service on PostgreSQL, to change its timestamp source."""
     running = [node for node in service.nodes if node.running and node.name in action_plan.stop]
-    stops = get_procedure(action_plan.todo).changes_source and bool(running)
+    stops = get_procedure(action_plan.todo).changes_timestamp_source and bool(running)
     return stops and service.all_nodes_readable and "sessions" in service.store and is_postgres(service)
 
 
-def _list_node_logins(service: ServiceFacts) -> list[SessionName]:
+def _list_node_logins(service: ServiceFacts) -> list[SessionUserAndApp]:
     """Return the logins and application names of the nodes' sessions, from the store and from their configuration."""
     ends = get_local_endpoints(*service.nodes)
     shown = [
@@ -165,13 +165,17 @@ def _find_foreign_sessions(service: ServiceFacts, action_plan: ActionPlan) -> li
     sessions = [
         session for session in service.store["sessions"] if "at" not in session or session["address"] not in known
     ]
-    others = [session for session in sessions if not any(_may_own_session(node, session, service) for node in nodes)]
-    hidden = find_hidden_nodes(service.store["sessions"], nodes, service.store)
+    others = [
+        session
+        for session in sessions
+        if not any(_may_session_belong_to_node(node, session, service) for node in nodes)
+    ]
+    hidden = find_nodes_not_seen_in_sessions(service.store["sessions"], nodes, service.store)
     if not hidden:
         return others
     logins = {name["user"] for name in _list_node_logins(service)}
-    alike = select_node_like_sessions(others, _list_node_logins(service))
-    pooler = drop_spare_poolers(service.store["view"].get("pooler"))
+    alike = select_sessions_matching_nodes(others, _list_node_logins(service))
+    pooler = exclude_unused_poolers(service.store["view"].get("pooler"))
     if (pooler and "consoles" not in pooler) or {node.name for node in hidden} - set(service.store.get("shown", [])):
         # Nobody can tell which of these are a pooler's.
         return [
@@ -180,7 +184,9 @@ def _find_foreign_sessions(service: ServiceFacts, action_plan: ActionPlan) -> li
             if session not in alike and (session["application"] or session["user"] not in logins)
         ]
     old = [
-        session for session in alike if not any(is_newer_than_snapshot(session, node, service.store) for node in hidden)
+        session
+        for session in alike
+        if not any(may_session_postdate_snapshot(session, node, service.store) for node in hidden)
     ]
     old.sort(key=lambda session: session["seconds"] or 0.0, reverse=True)
     return [session for session in others if session not in alike] + old[
@@ -188,31 +194,34 @@ def _find_foreign_sessions(service: ServiceFacts, action_plan: ActionPlan) -> li
     ]
 
 
-def _may_own_session(node: Node, session: StoreSession, service: ServiceFacts) -> bool:
+def _may_session_belong_to_node(node: Node, session: StoreSession, service: ServiceFacts) -> bool:
     """Return whether ``session`` is the node's, or may be one that the node has opened since it was inspected."""
     ends = get_local_endpoints(node)
     if get_endpoint(session) in ends or session["address"] not in {address for address, _port in ends}:
         return get_endpoint(session) in ends
     if "at" in session:
         return not any(split(end)[1] == split(session["at"])[1] for end in node.process.connected_others)
-    return is_newer_than_snapshot(session, node, service.store)
+    return may_session_postdate_snapshot(session, node, service.store)
 
 
 def _find_foreign_locks(service: ServiceFacts, action_plan: ActionPlan) -> list[TableLockHolder]:
     """Return other clients' locks on the timestamp table, if the run changes that table. Ignored sessions count too."""
     is_untouched = get_procedure(action_plan.todo).enters_new_namespace
     locks = [] if is_untouched else service.store.get("server", {}).get("locks", [])
-    own = select_node_like_sessions(locks, _list_node_logins(service))
+    own = select_sessions_matching_nodes(locks, _list_node_logins(service))
     return [lock for lock in locks if lock not in own and not _will_be_fenced_out(service, lock)]
 
 
-def _will_be_fenced_out(service: ServiceFacts, session: SessionName) -> bool:
+def _will_be_fenced_out(service: ServiceFacts, session: SessionUserAndApp) -> bool:
     store = service.store
     return will_fence_old_login(store, service.request.procedure) and session["user"] == store["fence"]["old"]
 
 
-def _may_be_ended_by_run(service: ServiceFacts, session: StoreSession | TableLockHolder) -> bool:
-    """Return whether the run itself may end ``session``: by the fence, or by a unit that stops along with a node."""
+def _may_run_end_session(service: ServiceFacts, session: StoreSession | TableLockHolder) -> bool:
+    """Return whether the run may itself end the database ``session``, so that it does not block the run.
+
+    The fence may do that, or a unit that stops along with a node.
+    """
     along = [node for node in service.nodes if node.probe.get("stops_along")]
     addresses = {address for address, _port in get_local_endpoints(*along)}
     # Behind a proxy every session has the proxy's address.

@@ -15,7 +15,7 @@ from dataclasses import replace
 from ...addresses import joined, spelled
 from ...route import get_current_route
 from ...snapshot import SocketEndpoints
-from ...stores.clients.messages import select_node_like_sessions
+from ...stores.clients.messages import select_sessions_matching_nodes
 from ...stores.clients.poolers import is_loopback
 from ...stores.session_names import StoreSession
 from ..nodes import Node
@@ -30,18 +30,18 @@ def infer_pod_sockets(store: StoreSnapshot, nodes: Sequence[Node]) -> dict[str, 
     A workload gets none unless the store shows every pod.
     """
     return {
-        node.name: [_convert_to_socket(session) for session in _find_pod_sessions(node, store)]
+        node.name: [_convert_session_to_socket(session) for session in _find_pod_sessions(node, store)]
         for node in nodes
         if node.workload
     }
 
 
-def _convert_to_socket(session: StoreSession) -> SocketEndpoints:
+def _convert_session_to_socket(session: StoreSession) -> SocketEndpoints:
     return {"local": joined(session["address"], session["port"] or 0), "remote": _UNKNOWN_ENDPOINT}
 
 
 def attach_pod_sockets(node: Node, store: StoreSnapshot) -> Node:
-    """Return the workload ``node`` with its pods' connections, as the plan has inferred them from the ``store``."""
+    """Return a copy of a workload's ``node`` with the database connections of its pods filled in from the ``store``."""
     sockets = store.get("pod_sockets", {}).get(node.name)
     return replace(node, process=node.process._replace(sockets=sockets)) if sockets else node
 
@@ -66,7 +66,7 @@ def _find_pod_sessions(node: Node, store: StoreSnapshot) -> list[StoreSession]:
     sessions = [session for session in store["sessions"] if session["address"] and session["port"] is not None]
     if not pods or has_session_per_pod(node, sessions):
         return [session for session in sessions if any(session["address"] in addresses for addresses in pods)]
-    named: list[StoreSession] = list(select_node_like_sessions(sessions, store["view"]["names"]))
+    named: list[StoreSession] = list(select_sessions_matching_nodes(sessions, store["view"]["names"]))
     return named if len(named) >= len(pods) and _connects_directly(node, store) else []
 
 

@@ -21,7 +21,7 @@ from ...arguments import Kvs
 from ...client_config.service_route import DEFAULT_APPLICATION_NAME
 from ...refusal import Refusal
 from ...snapshot import SocketEndpoints
-from ...stores.clients.messages import select_node_like_sessions
+from ...stores.clients.messages import select_sessions_matching_nodes
 from ...stores.clients.pgbouncer import PgBouncerConnections
 from ...stores.clients.poolers import (
     PGBOUNCER,
@@ -29,16 +29,16 @@ from ...stores.clients.poolers import (
     ListenerProcessInfo,
     Pooler,
     PoolerHost,
-    drop_spare_poolers,
+    exclude_unused_poolers,
     is_loopback,
-    is_opened_by,
+    is_session_opened_by,
 )
 from ...stores.clients.sessions import SeenSessions, behind, listed
-from ...stores.session_names import SessionName, StoreSession
+from ...stores.session_names import SessionUserAndApp, StoreSession
 from ..nodes import Node
 from ..procedure import Procedure
 from ..service_record import ServiceRecord
-from ..store_snapshot import StoreSnapshot, is_fence_requested, will_fence_old_login
+from ..store_snapshot import StoreSnapshot, is_login_fence_requested, will_fence_old_login
 from .pods import attach_pod_sockets, infer_pod_sockets
 
 ClientEndpoint = Tuple[str, Optional[int]]
@@ -69,7 +69,7 @@ _FENCE_REMOVED_MESSAGE = (
 )
 
 
-class RouteQuery(NamedTuple):
+class RouteTracingInputs(NamedTuple):
     """The run's inputs for tracing how a service's nodes connect to PostgreSQL.
 
     ``kvs`` has the collection's own connection settings. The ``local_nodes`` run where the collection's connections
@@ -85,7 +85,7 @@ class RouteQuery(NamedTuple):
 
 
 def trace_route_to_store(
-    store: StoreSnapshot, nodes: Sequence[Node], probes: Sequence[HostSocketSnapshot], query: RouteQuery
+    store: StoreSnapshot, nodes: Sequence[Node], probes: Sequence[HostSocketSnapshot], query: RouteTracingInputs
 ) -> StoreSnapshot:
     """Find out whether the ``nodes`` reach PostgreSQL directly or by a pooler, and where their sessions can be seen.
 
@@ -93,20 +93,22 @@ def trace_route_to_store(
     """
     if "server" not in store:
         return {}
-    names = _list_session_names(nodes, query.kvs)
+    names = _list_logins_and_app_names(nodes, query.kvs)
     store = {**store, "view": {**store["view"], "names": names}}
     of_pods: StoreSnapshot = {"pod_sockets": infer_pod_sockets(store, nodes)}
     nodes = [attach_pod_sockets(node, of_pods) for node in nodes]
-    hidden = find_hidden_nodes(store["sessions"], [node for node in nodes if node.running and node.config], store)
+    hidden = find_nodes_not_seen_in_sessions(
+        store["sessions"], [node for node in nodes if node.running and node.config], store
+    )
     probes = [probe for probe in probes if probe.get("pooler")]
     record = ServiceRecord(store.get("record") or {})
     shows_no_route = record.has_unfinished_run and not all(map(list_db_connections, nodes))
-    pooler = drop_spare_poolers(record.document.get("pooler")) if shows_no_route else None
+    pooler = exclude_unused_poolers(record.document.get("pooler")) if shows_no_route else None
     found: StoreSnapshot = {"sessions": store["sessions"], "view": store["view"], "shown": [], "astray": False}
     if pooler:
         found = {
             **found,
-            **_rebuild_view_from_record(store, pooler, probes, query),
+            **_find_sessions_via_recorded_pooler(store, pooler, probes, query),
             "shown": [node.name for node in hidden],
         }
     elif hidden:
@@ -122,32 +124,36 @@ def trace_route_to_store(
 
 
 def _locate_hidden_sessions(
-    store: StoreSnapshot, hidden: Sequence[Node], probes: Sequence[HostSocketSnapshot], query: RouteQuery, relayed: bool
+    store: StoreSnapshot,
+    hidden: Sequence[Node],
+    probes: Sequence[HostSocketSnapshot],
+    query: RouteTracingInputs,
+    relayed: bool,
 ) -> StoreSnapshot:
-    """Return the best way to see the sessions of nodes that PostgreSQL does not show by their own sockets."""
+    """Choose how to observe the sessions of nodes that a pooler or proxy hides from PostgreSQL, and return them."""
     names = [node.name for node in hidden]
     if not relayed and _can_rely_on_fence(store, hidden, query):
-        return {**store, **_build_fenced_view(store, store["fence"]["new"] or "", query), "shown": names}
+        return {**store, **_select_sessions_given_fence(store, store["fence"]["new"] or "", query), "shown": names}
     closed = None
     try:
-        by_lists = None if relayed else _read_pgbouncer_view(store, hidden, query)
+        by_lists = None if relayed else _read_sessions_from_pgbouncer(store, hidden, query)
         if by_lists:
             return {**store, **by_lists, "shown": names}
     except Refusal as refusal:
         closed = refusal if refusal.code == "kvs-denied" else None
     poolers = _find_pooler_hosts(store, hidden, probes)
     shown = [node for node in hidden if any(_is_pooler_of_node(host, node) for host in poolers)]
-    leads_here = any(_uses_controllers_route(store, node, query) for node in shown) or _has_pooled_node_session(
+    leads_here = any(_reaches_db_like_controller(store, node, query) for node in shown) or _has_pooled_node_session(
         store, poolers
     )
     # A fence cuts off what a probe of the hosts would only find.
     if (
         shown
-        and (leads_here or any(host.has_hidden_listener for host in poolers))
+        and (leads_here or any(host.has_unidentified_listener for host in poolers))
         and not (relayed and store.get("fence"))
     ):
         ports = {host.snapshot["host"]: host.ports for host in poolers}
-        lost = [probe["host"] for probe in probes if probe["failed"] and _use_remote_pooler(hidden)]
+        lost = [probe["host"] for probe in probes if probe["failed"] and _any_node_uses_remote_pooler(hidden)]
         ports.update(dict.fromkeys(lost, list_database_ports(hidden)))
         seen = behind(
             {"ports": ports, "idle": []}, store, probes, [end for node in shown for end in _list_db_endpoints(node)]
@@ -158,28 +164,28 @@ def _locate_hidden_sessions(
     fence = (store.get("record") or {}).get("fence")
     if (
         fence
-        and not query.procedure.may_fence
+        and not query.procedure.may_fence_old_login
         and not query.timelock_is_lost
         and _appear_to_use_pooler(store, hidden, query)
     ):
-        return {**store, **_build_fenced_view(store, fence["new"], query), "shown": names}
+        return {**store, **_select_sessions_given_fence(store, fence["new"], query), "shown": names}
     failed = [f"{probe['host']} could not be looked at: {probe['failed']}." for probe in probes if probe["failed"]]
     return {"astray": bool(shown), "closed": closed, "view": {**store["view"], "unseen": failed}}
 
 
-def _rebuild_view_from_record(
-    store: StoreSnapshot, pooler: Pooler, probes: Sequence[HostSocketSnapshot], query: RouteQuery
+def _find_sessions_via_recorded_pooler(
+    store: StoreSnapshot, pooler: Pooler, probes: Sequence[HostSocketSnapshot], query: RouteTracingInputs
 ) -> SeenSessions:
-    """Return the sessions behind the ``pooler`` that an unfinished run has recorded.
+    """Return the client sessions behind a connection ``pooler`` that is known from an unfinished run's record.
 
     Its nodes may be down, and show their route no more.
     """
     seen = behind(pooler, store, probes, [])
-    if pooler["idle"] and not is_fence_requested(store):
+    if pooler["idle"] and not is_login_fence_requested(store):
         seen["view"]["unseen"] = [_FENCE_REMOVED_MESSAGE]
     try:
         return (
-            {**seen, **listed(_read_consoles(store, pooler["consoles"], query), store)}
+            {**seen, **listed(_read_pgbouncer_consoles(store, pooler["consoles"], query), store)}
             if "consoles" in pooler
             else seen
         )
@@ -187,23 +193,25 @@ def _rebuild_view_from_record(
         return {**seen, "view": {**seen["view"], "unseen": [refusal.found]}}
 
 
-def _read_pgbouncer_view(store: StoreSnapshot, hidden: Sequence[Node], query: RouteQuery) -> SeenSessions | None:
+def _read_sessions_from_pgbouncer(
+    store: StoreSnapshot, hidden: Sequence[Node], query: RouteTracingInputs
+) -> SeenSessions | None:
     """Return the sessions as PgBouncer's admin console lists them, at the servers that the nodes connect to.
 
     None unless these list the nodes, and lead to this database. Of several poolers behind one address only one answers,
     and lists only its share of the nodes' connections.
     """
     servers = sorted({(host, port) for node in hidden for host, port in node.store_servers if host})
-    if not servers or not all(_has_comparable_endpoints(node, query) for node in hidden):
+    if not servers or not all(_are_db_endpoints_valid_here(node, query) for node in hidden):
         return None
     named = [joined(host, port) for host, port in servers]
-    consoles = _read_consoles(store, named, query)
-    own = select_node_like_sessions(
+    consoles = _read_pgbouncer_consoles(store, named, query)
+    own = select_sessions_matching_nodes(
         [client for console in consoles for client in console.clients], store["view"]["names"]
     )
     pids = {session["pid"] for session in (*store["sessions"], *store["ignored"])}
     leads_here = any(console.pids & pids for console in consoles) or all(
-        _uses_controllers_route(store, node, query) for node in hidden
+        _reaches_db_like_controller(store, node, query) for node in hidden
     )
     if not leads_here or len(own) <= _MIN_LISTED_SHARE * sum(len(list_db_connections(node)) for node in hidden):
         return None
@@ -211,19 +219,21 @@ def _read_pgbouncer_view(store: StoreSnapshot, hidden: Sequence[Node], query: Ro
     return {**behind(pooler, store, [], []), **listed(consoles, store)}
 
 
-def _read_consoles(store: StoreSnapshot, servers: Sequence[str], query: RouteQuery) -> list[PgBouncerConnections]:
+def _read_pgbouncer_consoles(
+    store: StoreSnapshot, servers: Sequence[str], query: RouteTracingInputs
+) -> list[PgBouncerConnections]:
     return [query.read_console(query.kvs, server, store["identity"]["database"]) for server in servers]
 
 
-def _build_fenced_view(store: StoreSnapshot, new: str, query: RouteQuery) -> SeenSessions:
-    """Return the view of the sessions for a pooler whose clients need not be seen, since a fence shuts them out.
+def _select_sessions_given_fence(store: StoreSnapshot, new: str, query: RouteTracingInputs) -> SeenSessions:
+    """Return the sessions to watch if a pooler's clients need no watching, since their old login is locked out.
 
     Whoever has the ``new`` login has a configuration for TimeLock.
     """
     return behind({"ports": {}, "idle": [{"user": new}, {"user": query.kvs["user"], "application": ""}]}, store, [], [])
 
 
-def _list_session_names(nodes: Sequence[Node], kvs: Kvs) -> list[SessionName]:
+def _list_logins_and_app_names(nodes: Sequence[Node], kvs: Kvs) -> list[SessionUserAndApp]:
     """Return the logins and application-name prefixes that the nodes' sessions may have.
 
     A forgotten node may set no name.
@@ -242,20 +252,22 @@ def get_local_endpoints(*nodes: Node) -> set[ClientEndpoint]:
     return {split(pair["local"]) for node in nodes for pair in node.process.sockets}
 
 
-def find_hidden_nodes(sessions: Iterable[StoreSession], nodes: Iterable[Node], store: StoreSnapshot) -> list[Node]:
-    """Return the ``nodes`` whose own sockets match none of the ``sessions`` of the ``store``, except by chance."""
+def find_nodes_not_seen_in_sessions(
+    sessions: Iterable[StoreSession], nodes: Iterable[Node], store: StoreSnapshot
+) -> list[Node]:
+    """Return the ``nodes`` whose TCP connections cannot be matched to any of the database's ``sessions``."""
     listed_ends = set(map(get_endpoint, sessions))
     ports = {split(end)[1] for end in store.get("server", {}).get("straight", ())}
 
-    def is_shown(node: Node) -> bool:
+    def has_matching_session(node: Node) -> bool:
         leading_to = [split(pair["remote"])[1] for pair in node.process.sockets if split(pair["local"]) in listed_ends]
         is_significant = len(leading_to) >= min(_MIN_PORT_MATCHES, len(list_db_connections(node)) / 2)
         return any(port in ports or is_significant for port in leading_to)
 
-    return [node for node in nodes if not is_shown(node)]
+    return [node for node in nodes if not has_matching_session(node)]
 
 
-def is_newer_than_snapshot(session: StoreSession, node: Node, store: StoreSnapshot) -> bool:
+def may_session_postdate_snapshot(session: StoreSession, node: Node, store: StoreSnapshot) -> bool:
     """Return whether ``session`` may have begun after ``node`` was inspected: a pool opens connections at any time."""
     at_node, at_store = node.facts.get("taken"), store.get("server", {}).get("taken")
     age = (
@@ -287,8 +299,8 @@ def _list_db_endpoints(node: Node) -> list[str]:
     return sorted({pair["remote"] for pair in list_db_connections(node)})
 
 
-def _uses_same_database_via(endpoints: Sequence[str], node: Node, query: RouteQuery) -> bool:
-    """Return whether ``node`` uses the same database as the collection, and connects to it only at ``endpoints``.
+def _uses_same_database_via(endpoints: Sequence[str], node: Node, query: RouteTracingInputs) -> bool:
+    """Return whether ``node`` is configured for the same database as the run, and reaches it only at ``endpoints``.
 
     The endpoints are as the collection knows them. A node without connections does not count.
     """
@@ -297,14 +309,14 @@ def _uses_same_database_via(endpoints: Sequence[str], node: Node, query: RouteQu
     return same and _connects_only_to(endpoints, node, query)
 
 
-def _connects_only_to(endpoints: Sequence[str], node: Node, query: RouteQuery) -> bool:
-    return _has_comparable_endpoints(node, query) and set(_list_db_endpoints(node)) <= set(endpoints)
+def _connects_only_to(endpoints: Sequence[str], node: Node, query: RouteTracingInputs) -> bool:
+    return _are_db_endpoints_valid_here(node, query) and set(_list_db_endpoints(node)) <= set(endpoints)
 
 
-def _has_comparable_endpoints(node: Node, query: RouteQuery) -> bool:
-    """Return whether ``node`` has database connections, and none to the loopback of a host other than the collection's.
+def _are_db_endpoints_valid_here(node: Node, query: RouteTracingInputs) -> bool:
+    """Return whether ``node`` has database connections, all to addresses that mean the same on the run's own host.
 
-    Their addresses then mean the same to the collection.
+    The loopback addresses of another host do not.
     """
     endpoints = _list_db_endpoints(node)
     return bool(endpoints) and (
@@ -312,11 +324,11 @@ def _has_comparable_endpoints(node: Node, query: RouteQuery) -> bool:
     )
 
 
-def _uses_controllers_route(store: StoreSnapshot, node: Node, query: RouteQuery) -> bool:
+def _reaches_db_like_controller(store: StoreSnapshot, node: Node, query: RouteTracingInputs) -> bool:
     return _uses_same_database_via(store["server"]["entries"], node, query)
 
 
-def _connects_directly(store: StoreSnapshot, node: Node, query: RouteQuery) -> bool:
+def _connects_directly(store: StoreSnapshot, node: Node, query: RouteTracingInputs) -> bool:
     """Return whether ``node`` connects to the PostgreSQL server with no pooler between, in whichever database.
 
     Each of its connections is then a session of its own at the server.
@@ -325,26 +337,26 @@ def _connects_directly(store: StoreSnapshot, node: Node, query: RouteQuery) -> b
 
 
 def _is_behind_nat_or_proxy(
-    store: StoreSnapshot, nodes: Sequence[Node], hidden: Sequence[Node], query: RouteQuery
+    store: StoreSnapshot, nodes: Sequence[Node], hidden: Sequence[Node], query: RouteTracingInputs
 ) -> bool:
-    """Return whether the database shows the sessions of the ``hidden`` nodes under other addresses than their own.
+    """Return whether the ``hidden`` nodes reach the database through NAT or a proxy, which changes their addresses.
 
     If these were somebody else's, they would outlast the nodes, and the probe after the stop would find them.
     """
     ends = get_local_endpoints(*nodes)
-    named = select_node_like_sessions(store["sessions"], store["view"]["names"])
+    named = select_sessions_matching_nodes(store["sessions"], store["view"]["names"])
     unmatched = [session for session in named if session["port"] is not None and get_endpoint(session) not in ends]
     return len(unmatched) >= len(hidden) and all(
         _uses_same_database_via(store["server"]["straight"], node, query) for node in hidden
     )
 
 
-def _appear_to_use_pooler(store: StoreSnapshot, hidden: Sequence[Node], query: RouteQuery) -> bool:
-    has_sessions = bool(select_node_like_sessions(store["sessions"], store["view"]["names"]))
-    return has_sessions or all(_uses_controllers_route(store, node, query) for node in hidden)
+def _appear_to_use_pooler(store: StoreSnapshot, hidden: Sequence[Node], query: RouteTracingInputs) -> bool:
+    has_sessions = bool(select_sessions_matching_nodes(store["sessions"], store["view"]["names"]))
+    return has_sessions or all(_reaches_db_like_controller(store, node, query) for node in hidden)
 
 
-def _can_rely_on_fence(store: StoreSnapshot, hidden: Sequence[Node], query: RouteQuery) -> bool:
+def _can_rely_on_fence(store: StoreSnapshot, hidden: Sequence[Node], query: RouteTracingInputs) -> bool:
     """Return whether the run will fence out the old database login, and each node has tested its new login.
 
     The fence's own checks refuse unless that login arrives in this database as itself. Then the old one does so too,
@@ -377,14 +389,14 @@ def _find_pooler_hosts(
         ports = {port for process in holding for port in process["ports"]}
         listening = {port for _address, port in map(split, probe["listening"])}
         for port in listening & named.union(*(process["ports"] for process in candidates)):
-            is_twin = port in named and _use_remote_pooler(hidden)
+            is_twin = port in named and _any_node_uses_remote_pooler(hidden)
             if is_twin or any(_is_pooler_of_node(PoolerHost(probe, [port]), node) for node in hidden):
                 ports.add(port)
         hosts += [PoolerHost(probe, sorted(ports))] if ports else []
     return hosts
 
 
-def _use_remote_pooler(hidden: Sequence[Node]) -> bool:
+def _any_node_uses_remote_pooler(hidden: Sequence[Node]) -> bool:
     """Return whether any of the nodes connects to a pooler on another host than its own."""
     return any(not is_loopback(split(end)[0]) for node in hidden for end in _list_db_endpoints(node))
 
@@ -392,7 +404,7 @@ def _use_remote_pooler(hidden: Sequence[Node]) -> bool:
 def _owns_any_session(
     process: ListenerProcessInfo, probe: HostSocketSnapshot, sessions: Sequence[StoreSession], store: StoreSnapshot
 ) -> bool:
-    return any(is_opened_by(process, probe, session, store["server"]) for session in sessions)
+    return any(is_session_opened_by(process, probe, session, store["server"]) for session in sessions)
 
 
 def _has_pooled_node_session(store: StoreSnapshot, poolers: Sequence[PoolerHost]) -> bool:

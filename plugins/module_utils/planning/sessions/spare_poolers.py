@@ -16,7 +16,7 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from ...addresses import joined, split
-from ...findings import NO_ANSWER, WHOLE_FLEET, Finding, note, note_unchecked
+from ...findings import NO_ANSWER, WHOLE_FLEET, Finding, build_note, build_unchecked_note
 from ...refusal import Refusal
 from ...route import get_current_route
 from ...stores.clients.pgbouncer import PgBouncerConnections
@@ -33,7 +33,7 @@ from ..service_plan import ServicePlan
 from ..store_snapshot import StoreSnapshot, will_fence_old_login
 from .route import (
     ClientEndpoint,
-    RouteQuery,
+    RouteTracingInputs,
     get_endpoint,
     get_local_endpoints,
     list_database_ports,
@@ -41,7 +41,7 @@ from .route import (
 )
 
 POOLERS_OPTION = "timelock_kvs_poolers"
-UNLISTED_POOLER_NOTE = note_unchecked(
+UNLISTED_POOLER_NOTE = build_unchecked_note(
     "whether a forgotten node idles behind a pooler that the inventory does not name. A fence"
     f" (atlasdb_kvs_new_login) shuts out every such node; a pooler in {POOLERS_OPTION} is asked",
     WHOLE_FLEET,
@@ -54,8 +54,8 @@ _DEFAULT_POOLER_PORT = 6432
 
 
 @dataclass
-class FleetPoolerContext:
-    """The data that all services of a plan share while their spare connection poolers are checked.
+class SharedPoolerScanData:
+    """The data that a plan's services share while spare (unused) poolers are searched for forgotten clients.
 
     These are all ``nodes``, the ``probes`` at hosts, and the ``saved_plan``, if any. ``timed_out`` has the refusal of
     each pooler that has let its time run out, so that no other service waits for it.
@@ -89,14 +89,19 @@ class _DiscoveredPooler(NamedTuple):
         return {split(end) for process in self.host.pooler_processes for end in process["onward"]}
 
 
-class SparePoolerScanner:
-    """A search for one service's clients behind the connection poolers that its nodes are not seen to use.
+class SparePoolerClientScanner:
+    """Searches for a service's forgotten clients behind connection poolers that none of its known nodes uses.
 
     ``store`` is as route.trace_route_to_store has left it.
     """
 
     def __init__(
-        self, service: str, store: StoreSnapshot, nodes: Sequence[Node], fleet: FleetPoolerContext, query: RouteQuery
+        self,
+        service: str,
+        store: StoreSnapshot,
+        nodes: Sequence[Node],
+        fleet: SharedPoolerScanData,
+        query: RouteTracingInputs,
     ):
         self._service, self._store, self._nodes, self._fleet, self._query = service, store, nodes, fleet, query
         self._probes = [probe for probe in fleet.probes if probe.get("pooler")]
@@ -106,7 +111,7 @@ class SparePoolerScanner:
         self._unasked: list[str] = []
 
     def scan(self, named: Sequence[str]) -> StoreSnapshot:
-        """Query the spare poolers, and return the store's snapshot with their clients among its sessions.
+        """Query the poolers that no node uses, and return the store's snapshot with their clients added as sessions.
 
         ``named`` are the poolers of timelock_kvs_poolers, as host:port. The view gets the ``unasked`` ones.
         ``unanswered`` is the Refusal of one that gives no list. The result is empty unless the store is PostgreSQL and
@@ -127,7 +132,7 @@ class SparePoolerScanner:
         return self._add_pooler_clients(store) if self._consoles or self._ports else store
 
     def _load_from_saved_plan(self) -> None:
-        """Take from the fleet's first plan which spare poolers are queried, and which are not.
+        """Load from the saved fleet plan which spare (unused) poolers to query for clients, and which to skip.
 
         The plan at a service's turn sees only that service and the hosts of its view, so the first one decides.
         """
@@ -148,7 +153,7 @@ class SparePoolerScanner:
             probe for probe in self._probes if host in (probe["host"], probe["address"], *probe.get("addresses", []))
         ]
         if probes and isinstance(self._query_console(server), Refusal):
-            self._watch_host_ports(probes[0]["host"], [port])
+            self._add_pooler_ports_to_watch(probes[0]["host"], [port])
         else:
             self._consoles.append(server)
 
@@ -165,7 +170,8 @@ class SparePoolerScanner:
             elsewhere = bool(answer.pids) and not answer.pids & {session.get("pid") for session in sessions}
             # Another service's database, on another server, may have the same name.
             if not (
-                self._serves_other_service(_get_endpoints(answer.clients)) or (elsewhere and self._has_unread_nodes())
+                self._serves_other_service(_get_endpoints(answer.clients))
+                or (elsewhere and self._has_unread_other_service())
             ):
                 self._consoles.append(pooler.server)
                 return
@@ -173,28 +179,30 @@ class SparePoolerScanner:
             # A session may have closed since the probe of the host. That is no excuse if the pooler knows the login.
             knows_login = isinstance(answer, Refusal) and answer.code == "kvs-denied"
             elsewhere = bool(pooler.outgoing_endpoints - _get_endpoints(sessions)) and (
-                self._has_unread_nodes() or not knows_login
+                self._has_unread_other_service() or not knows_login
             )
             reserved = set(ports) & set(
-                list_database_ports([node for node in self._list_other_nodes() if not list_db_connections(node)])
+                list_database_ports(
+                    [node for node in self._list_other_services_nodes() if not list_db_connections(node)]
+                )
             )
             if not (elsewhere or reserved or self._serves_other_service(pooler.client_endpoints)):
-                self._watch_host_ports(name, ports)
+                self._add_pooler_ports_to_watch(name, ports)
                 return
         self._unasked.append(pooler.host_and_port)
 
-    def _watch_host_ports(self, host: str, ports: Sequence[int]) -> None:
+    def _add_pooler_ports_to_watch(self, host: str, ports: Sequence[int]) -> None:
         self._ports[host] = sorted({*self._ports.get(host, []), *ports})
 
-    def _list_other_nodes(self) -> list[Node]:
+    def _list_other_services_nodes(self) -> list[Node]:
         own = {node.name for node in self._nodes}
         return [node for node in self._fleet.nodes if node.name not in own]
 
     def _serves_other_service(self, clients: set[ClientEndpoint]) -> bool:
-        return bool(clients and clients & get_local_endpoints(*self._list_other_nodes()))
+        return bool(clients and clients & get_local_endpoints(*self._list_other_services_nodes()))
 
-    def _has_unread_nodes(self) -> bool:
-        return not all(node.config for node in self._list_other_nodes())
+    def _has_unread_other_service(self) -> bool:
+        return not all(node.config for node in self._list_other_services_nodes())
 
     def _query_console(self, server: str) -> PgBouncerConnections | Refusal:
         if server not in self._answers:
@@ -210,7 +218,7 @@ class SparePoolerScanner:
         return self._answers[server]
 
     def _read_foreign_clients(self, server: str) -> PgBouncerConnections:
-        """Return a PgBouncer's list of clients, without the nodes' own connections and those of their proxy.
+        """Return a PgBouncer's clients, except the service's own nodes and the proxy that they connect through.
 
         The nodes' own route must show these.
         """
@@ -226,7 +234,7 @@ class SparePoolerScanner:
         view = store["view"]
         if self._ports:
             on_hosts = behind({"ports": self._ports, "idle": []}, store, self._probes, [])
-            store, view = {**store, "sessions": on_hosts["sessions"]}, _merge_views(view, on_hosts["view"])
+            store, view = {**store, "sessions": on_hosts["sessions"]}, _merge_session_views(view, on_hosts["view"])
         spare: Pooler = {"ports": self._ports, "consoles": self._consoles}
         pooler: Pooler = {"ports": {}, "idle": [], **view.get("pooler", {}), "spare": spare}
         refusals = (answer for answer in map(self._query_console, self._consoles) if isinstance(answer, Refusal))
@@ -234,7 +242,7 @@ class SparePoolerScanner:
         return {**store, **with_spare_lists(store, self._read_foreign_clients)}
 
 
-def _merge_views(view: View, of_hosts: View) -> View:
+def _merge_session_views(view: View, of_hosts: View) -> View:
     return {
         **view,
         "kind": HOSTS,
@@ -262,7 +270,7 @@ def _discover_poolers(probe: HostSocketSnapshot) -> Iterator[_DiscoveredPooler]:
 
 
 def _find_console_address(probe: HostSocketSnapshot, ports: Sequence[int]) -> str | None:
-    """Return the host:port at which the collection can reach the pooler that listens on ``ports``, or None.
+    """Return the host:port at which the run can reach the admin console of the PgBouncer on ``ports``, or None.
 
     It cannot reach the loopback of another host.
     """
@@ -274,7 +282,7 @@ def _find_console_address(probe: HostSocketSnapshot, ports: Sequence[int]) -> st
     return None
 
 
-def note_spare_poolers(service: ServiceFacts, action_plan: ActionPlan) -> list[Finding]:
+def note_checks_of_spare_poolers(service: ServiceFacts, action_plan: ActionPlan) -> list[Finding]:
     """Return notes on which of the poolers that no node uses are checked for forgotten clients, and which are not."""
     is_fenced = will_fence_old_login(service.store, service.request.procedure)
     if "server" not in service.store or is_fenced or not action_plan.stop or action_plan.todo not in RUN_ACTIONS:
@@ -283,11 +291,11 @@ def note_spare_poolers(service: ServiceFacts, action_plan: ActionPlan) -> list[F
     spare, unasked = view.get("pooler", {}).get("spare", {}), view.get("unasked", [])
     asked = [f"{host}:{port}" for host, ports in spare.get("ports", {}).items() for port in ports]
     asked += spare.get("consoles", [])
-    notes = [note(f"its clients are also looked for at the pooler {abbreviate_names(asked)}")] if asked else []
+    notes = [build_note(f"its clients are also looked for at the pooler {abbreviate_names(asked)}")] if asked else []
     if unasked:
-        fence = ", or put up a fence (atlasdb_kvs_new_login)" if service.request.procedure.may_fence else ""
+        fence = ", or put up a fence (atlasdb_kvs_new_login)" if service.request.procedure.may_fence_old_login else ""
         notes.append(
-            note_unchecked(
+            build_unchecked_note(
                 f"whether a forgotten node idles behind the pooler at {abbreviate_names(unasked)}"
                 f" ({POOLER_GROUP}), which serves others too, or could not be seen. If it leads to this database,"
                 f" name it in {POOLERS_OPTION}{fence}"

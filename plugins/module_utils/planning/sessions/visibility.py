@@ -13,9 +13,9 @@ from collections.abc import Sequence
 from typing import Callable, Mapping
 
 from ...addresses import AddressSet, Endpoints, split
-from ...findings import Finding, note
+from ...findings import Finding, build_note
 from ...refusal import Refusal
-from ...stores.clients.poolers import POOLER_GROUP, collect_pooler_ports, drop_spare_poolers, is_loopback
+from ...stores.clients.poolers import POOLER_GROUP, collect_pooler_ports, exclude_unused_poolers, is_loopback
 from ...stores.clients.sessions import HOSTS, NODES, STORE, View, strangers
 from ...stores.interface import IDLE_SESSIONS
 from ...stores.session_names import StoreSession, describe_sessions
@@ -24,17 +24,17 @@ from ..facts import Findings, ServiceFacts
 from ..nodes import Node
 from ..plan_file import SavedPlan, get_saved_service_plan
 from ..service_plan import NodeVisibility, ServicePlan, StoreClientAddresses
-from ..store_snapshot import StoreSnapshots, is_fence_requested, list_replication_findings
+from ..store_snapshot import StoreSnapshots, is_login_fence_requested, list_replication_findings
 from . import spare_poolers
 from .foreign_sessions import (
-    check_no_node_is_ignored,
+    check_node_sessions_not_ignored,
     is_postgres,
     list_database_sessions,
     note_ignored_sessions,
     note_other_sessions,
 )
 from .pods import has_session_per_pod, list_pod_addresses
-from .route import ClientEndpoint, find_hidden_nodes, get_endpoint
+from .route import ClientEndpoint, find_nodes_not_seen_in_sessions, get_endpoint
 
 _LOCALHOST = ("127.0.0.1", "::1")
 """The loopback addresses, which identify no client since every host has them."""
@@ -54,7 +54,7 @@ def collect_store_clients(
     clients: dict[str, StoreClientAddresses] = {}
     for name, nodes in services.items():
         config = next((node.config for node in nodes if node.config), None)
-        saved_view, saved_addresses = (None, []) if config else _read_saved_view(saved_plan, name)
+        saved_view, saved_addresses = (None, []) if config else _read_saved_session_view(saved_plan, name)
         view = views[name] or saved_view
         if not (view and view["kind"] == STORE):
             clients[name] = {
@@ -65,8 +65,8 @@ def collect_store_clients(
     return clients
 
 
-def _read_saved_view(saved_plan: SavedPlan | None, name: str) -> tuple[View | None, Sequence[str]]:
-    """Return a service's session view and its nodes' addresses from the saved plan, if that has valid ones."""
+def _read_saved_session_view(saved_plan: SavedPlan | None, name: str) -> tuple[View | None, Sequence[str]]:
+    """Return from the saved plan how a service's sessions are observed, and its nodes' addresses, if valid."""
     saved = ServicePlan.from_result(get_saved_service_plan(saved_plan, name))
     view = saved.view
     if (
@@ -83,7 +83,7 @@ def _is_string_list(value: object) -> bool:
 
 
 def find_services_sharing_store(clients: Mapping[str, StoreClientAddresses], service: str) -> dict[str, list[str]]:
-    """Return the node addresses of each other service that may use the same store as ``service``, by its name."""
+    """Return the other services that may use the same store as ``service``, each with its nodes' addresses."""
     own = clients[service]["store"] if service in clients else None
     return {
         name: client["addresses"]
@@ -92,7 +92,7 @@ def find_services_sharing_store(clients: Mapping[str, StoreClientAddresses], ser
     }
 
 
-def find_possible_aliases(clients: Mapping[str, StoreClientAddresses], service: str) -> list[str]:
+def find_possible_duplicate_services(clients: Mapping[str, StoreClientAddresses], service: str) -> list[str]:
     """Return the other services at the same store that may really be ``service`` under another name.
 
     Their store was not read, and their keyspace is not known to differ.
@@ -104,14 +104,14 @@ def find_possible_aliases(clients: Mapping[str, StoreClientAddresses], service: 
     return [name for name in unread if not own or clients[name]["keyspace"] in (None, own)]
 
 
-def note_unverified_services(view: View, names: list[str]) -> Finding | None:
+def note_services_of_unknown_keyspace(view: View, names: list[str]) -> Finding | None:
     """Return a note that other services, whose keyspace is unknown, may have sessions that the run cannot see.
 
     That is so if the ``view`` has only the service's own hosts. ``names`` are the other services.
     """
     if not names or view.get("kind") != NODES:
         return None
-    return note(
+    return build_note(
         f"nobody has read which keyspace {', '.join(names)} uses, and without cassandra_nodes nobody sees whether it"
         " has a session: see a plan of all services"
     )
@@ -126,17 +126,22 @@ def _get_node_addresses(node: Node) -> set[str]:
 
 
 def check_sessions_visible(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
-    """Return refusals if the store's sessions cannot later prove the nodes stopped, or show an unknown client now.
+    """Refuse a service if its nodes' database sessions cannot be observed, or an unknown client has a session.
 
-    The operator can accept a missing proof, but not an unknown client.
+    The sessions must later prove the nodes stopped. The operator can accept a missing proof, but not an unknown client.
     """
     if not service.all_nodes_readable or "sessions" not in service.store:
         return []
-    hiding = check_no_node_is_ignored(service) if action_plan.stop and action_plan.todo in RUN_ACTIONS else None
+    hiding = check_node_sessions_not_ignored(service) if action_plan.stop and action_plan.todo in RUN_ACTIONS else None
     # Away from TimeLock, a namespace that stays idle shows that no client is left, whatever the store hides.
     hard = [hiding] if hiding and service.request.procedure.starts_embedded else []
-    unprovable = _check_disconnect_provable(service, action_plan) if not hiding else [] if hard else [hiding]
-    notes = (_note_indirect_connection, note_other_sessions, note_ignored_sessions, spare_poolers.note_spare_poolers)
+    unprovable = _check_can_prove_no_client_left(service, action_plan) if not hiding else [] if hard else [hiding]
+    notes = (
+        _note_indirect_connection,
+        note_other_sessions,
+        note_ignored_sessions,
+        spare_poolers.note_checks_of_spare_poolers,
+    )
     found = [
         *hard,
         *map(service.request.refuse_unless_accepted, unprovable),
@@ -149,30 +154,32 @@ def _note_indirect_connection(service: ServiceFacts, action_plan: ActionPlan) ->
     """Return a note on how the run proves that no client is left, if a pooler or proxy hides the nodes' connections."""
     if not action_plan.stop or action_plan.todo not in RUN_ACTIONS or not service.store.get("shown"):
         return []
-    pooler = drop_spare_poolers(service.store["view"].get("pooler"))
+    pooler = exclude_unused_poolers(service.store["view"].get("pooler"))
     if not pooler:
         found = "the database shows the nodes under another address, with a session for each of their connections"
-        return [note(found)]
+        return [build_note(found)]
     if "consoles" in pooler:
-        return [note(f"behind a pooler: its clients are looked for in its list at {', '.join(pooler['consoles'])}")]
+        return [
+            build_note(f"behind a pooler: its clients are looked for in its list at {', '.join(pooler['consoles'])}")
+        ]
     if pooler["ports"]:
-        return [note(f"behind a pooler: its clients are looked for on {', '.join(pooler['ports'])}")]
-    if service.request.procedure.may_fence:
-        return [note("behind a pooler: its clients are not looked for, since the fence shuts them all out")]
+        return [build_note(f"behind a pooler: its clients are looked for on {', '.join(pooler['ports'])}")]
+    if service.request.procedure.may_fence_old_login:
+        return [build_note("behind a pooler: its clients are not looked for, since the fence shuts them all out")]
     return [
-        note(
+        build_note(
             "behind a pooler: its clients are not looked for, and only a namespace that stays quiet for"
             f" timelock_idle_seconds shows that none is left. With its hosts in {POOLER_GROUP} they would be"
         )
     ]
 
 
-def _get_view_kind(service: ServiceFacts) -> str:
-    """Return where the sessions are observed: by the store itself, on the store's hosts, or on the nodes' hosts."""
+def _get_where_sessions_are_seen(service: ServiceFacts) -> str:
+    """Return how database sessions are observed: in the store's own list, or by sockets on its hosts or the nodes'."""
     return service.store["view"]["kind"]
 
 
-def _check_disconnect_provable(service: ServiceFacts, action_plan: ActionPlan) -> list[Refusal]:
+def _check_can_prove_no_client_left(service: ServiceFacts, action_plan: ActionPlan) -> list[Refusal]:
     # Another check judges a node that does not serve.
     idle = [
         node.name
@@ -180,20 +187,22 @@ def _check_disconnect_provable(service: ServiceFacts, action_plan: ActionPlan) -
         if node.may_be_starting or (node.is_down and not service.requires_healthy_nodes)
     ]
     hidden = [name for name in list_nodes_without_session(service) if name in action_plan.watched and name not in idle]
-    refusals = [_refuse_hidden_nodes(service, hidden)] if hidden else []
+    refusals = [_refuse_nodes_without_session(service, hidden)] if hidden else []
     pooled = "pooler" in service.store["view"]
-    if not action_plan.stop or (_get_view_kind(service) == STORE and not pooled):
+    if not action_plan.stop or (_get_where_sessions_are_seen(service) == STORE and not pooled):
         return refusals
     unseen = service.store["view"]["unseen"]
     if unseen:
         refusals.append(Refusal("proof-missing", " ".join(unseen), _advise_on_uninspected_hosts(service)))
     doubtful = [
-        f"{name}: {reason}" for name, reason in _find_ambiguous_nodes(service).items() if name in action_plan.stop
+        f"{name}: {reason}"
+        for name, reason in _find_indistinguishable_nodes(service).items()
+        if name in action_plan.stop
     ]
     if doubtful:
         message = f"Once stopped, these nodes cannot be told from others: {'; '.join(doubtful)}."
         refusals.append(Refusal("proof-missing", message, _POOLED_ADDRESS_ADVICE if pooled else _OWN_ADDRESS_ADVICE))
-    nameless = _find_connected_aliases(service)
+    nameless = _find_connected_duplicate_services(service)
     if nameless:
         names = ", ".join(nameless)
         where, own = ("pooler", "database") if pooled else ("store", "keyspace")
@@ -208,21 +217,21 @@ def _advise_on_uninspected_hosts(service: ServiceFacts) -> str:
         return _LIST_CLUSTER_HOSTS_ADVICE
     if unanswered:
         do = unanswered.do if unanswered.code == "kvs-denied" else _SPARE_POOLER_ADVICE
-        return f"{do} {_OR_FENCE_HINT}" if service.request.procedure.may_fence else do
+        return f"{do} {_OR_FENCE_HINT}" if service.request.procedure.may_fence_old_login else do
     return (
         _POOLER_ACCESS_ADVICE if collect_pooler_ports(pooler) else "Make that as it was when the unfinished run began."
     )
 
 
-def _refuse_hidden_nodes(service: ServiceFacts, hidden: list[str]) -> Refusal:
+def _refuse_nodes_without_session(service: ServiceFacts, hidden: list[str]) -> Refusal:
     """Return the refusal for running nodes of which the store shows no session, with advice on how to see them."""
-    names, kind = ", ".join(hidden), STORE if is_postgres(service) else _get_view_kind(service)
+    names, kind = ", ".join(hidden), STORE if is_postgres(service) else _get_where_sessions_are_seen(service)
     endpoints = sorted({end for name in hidden for end in service.store.get("through", {}).get(name, [])})
     ending = [finding for finding in list_replication_findings(service.store) if finding.concerns == IDLE_SESSIONS]
     if ending and not endpoints:
         return Refusal("probe-blind", f"The store shows no session of {names}. {ending[0].found}", ending[0].do)
     if any(node.workload for node in service.nodes if node.name in hidden):
-        return _refuse_hidden_pods(service, names, kind)
+        return _refuse_pods_without_session(service, names, kind)
     if not endpoints:
         return Refusal("probe-blind", _NO_SESSION_MESSAGES[kind].format(names), _NO_SESSION_ADVICE[kind])
     found = f"The store shows no session of {names}: they connect to {', '.join(endpoints)}"
@@ -238,11 +247,11 @@ def _refuse_hidden_nodes(service: ServiceFacts, hidden: list[str]) -> Refusal:
     closed = service.store.get("closed")
     if closed:
         found, do = f"{found} {closed.found}", f"{closed.do} Or {do[0].lower()}{do[1:]}"
-    may_fence = service.request.procedure.may_fence and not service.store.get("fence")
+    may_fence = service.request.procedure.may_fence_old_login and not service.store.get("fence")
     return Refusal("probe-blind", found, f"{do} {_OR_FENCE_HINT}" if may_fence else do)
 
 
-def _refuse_hidden_pods(service: ServiceFacts, names: str, kind: str) -> Refusal:
+def _refuse_pods_without_session(service: ServiceFacts, names: str, kind: str) -> Refusal:
     if kind != NODES:
         return Refusal(
             "probe-blind", f"The store does not show a session of each pod of {names}.", _HIDDEN_PODS_ADVICE[kind]
@@ -250,7 +259,7 @@ def _refuse_hidden_pods(service: ServiceFacts, names: str, kind: str) -> Refusal
     found = (
         f"Nothing can prove that no client of {names} is left: Cassandra lists none, and nobody sees a pod's sockets."
     )
-    may_fence = service.request.procedure.may_fence
+    may_fence = service.request.procedure.may_fence_old_login
     return Refusal(
         "proof-missing", found, f"{_CASSANDRA_GROUP_ADVICE} {_OR_FENCE_PODS_HINT if may_fence else _OR_ACCEPT_HINT}"
     )
@@ -261,7 +270,8 @@ def _refuse_unknown_clients(service: ServiceFacts, action_plan: ActionPlan) -> l
     if not action_plan.stop or is_postgres(service):
         return []
     known = set().union(
-        *service.request.other_clients.values(), *map(_make_address_lookup(service), _list_running_nodes(service))
+        *service.request.other_clients.values(),
+        *map(_make_source_address_lookup(service), _list_running_nodes(service)),
     )
     unknown = [session for session in _drop_known_client_sessions(service) if session["address"] not in known]
     if not unknown:
@@ -283,7 +293,7 @@ def _get_store_endpoints(service: ServiceFacts) -> Endpoints:
     return Endpoints(service.store["view"]["addresses"], service.store["view"]["ports"])
 
 
-def _make_address_lookup(service: ServiceFacts) -> Callable[[Node], set[str]]:
+def _make_source_address_lookup(service: ServiceFacts) -> Callable[[Node], set[str]]:
     """Return a function that gives the addresses from which a node is connected to the store."""
     endpoints = _get_store_endpoints(service)
 
@@ -299,13 +309,13 @@ def list_nodes_without_session(service: ServiceFacts) -> list[str]:
     if not service.all_nodes_readable or "sessions" not in service.store:
         return []
     nodes, endpoints = _list_running_nodes(service), _get_store_endpoints(service)
-    if _get_view_kind(service) == NODES:
+    if _get_where_sessions_are_seen(service) == NODES:
         # A pod that has ended has no connection, and a fence shuts out the pods that the run does not know.
-        unfenced = [node for node in nodes if not (node.workload and is_fence_requested(service.store))]
-        return [node.name for node in unfenced if not _select_store_remotes(endpoints, node.process.connected)]
+        unfenced = [node for node in nodes if not (node.workload and is_login_fence_requested(service.store))]
+        return [node.name for node in unfenced if not _select_store_endpoints(endpoints, node.process.connected)]
     if is_postgres(service):
-        shown = [] if check_no_node_is_ignored(service) else service.store.get("shown", [])
-        hidden = find_hidden_nodes(list_database_sessions(service), nodes, service.store)
+        shown = [] if check_node_sessions_not_ignored(service) else service.store.get("shown", [])
+        hidden = find_nodes_not_seen_in_sessions(list_database_sessions(service), nodes, service.store)
         return [node.name for node in hidden if node.name not in shown]
     seen = set(map(get_endpoint, service.store["sessions"]))
     return [
@@ -314,16 +324,16 @@ def list_nodes_without_session(service: ServiceFacts) -> list[str]:
         if not (
             has_session_per_pod(node, service.store["sessions"])
             if node.workload
-            else _is_visible_on_store_hosts(node, endpoints, seen)
+            else _do_store_hosts_see_node(node, endpoints, seen)
         )
     ]
 
 
-def _select_store_remotes(endpoints: Endpoints, remotes: Sequence[str]) -> list[str]:
+def _select_store_endpoints(endpoints: Endpoints, remotes: Sequence[str]) -> list[str]:
     return [remote for remote in remotes if remote in endpoints]
 
 
-def _is_visible_on_store_hosts(node: Node, endpoints: Endpoints, seen: set[ClientEndpoint]) -> bool:
+def _do_store_hosts_see_node(node: Node, endpoints: Endpoints, seen: set[ClientEndpoint]) -> bool:
     """Return whether each store host that ``node`` is connected to shows at least one of those connections."""
     shown: dict[str, bool] = {}
     for pair in node.process.sockets:
@@ -333,22 +343,22 @@ def _is_visible_on_store_hosts(node: Node, endpoints: Endpoints, seen: set[Clien
     return bool(shown) and all(shown.values())
 
 
-def _find_ambiguous_nodes(service: ServiceFacts) -> dict[str, str]:
+def _find_indistinguishable_nodes(service: ServiceFacts) -> dict[str, str]:
     """Return the nodes whose connections to the store cannot be told from other clients', each with the reason.
 
     A reason is the end of a sentence.
     """
-    if _get_view_kind(service) == STORE:
+    if _get_where_sessions_are_seen(service) == STORE:
         return {}
     nodes, endpoints = _list_running_nodes(service), _get_store_endpoints(service)
-    if _get_view_kind(service) == NODES:
-        others = {node.name: _select_store_remotes(endpoints, node.process.connected_others) for node in nodes}
+    if _get_where_sessions_are_seen(service) == NODES:
+        others = {node.name: _select_store_endpoints(endpoints, node.process.connected_others) for node in nodes}
         return {
             name: f"another process on its host is connected to {', '.join(remotes)}"
             for name, remotes in others.items()
             if remotes
         }
-    known, addresses_of = AddressSet(list(service.request.known_clients)), _make_address_lookup(service)
+    known, addresses_of = AddressSet(list(service.request.known_clients)), _make_source_address_lookup(service)
     reasons = {}
     for node in nodes:
         for address in sorted(addresses_of(node)):
@@ -360,7 +370,7 @@ def _find_ambiguous_nodes(service: ServiceFacts) -> dict[str, str]:
     return reasons
 
 
-def _list_unresolved_aliases(service: ServiceFacts) -> list[str]:
+def _list_suspected_duplicate_services(service: ServiceFacts) -> list[str]:
     """Return the other services that may really be this one under another name, if that still matters to the run.
 
     An unfinished run has checked this before it invalidated the store. If a service leaves TimeLock or its namespace,
@@ -370,15 +380,17 @@ def _list_unresolved_aliases(service: ServiceFacts) -> list[str]:
     return [] if weighed or not service.request.procedure.starts_embedded else list(service.request.unidentified)
 
 
-def _find_connected_aliases(service: ServiceFacts) -> list[str]:
-    own = set().union(*map(_make_address_lookup(service), _list_running_nodes(service)))
+def _find_connected_duplicate_services(service: ServiceFacts) -> list[str]:
+    own = set().union(*map(_make_source_address_lookup(service), _list_running_nodes(service)))
     seen = {session["address"] for session in _drop_known_client_sessions(service)} - own
-    return [name for name in _list_unresolved_aliases(service) if seen & set(service.request.other_clients[name])]
+    return [
+        name for name in _list_suspected_duplicate_services(service) if seen & set(service.request.other_clients[name])
+    ]
 
 
 def list_unrelated_client_addresses(service: ServiceFacts) -> list[str]:
     """Return the client addresses that are known or accepted not to belong to this service."""
-    doubtful = [] if service.request.accept_unproven else _list_unresolved_aliases(service)
+    doubtful = [] if service.request.accept_unproven else _list_suspected_duplicate_services(service)
     others = service.request.other_clients
     known = (addresses for name, addresses in others.items() if name not in doubtful)
     return sorted({*service.request.known_clients}.union(*known))
@@ -388,7 +400,7 @@ def get_node_visibility(service: ServiceFacts) -> dict[str, NodeVisibility]:
     """Return for each node whether its ``process`` is seen now, and whether its ``sessions`` at the store are."""
     if "sessions" not in service.store or not service.all_nodes_readable:
         return {}
-    hidden = {*list_nodes_without_session(service), *_find_ambiguous_nodes(service)}
+    hidden = {*list_nodes_without_session(service), *_find_indistinguishable_nodes(service)}
     return {
         node.name: {"process": node.running, "sessions": node.running and node.name not in hidden}
         for node in service.nodes
@@ -409,7 +421,7 @@ def list_nodes_seen_with_session(service: ServiceFacts) -> list[str]:
     return [name for name in service.node_names if name in (*now, *earlier, *service.confirmed_down)]
 
 
-def is_session_evidence_old(service: ServiceFacts) -> bool:
+def were_sessions_only_seen_earlier(service: ServiceFacts) -> bool:
     """Return whether the nodes' sessions are known only from an earlier, finished run, and none is seen now.
 
     Their route to the store may have changed since.

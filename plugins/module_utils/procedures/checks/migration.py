@@ -19,13 +19,13 @@ from ...planning.checks.client_migration import require_done, require_told, said
 from ...planning.checks.numbers import behind, contradiction, of_left_namespace
 from ...planning.service_plan import ServicePlan
 from ...planning.service_state import MISPLACED_BACKUP_CODE
-from ...planning.store_snapshot import StoreSnapshot, has_never_held_bound
+from ...planning.store_snapshot import StoreSnapshot, is_timestamp_table_empty
 from ...proofs import age
 from ...refusal import CODES, FailedStart, Refusal
 from ...run.operation import Result
 from ...stores.bound_changes import another_number, require_in_time
 from ...stores.lock import describe
-from ...stores.record import get_flat_record
+from ...stores.record import get_record_from_result
 from ...timelock.servers import in_common
 from .rollback import require_answer
 from .start_proofs import Evidence, Start, proved
@@ -50,11 +50,11 @@ def get_bound_or_backup(store: Result, repairing: str | None = None) -> int:
 
 
 def _get_bound_or_zero(store: Result, repairing: str | None = None) -> int:
-    """Return the store's bound or backup, or 0 if the store has never held a bound.
+    """Return the store's timestamp bound, or its backup once invalidated, or 0 if it has never had a bound.
 
     That is so if the service began on TimeLock, which a read-back meets only in a rename.
     """
-    return 0 if has_never_held_bound(cast(StoreSnapshot, store)) else get_bound_or_backup(store, repairing)
+    return 0 if is_timestamp_table_empty(cast(StoreSnapshot, store)) else get_bound_or_backup(store, repairing)
 
 
 def require_timelock_above_issued(plan: ServicePlan, fresh: int) -> None:
@@ -66,7 +66,7 @@ def require_timelock_above_issued(plan: ServicePlan, fresh: int) -> None:
         raise Refusal(refusal.code, refusal.found, manual_migration.RUN_REPAIR_ADVICE if plan.repair else None)
 
 
-def require_node_proofs(nodes: Sequence[str], results: Sequence[Result]) -> list[Result]:
+def require_node_success_proofs(nodes: Sequence[str], results: Sequence[Result]) -> list[Result]:
     """Refuse unless a task and its after-start hook have succeeded on every node; return the nodes' proofs."""
     require_nodes_succeeded(nodes, results)
     require_no_failed_hooks(list_failed_start_hooks(nodes, results))
@@ -122,9 +122,9 @@ def require_no_failed_hooks(failures: Sequence[str]) -> None:
 
 
 def require_namespace_used(node: str, moved: bool, timelock: Result) -> None:
-    """Refuse unless the TimeLock namespace has issued timestamps (``moved``) since ``node`` began to serve.
+    """Refuse unless the TimeLock namespace has issued timestamps since ``node`` began to serve.
 
-    ``timelock`` is the result of the check that waited for that.
+    ``moved`` says whether it has, and ``timelock`` is the result of the check that waited for that.
     """
     if not moved:
         require_answer(timelock, "fresh_timestamp", "timelock-unreachable")
@@ -148,7 +148,7 @@ def verify_handover_bound(plan: ServicePlan, store: Result, fresh: int | None = 
     must be the one that the run wrote its intent into.
     """
     lost = store["state"] == ACTIVE and was_any_node_on_timelock(plan)
-    later_identity(get_flat_record(store).get("identity") or {}, store["identity"])
+    later_identity(get_record_from_result(store).get("identity") or {}, store["identity"])
     ts = get_bound_or_backup(store, plan.repairing)
     refusal = contradiction(cast(StoreSnapshot, store), store["record"], fresh, lost)
     if refusal:
@@ -161,7 +161,7 @@ _PROOF_MARGIN_SECONDS = 30.0
 
 
 def are_proofs_recent(proofs: Sequence[Result], max_age: float) -> bool:
-    """Return whether all ``proofs`` are recent enough to stay valid for a little longer.
+    """Return whether none of the safety ``proofs`` is close to its expiry at ``max_age`` seconds.
 
     In a large wave the first proofs are near expiry when the last are taken.
     """
@@ -169,7 +169,7 @@ def are_proofs_recent(proofs: Sequence[Result], max_age: float) -> bool:
     return all(0 <= age(proof["taken"]) <= limit for proof in proofs)
 
 
-def prove_handover(plan: ServicePlan, store: Result, expected: Result, fresh: int) -> Result:
+def prove_timestamp_handover(plan: ServicePlan, store: Result, expected: Result, fresh: int) -> Result:
     """Verify that the store is invalidated and TimeLock is above its bound; return the proof that lets nodes start.
 
     The store must be invalidated at exactly the handover bound (TS), which ``expected`` has.
@@ -194,15 +194,15 @@ def prove_handover(plan: ServicePlan, store: Result, expected: Result, fresh: in
     refusal = behind(cast(StoreSnapshot, store), None, fresh)
     if refusal:
         raise refusal
-    record, (run_id, epoch) = get_flat_record(store), _get_lock_holder(store)
+    record, (run_id, epoch) = get_record_from_result(store), _get_lock_holder(store)
     if (run_id, epoch) != _get_lock_holder(expected):
         found = f"The service is held by {describe(record.get('holder'))} since TS was read."
         raise Refusal("operator-lock-lost", found)
     return {"run_id": run_id, "epoch": epoch, "namespace": record.get("namespace"), "ts": str(ts)}
 
 
-def prove_client_may_migrate(plan: ServicePlan, evidence: Evidence, expected: Result) -> Start:
-    """Return the proof that lets an AtlasDB client start and invalidate the store itself, or refuse.
+def prove_client_may_self_migrate(plan: ServicePlan, evidence: Evidence, expected: Result) -> Start:
+    """Return the proof that the AtlasDB client may safely start and migrate to TimeLock by itself, or refuse.
 
     The store must still be at the handover bound (TS).
 
@@ -214,7 +214,7 @@ def prove_client_may_migrate(plan: ServicePlan, evidence: Evidence, expected: Re
     return proved(plan, evidence, plan.nodes if evidence.store["state"] == ACTIVE else None, ts)
 
 
-def prove_client_migrated(plan: ServicePlan, store: Result, expected: Result, fresh: int) -> Result:
+def prove_client_self_migrated(plan: ServicePlan, store: Result, expected: Result, fresh: int) -> Result:
     """Verify that the AtlasDB client has invalidated the store and fast-forwarded TimeLock; return the proof.
 
     It must have done so as the collection would have. Nothing is taken on trust.
@@ -222,7 +222,7 @@ def prove_client_migrated(plan: ServicePlan, store: Result, expected: Result, fr
     ts = get_bound_or_backup(expected)
     require_answer(store, "state", "kvs-unreachable")
     require_done(store, ts)
-    return prove_handover(plan, store, expected, fresh)
+    return prove_timestamp_handover(plan, store, expected, fresh)
 
 
 def require_migration_logged(plan: ServicePlan, log: list[str], log_before: list[str], ts: int) -> None:
@@ -232,19 +232,19 @@ def require_migration_logged(plan: ServicePlan, log: list[str], log_before: list
 
 def _get_lock_holder(store: Result) -> tuple[str | None, int | None]:
     """Return the id and epoch of the run that held the service's lock when the ``store`` was read."""
-    record = get_flat_record(store)
+    record = get_record_from_result(store)
     return (record.get("holder") or {}).get("run_id"), record.get("epoch")
 
 
 def was_any_node_on_timelock(plan: ServicePlan) -> bool:
-    """Return whether an earlier run has switched to TimeLock any of the nodes that the plan has read."""
+    """Return whether any node that the plan has inspected was already switched to TimeLock by an earlier run."""
     read_count = len(plan.nodes) - len(plan.absent)
     embedded = plan.nodes if plan.embedded is None else plan.embedded
     spares_embedded_nodes = plan.todo == RESTORE_NODES or plan.only_back or plan.turns
     return (len(plan.nodes_to_stop) < read_count and not spares_embedded_nodes) or len(embedded) < read_count
 
 
-def require_same_cluster(node: str, used: Sequence[str], timelock: Result) -> None:
+def require_same_timelock_cluster(node: str, used: Sequence[str], timelock: Result) -> None:
     """Refuse unless a node's current TimeLock servers and the new server list belong to the same cluster.
 
     A server that the node uses must be in the new list, and name the leader that issued a timestamp through that list.

@@ -9,12 +9,12 @@ from __future__ import annotations
 from ...bound import ACTIVE, parse_number
 from ...planning.action_plan import MIGRATE
 from ...planning.checks.numbers import issued, of_left_namespace
-from ...planning.checks.record_checks import refuse_other_procedure
+from ...planning.checks.record_checks import refuse_other_unfinished_run
 from ...planning.service_plan import ServicePlan
 from ...refusal import Refusal
 from ...run.operation import Result
 from ...stores.lock import describe
-from ...stores.record import RecordDocument, get_flat_record
+from ...stores.record import RecordedRunState, get_record_from_result
 
 
 def require_answer(result: Result, key: str, code: str) -> None:
@@ -24,13 +24,13 @@ def require_answer(result: Result, key: str, code: str) -> None:
         raise Refusal(result.get("code") or code, found, result.get("do"))
 
 
-def require_same_procedure(document: RecordDocument, direction: str) -> None:
+def require_same_procedure(document: RecordedRunState, direction: str) -> None:
     """With the lock taken, refuse if the record's ``document`` has an unfinished run in another direction.
 
     The plan checks this too, but another run may have held the service between the plan and the lock.
     """
     if document.get("unfinished"):
-        refusal = refuse_other_procedure(document.get("direction", MIGRATE), direction, document["service"])
+        refusal = refuse_other_unfinished_run(document.get("direction", MIGRATE), direction, document["service"])
         if refusal:
             raise refusal
 
@@ -55,7 +55,7 @@ def require_above_known(plan: ServicePlan, fresh: int, code: str) -> None:
 
 def require_given_back(plan: ServicePlan, store: Result, restored: int | str, guard: tuple[str, int]) -> None:
     """Refuse unless the bound is live, guarded and not below the ``restored`` one, and ``guard`` has the lock still."""
-    record = get_flat_record(store)
+    record = get_record_from_result(store)
     if not store["guarded"] and not (store["state"] == ACTIVE and plan.store == ACTIVE):
         raise Refusal("bound-moved", f"The store is {store['state']}, with bound {store['bound']}: it is not live.")
     if int(store["bound"]) < int(restored):

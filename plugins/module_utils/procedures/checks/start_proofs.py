@@ -14,7 +14,7 @@ from ...proofs import TAKE_AGAIN, Guard, guard_of, require_offline, require_time
 from ...refusal import Refusal
 from ...run.operation import Result
 from ...timelock.cluster import require_namespace_idle
-from ..results import ReadBackResult
+from ..results import StateBeforeFirstStart
 from ..step_input import ServiceContext
 from .rollback import require_above_known
 
@@ -31,7 +31,7 @@ class Evidence(NamedTuple):
     accept_unproven: str | None
 
     @classmethod
-    def of(cls, known: ServiceContext, found: ReadBackResult, timelock_proof: Result | None) -> Evidence:
+    def of(cls, known: ServiceContext, found: StateBeforeFirstStart, timelock_proof: Result | None) -> Evidence:
         """From what a step has ``found`` under the lock of this run."""
         lock = known.run_id, known.epoch
         return cls(found.store, found.proofs, timelock_proof, *lock, known.max_proof_age, known.accept_unproven)

@@ -17,12 +17,12 @@ from ...planning.nodes import HELD
 from ...planning.procedure import MIGRATION, Procedure, get_procedure
 from ...planning.procedures.rollback import AWAY
 from ...planning.service_plan import ServicePlan
-from ...planning.service_state import MISPLACED_BACKUP_CODE, ServiceState, classify_with_unfinished_run
+from ...planning.service_state import MISPLACED_BACKUP_CODE, ServiceState, classify_service_mid_run
 from ...planning.starts import NodeStartFacts, StartDecision, decide_nodes_to_start
 from ...run.operation import Result
-from ...stores.record import RecordDocument, get_flat_record
+from ...stores.record import RecordedRunState, get_record_from_result
 from ..checks.migration import get_bound_or_backup, was_any_node_on_timelock
-from ..node_progress import compute_node_sources, list_unstaged_dropped_nodes, was_task_sent
+from ..node_progress import compute_node_sources, list_nodes_dropped_before_staging, was_task_sent
 from ..results import LockResult, RecoveryDecision
 from ..step_input import StepInput
 
@@ -65,13 +65,13 @@ def choose_recovery(inputs: StepInput, store: Result, raised: Result) -> Recover
     """
     procedure, lock = inputs.context.procedure, inputs.lock
     if procedure.starts_embedded:
-        recovery = choose_recovery_by_store(inputs.plan, lock, store, inputs.bound.store, inputs.online)
+        recovery = choose_recovery_by_store_state(inputs.plan, lock, store, inputs.bound.store, inputs.online)
     elif procedure.keeps_namespace:
         # The nodes that an unfinished run of another procedure holds are not this run's to start.
         recovery = RESTORE if lock.succeeded and not lock.document.get("unfinished") else UNTOUCHED
     else:
-        recovery = choose_recovery_by_step(inputs.plan, lock, inputs.failure.step, procedure)
-    if recovery == RESTORE and not _may_start_on_original_source(inputs, list_unstaged_dropped_nodes(inputs)):
+        recovery = choose_recovery_by_failed_step(inputs.plan, lock, inputs.failure.step, procedure)
+    if recovery == RESTORE and not _may_start_on_original_source(inputs, list_nodes_dropped_before_staging(inputs)):
         recovery = NODE_MAY_USE_OTHER_SOURCE
     return RecoveryDecision(
         way=recovery,
@@ -81,7 +81,7 @@ def choose_recovery(inputs: StepInput, store: Result, raised: Result) -> Recover
     )
 
 
-def choose_recovery_by_store(
+def choose_recovery_by_store_state(
     plan: ServicePlan, lock: LockResult, store: Result, expected: Result, starts: Sequence[Result]
 ) -> str:
     """Return how to recover a failed migration, judged by the current state of its ``store``.
@@ -96,18 +96,18 @@ def choose_recovery_by_store(
         return UNKNOWN
     if store["code"] or store["state"] not in (ACTIVE, INVALIDATED):
         return NEEDS_REPAIR if store["code"] == MISPLACED_BACKUP_CODE else UNKNOWN
-    if classify_with_unfinished_run(MIGRATION, store["state"]) is not ServiceState.MIGRATING:
+    if classify_service_mid_run(MIGRATION, store["state"]) is not ServiceState.MIGRATING:
         return FORWARD_ONLY
     if get_bound_or_backup(store) < _get_highest_bound_read(plan, expected):
         return STORE_IS_OLDER
     # A node that was started to migrate itself may do so at any moment.
-    if get_flat_record(store).get("own_migration"):
+    if get_record_from_result(store).get("own_migration"):
         return MAY_MIGRATE_ITSELF
     return STORE_ACTIVE_AGAIN if _may_any_node_use_timelock(plan, starts) else RESTORE
 
 
 def _get_highest_bound_read(plan: ServicePlan, expected: Result) -> int:
-    """Return the highest bound or backup that this run has read from the store.
+    """Return the highest timestamp bound, live or backed up, that this run has read from the store.
 
     Nodes that start below it would issue timestamps a second time.
     """
@@ -122,7 +122,7 @@ def _may_any_node_use_timelock(plan: ServicePlan, starts: Sequence[Result]) -> b
     return any(start and not start.get("skipped") for start in starts) or was_any_node_on_timelock(plan)
 
 
-def choose_recovery_by_step(plan: ServicePlan | None, lock: LockResult, step: str, procedure: Procedure) -> str:
+def choose_recovery_by_failed_step(plan: ServicePlan | None, lock: LockResult, step: str, procedure: Procedure) -> str:
     """Return how to recover a failed rollback or rename, judged by the ``step`` in which it has failed.
 
     It is restored only if no node was configured yet.
@@ -141,11 +141,11 @@ def choose_recovery_by_step(plan: ServicePlan | None, lock: LockResult, step: st
             return RESTORE
     # Another unfinished run may have taken a different direction.
     began = get_procedure(lock.document.get("direction") if lock.document.get("unfinished") else None)
-    state = classify_with_unfinished_run(began if began.leaves_namespace else procedure)
+    state = classify_service_mid_run(began if began.leaves_namespace else procedure)
     return HALF_RENAMED if state is ServiceState.RENAMING else HALF_ROLLED_BACK
 
 
-def _may_plan_be_stale(plan: ServicePlan, document: RecordDocument) -> bool:
+def _may_plan_be_stale(plan: ServicePlan, document: RecordedRunState) -> bool:
     """Return whether another run may have changed a node's configuration after the ``plan`` read it.
 
     Another run may have held the service before this run took the lock and read the ``document``. An unfinished run
@@ -165,7 +165,7 @@ def choose_nodes_to_restore(inputs: StepInput) -> StartDecision:
     """
     context, plan, sources = inputs.context, inputs.plan, compute_node_sources(inputs)
     nodes = {node: NodeStartFacts(context.original_source) for node in context.nodes}
-    for node, stop in inputs.map_to_nodes(inputs.offline).items():
+    for node, stop in inputs.key_results_by_node(inputs.offline).items():
         if node in plan.absent:
             nodes[node] = NodeStartFacts(sources[node], fault=plan.nodes_left_out[node]["found"])
         # For a service on TimeLock, a node that had its embedded file before the run would start on an invalid store.
@@ -195,7 +195,7 @@ def _should_roll_back(inputs: StepInput) -> bool:
     is_final = plan.renames_back if context.procedure.enters_new_namespace else plan.has_served
     if not context.reverse_on_failure or is_final:
         return False
-    starts = {node: start for node, start in inputs.map_to_nodes(inputs.online).items() if was_task_sent(start)}
+    starts = {node: start for node, start in inputs.key_results_by_node(inputs.online).items() if was_task_sent(start)}
     unreachable = [node for node in starts if starts[node].get("unreachable")]
     if not _may_start_on_original_source(inputs, [*plan.absent, *unreachable]):
         return False

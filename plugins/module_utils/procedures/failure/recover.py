@@ -16,17 +16,17 @@ from ...bound import ACTIVE
 from ...operations.timestamp_info import timestamp_info
 from ...operations.timestamp_restore import timestamp_restore
 from ...planning.action_plan import WAS_LEFT_HELD, WAS_RESTORED
-from ...planning.checks.second_service import has_bound_moved_since_stop, refuse_second_service
+from ...planning.checks.second_service import has_bound_moved_since_stop, refuse_second_timestamp_service
 from ...planning.node_state import DOWN, get_node_states
 from ...planning.nodes import HELD
 from ...planning.starts import UNKNOWN
 from ...planning.store_snapshot import StoreSnapshot
 from ...refusal import Refusal
 from ...run.operation import Failed, Result, went_wrong
-from ...stores.record import RecordDocument, get_flat_record
+from ...stores.record import RecordedRunState, get_record_from_result
 from ..checks.migration import check_node_result
 from ..coordinator import (
-    StepCaller,
+    StepModuleCaller,
     get_lock_arguments,
     query_timelock,
     read_store_sessions,
@@ -35,7 +35,7 @@ from ..coordinator import (
 )
 from ..migrate import invalidate, record_completion
 from ..node_progress import (
-    build_sources_update,
+    build_node_sources_update,
     choose_nodes_to_start,
     exclude_dropped_nodes,
     fill_in_earlier_failures,
@@ -57,7 +57,7 @@ from .decision import (
 )
 
 
-def decide(caller: StepCaller, inputs: StepInput) -> RecoveryDecision:
+def decide(caller: StepModuleCaller, inputs: StepInput) -> RecoveryDecision:
     """Decide whether a service whose step has failed is restored, is rolled back, or stays held.
 
     A migration's store is read for that. If an invalidation's outcome is unknown and the store is still active, the
@@ -68,22 +68,22 @@ def decide(caller: StepCaller, inputs: StepInput) -> RecoveryDecision:
     if inputs.context.procedure.starts_embedded and inputs.lock.succeeded:
         try:
             store = timestamp_info(caller, kvs=inputs.context.kvs)
-            has_fenced_service = store["state"] == ACTIVE and get_flat_record(store).get("fenced_service")
-            if has_fenced_service or check_second_service(caller, inputs, store):
+            has_fenced_service = store["state"] == ACTIVE and get_record_from_result(store).get("fenced_service")
+            if has_fenced_service or check_second_timestamp_service(caller, inputs, store):
                 return RecoveryDecision(way=HAS_SECOND_SERVICE)
             if inputs.failure.step == "invalidate" and inputs.failure.fate_unknown and store["state"] == ACTIVE:
-                raised = _raise_bound(caller, inputs)
+                raised = _raise_timestamp_bound(caller, inputs)
         except Failed as failed:
             store = failed.result
     return choose_recovery(inputs, store, raised)
 
 
-def check_second_service(caller: StepCaller, inputs: StepInput, store: Result) -> Refusal | None:
-    """Return a refusal if another timestamp service uses the store: the bound moved while no node could serve.
+def check_second_timestamp_service(caller: StepModuleCaller, inputs: StepInput, store: Result) -> Refusal | None:
+    """Return a refusal if the timestamp bound moved while the nodes were down: another service then uses it.
 
     It takes a client that is still connected, and a block of timestamps that was taken since the stop.
     """
-    stops = inputs.map_to_nodes(inputs.offline)
+    stops = inputs.key_results_by_node(inputs.offline)
     may_run = [
         node for node in inputs.context.nodes if not stops[node].get("proofs") and _may_node_be_running(inputs, node)
     ]
@@ -92,7 +92,7 @@ def check_second_service(caller: StepCaller, inputs: StepInput, store: Result) -
     if may_serve or not has_bound_moved_since_stop(cast(StoreSnapshot, store)):
         return None
     sessions = read_store_sessions(caller, inputs, refuse=False)["sessions"]
-    return refuse_second_service(store["bound"], sessions, may_run) if sessions else None
+    return refuse_second_timestamp_service(store["bound"], sessions, may_run) if sessions else None
 
 
 def _may_node_be_running(inputs: StepInput, node: str) -> bool:
@@ -100,7 +100,7 @@ def _may_node_be_running(inputs: StepInput, node: str) -> bool:
     return inputs.plan.sides.get(node) != HELD and get_node_states(inputs.plan)[node].state != DOWN
 
 
-def _raise_bound(caller: StepCaller, inputs: StepInput) -> Result:
+def _raise_timestamp_bound(caller: StepModuleCaller, inputs: StepInput) -> Result:
     """Raise the store's timestamp bound, so that an invalidation that is still in flight can never apply."""
     context = inputs.context
     return timestamp_restore(
@@ -111,7 +111,7 @@ def _raise_bound(caller: StepCaller, inputs: StepInput) -> Result:
     )  # fmt: skip
 
 
-def allow_restore(caller: StepCaller, inputs: StepInput) -> RecoveryDecision:
+def allow_restore(caller: StepModuleCaller, inputs: StepInput) -> RecoveryDecision:
     """Write into the record that the nodes to restore may start on their original timestamp source.
 
     If the record says otherwise and cannot be written, they stay held.
@@ -120,7 +120,7 @@ def allow_restore(caller: StepCaller, inputs: StepInput) -> RecoveryDecision:
     if decision.way != RESTORE or context.procedure.keeps_namespace:
         return decision
     try:
-        update_record(caller, context, build_sources_update(inputs, decision.nodes, context.original_source))
+        update_record(caller, context, build_node_sources_update(inputs, decision.nodes, context.original_source))
     except Failed:
         as_planned = {inputs.plan.sides.get(node, UNKNOWN) for node in decision.nodes}
         if inputs.bound.ts or inputs.idle.nodes or not as_planned <= {context.original_source, UNKNOWN}:
@@ -128,8 +128,8 @@ def allow_restore(caller: StepCaller, inputs: StepInput) -> RecoveryDecision:
     return decision
 
 
-def record_recovery(caller: StepCaller, inputs: StepInput) -> RecoveryOutcome:
-    """Describe and record the state in which a failed service is left, and unlock it if it is as it was before."""
+def record_recovery(caller: StepModuleCaller, inputs: StepInput) -> RecoveryOutcome:
+    """Record and describe the state in which a failed service is left; release its lock if it is as before."""
     context, decision = inputs.context, inputs.decision
     state = OLD_LOGIN_DISABLED if decision.way == RESTORE and inputs.let_in.failed else decision.way
     outcome = messages.describe_left(state, context.nodes, inputs.offline, _list_restore_results(inputs))
@@ -141,18 +141,18 @@ def record_recovery(caller: StepCaller, inputs: StepInput) -> RecoveryOutcome:
                 outcome.words_if_serving = None
             if state == RESTORE:
                 release_service_lock(caller, context, {})
-        elif state == HALF_RENAMED and not decision.turns_back and _are_all_nodes_switched(inputs):
+        elif state == HALF_RENAMED and not decision.turns_back and _has_rename_switched_all_nodes(inputs):
             outcome.words = f"every node has the namespace {context.namespace}"
             record_completion(caller, inputs, inputs.read_back)
         elif decision.way in _DECISIONS_TO_RECORD or (
             not context.procedure.starts_embedded and decision.way != UNTOUCHED
         ):
-            changes: RecordDocument = {"unfinished": not outcome.as_it_was, "outcome": outcome.words}
+            changes: RecordedRunState = {"unfinished": not outcome.as_it_was, "outcome": outcome.words}
             changes["outcome_kind"] = WAS_RESTORED if state == RESTORE else WAS_LEFT_HELD
             changes["outcome_kind_of"] = outcome.words
             # The run tells no further node to start, so those that it has not told are still held and gone.
             has_tried = inputs.failure.step in FIRST_START_STEPS and decision.way != RESTORE
-            changes.update(build_sources_update(inputs) if has_tried else {})
+            changes.update(build_node_sources_update(inputs) if has_tried else {})
             update_record(caller, context, changes, "released" if outcome.as_it_was else "noted")
     except Failed as failed:
         # A record that cannot be written changes nothing about the nodes, unless another run has taken them over.
@@ -167,7 +167,7 @@ def record_recovery(caller: StepCaller, inputs: StepInput) -> RecoveryOutcome:
 
 def _list_restore_results(inputs: StepInput) -> list[Result]:
     absent = {node: inputs.plan.nodes_left_out[node] for node in inputs.plan.absent}
-    return [absent.get(node, result) for node, result in inputs.map_to_nodes(inputs.put_back).items()]
+    return [absent.get(node, result) for node, result in inputs.key_results_by_node(inputs.put_back).items()]
 
 
 def _describe_down_nodes(inputs: StepInput, state: str) -> dict[str, str]:
@@ -183,7 +183,7 @@ def _describe_down_nodes(inputs: StepInput, state: str) -> dict[str, str]:
     return {node: failure.summary for node, failure in failures.items() if failure}
 
 
-def _are_all_nodes_switched(inputs: StepInput) -> bool:
+def _has_rename_switched_all_nodes(inputs: StepInput) -> bool:
     """Return whether a failed rename has given every node its new configuration, and only health checks failed.
 
     Such a rename is over. That lets a node be started, or the service be rolled back, without another rename.
@@ -196,22 +196,22 @@ def _are_all_nodes_switched(inputs: StepInput) -> bool:
     )
 
 
-def invalidate_instead(caller: StepCaller, inputs: StepInput) -> InvalidationResult:
-    """Invalidate the store on behalf of an AtlasDB client that was started to do so, and is now held again.
+def invalidate_instead(caller: StepModuleCaller, inputs: StepInput) -> InvalidationResult:
+    """Invalidate the store's timestamp bound in place of an AtlasDB client whose own migration has failed.
 
-    Its own invalidation may still be under way, so the rollback begins only on an invalidated store.
+    The client is held again. Its invalidation may still be under way, so the rollback needs an invalidated store.
     """
     context = inputs.context._replace(window_limit=0)
     fresh = query_timelock(caller, context, kvs_identity=inputs.bound.store["identity"], **get_lock_arguments(context))
     return invalidate(caller, replace(inputs, context=context, forwarded=FastForwardResult.from_registered(fresh)))
 
 
-def unlock(caller: StepCaller, inputs: StepInput) -> LockReleaseResult:
+def unlock(caller: StepModuleCaller, inputs: StepInput) -> LockReleaseResult:
     """Release the failed run's lock on the service, before the automatic rollback begins.
 
     The rollback takes it with a new epoch, which ends any late start.
     """
-    return release_service_lock(caller, inputs.context, build_sources_update(inputs))
+    return release_service_lock(caller, inputs.context, build_node_sources_update(inputs))
 
 
 _NOT_SERVING_CODES = ("node-unhealthy", "node-not-on-timelock")

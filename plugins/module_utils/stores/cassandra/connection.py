@@ -16,7 +16,7 @@ from collections.abc import Callable
 
 from ...printable import brief
 from ...refusal import Refusal
-from ...route import Route, add_route_obstacle, get_current_route
+from ...route import NetworkRoute, add_route_diagnosis, get_current_route
 from ...tls.context import create_client_context
 from ..interface import REJECTED, stray_space
 from ..session_names import StoreSession
@@ -79,7 +79,7 @@ else:
     class _EndPoint(DefaultEndPoint):
         """A node that is identified by its own address, even if the connection is forwarded."""
 
-        def __init__(self, route: Route, address: str, port: int):
+        def __init__(self, route: NetworkRoute, address: str, port: int):
             super().__init__(address, port)
             self._route = route  # The driver connects in threads of its own.
 
@@ -89,7 +89,7 @@ else:
     class _EndPoints(DefaultEndPointFactory):
         """Creates an _EndPoint for each node that the driver discovers through other nodes."""
 
-        def __init__(self, route: Route, port: int):
+        def __init__(self, route: NetworkRoute, port: int):
             super().__init__(port)
             self._route = route
 
@@ -102,7 +102,7 @@ else:
 
         ssl_options = None
 
-        def __init__(self, route: Route, address: str, port: int, name: str):
+        def __init__(self, route: NetworkRoute, address: str, port: int, name: str):
             super().__init__(route, address, port)
             self.ssl_options = {"server_hostname": name}
 
@@ -154,7 +154,7 @@ class CassandraConnection:
         called = [(address, self.port, host) for host in hosts for address in route.resolve_host(host)]
         if not called:
             nameless = Refusal("kvs-unreachable", f"None of {', '.join(hosts)} has an address.")
-            raise add_route_obstacle(nameless, [(host, self.port) for host in hosts])
+            raise add_route_diagnosis(nameless, [(host, self.port) for host in hosts])
         by_address = [_EndPoint(route, address, port) for address, port, _name in called]
         by_name = [_Named(route, *one) for one in called]
         for endpoints in (by_name, by_address) if tls and tls.check_hostname else (by_address,):
@@ -377,7 +377,7 @@ class CassandraConnection:
             stray = stray_space(self._kvs.get("password"))
             return Refusal("kvs-denied", f"{found} {stray[0]}", stray[1]) if stray else Refusal("kvs-denied", found)
         lost = Refusal("kvs-unreachable", f"No connection to {self.where}: {reason}.", self._way_out(reason))
-        return add_route_obstacle(lost, [(host, self.port) for host in self._kvs["hosts"]])
+        return add_route_diagnosis(lost, [(host, self.port) for host in self._kvs["hosts"]])
 
     def _way_out(self, reason: str) -> str | None:
         """Advice that is more specific than the default of the refusal's code, or None."""

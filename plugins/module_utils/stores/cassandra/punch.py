@@ -15,7 +15,7 @@ from bisect import bisect_left
 from collections.abc import Iterator
 
 from ...refusal import Refusal
-from ..punch import ROWS_PER_LOOKUP, encode_punch_key
+from ..punch import ROWS_PER_LOOKUP, encode_time_as_punch_key
 from .cluster import table_id
 from .connection import CassandraConnection
 
@@ -57,7 +57,7 @@ def rows(connection: CassandraConnection, keyspace: str, times: list[int], count
     if time.monotonic() - began > SCAN_SECONDS:
         raise Refusal("kvs-unreachable", f"The table {keyspace}.{TABLE} is too large to be read in {SCAN_SECONDS} s.")
     keys = [key for key, _timestamp in every]
-    firsts = [bisect_left(keys, encode_punch_key(millis)) for millis in times]
+    firsts = [bisect_left(keys, encode_time_as_punch_key(millis)) for millis in times]
     return [every[first : first + count] for first in firsts]
 
 
@@ -68,7 +68,7 @@ def _is_ordered(connection: CassandraConnection) -> bool:
 
 def _until(millis: int, count: int = ROWS_PER_LOOKUP) -> str:
     """The clause that selects the newest rows written at or before ``millis``."""
-    return f" WHERE token(key) >= token(0x{encode_punch_key(millis).hex()}) LIMIT {count}"
+    return f" WHERE token(key) >= token(0x{encode_time_as_punch_key(millis).hex()}) LIMIT {count}"
 
 
 def _rows(

@@ -20,7 +20,7 @@ import uuid
 from ...proofs import Guard
 from ...refusal import Refusal
 from .. import lock
-from ..record import HandoverRecord, RecordDocument, RunLockHolder
+from ..record import HandoverRecord, RecordedRunState, RunLockHolder
 from . import cluster as cassandra_cluster
 from .connection import CassandraConnection
 from .replication import format_replication, is_at_least_as_durable, merge_replications
@@ -84,7 +84,7 @@ class CassandraRecord:
 
         return self._settled(attempt)
 
-    def note(self, guard: Guard | None, changes: RecordDocument, release: bool) -> HandoverRecord:
+    def note(self, guard: Guard | None, changes: RecordedRunState, release: bool) -> HandoverRecord:
         """See Store.note."""
 
         def attempt(before: HandoverRecord | None) -> HandoverRecord | None:
@@ -212,5 +212,5 @@ class CassandraRecord:
             time.sleep(_PAUSE_SECONDS)
 
 
-def _text(value: RunLockHolder | RecordDocument | None) -> str | None:
+def _text(value: RunLockHolder | RecordedRunState | None) -> str | None:
     return None if value is None else json.dumps(value, sort_keys=True)

@@ -39,8 +39,8 @@ from ..interface import (
     Untried,
     unseen,
 )
-from ..record import HandoverRecord, RecordDocument, RunLockHolder
-from ..session_names import SessionView, StoreSession
+from ..record import HandoverRecord, RecordedRunState, RunLockHolder
+from ..session_names import SessionVisibility, StoreSession
 from . import cluster as cassandra_cluster, punch as cassandra_punch, row as cassandra_row, thrift as cassandra_thrift
 from .connection import THRIFT_PORT, CassandraConnection, NotUnderstood, Unsettled
 from .login import CassandraLogins
@@ -136,7 +136,7 @@ class CassandraStore(Store):
     def sessions(self) -> list[StoreSession]:
         return list_other_sessions(self._connection)
 
-    def session_view(self) -> SessionView:
+    def session_view(self) -> SessionVisibility:
         return {
             "complete": False,
             "own": [{"address": address, "port": port} for address, port in self._connection.own_addresses()],
@@ -238,7 +238,7 @@ class CassandraStore(Store):
     ) -> HandoverRecord:  # fmt: skip
         return self._record.take_lock(holder, service, take_over, above, planned, claim)
 
-    def note(self, guard: Guard | None, changes: RecordDocument, release: bool) -> HandoverRecord:
+    def note(self, guard: Guard | None, changes: RecordedRunState, release: bool) -> HandoverRecord:
         return self._record.note(guard, changes, release)
 
     def login(self, login: str) -> LoginState | None:

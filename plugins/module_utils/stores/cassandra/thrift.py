@@ -35,16 +35,16 @@ def check_same_cluster(connection: CassandraConnection, hosts: Sequence[str], po
     if it is of another cluster. Many clusters have one name, so the version of the schema is compared too. That is read
     before and after, since it may change.
     """
-    name, versions = _identify_by_cql(connection)
+    name, versions = _identify_cluster_by_cql(connection)
     reason = ""
     for host in hosts[:_MAX_HOSTS_TRIED]:
         try:
-            thrift_name, thrift_versions = _identify_by_thrift(connection.tls, host, port)
+            thrift_name, thrift_versions = _identify_cluster_by_thrift(connection.tls, host, port)
         except (OSError, UnicodeError) as error:
             reason = f"{host} does not tell the controller ({brief(str(error))})"
             continue
         if thrift_name == name and any(
-            version.encode() in thrift_versions for version in versions | _identify_by_cql(connection)[1]
+            version.encode() in thrift_versions for version in versions | _identify_cluster_by_cql(connection)[1]
         ):
             return []
         other = (
@@ -64,7 +64,7 @@ def check_same_cluster(connection: CassandraConnection, hosts: Sequence[str], po
     return [] if (connection.port, port) == (CQL_PORT, THRIFT_PORT) else [Finding("", found, do, UNCHECKED, ANY_RUN)]
 
 
-def _identify_by_cql(connection: CassandraConnection) -> tuple[str, set[str]]:
+def _identify_cluster_by_cql(connection: CassandraConnection) -> tuple[str, set[str]]:
     """Return the cluster's name and the schema versions of its nodes, read over CQL."""
     own, others = connection.look_at_one(
         ["SELECT cluster_name, schema_version FROM system.local", "SELECT schema_version FROM system.peers"]
@@ -72,7 +72,7 @@ def _identify_by_cql(connection: CassandraConnection) -> tuple[str, set[str]]:
     return own[0]["cluster_name"], {str(row["schema_version"]) for row in own + others if row["schema_version"]}
 
 
-def _identify_by_thrift(tls: ssl.SSLContext | None, host: str, port: int) -> tuple[str, bytes]:
+def _identify_cluster_by_thrift(tls: ssl.SSLContext | None, host: str, port: int) -> tuple[str, bytes]:
     """Return the cluster's name, and a raw reply with its schema versions as text, read over Thrift without a login."""
     plain = socket.create_connection(get_current_route().get_connect_address(host, port), CONNECT_SECONDS)
     with plain, tls.wrap_socket(plain, server_hostname=host) if tls else plain as wire:

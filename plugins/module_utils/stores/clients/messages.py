@@ -10,7 +10,7 @@ import json
 from collections.abc import Sequence
 from typing import TypeVar
 
-from ..session_names import SessionName, StoreSession, TableLockHolder, strip_pgbouncer_suffix
+from ..session_names import SessionUserAndApp, StoreSession, TableLockHolder, strip_pgbouncer_suffix
 from .poolers import POOLER_GROUP
 
 _FIND_PROCESS_ADVICE = "As root on the machine with that address, ss -tnp shows which process has that port. Stop it."
@@ -33,11 +33,13 @@ TABLE_LOCK_ADVICE = (
     " would wait for that lock."
 )
 
-_SessionT = TypeVar("_SessionT", bound=SessionName)
+_SessionT = TypeVar("_SessionT", bound=SessionUserAndApp)
 
 
-def select_node_like_sessions(sessions: Sequence[_SessionT], names: Sequence[SessionName]) -> list[_SessionT]:
-    """Return the ``sessions`` that match one of the nodes' ``names``, by ``user`` and the start of ``application``."""
+def select_sessions_matching_nodes(
+    sessions: Sequence[_SessionT], names: Sequence[SessionUserAndApp]
+) -> list[_SessionT]:
+    """Return the database ``sessions`` whose user and application name match those of the service's nodes."""
     return [
         session
         for session in sessions
@@ -48,14 +50,14 @@ def select_node_like_sessions(sessions: Sequence[_SessionT], names: Sequence[Ses
 
 
 def build_session_advice(
-    sessions: Sequence[StoreSession], names: Sequence[SessionName], ignored: Sequence[SessionName]
+    sessions: Sequence[StoreSession], names: Sequence[SessionUserAndApp], ignored: Sequence[SessionUserAndApp]
 ) -> str:
     """Return the operator's advice on how to stop or ignore unexpected database ``sessions``.
 
     The line to paste keeps what is ``ignored`` already, and never hides a node.
     """
     named = [session for session in sessions if session["user"]]
-    nodes = select_node_like_sessions(named, names)
+    nodes = select_sessions_matching_nodes(named, names)
     others: list[StoreSession] = [
         {**session, "application": strip_pgbouncer_suffix(session["application"])}
         for session in named
@@ -65,12 +67,12 @@ def build_session_advice(
         _FIND_PROCESS_ADVICE,
         _UNLISTED_NODE_ADVICE if nodes else "",
         _POOLER_CLIENT_ADVICE if len(named) < len(sessions) else "",
-        _IGNORE_SESSION_ADVICE.format(format_ignore_entries([*ignored, *others])) if others else "",
+        _IGNORE_SESSION_ADVICE.format(format_ignore_sessions_yaml([*ignored, *others])) if others else "",
     ]
     return " ".join(filter(None, sentences))
 
 
-def format_ignore_entries(sessions: Sequence[SessionName]) -> str:
+def format_ignore_sessions_yaml(sessions: Sequence[SessionUserAndApp]) -> str:
     """Return the value of timelock_ignore_sessions that would ignore ``sessions``, as YAML on one line."""
     entries = (
         f"{{user: {_quote_for_yaml(name['user'])}, application: {_quote_for_yaml(name['application'])}}}"

@@ -16,7 +16,7 @@ from ...printable import brief
 from ...refusal import Refusal
 from ..postgres.connection import patience
 from ..postgres.parameters import APPLICATION_NAME, build_connection_parameters, pg_variable_hider
-from ..session_names import SessionName, StoreSession, is_session_listed
+from ..session_names import SessionUserAndApp, StoreSession, matches_any_user_and_app
 
 try:
     import psycopg
@@ -44,19 +44,19 @@ def read_pgbouncer_connections(kvs: Kvs, server: str, database: str) -> PgBounce
     """
     databases, clients, servers, settings = _run_show_commands(kvs, server, "DATABASES", "CLIENTS", "SERVERS", "CONFIG")
     if any(row["key"] == "so_reuseport" and row["value"] != "0" for row in settings):
-        raise _build_no_list_refusal(
+        raise _build_no_client_list_refusal(
             server, "several processes may share its port, and each lists only its own clients"
         )
     if not all("application_name" in row for row in clients):
-        raise _build_no_list_refusal(server, "it lists application names only from version 1.18 on")
+        raise _build_no_client_list_refusal(server, "it lists application names only from version 1.18 on")
     names = {row["name"] for row in databases if row["database"] == database}
     # A database of the fallback (*) leaves that list if it looks idle while a client is logging in.
     names |= {database} - {row["name"] for row in databases}
     now = max(map(_parse_connect_time, clients))
-    own_names = [SessionName(user=kvs["user"], application=APPLICATION_NAME)]
+    own_names = [SessionUserAndApp(user=kvs["user"], application=APPLICATION_NAME)]
     sessions = [_convert_to_session(row, now) for row in clients if row["database"] in names]
     return PgBouncerConnections(
-        [session for session in sessions if not is_session_listed(session, own_names)],
+        [session for session in sessions if not matches_any_user_and_app(session, own_names)],
         {row["remote_pid"] for row in servers if row["database"] in names},
     )
 
@@ -76,10 +76,10 @@ def _run_show_commands(kvs: Kvs, server: str, *lists: str) -> list[list[DictRow]
             do = f"Add {kvs['user']} to stats_users in the settings of that PgBouncer, and reload it."
             raise Refusal("kvs-denied", found, do) from None
         reason = brief(message.replace(kvs["password"], "***") if kvs.get("password") else message)
-        raise _build_no_list_refusal(server, reason, NO_ANSWER if "timeout expired" in message else "") from None
+        raise _build_no_client_list_refusal(server, reason, NO_ANSWER if "timeout expired" in message else "") from None
 
 
-def _build_no_list_refusal(server: str, reason: str, concerns: str = "") -> Refusal:
+def _build_no_client_list_refusal(server: str, reason: str, concerns: str = "") -> Refusal:
     return Refusal(
         "kvs-unreachable", f"The pooler at {server} gives no list of its clients: {reason}.", concerns=concerns
     )

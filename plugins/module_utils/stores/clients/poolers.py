@@ -13,7 +13,7 @@ from typing import NamedTuple, TypedDict
 from ...addresses import split
 from ...proofs import Stamp
 from ...snapshot import SocketEndpoints
-from ..session_names import DatabaseServer, StoreSession
+from ..session_names import ServerEndpointsAndLocks, StoreSession
 
 POOLER_GROUP = "postgres_poolers"
 PGBOUNCER = "pgbouncer"
@@ -21,7 +21,7 @@ _UNIX_SOCKET_PORT = -1
 
 
 class Pooler(TypedDict, total=False):
-    """A database's connection pooler, by the hosts, ports and consoles at which its clients can be listed.
+    """A database's connection pooler, described by the hosts, ports and admin consoles that show its clients.
 
     The record holds one, so each field names the release that brought it.
     """
@@ -37,7 +37,7 @@ class Pooler(TypedDict, total=False):
 
 
 class ListenerProcessInfo(TypedDict):
-    """A process that listens on a host's ports, as kvs_sockets_info describes it among its ``servers``."""
+    """A process that listens on a host's ports, with its outgoing connections, as kvs_sockets_info reports it."""
 
     program: str
     ports: list[int]
@@ -74,7 +74,7 @@ class PoolerHost(NamedTuple):
         return [process for process in self.snapshot["servers"] if set(process["ports"]) & set(self.ports)]
 
     @property
-    def has_hidden_listener(self) -> bool:
+    def has_unidentified_listener(self) -> bool:
         """Whether a process listens on the pooler's ports, but the login on that host cannot see which one."""
         return not self.pooler_processes and any(split(end)[1] in self.ports for end in self.snapshot["listening"])
 
@@ -92,12 +92,12 @@ class PoolerHost(NamedTuple):
             for end, local_end in ends
         ]
 
-    def owns_session(self, session: StoreSession, server: DatabaseServer) -> bool:
+    def owns_session(self, session: StoreSession, server: ServerEndpointsAndLocks) -> bool:
         """Return whether a database ``session`` belongs to the pooler on this host.
 
         A pooler opens sessions at any time, so one from this host that is newer than the snapshot counts too.
         """
-        if any(is_opened_by(process, self.snapshot, session, server) for process in self.pooler_processes):
+        if any(is_session_opened_by(process, self.snapshot, session, server) for process in self.pooler_processes):
             return True
         address, seconds = session["address"], session.get("seconds")
         is_from_host = bool(address) and (address in self.snapshot["addresses"] or is_loopback(address))
@@ -107,7 +107,7 @@ class PoolerHost(NamedTuple):
 
 
 class DatabaseClients(NamedTuple):
-    """A pooled database's client ``sessions``, the pooler ``hosts`` that were read, and messages on the ``unseen``."""
+    """The clients of a database behind a pooler, the pooler hosts that were read, and what could not be checked."""
 
     sessions: list[StoreSession]
     hosts: list[PoolerHost]
@@ -115,20 +115,23 @@ class DatabaseClients(NamedTuple):
 
 
 def collect_pooler_ports(pooler: Pooler) -> dict[str, list[int]]:
-    """Return the ports of ``pooler`` and of the database's spare poolers, by host."""
+    """Return, by host, the ports of all of a database's connection poolers, including those that no node uses."""
     own, spare = pooler["ports"], pooler.get("spare", {}).get("ports", {})
     return {host: sorted({*own.get(host, []), *spare.get(host, [])}) for host in {**own, **spare}}
 
 
-def drop_spare_poolers(pooler: Pooler | None) -> Pooler | None:
-    """Return ``pooler`` without the spare poolers, which no node uses; None if the nodes use no pooler at all."""
+def exclude_unused_poolers(pooler: Pooler | None) -> Pooler | None:
+    """Return the description of a database's poolers without those that no node uses; None if none is left."""
     own = (pooler or Pooler()).copy()
     own.pop("spare", None)
     return own if any(own.values()) else None
 
 
 def resolve_pooled_clients(
-    pooler: Pooler, sessions: Sequence[StoreSession], snapshots: Sequence[HostSocketSnapshot], server: DatabaseServer
+    pooler: Pooler,
+    sessions: Sequence[StoreSession],
+    snapshots: Sequence[HostSocketSnapshot],
+    server: ServerEndpointsAndLocks,
 ) -> DatabaseClients:
     """Return a database's real clients: its ``sessions``, with the pooler's own replaced by the pooler's clients."""
     by_name = {snapshot["host"]: snapshot for snapshot in snapshots if snapshot.get("pooler")}
@@ -143,7 +146,7 @@ def resolve_pooled_clients(
     unseen += [
         f"The login on {host.snapshot['host']} is not root, and does not see which process serves port {host.ports[0]}."
         for host in hosts
-        if host.has_hidden_listener
+        if host.has_unidentified_listener
     ]
     direct = [
         session
@@ -159,8 +162,8 @@ def resolve_pooled_clients(
     return DatabaseClients(direct + pooled, hosts, unseen)
 
 
-def is_opened_by(
-    process: ListenerProcessInfo, snapshot: HostSocketSnapshot, session: StoreSession, server: DatabaseServer
+def is_session_opened_by(
+    process: ListenerProcessInfo, snapshot: HostSocketSnapshot, session: StoreSession, server: ServerEndpointsAndLocks
 ) -> bool:
     """Return whether a database ``session`` was opened by ``process``, on the host of ``snapshot``.
 

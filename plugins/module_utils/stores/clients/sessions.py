@@ -13,7 +13,7 @@ from ...addresses import AddressSet, spelled, split
 from ...proofs import stamp_now
 from ...refusal import Refusal
 from ..interface import Store
-from ..session_names import DatabaseServer, SessionName, StoreSession, is_session_listed
+from ..session_names import ServerEndpointsAndLocks, SessionUserAndApp, StoreSession, matches_any_user_and_app
 from .poolers import HostSocketSnapshot, Pooler, collect_pooler_ports, resolve_pooled_clients
 
 if TYPE_CHECKING:
@@ -38,7 +38,7 @@ class View(TypedDict, total=False):
     """Those whose probe counts. Since 0.1.0."""
     unseen: list[str]
     """Sentences on what was not inspected. Since 0.1.0."""
-    names: list[SessionName]
+    names: list[SessionUserAndApp]
     """On PostgreSQL, the login of the nodes' sessions, and how their application name begins. Since 0.3.0."""
     pooler: Pooler
     """Only if PostgreSQL has one. Since 0.3.0."""
@@ -51,9 +51,9 @@ class SeenSessions(TypedDict, total=False):
 
     sessions: list[StoreSession]
     view: View
-    ignore: list[SessionName]
+    ignore: list[SessionUserAndApp]
     ignored: list[StoreSession]
-    server: DatabaseServer
+    server: ServerEndpointsAndLocks
     """Only of PostgreSQL."""
 
 
@@ -83,7 +83,7 @@ def sessions_of(
 
 
 def _sorted_out(told: list, ignore: list) -> SeenSessions:
-    ignored = [one for one in told if is_session_listed(one, ignore)]
+    ignored = [one for one in told if matches_any_user_and_app(one, ignore)]
     return {"sessions": [one for one in told if one not in ignored], "ignore": ignore, "ignored": ignored}
 
 

@@ -17,11 +17,11 @@ from functools import partial
 from ...identity import Identity
 from ...printable import brief
 from ...refusal import Refusal
-from ...route import add_route_obstacle
+from ...route import add_route_diagnosis
 from ..interface import REJECTED, FateUnknown, Untried, stray_space
 from . import standbys as postgres_standbys
 from .parameters import build_connection_parameters, parse_kvs_hosts, pg_variable_hider
-from .withheld import START_TIME_SQL, SYSTEM_IDENTIFIER_SQL, TIMELINE_SQL, query_optional_rows, query_optional_value
+from .withheld import START_TIME_SQL, SYSTEM_IDENTIFIER_SQL, TIMELINE_SQL, query_rows_if_allowed, query_value_if_allowed
 
 try:
     import psycopg
@@ -205,7 +205,7 @@ class PostgresConnection:
 
         def look(cursor) -> postgres_standbys.ReplicationStatus:
             as_itself(cursor)
-            return postgres_standbys.read_standbys(cursor)
+            return postgres_standbys.read_replication_status(cursor)
 
         return self.read(look)
 
@@ -214,7 +214,7 @@ class PostgresConnection:
         try:
             with self.transaction(read_only=False) as cursor:
                 session = _own_session(cursor)
-                standbys = postgres_standbys.read_standbys(cursor)
+                standbys = postgres_standbys.read_replication_status(cursor)
                 if standbys.describe_missing_standbys():
                     raise _StandbyAway(postgres_standbys.STANDBY_UNAVAILABLE_CODE, standbys.describe_missing_standbys())
                 cursor.execute("RESET ROLE")
@@ -262,7 +262,7 @@ class PostgresConnection:
                     row = cursor.execute(f"SELECT wait_event {ours}", session).fetchone()
                     if row is None:
                         return waited
-                    query_optional_rows(cursor, f"SELECT pg_terminate_backend(pid) {ours}", session)
+                    query_rows_if_allowed(cursor, f"SELECT pg_terminate_backend(pid) {ours}", session)
                     waited = waited or row[0] == "SyncRep"
             except Refusal as refusal:
                 if refusal.code != "kvs-unreachable":
@@ -329,7 +329,7 @@ class PostgresConnection:
             return Refusal("kvs-identity", f"None of {self.where} is a primary: {reason}.")
         do = self._of_certificate(said) or _to_get_in(said)
         lost = Refusal("kvs-unreachable", f"No connection to {self.where}: {reason}.", do)
-        return add_route_obstacle(lost, parse_kvs_hosts(self._kvs))
+        return add_route_diagnosis(lost, parse_kvs_hosts(self._kvs))
 
     def _of_certificate(self, reason: str) -> str | None:
         """What to do about a certificate that was not accepted, without verifying less than the service does."""
@@ -370,7 +370,7 @@ class PostgresConnection:
         """A refusal that names who holds the lock on the timestamp table or the record."""
         table, record_schema = self._watched
         with self.transaction(read_only=True) as cursor:
-            rows = query_optional_rows(
+            rows = query_rows_if_allowed(
                 cursor,
                 "SELECT DISTINCT a.pid, a.usename, coalesce(nullif(a.application_name, ''), 'no name'),"
                 " coalesce(host(a.client_addr), 'an address that the login may not see'),"
@@ -447,8 +447,8 @@ def as_itself(cursor) -> None:
 def server_of(cursor) -> Identity:
     """The server's ``system_identifier`` and ``timeline``. If one is withheld, when the server has ``started``."""
     told = {
-        "system_identifier": query_optional_value(cursor, SYSTEM_IDENTIFIER_SQL),
-        "timeline": query_optional_value(cursor, TIMELINE_SQL),
+        "system_identifier": query_value_if_allowed(cursor, SYSTEM_IDENTIFIER_SQL),
+        "timeline": query_value_if_allowed(cursor, TIMELINE_SQL),
     }
     if None in told.values():
         (told["started"],) = cursor.execute(START_TIME_SQL).fetchone()

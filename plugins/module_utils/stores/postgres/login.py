@@ -11,7 +11,7 @@ blocks connections for replication.
 from __future__ import annotations
 
 from ..interface import LoginState
-from .withheld import query_optional_rows
+from .withheld import query_rows_if_allowed
 
 try:
     from psycopg import sql
@@ -51,7 +51,7 @@ def state(cursor, login: str) -> LoginState | None:
 
 def _replicas(cursor, login: str) -> list:
     """The names of those to whom the server sends its log by ``login``. A standby's session is in no database."""
-    rows = query_optional_rows(
+    rows = query_rows_if_allowed(
         cursor, "SELECT DISTINCT application_name FROM pg_stat_replication WHERE usename = %s", (login,)
     )
     return sorted(name or "one without a name" for (name,) in rows or [])

@@ -35,7 +35,7 @@ from . import login as postgres_login, publications as postgres_publications, ta
 from .connection import PostgresConnection
 from .replayed_locks import may_standby_replay_locks
 from .table import LEGACY, LIVE, Place
-from .withheld import query_optional_rows
+from .withheld import query_rows_if_allowed
 
 if TYPE_CHECKING:
     from psycopg import Cursor
@@ -62,7 +62,7 @@ class PreflightStatement(NamedTuple):
 
 
 class _RecordingCursor:
-    """A stand-in for a cursor that records statements, as parts of the current ``change``, instead of running them."""
+    """A stand-in for a database cursor that collects SQL statements instead of running them."""
 
     def __init__(self, cursor: Cursor) -> None:
         self._as_text = psycopg.ClientCursor(cursor.connection).mogrify
@@ -74,8 +74,11 @@ class _RecordingCursor:
         self.statements.append(PreflightStatement(self.change, self._as_text(statement, parameters), self.may_differ))
 
 
-def build_statements(cursor: Cursor, place: Place, name: str, trial: Trial) -> list[PreflightStatement]:
-    """Return a preflight check's SQL statements, recorded from the functions that run them later. Writes nothing."""
+def build_preflight_statements(cursor: Cursor, place: Place, name: str, trial: Trial) -> list[PreflightStatement]:
+    """Return the SQL statements that a run would execute, for the preflight check to test. Writes nothing.
+
+    They are recorded from the functions that run them later.
+    """
     recorder, state = _RecordingCursor(cursor), postgres_table.state(cursor, place, name)
     login = postgres_login.state(cursor, trial.login) if trial.login else None
     is_enabled, is_guarded = login is None or login.enabled, state.guarded
@@ -83,8 +86,8 @@ def build_statements(cursor: Cursor, place: Place, name: str, trial: Trial) -> l
     for change in trial.changes:
         recorder.change, is_on_table = change, change not in (SHUT_OUT, LET_IN)
         if needs_copy and is_on_table and place != _TEMPORARY_SCHEMA:
-            _record_table_copy(recorder, place, name)
-            place, has_table_aware_trigger = _TEMPORARY_SCHEMA, _has_table_aware_trigger(cursor)
+            _add_table_copy_statements(recorder, place, name)
+            place, has_table_aware_trigger = _TEMPORARY_SCHEMA, _has_post_ddl_event_trigger(cursor)
         recorder.may_differ = is_on_table and has_table_aware_trigger
         if change == (SHUT_OUT if is_enabled else LET_IN):
             is_enabled = not is_enabled
@@ -107,7 +110,7 @@ def build_statements(cursor: Cursor, place: Place, name: str, trial: Trial) -> l
     return recorder.statements
 
 
-def _record_table_copy(recorder: _RecordingCursor, place: Place, name: str) -> None:
+def _add_table_copy_statements(recorder: _RecordingCursor, place: Place, name: str) -> None:
     """Record the statements that make a temporary copy of the table, with its row and constraints but no triggers."""
     copy, table = (sql.Identifier(location.schema or "", name) for location in (_TEMPORARY_SCHEMA, place))
     recorder.may_differ = True
@@ -115,10 +118,13 @@ def _record_table_copy(recorder: _RecordingCursor, place: Place, name: str) -> N
     recorder.execute(sql.SQL("INSERT INTO {} TABLE {}").format(copy, table))
 
 
-def _has_table_aware_trigger(cursor: Cursor) -> bool:
-    """Return whether an event trigger may see which table a statement has changed, and so reject only the copy."""
+def _has_post_ddl_event_trigger(cursor: Cursor) -> bool:
+    """Return whether the database may have an event trigger that fires after DDL, and so sees the table's name.
+
+    Such a trigger may reject only the temporary copy of the table.
+    """
     after_statements = "evtenabled IN ('O', 'A') AND evtevent IN ('ddl_command_end', 'sql_drop')"
-    return query_optional_rows(cursor, f"SELECT FROM pg_event_trigger WHERE {after_statements}") != []
+    return query_rows_if_allowed(cursor, f"SELECT FROM pg_event_trigger WHERE {after_statements}") != []
 
 
 def find_first_failure(
@@ -140,7 +146,7 @@ def find_first_failure(
 def _explain_failure(
     connection: PostgresConnection, failed: PreflightStatement, refusal: Refusal, bound: int
 ) -> Obstacle:
-    """Return the Obstacle for a ``failed`` statement.
+    """Return an Obstacle that explains why an SQL statement has failed in the preflight check.
 
     Raises Untried if it may fail only on the table's temporary copy.
     """
@@ -158,7 +164,7 @@ def _explain_failure(
 def _test_statements(
     connection: PostgresConnection, statements: list[PreflightStatement], bound: int
 ) -> Refusal | None:
-    """Run ``statements`` without committing, and return a Refusal if they fail or read back another ``bound``."""
+    """Run SQL ``statements`` without committing; return a Refusal if they fail, or do not read ``bound`` back."""
     try:
         rows = connection.try_out([statement.text for statement in statements])
     except Refusal as refusal:
@@ -173,13 +179,13 @@ def _test_statements(
 
 def check_triggers(cursor: Cursor, oid: int | None) -> list[Finding]:
     """Return a note that names the enabled event triggers and the triggers of the table ``oid``. Writes nothing."""
-    event_triggers = query_optional_rows(
+    event_triggers = query_rows_if_allowed(
         cursor,
         "SELECT 'the event trigger ' || evtname FROM pg_event_trigger WHERE evtenabled IN ('O', 'A')"
         " AND evtevent IN ('ddl_command_start', 'ddl_command_end', 'sql_drop')"
         " AND (evttags IS NULL OR evttags && ARRAY['ALTER TABLE', 'CREATE TABLE', 'CREATE SCHEMA']) ORDER BY 1",
     )
-    table_triggers = query_optional_rows(
+    table_triggers = query_rows_if_allowed(
         cursor,
         "SELECT 'the trigger ' || tgname FROM pg_trigger WHERE tgrelid = %s::oid AND tgenabled IN ('O', 'A')"
         " AND NOT tgisinternal ORDER BY 1",

@@ -18,7 +18,7 @@ from ...findings import NOTE, Finding
 from ..interface import ANY_RUN, THE_STORE, WAY_BACK
 from . import record as postgres_record
 from .table import LEGACY, LIVE
-from .withheld import query_optional_rows
+from .withheld import query_rows_if_allowed
 
 if TYPE_CHECKING:
     from psycopg import Cursor
@@ -51,7 +51,7 @@ class _PublishedTable:
     publications: list[_Publication]
 
     @property
-    def refuses_updates(self) -> bool:
+    def needs_replica_identity(self) -> bool:
         return not self.has_identity and any(publication.updates for publication in self.publications)
 
     @property
@@ -64,18 +64,21 @@ class _PublishedTable:
         listing = [
             publication.name
             for publication in self.publications
-            if publication.updates and publication.lists_columns and self.refuses_updates
+            if publication.updates and publication.lists_columns and self.needs_replica_identity
         ]
         return [f"ALTER PUBLICATION {name} {verb} TABLE {self.name}" for name in listing for verb in ("DROP", "ADD")]
 
 
 def _read_publications(cursor: Cursor, schema: str, oid: int | None) -> list[_Publication]:
-    """Return the publications that include the table ``oid``, or with None would include a new table in ``schema``."""
+    """Return the logical replication publications that include the table ``oid``.
+
+    With None, return those that would include a new table in ``schema``.
+    """
     schema_condition = (
         " OR p.oid IN (SELECT pnpubid FROM pg_publication_namespace JOIN pg_namespace n ON n.oid = pnnspid"
         " WHERE n.nspname = %(schema)s)"
     )
-    rows = query_optional_rows(
+    rows = query_rows_if_allowed(
         cursor,
         # Lists of columns came with version 15, and so did prattrs.
         "SELECT quote_ident(p.pubname), p.pubinsert, p.pubupdate, to_jsonb(r)->>'prattrs' IS NOT NULL"
@@ -105,7 +108,7 @@ def _read_timestamp_table(cursor: Cursor, oid: int | None) -> _PublishedTable | 
 def ensure_replica_identity(cursor: Cursor, oid: int | None) -> None:
     """Give the timestamp table a replica identity if its bound is live and a publication blocks updates without one."""
     table = _read_timestamp_table(cursor, oid)
-    if table and table.column == LIVE and table.refuses_updates and not table.drop_column_lists_sql:
+    if table and table.column == LIVE and table.needs_replica_identity and not table.drop_column_lists_sql:
         cursor.execute(table.replica_identity_sql)
 
 
@@ -115,7 +118,11 @@ def plan_replica_identity(cursor: Cursor, oid: int | None) -> list[str]:
     ``ensure_replica_identity`` runs it once the bound is live.
     """
     table = _read_timestamp_table(cursor, oid)
-    return [table.replica_identity_sql] if table and table.refuses_updates and not table.drop_column_lists_sql else []
+    return (
+        [table.replica_identity_sql]
+        if table and table.needs_replica_identity and not table.drop_column_lists_sql
+        else []
+    )
 
 
 def check_publications(cursor: Cursor, oid: int | None, is_empty: bool = False) -> list[Finding]:
@@ -144,7 +151,9 @@ def check_publications(cursor: Cursor, oid: int | None, is_empty: bool = False) 
     on_publisher = postgres_record.making(cursor) if record_publications and not record else []
     if table and table_publications:
         on_subscribers += _build_subscriber_statements(table.name)
-        on_publisher += [*table.drop_column_lists_sql, table.replica_identity_sql] if table.refuses_updates else []
+        on_publisher += (
+            [*table.drop_column_lists_sql, table.replica_identity_sql] if table.needs_replica_identity else []
+        )
     if table and slots:
         on_publisher.append(
             f"COMMENT ON COLUMN {table.name}.{table.column} IS '{_PREPARED_COMMENT_PREFIX}{', '.join(slots)}'"
@@ -175,10 +184,10 @@ def check_publications(cursor: Cursor, oid: int | None, is_empty: bool = False) 
             " One of a standby is not seen."
         )
         findings.append(Finding("", f"{found} If there is one, it needs the table {_RECORD_TABLE}.", do, NOTE, ANY_RUN))
-    return findings + (_report_missing_identity(table) if table and table.refuses_updates else [])
+    return findings + (_report_missing_replica_identity(table) if table and table.needs_replica_identity else [])
 
 
-def _report_missing_identity(table: _PublishedTable) -> list[Finding]:
+def _report_missing_replica_identity(table: _PublishedTable) -> list[Finding]:
     found = f"{table.name} is published without a replica identity, so that no embedded service can raise its bound."
     if table.drop_column_lists_sql:
         do = f"Run: {'; '.join([*table.drop_column_lists_sql, table.replica_identity_sql])}."
@@ -203,7 +212,7 @@ def _read_subscriber_slots(cursor: Cursor) -> dict[str, bool]:
 
 
 def _build_subscriber_statements(table: str) -> list[str]:
-    """Return the statements that give a subscriber's ``table`` both the live and the legacy column of the bound.
+    """Return the SQL that adds both columns of the timestamp bound to a replication subscriber's ``table``.
 
     They work whether it was set up before the invalidation or after.
     """

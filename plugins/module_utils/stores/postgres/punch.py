@@ -12,7 +12,7 @@ from __future__ import annotations
 import time
 from typing import TYPE_CHECKING
 
-from ..punch import encode_punch_key
+from ..punch import encode_time_as_punch_key
 from .table import Place, sql
 
 if TYPE_CHECKING:
@@ -38,16 +38,19 @@ def read_highest_timestamp(cursor: Cursor, place: Place, name: str) -> int | Non
         sql.SQL(query).format(table=table, which=sql.SQL(operator), newest=sql.Literal(MAX_ROWS_SCANNED))
         for operator in (">=", "<")
     ]
-    now = encode_punch_key(int(time.time() * 1000))
+    now = encode_time_as_punch_key(int(time.time() * 1000))
     cursor.execute(sql.SQL("SELECT greatest({}, {})::bigint").format(*parts), (now, now))
     ((timestamp,),) = cursor.fetchall()
     return None if timestamp is None else int(timestamp)
 
 
-def read_rows_at(
+def read_punch_rows_up_to(
     cursor: Cursor, place: Place, name: str, times: list[int], count: int
 ) -> list[list[tuple[bytes, int]]]:
-    """Return key and timestamp of the ``count`` latest punch rows up to each of ``times``. See Store.rows_at."""
+    """Return, for each of ``times``, the ``count`` latest rows of AtlasDB's punch table up to that time.
+
+    Each row is its key and its timestamp. See Store.rows_at.
+    """
     table = _find_punch_table(cursor, place, name)
     if table is None:
         return [[] for _time in times]
@@ -57,7 +60,7 @@ def read_rows_at(
             " wanted (key, number) CROSS JOIN LATERAL"
             " (SELECT row_name, ts FROM {} WHERE row_name >= wanted.key ORDER BY row_name LIMIT {}) found"
         ).format(table, sql.Literal(count)),
-        ([encode_punch_key(millis) for millis in times],),
+        ([encode_time_as_punch_key(millis) for millis in times],),
     )
     rows_by_time: list[list[tuple[bytes, int]]] = [[] for _time in times]
     for number, key, timestamp in cursor.fetchall():

@@ -14,8 +14,8 @@ import json
 from ...proofs import Guard
 from ...refusal import Refusal
 from .. import lock
-from ..record import HandoverRecord, RecordDocument, RunLockHolder
-from .withheld import query_optional_rows
+from ..record import HandoverRecord, RecordedRunState, RunLockHolder
+from .withheld import query_rows_if_allowed
 
 SCHEMA = "atlasdb_timelock"
 _TABLE = f"{SCHEMA}.record"
@@ -115,7 +115,7 @@ def take_lock(
     if not oid(cursor):
         _require_rights(cursor)
         # Concurrent creation of the table would fail.
-        query_optional_rows(cursor, "SELECT pg_advisory_xact_lock(hashtext(%s))", (_TABLE,))
+        query_rows_if_allowed(cursor, "SELECT pg_advisory_xact_lock(hashtext(%s))", (_TABLE,))
         # CREATE SCHEMA IF NOT EXISTS needs the CREATE right even if the schema exists.
         cursor.execute("SELECT to_regnamespace(%s) IS NULL", (SCHEMA,))
         if cursor.fetchone()[0]:
@@ -136,7 +136,7 @@ def take_lock(
     return read(cursor, key)
 
 
-def note(cursor, key: str, guard: Guard | None, changes: RecordDocument, release: bool) -> HandoverRecord:
+def note(cursor, key: str, guard: Guard | None, changes: RecordedRunState, release: bool) -> HandoverRecord:
     """See Store.note."""
     record = read(cursor, key, keep=True)
     if release and lock.is_released_by(record, guard):

@@ -17,9 +17,9 @@ from ...findings import NOTE, Finding
 from ..interface import BOUND_CHANGE
 from . import publications as postgres_publications
 from .connection import ANSWER_SECONDS, as_itself
-from .standbys import ReplicationStatus, read_standbys
+from .standbys import ReplicationStatus, read_replication_status
 from .table import Place
-from .withheld import query_optional_value
+from .withheld import query_value_if_allowed
 
 if TYPE_CHECKING:
     from psycopg import Cursor
@@ -29,20 +29,22 @@ _UNLIMITED_DELAY = "-1"
 
 
 def may_standby_replay_locks(cursor: Cursor) -> bool:
-    """Return whether a standby may replay a lock of this server. Writes nothing.
+    """Return whether this PostgreSQL server may have a standby that replays its exclusive locks. Writes nothing.
 
     The server does not list a standby that reads its archive, nor Aurora's readers, which share its storage.
     """
-    standbys = _read_standbys_as_login(cursor)
+    standbys = _read_standbys_with_role_none(cursor)
     if not standbys.listed or any(receiver.replays for receiver in standbys.receivers):
         return True
     is_aurora = "EXISTS (SELECT FROM pg_proc WHERE proname = 'aurora_version')"
-    return query_optional_value(cursor, f"SELECT current_setting('archive_mode') <> 'off' OR {is_aurora}") is not False
+    return (
+        query_value_if_allowed(cursor, f"SELECT current_setting('archive_mode') <> 'off' OR {is_aurora}") is not False
+    )
 
 
 def check_standby_lock_replay(cursor: Cursor, place: Place, name: str) -> list[Finding]:
     """Return a note on how a long query on a standby could delay a change of the timestamp bound. Writes nothing."""
-    standbys = _read_standbys_as_login(cursor)
+    standbys = _read_standbys_with_role_none(cursor)
     names = ", ".join(receiver.name for receiver in standbys.receivers if receiver.replays)
     if not names:
         return []
@@ -67,9 +69,9 @@ def check_standby_lock_replay(cursor: Cursor, place: Place, name: str) -> list[F
     return [Finding("", found, do, NOTE, BOUND_CHANGE)]
 
 
-def _read_standbys_as_login(cursor: Cursor) -> ReplicationStatus:
-    """Read the standbys with the login's own rights, and then switch back to its default role."""
+def _read_standbys_with_role_none(cursor: Cursor) -> ReplicationStatus:
+    """Read PostgreSQL's replication status with the login's own rights, not those of its default role."""
     as_itself(cursor)
-    standbys = read_standbys(cursor)
+    standbys = read_replication_status(cursor)
     cursor.execute("RESET ROLE")
     return standbys

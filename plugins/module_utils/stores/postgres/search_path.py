@@ -55,7 +55,10 @@ def split_search_path(path: str) -> list[str]:
 
 
 def _find_effective_role(cursor: Cursor, login: str, wanted: str) -> str | None:
-    """Return the effective role of ``login``, whose ``role`` setting is ``wanted``; None if there is no such login."""
+    """Return the PostgreSQL role that sessions of ``login`` act as; None if there is no such login.
+
+    ``wanted`` is the login's ``role`` setting.
+    """
     cursor.execute(
         "SELECT coalesce((SELECT other.rolname FROM pg_roles other WHERE other.rolname = %s AND pg_has_role(me.oid,"
         " other.oid, CASE WHEN current_setting('server_version_num')::int < 160000 THEN 'MEMBER' ELSE 'SET' END)),"

@@ -9,7 +9,7 @@ from __future__ import annotations
 from ...identity import Identity
 from ...refusal import Refusal
 from .connection import server_of
-from .withheld import START_TIME_SQL, WAL_POSITION_SQL, is_standby, query_optional_value
+from .withheld import START_TIME_SQL, WAL_POSITION_SQL, is_standby, query_value_if_allowed
 
 _OF_WRITES = ("set_config(text, text, boolean)", "to_regnamespace(text)", "pg_backend_pid()")
 """The functions that a write needs, and that a plan may not call."""
@@ -24,7 +24,7 @@ def identity(cursor) -> Identity:
     if is_standby(cursor):
         raise Refusal("kvs-identity", "The database server is a standby, not the service's primary.")
     server = server_of(cursor)
-    position = query_optional_value(cursor, WAL_POSITION_SQL)
+    position = query_value_if_allowed(cursor, WAL_POSITION_SQL)
     if position is not None:
         server["position"] = position
     elif "started" not in server:

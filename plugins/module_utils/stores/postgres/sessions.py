@@ -10,23 +10,31 @@ from typing import TYPE_CHECKING
 
 from ...addresses import joined, spelled
 from ...route import get_current_route
-from ..session_names import DatabaseServer, SessionView, StoreSession, TableLockHolder, strip_pgbouncer_suffix
+from ..session_names import (
+    ServerEndpointsAndLocks,
+    SessionVisibility,
+    StoreSession,
+    TableLockHolder,
+    strip_pgbouncer_suffix,
+)
 from .connection import as_itself
 from .parameters import APPLICATION_NAME
-from .withheld import query_optional_rows
+from .withheld import query_rows_if_allowed
 
 if TYPE_CHECKING:
     from psycopg import Cursor
 
 
-def read_session_view(cursor: Cursor, hosts: list[tuple[str, int]], table: int | None) -> SessionView:
-    """Return the server's endpoints and the locks on the timestamp table, to judge its sessions by.
+def read_endpoints_and_table_locks(
+    cursor: Cursor, hosts: list[tuple[str, int]], table: int | None
+) -> SessionVisibility:
+    """Return the PostgreSQL server's network endpoints, and the transactions that lock the timestamp table.
 
-    See Store.session_view. ``hosts`` are those of the connection, and ``table`` is the timestamp table's oid.
+    Its sessions are judged by them: see Store.session_view. ``hosts`` are the connection's, ``table`` the table's oid.
     """
     as_itself(cursor)
     ((pid,),) = cursor.execute("SELECT pg_backend_pid()").fetchall()
-    ((address, port),) = query_optional_rows(cursor, "SELECT host(inet_server_addr()), inet_server_port()") or [
+    ((address, port),) = query_rows_if_allowed(cursor, "SELECT host(inet_server_addr()), inet_server_port()") or [
         (None, None)
     ]
     info = cursor.connection.info
@@ -37,7 +45,7 @@ def read_session_view(cursor: Cursor, hosts: list[tuple[str, int]], table: int |
     ]
     # A pooler greets its client with a process number of its own invention. A proxy passes the server's on.
     unpooled = (entries if pid == info.backend_pid else []) + ([_format_endpoint(address, port)] if address else [])
-    server = DatabaseServer(
+    server = ServerEndpointsAndLocks(
         address=address, entries=entries, straight=unpooled, locks=_list_lock_holders(cursor, table)
     )
     return {"complete": True, "own": [], "addresses": [], "ports": [], "server": server}
@@ -49,7 +57,7 @@ def _format_endpoint(address: str, port: int) -> str:
 
 def _list_lock_holders(cursor: Cursor, table: int | None) -> list[TableLockHolder]:
     """Return the other transactions that hold a lock on the table with the oid ``table``."""
-    rows = query_optional_rows(
+    rows = query_rows_if_allowed(
         cursor,
         "SELECT DISTINCT l.virtualtransaction, l.pid, coalesce(a.usename, ''), coalesce(a.application_name, ''),"
         " coalesce(host(a.client_addr), '') FROM pg_locks l LEFT JOIN pg_stat_activity a ON a.pid = l.pid"
@@ -65,7 +73,7 @@ def _list_lock_holders(cursor: Cursor, table: int | None) -> list[TableLockHolde
 
 
 def list_other_sessions(cursor: Cursor) -> list[StoreSession]:
-    """Return the sessions of other clients in this database. See Store.sessions.
+    """Return the sessions that other clients have open in this PostgreSQL database. See Store.sessions.
 
     An unprivileged login sees only the user and application name of another role's session. The backend type is hidden,
     so only the missing user distinguishes a vacuum from a client.
@@ -88,7 +96,7 @@ def list_other_sessions(cursor: Cursor) -> list[StoreSession]:
         if not (own and strip_pgbouncer_suffix(application) == APPLICATION_NAME)
     ]  # fmt: skip
     # A subscriber is sent the log, and takes no timestamps.
-    senders = [pid for (pid,) in query_optional_rows(cursor, "SELECT pid FROM pg_stat_replication") or []]
+    senders = [pid for (pid,) in query_rows_if_allowed(cursor, "SELECT pid FROM pg_stat_replication") or []]
     return [session for session in sessions if session["pid"] not in senders]
 
 

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from ...findings import NOTE, Finding
 from ..interface import ANY_RUN, IDLE_SESSIONS, REJECTED
-from .withheld import query_optional_rows
+from .withheld import query_rows_if_allowed
 
 if TYPE_CHECKING:
     from psycopg import Cursor
@@ -22,7 +22,7 @@ CHECKED_SETTINGS = (_READ_ONLY_SETTING, _IDLE_TIMEOUT_SETTING)
 
 def read_login_settings(cursor: Cursor, login: str) -> dict[str, str] | None:
     """Return the settings that ALTER ROLE and ALTER DATABASE give ``login`` here; None if the server withholds them."""
-    rows = query_optional_rows(
+    rows = query_rows_if_allowed(
         cursor,
         "SELECT split_part(setting, '=', 1), substr(setting, strpos(setting, '=') + 1)"
         " FROM pg_db_role_setting s CROSS JOIN unnest(s.setconfig) setting"
@@ -36,18 +36,18 @@ def read_login_settings(cursor: Cursor, login: str) -> dict[str, str] | None:
 
 
 def read_server_setting(cursor: Cursor, name: str) -> str | None:
-    """Return a setting's server-wide value, or None if our login's own setting or the server hides it."""
+    """Return the server-wide value of a PostgreSQL setting; None if it is unreadable or our login overrides it."""
     is_set_for_login = "source IN ('user', 'database user')"
-    rows = query_optional_rows(
+    rows = query_rows_if_allowed(
         cursor, f"SELECT reset_val FROM pg_settings WHERE name = %s AND NOT {is_set_for_login}", (name,)
     )
     return rows[0][0] if rows else None
 
 
 def check_session_settings(cursor: Cursor, login: str, client_settings: dict[str, str]) -> list[Finding]:
-    """Return the plan's findings if the sessions of ``login`` are read-only or are ended when idle. Writes nothing.
+    """Return a finding if PostgreSQL makes the sessions of ``login`` read-only, and one if it ends idle ones.
 
-    The ``client_settings``, which the service itself asks for, win.
+    The ``client_settings``, which the service itself asks for, win. Writes nothing.
     """
     settings = read_login_settings(cursor, login)
     if settings is None:

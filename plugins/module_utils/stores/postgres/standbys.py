@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING
 
 from ...findings import NOT_CHECKED_PREFIX, UNCHECKED, Finding
 from ..interface import ANY_RUN, Standby
-from .withheld import WAL_POSITION_SQL, query_optional_rows, query_optional_value
+from .withheld import WAL_POSITION_SQL, query_rows_if_allowed, query_value_if_allowed
 
 if TYPE_CHECKING:
     from psycopg import Cursor
@@ -47,7 +47,7 @@ class WalReceiver:
 
 @dataclass(frozen=True)
 class ReplicationStatus:
-    """A server's WAL ``position``, its receivers, and its ``setting`` of synchronous_standby_names, at one moment.
+    """A snapshot of a PostgreSQL server's replication: WAL position, receivers and synchronous_standby_names.
 
     The server may withhold the position, or the receivers: then they are not ``listed``.
     """
@@ -65,7 +65,7 @@ class ReplicationStatus:
         names = [bare or quoted.replace('""', '"') for quoted, bare in listed]
         return (int(several[1]) if several else min(1, len(names))), names
 
-    def _list_synchronous(self) -> list[WalReceiver]:
+    def _list_sync_standbys(self) -> list[WalReceiver]:
         """Return the streaming synchronous standbys, which can confirm a commit now."""
         names = {name.lower() for name in self._parse_synchronous_setting()[1]}
         return [receiver for receiver in self.receivers if receiver.streams and names & {"*", receiver.name.lower()}]
@@ -78,7 +78,7 @@ class ReplicationStatus:
         """Return a message if too few synchronous standbys are connected for a commit to finish; else None."""
         (count, names), present = (
             self._parse_synchronous_setting(),
-            [receiver.name for receiver in self._list_synchronous()],
+            [receiver.name for receiver in self._list_sync_standbys()],
         )
         if len(present) >= count or not self.listed:
             return None
@@ -91,13 +91,13 @@ class ReplicationStatus:
 
     def describe_unconfirmed_commit(self) -> str:
         """Return a message that names the synchronous standbys that may have failed to confirm a commit."""
-        behind = [receiver.name for receiver in self._list_synchronous() if not receiver.has_flushed(self.position)]
+        behind = [receiver.name for receiver in self._list_sync_standbys() if not receiver.has_flushed(self.position)]
         names = ", ".join(behind or self._parse_synchronous_setting()[1])
         return self.describe_missing_standbys() or f"The synchronous standby has not confirmed a commit: {names}."
 
     def list_standby_states(self, position: int | None) -> list[Standby]:
         """Return each standby and whether it has the WAL up to ``position``, which is just after a confirmed commit."""
-        synchronous = self._list_synchronous()
+        synchronous = self._list_sync_standbys()
         all_confirmed = len(synchronous) == self._parse_synchronous_setting()[0]
         states = []
         for receiver in (receiver for receiver in self.receivers if receiver.replays):
@@ -117,7 +117,7 @@ class ReplicationStatus:
         )
 
     def check_standbys(self) -> list[Finding]:
-        """Return the plan's findings about missing synchronous standbys, or standbys whose position is hidden."""
+        """Return a finding if synchronous standbys are missing, or if a standby's WAL position cannot be read."""
         missing = self.describe_missing_standbys()
         if missing:
             return [Finding(STANDBY_UNAVAILABLE_CODE, missing, concerns=ANY_RUN)]
@@ -129,9 +129,9 @@ class ReplicationStatus:
         return [Finding("", found, do, UNCHECKED, ANY_RUN)] if hidden and self.position is not None else []
 
 
-def read_standbys(cursor: Cursor) -> ReplicationStatus:
+def read_replication_status(cursor: Cursor) -> ReplicationStatus:
     """Read the server's WAL position, its connected receivers, and the slots of disconnected ones. Writes nothing."""
-    rows = query_optional_rows(
+    rows = query_rows_if_allowed(
         cursor,
         "SELECT coalesce(nullif(r.application_name, ''), 'slot ' || s.slot_name, 'no name'),"
         " r.pid IS NOT NULL AND coalesce(r.state, 'streaming') IN ('streaming', 'stopping'),"
@@ -145,5 +145,5 @@ def read_standbys(cursor: Cursor) -> ReplicationStatus:
     cursor.execute("SELECT current_setting('synchronous_standby_names'), quote_ident(session_user)")
     ((setting, login),) = cursor.fetchall()
     return ReplicationStatus(
-        setting, query_optional_value(cursor, WAL_POSITION_SQL), receivers, login, listed=rows is not None
+        setting, query_value_if_allowed(cursor, WAL_POSITION_SQL), receivers, login, listed=rows is not None
     )

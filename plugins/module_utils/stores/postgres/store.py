@@ -35,8 +35,8 @@ from ..interface import (
     Trial,
     unseen,
 )
-from ..record import HandoverRecord, RecordDocument, RunLockHolder
-from ..session_names import SessionView, StoreSession, describe_sessions
+from ..record import HandoverRecord, RecordedRunState, RunLockHolder
+from ..session_names import SessionVisibility, StoreSession, describe_sessions
 from . import (
     login as postgres_login,
     preflight as postgres_preflight,
@@ -113,7 +113,7 @@ class PostgresStore(Store):
             place = self._place(cursor)
             if place.schema is None:
                 raise Refusal(place.problem.code, place.problem.reason)
-            return postgres_punch.read_rows_at(cursor, place, self._table, times, count)
+            return postgres_punch.read_punch_rows_up_to(cursor, place, self._table, times, count)
 
         return self._connection.read(look)
 
@@ -142,7 +142,7 @@ class PostgresStore(Store):
 
     def replication(self) -> list[Finding]:
         of_standbys, read = self._connection.standbys().check_standbys(), self._connection.read
-        return of_standbys + read(self._of_publications) + read(postgres_withheld.report_withheld_checks)
+        return of_standbys + read(self._of_publications) + read(postgres_withheld.list_unavailable_checks)
 
     def _of_publications(self, cursor) -> list[Finding]:
         place = self._place(cursor)
@@ -162,7 +162,7 @@ class PostgresStore(Store):
 
     def try_changes(self, trial: Trial) -> Obstacle | None:
         def look(cursor) -> list[postgres_preflight.PreflightStatement]:
-            return postgres_preflight.build_statements(cursor, self._place(cursor), self._table, trial)
+            return postgres_preflight.build_preflight_statements(cursor, self._place(cursor), self._table, trial)
 
         return postgres_preflight.find_first_failure(self._connection, self._connection.read(look), trial.bound)
 
@@ -190,10 +190,10 @@ class PostgresStore(Store):
     def sessions(self) -> list[StoreSession]:
         return self._connection.read(postgres_sessions.list_other_sessions)
 
-    def session_view(self) -> SessionView:
-        def look(cursor) -> SessionView:
+    def session_view(self) -> SessionVisibility:
+        def look(cursor) -> SessionVisibility:
             table = self._place(cursor).oid
-            return postgres_sessions.read_session_view(cursor, self._hosts, table)
+            return postgres_sessions.read_endpoints_and_table_locks(cursor, self._hosts, table)
 
         return self._connection.read(look)
 
@@ -296,7 +296,7 @@ class PostgresStore(Store):
 
         return self._repeatable(work)
 
-    def note(self, guard: Guard | None, changes: RecordDocument, release: bool) -> HandoverRecord:
+    def note(self, guard: Guard | None, changes: RecordedRunState, release: bool) -> HandoverRecord:
         return self._repeatable(
             lambda cursor: postgres_record.note(cursor, self._found_key(cursor), guard, changes, release)
         )

@@ -65,8 +65,11 @@ _OPTIONAL_CHECKS = {
 """
 
 
-def query_optional_rows(cursor: Cursor, statement: str, parameters: Any = None) -> list[tuple[Any, ...]] | None:
-    """Return the rows of a query, or None if the server withholds a view or function in it. The transaction goes on."""
+def query_rows_if_allowed(cursor: Cursor, statement: str, parameters: Any = None) -> list[tuple[Any, ...]] | None:
+    """Return the rows of a query, or None if PostgreSQL denies or lacks a view or function that it uses.
+
+    The transaction goes on.
+    """
     # This cursor can send several statements at once.
     client_cursor = psycopg.ClientCursor(cursor.connection)
     try:
@@ -82,9 +85,9 @@ def query_optional_rows(cursor: Cursor, statement: str, parameters: Any = None) 
     return client_cursor.fetchall()
 
 
-def query_optional_value(cursor: Cursor, statement: str) -> Any:
-    """Return the single value of a query, or None if the server withholds a view or function in it."""
-    rows = query_optional_rows(cursor, statement)
+def query_value_if_allowed(cursor: Cursor, statement: str) -> Any:
+    """Return the single value of a query, or None if PostgreSQL denies or lacks a view or function that it uses."""
+    rows = query_rows_if_allowed(cursor, statement)
     return rows[0][0] if rows else None
 
 
@@ -94,12 +97,12 @@ def is_standby(cursor: Cursor) -> bool:
     return setting == "on" if setting else cursor.execute("SELECT pg_is_in_recovery()").fetchone() == (True,)
 
 
-def report_withheld_checks(cursor: Cursor) -> list[Finding]:
-    """Return a finding for each check that is impossible because the server withholds something. Writes nothing."""
+def list_unavailable_checks(cursor: Cursor) -> list[Finding]:
+    """Return a finding for each check that needs a view or function that PostgreSQL denies or lacks. Writes nothing."""
     statements = dict.fromkeys(statement for needs in _OPTIONAL_CHECKS.values() for statement in needs.values())
-    if query_optional_rows(cursor, "; ".join(statements)) is not None:
+    if query_rows_if_allowed(cursor, "; ".join(statements)) is not None:
         return []
-    refused = [statement for statement in statements if query_optional_rows(cursor, statement) is None]
+    refused = [statement for statement in statements if query_rows_if_allowed(cursor, statement) is None]
     findings = []
     for (check, fallback), needs in _OPTIONAL_CHECKS.items():
         names = ", ".join(name for name, statement in needs.items() if statement in refused)

@@ -44,5 +44,4 @@
 - name: Let no result of the first attempt stand in for one of the rollback
   ansible.builtin.set_fact:
     "{{ item }}": {}
-  loop: "{{ timelock_first_attempt | list }}"
-  when: timelock_can_continue
+  loop: "{{ timelock_first_attempt | list if timelock_can_continue else [] }}"

@@ -17,7 +17,10 @@ from typing import NamedTuple
 
 import yaml
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.procedure import PROCEDURES
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import TASKS, get_steps_for_role
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import (
+    TASKS,
+    get_task_file_and_step_titles,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.journal import EFFECTS
 
 from lab import playbooks
@@ -71,7 +74,7 @@ TITLE = "{{ timelock_title }}"
 TITLES = {
     step: title.partition(" ")[2]
     for procedure in PROCEDURES
-    for step, title in get_steps_for_role(procedure.name)["titles"].items()
+    for step, title in get_task_file_and_step_titles(procedure.name)["titles"].items()
 }
 EITHER = re.compile(r"\{\{ '([\w/]+)' if .* else '([\w/]+)' \}\}\.yml")
 

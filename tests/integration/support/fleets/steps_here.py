@@ -31,7 +31,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.row import LIVE, decode, encode
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import PUNCH_TABLE
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening import open_store
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import encode_punch_key
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import encode_time_as_punch_key
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import cluster
 
 from cassandra_store.test_cassandra_in_memory import Memory
@@ -125,7 +125,7 @@ class InMemory(World):
         self.sessions.append({"user": "stranger", "application": "", "address": "192.0.2.9", "port": 40000})
 
     def punch(self, timestamp: int) -> None:
-        self.punches.append((encode_punch_key(int(time.time() * 1000)), timestamp))
+        self.punches.append((encode_time_as_punch_key(int(time.time() * 1000)), timestamp))
 
 
 class _TimeLock:

@@ -19,7 +19,7 @@ import threading
 from ansible_collections.atlasdb.timelock.plugins.module_utils.addresses import addresses_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands.as_service import (
     ExecutionContext,
-    run_as_service,
+    run_in_service_context,
 )
 
 QUESTION = b"\x06by-dns\x04shop\x07example\x00\x00\x01\x00\x01"
@@ -56,7 +56,7 @@ def main() -> None:
     os.read(reader, 1)
     codecs.lookup("idna")
     addresses_of("localhost")  # a module may have asked the host's resolver before
-    print(json.dumps(run_as_service(ExecutionContext(container, None, None), lambda: resolve(names), 60)))
+    print(json.dumps(run_in_service_context(ExecutionContext(container, None, None), lambda: resolve(names), 60)))
 
 
 main()

@@ -39,10 +39,10 @@ SAID = {"code": "probe-blind", "found": "It is wrong.", "do": "Mend it."}
     [
         (WRONG, Finding.as_data, SAID),
         (WRONG.copy_with(do=None), Finding.as_data, {"code": "probe-blind", "found": "It is wrong."}),
-        (WRONG, Finding.as_objection_entry, {**SAID, "is_grave": True}),
+        (WRONG, Finding.as_stop_check_entry, {**SAID, "is_grave": True}),
         (
             WRONG.copy_with(kind=NOTE, concerns=DRY_RUN),
-            Finding.as_objection_entry,
+            Finding.as_stop_check_entry,
             {**SAID, "is_grave": False, "is_of_dry_run": True},
         ),
         (WRONG, Finding.as_reachability_entry, {**SAID, "weight": "fails", "sure_since": ""}),

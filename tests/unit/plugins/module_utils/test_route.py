@@ -14,11 +14,11 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import Finding
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.route import (
-    DnsViewpoint,
-    Route,
-    add_route_obstacle,
+    KubernetesDnsViewpoint,
+    NetworkRoute,
+    add_route_diagnosis,
     get_current_route,
-    resolve_names_from,
+    use_dns_viewpoint,
     use_route,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres.parameters import (
@@ -30,7 +30,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.servers 
 KVS = {"hosts": ["db-1", "db-2:5433"], "user": "orders", "database": "orders"}
 
 
-class Detour(Route):
+class Detour(NetworkRoute):
     """Everything is at one port of this machine, and names are known elsewhere."""
 
     keeps_source_port = False
@@ -46,7 +46,7 @@ class Detour(Route):
     def resolve_host(self, host):
         return ["10.1.0.7"]
 
-    def find_obstacle(self, host, port):
+    def diagnose_unreachable(self, host, port):
         return Finding("", "gate has no way there.", "Give it one.") if host == "db-2" else None
 
 
@@ -92,9 +92,9 @@ def test_a_server_that_another_one_names_is_known_by_the_addresses_that_the_way_
 def test_a_refusal_tells_what_is_in_the_way_and_what_to_do_about_it():
     lost = Refusal("kvs-unreachable", "No connection.")
     places = [("db-1", 5432), ("db-2", 5433)]
-    assert add_route_obstacle(lost, places) is lost
+    assert add_route_diagnosis(lost, places) is lost
     with use_route(Detour()):
-        told = add_route_obstacle(lost, places)
+        told = add_route_diagnosis(lost, places)
     assert (told.code, told.found, told.do) == (
         "kvs-unreachable", "No connection. gate has no way there.", "Give it one.",
     )  # fmt: skip
@@ -108,14 +108,14 @@ def test_the_way_before_is_taken_again_after_an_error():
 
 
 def test_each_thread_sees_names_from_its_own_workload():
-    class Seeing(Route):
-        def adapt_to_viewpoint(self, viewpoint):
+    class Seeing(NetworkRoute):
+        def adapt_to_dns_viewpoint(self, viewpoint):
             return Detour(viewpoint.namespace)
 
     both = threading.Barrier(2)
 
     def look(namespace):
-        with resolve_names_from(DnsViewpoint("", namespace)):
+        with use_dns_viewpoint(KubernetesDnsViewpoint("", namespace)):
             both.wait(60)
             seen = get_current_route().port
             both.wait(60)

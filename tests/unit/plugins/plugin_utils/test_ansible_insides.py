@@ -27,18 +27,18 @@ from ansible.utils.display import Display
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions import reconnecting
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.ansible_insides import features
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.ansible_insides.names import (
-    FeatureRequirements,
-    PrivateName,
+    FeatureApiRequirements,
+    PrivateApiName,
 )
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output import call_secrets
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.supported_core import is_core_at_least
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.supported_core import is_ansible_core_at_least
 
 ROOT = Path(__file__).parents[4]
 INSIDES = ROOT / "plugins/plugin_utils/ansible_insides"
 HIDING = ROOT / "tests/integration/ansible_runs/moved_names"
-FEATURES = {title: value for title, value in vars(features).items() if isinstance(value, FeatureRequirements)}
+FEATURES = {title: value for title, value in vars(features).items() if isinstance(value, FeatureApiRequirements)}
 DECLARED = {str(name): name for feature in FEATURES.values() for name in feature}
-NAMES = [text for text, name in DECLARED.items() if is_core_at_least(name.since)]
+NAMES = [text for text, name in DECLARED.items() if is_ansible_core_at_least(name.since)]
 
 RELIED_ON = {
     "ansible._internal._templating._jinja_bits": ["class AnsibleEnvironment(SandboxedEnvironment)"],
@@ -114,10 +114,12 @@ def test_a_plain_run_still_reads_another_hosts_options_and_prints_a_command_for_
     assert ("the call's other options" in found["to_add"]) != is_whole
 
 
-@pytest.mark.parametrize("name", [PrivateName("ansible.gone", "Task._uuid"), PrivateName("ansible.errors", "Gone.run")])
+@pytest.mark.parametrize(
+    "name", [PrivateApiName("ansible.gone", "Task._uuid"), PrivateApiName("ansible.errors", "Gone.run")]
+)
 def test_a_name_has_moved_with_its_module_or_its_class(name):
-    assert FeatureRequirements([name]).find_missing_names() == [str(name)]
-    assert FeatureRequirements([name._replace(since="99.0")]).is_available()
+    assert FeatureApiRequirements([name]).find_missing_names() == [str(name)]
+    assert FeatureApiRequirements([name._replace(since="99.0")]).is_available()
 
 
 def test_a_run_warns_if_it_cannot_hide_secrets_in_what_ansible_displays(monkeypatch):

@@ -15,8 +15,8 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.kubectl_p
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.node_action import call_workload
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.kubernetes_binding import (
     CONTEXTS_VARIABLE,
-    begin_binding,
-    format_contexts_variable,
+    format_pinned_contexts_env_var,
+    start_pinning_for_new_run,
 )
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.memory_files import open_memory_file
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.kubernetes.cluster import Cluster
@@ -54,7 +54,7 @@ def configure(monkeypatch, tmp_path):
         (tmp_path / "config").write_text(json.dumps(config))
 
     write()
-    begin_binding("")
+    start_pinning_for_new_run("")
     return write
 
 
@@ -74,17 +74,17 @@ def test_no_change_of_the_kubeconfig_turns_a_run_elsewhere(configure, named, cha
 
 def test_the_next_run_goes_where_the_kubeconfig_says_unless_its_command_was_printed(configure, monkeypatch):
     look()
-    printed = format_contexts_variable()
+    printed = format_pinned_contexts_env_var()
     configure("staging", "other")
-    begin_binding("first")
+    start_pinning_for_new_run("first")
     assert "at two in other" in look()["found"]
 
     monkeypatch.setenv(CONTEXTS_VARIABLE, printed)
-    begin_binding("second")
-    assert "at one in shop" in look()["found"] and format_contexts_variable() == printed
+    start_pinning_for_new_run("second")
+    assert "at one in shop" in look()["found"] and format_pinned_contexts_env_var() == printed
 
     configure(production="three")
-    begin_binding("third")
+    start_pinning_for_new_run("third")
     assert look()["code"] == "plan-stale"
 
 
@@ -93,5 +93,5 @@ def test_a_workload_that_was_made_anew_is_left_to_the_next_run(configure, monkey
     assert look()["start_command"].startswith("KUBECONFIG=")
     cluster.workload["metadata"]["uid"] = "another"
     assert look()["code"] == "plan-stale"
-    begin_binding("first")
+    start_pinning_for_new_run("first")
     assert look()["workload"]["uid"] == "another"

@@ -26,7 +26,7 @@ def test_the_first_action_of_a_playbook_says_in_one_sentence_that_ansible_core_i
 @pytest.mark.parametrize("version", ["2.19.0", "2.22.0rc1", "3.0.0.dev0"])
 def test_later_ones_are_welcome(monkeypatch, version):
     monkeypatch.setattr(supported_core, "__version__", version)
-    supported_core.require_supported_core()
+    supported_core.require_supported_ansible_core()
 
 
 def test_the_oldest_is_the_one_that_galaxy_is_told():

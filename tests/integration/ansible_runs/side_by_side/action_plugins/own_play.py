@@ -6,9 +6,12 @@
 from __future__ import annotations
 
 from ansible.plugins.action import ActionBase
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inner_play import install_call_receiver, run_inner_play
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inner_play import (
+    install_worker_call_receiver,
+    run_inner_play,
+)
 
-install_call_receiver()
+install_worker_call_receiver()
 
 
 class ActionModule(ActionBase):

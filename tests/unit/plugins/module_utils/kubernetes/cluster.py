@@ -13,7 +13,10 @@ import json
 import time
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes import offline, online, workload
-from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.kubectl import RetryableRefusal, get_kind_name
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.kubectl import (
+    RetryableRefusal,
+    get_kind_and_name,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.pods import is_gated
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.on_kubernetes import run_module_on_workload
 
@@ -150,7 +153,7 @@ class Cluster:
         for _moment, event in due:
             event()
         for _round in range(2):
-            if get_kind_name(self.workload) in self.objects:
+            if get_kind_and_name(self.workload) in self.objects:
                 own = [pod for pod in self.pods if "ownerReferences" in pod["metadata"]]
                 (self._roll if self.workload["kind"] == "Deployment" else self._count_up)(self.workload["spec"], own)
             for pod in self.pods:
@@ -193,14 +196,14 @@ class Cluster:
 
     def _run_pod(self, pod):
         """As its kubelet does."""
-        if get_kind_name(pod) in self.lost or not ("read" in pod or _is_deleted(pod)):
+        if get_kind_and_name(pod) in self.lost or not ("read" in pod or _is_deleted(pod)):
             return
         told = _is_deleted(pod) or "activeDeadlineSeconds" in pod["spec"]
         if told and (not _runs(pod) or self.now >= pod.setdefault("told", self.now) + self.end_seconds):
             _report(pod, "Failed", {"terminated": {"exitCode": 0}})
             if _is_deleted(pod) and not pod["metadata"].get("finalizers"):
-                del self.objects[get_kind_name(pod)]
-        elif get_kind_name(pod) in self.broken or "timelock-held" in pod["read"]["install.yml"]:
+                del self.objects[get_kind_and_name(pod)]
+        elif get_kind_and_name(pod) in self.broken or "timelock-held" in pod["read"]["install.yml"]:
             _report(pod, "Running", {"waiting": {}}, restarts=2)
         elif not told:
             running = {"running": {"startedAt": "2026-01-02T00:00:00Z"}}
@@ -238,7 +241,7 @@ class Cluster:
 
     def patch(self, found, patch):
         self._write()
-        now = self.objects[get_kind_name(found)]
+        now = self.objects[get_kind_and_name(found)]
         if now["metadata"]["resourceVersion"] != found["metadata"]["resourceVersion"]:
             raise RetryableRefusal("config-changed", "It has changed.")
         merged(now, patch)

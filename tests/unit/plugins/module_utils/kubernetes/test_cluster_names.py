@@ -44,7 +44,7 @@ class Cluster:
         return self.objects.get((resource, namespace), [])
 
     def targets(self, host, port=5432, home=None, namespaces=("shop", "db")):
-        return ClusterResolver(namespaces, self.list).find_targets(host, port, lambda: home)
+        return ClusterResolver(namespaces, self.list).find_connection_targets(host, port, lambda: home)
 
 
 @given(st.lists(LABELS, min_size=4, max_size=4, unique=True), st.integers(1, 30000), st.integers(30001, 65535))

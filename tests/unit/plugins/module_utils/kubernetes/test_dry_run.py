@@ -15,7 +15,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.kubect
     Kubectl,
     RetryableRefusal,
     WriteRequest,
-    get_kind_name,
+    get_kind_and_name,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.pods import GATE_AND_FINALIZER
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.on_kubernetes import (
@@ -81,7 +81,7 @@ def test_all_that_a_migration_and_its_rollback_write_was_asked_before_and_nothin
         kind, stored = name.partition("/")[0], set(values_in(before.get(name, {})))
         written.update((kind, *value) for value in values_in(change) if kind != "secret" and value not in stored)
 
-    cluster.patch = lambda found, change: note(get_kind_name(found), change) or patch(found, change)
+    cluster.patch = lambda found, change: note(get_kind_and_name(found), change) or patch(found, change)
     cluster.patch_objects = lambda names, change: note(names[0], change) or patch_each(names, change)
     back = Run(2, unit=unit, start_timeout=60)
     results = [*Run(1, unit=unit).migrate(), back.stage(OLD, embedded=True, from_timelock=True), back.stop()]

@@ -10,7 +10,7 @@ import base64
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.node_facts import describe
-from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.kubectl import get_kind_name
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.kubectl import get_kind_and_name
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.kubernetes.cluster import (
     NEW,
     OLD,
@@ -187,7 +187,7 @@ def test_a_gated_pod_has_not_ended_since_its_gate_may_be_lifted(cluster):
 
     def lift_the_gate():
         gated["spec"].update(schedulingGates=[], nodeName="machine")
-        cluster.lost = {get_kind_name(gated)}
+        cluster.lost = {get_kind_and_name(gated)}
 
     at_write(cluster, cluster.writes + 1, lift_the_gate)
     assert run.stop().get("code") == "proof-missing"
@@ -204,8 +204,8 @@ def test_a_pod_that_comes_and_goes_between_readings_is_awaited_only_if_it_may_ha
     pod = cluster._add("Pod", "orders-9", spec={**SPEC, "nodeName": "machine"})
     pod["metadata"].update(labels={"pod-template-hash": "1"}, deletionTimestamp="now")
     pod["metadata"].update(ownerReferences=[{"kind": "ReplicaSet", "name": "orders-1"}])
-    cluster.lost = {get_kind_name(pod)}
-    cluster.later(3, lambda: cluster.objects.pop(get_kind_name(pod)))
+    cluster.lost = {get_kind_and_name(pod)}
+    cluster.later(3, lambda: cluster.objects.pop(get_kind_and_name(pod)))
     assert run.stop().get("code") == code and cluster.now >= 3
 
 

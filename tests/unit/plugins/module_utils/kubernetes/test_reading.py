@@ -12,17 +12,17 @@ from types import SimpleNamespace
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.environment import read_container_environment
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.kubectl import (
-    CheckModeWrite,
     Kubectl,
     RetryableRefusal,
+    WriteBlockedInCheckMode,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.mounts import (
     MountedKey,
-    find_keys_at_path,
-    mounts_key,
+    find_keys_mounted_at,
+    is_key_mounted_in_pod,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.pods import GATE_AND_FINALIZER, Pod
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.java import parse_override_options
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.java import parse_config_override_options
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.node_action import run_on_controller
 
@@ -94,7 +94,7 @@ def spec_with(volume, **mount):
 
 
 def found_in(spec):
-    return find_keys_at_path(spec, spec["containers"][0], "/etc/o/install.yml")
+    return find_keys_mounted_at(spec, spec["containers"][0], "/etc/o/install.yml")
 
 
 ITEMS = [{"key": "a", "path": "install.yml"}, {"key": "b", "path": "deep/install.yml"}]
@@ -120,13 +120,13 @@ ITEMS = [{"key": "a", "path": "install.yml"}, {"key": "b", "path": "deep/install
 )
 def test_the_mounts_lead_from_a_path_to_its_key(volume, mount, key):
     spec = spec_with(volume, **mount)
-    assert found_in(spec) == [key] and mounts_key(spec, key)
+    assert found_in(spec) == [key] and is_key_mounted_in_pod(spec, key)
 
 
 def test_a_pod_that_mounts_only_other_keys_does_not_share_the_file():
     key = MountedKey("configmap/o", "install.yml")
-    assert not mounts_key(spec_with({"configMap": {"name": "o", "items": ITEMS}}), key)
-    assert not mounts_key(spec_with({"configMap": {"name": "o"}}, subPath="install"), key)
+    assert not is_key_mounted_in_pod(spec_with({"configMap": {"name": "o", "items": ITEMS}}), key)
+    assert not is_key_mounted_in_pod(spec_with({"configMap": {"name": "o"}}, subPath="install"), key)
 
 
 @pytest.mark.parametrize(
@@ -147,7 +147,7 @@ def test_a_file_that_no_run_can_write_is_refused_with_its_origin(spec, said):
 
 def test_options_that_override_the_file_are_found_in_a_shells_line():
     line = "sh -c exec java -Xmx1g '-Ddw.atlasdb.namespace=x' -Ddw.server.port=1 -jar o.jar"
-    assert parse_override_options(line) == ["dw.atlasdb.namespace"]
+    assert parse_config_override_options(line) == ["dw.atlasdb.namespace"]
 
 
 SECRET = {"kind": "Secret", "metadata": {"name": "o", "resourceVersion": "7"}}
@@ -196,7 +196,7 @@ def test_no_preference_of_the_operator_reaches_kubectl(monkeypatch):
 
 def test_check_mode_writes_nothing_and_a_missing_kubectl_is_named(tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", str(tmp_path))
-    with pytest.raises(CheckModeWrite):
+    with pytest.raises(WriteBlockedInCheckMode):
         Kubectl("", "", check_mode=True, runner=run_on_controller).patch(SECRET, {})
     with pytest.raises(Refusal, match="controller-requirements.*Install kubectl"):
         Kubectl("", "", check_mode=True, runner=run_on_controller).get(["secret/o"])

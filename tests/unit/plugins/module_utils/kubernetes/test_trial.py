@@ -18,7 +18,9 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.prefli
     MISSING,
     read_mounted_tree,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.preflight.reach import check_timelock_reach
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.preflight.reach import (
+    check_pods_reach_timelock,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
 OBJECTS = {
@@ -77,7 +79,7 @@ def test_objects_show_a_path_only_if_they_give_all_of_it(volume, mount, path, ex
 
 def asked(one, may_try, path):
     question = {"servers": ["https://tl-1:8421"], "connect": True, "ssl_json": json.dumps({"trustStorePath": path})}
-    return check_timelock_reach(one, question, may_try)
+    return check_pods_reach_timelock(one, question, may_try)
 
 
 @pytest.mark.parametrize(

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import info
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.epoch import obey
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.moved_link import check_moved_link
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.moved_link import check_release_link_not_moved
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.node.hosts import OLD, RUN, host
 
 __all__ = ["host"]
@@ -38,21 +38,21 @@ def deployed(host):
 def test_a_hold_that_stays_behind_is_named_until_the_link_is_back(deployed):
     deployed.hold()
     deploy(deployed, "2")
-    refusal = check_moved_link(deployed.node(), RUN.run_id)
+    refusal = check_release_link_not_moved(deployed.node(), RUN.run_id)
     assert "/releases/1 to " in refusal.found and refusal.do.endswith("/releases/1 again.")
     assert [(one["found"], one["is_grave"]) for one in info.look(deployed.node(), [], [])["objections"]] == [
         (refusal.found, False)
     ]
-    assert check_moved_link(deployed.node(), "a later run") is None
+    assert check_release_link_not_moved(deployed.node(), "a later run") is None
     deploy(deployed, "1")
-    assert check_moved_link(deployed.node(), RUN.run_id) is None
+    assert check_release_link_not_moved(deployed.node(), RUN.run_id) is None
 
 
 def test_a_staged_file_that_stays_behind_counts_before_the_stop_alone(deployed):
     Path(deployed.node().install.staged).touch()
     deploy(deployed, "2")
-    assert check_moved_link(deployed.node(), RUN.run_id, is_staged_enough=True)
-    assert check_moved_link(deployed.node(), RUN.run_id) is None
+    assert check_release_link_not_moved(deployed.node(), RUN.run_id, is_staged_enough=True)
+    assert check_release_link_not_moved(deployed.node(), RUN.run_id) is None
 
 
 def test_a_neighbour_that_is_held_in_the_next_folder_is_no_earlier_release(deployed):
@@ -60,6 +60,6 @@ def test_a_neighbour_that_is_held_in_the_next_folder_is_no_earlier_release(deplo
     marker = os.path.realpath(deployed.node().install.marker)
     deploy(deployed, "2")
     node = deployed.node()
-    assert check_moved_link(replace(node, service=replace(node.service, name="billing")), None) is None
+    assert check_release_link_not_moved(replace(node, service=replace(node.service, name="billing")), None) is None
     os.utime(marker, (os.lstat(deployed.folder / "current").st_ctime + 1,) * 2)
-    assert check_moved_link(node, RUN.run_id) is None
+    assert check_release_link_not_moved(node, RUN.run_id) is None

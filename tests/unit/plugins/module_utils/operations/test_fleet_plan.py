@@ -55,7 +55,7 @@ def test_the_plan_asks_only_for_namespaces_that_timelock_has_and_in_check_mode_f
     monkeypatch.setattr(
         fleet_plan, "inspect_cluster", lambda timelock: {"nodes": [], "namespaces": ["orders", "of-others"]}
     )
-    monkeypatch.setattr(fleet_plan, "find_owned_namespaces", lambda *_: ["orders", "unknown-to-timelock"])
+    monkeypatch.setattr(fleet_plan, "find_namespaces_of_services", lambda *_: ["orders", "unknown-to-timelock"])
     monkeypatch.setattr(fleet_plan, "plan_fleet", lambda *_: {})
     params = {**dict.fromkeys(fleet_plan.ARGUMENT_SPEC), "nodes": [], "stores": [], "fresh_timestamps": True}
     fleet_plan.fleet_plan.__wrapped__(Caller(check_mode), **params)

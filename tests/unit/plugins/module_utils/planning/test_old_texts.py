@@ -14,7 +14,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import (
     STORE_USE,
     UNCHECKED,
     Finding,
-    note,
+    build_note,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_record import ServiceRecord
@@ -58,5 +58,5 @@ def test_a_note_in_the_journal_of_an_earlier_release_gets_its_kind(text, kind, c
 
 
 def test_a_note_of_this_release_keeps_its_kind_whatever_it_says():
-    notes = [note("accepted unproven is the name of this host"), Finding("", "reworded", kind=ACCEPTED)]
+    notes = [build_note("accepted unproven is the name of this host"), Finding("", "reworded", kind=ACCEPTED)]
     assert ServicePlan.from_result(ServicePlan().copy_with_notes(notes).result()).notes_as_findings == notes

@@ -13,7 +13,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timest
     timestamp_invalidate,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import coordinator
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.coordinator import StepCaller
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.coordinator import StepModuleCaller
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import Failed, attempt
 from ansible_collections.atlasdb.timelock.tests.unit.answering import Answering
 
@@ -46,7 +46,7 @@ def step(clock, answers, patience=60.0, takes=0.0, reconnect_seconds=0.0):
         clock.sleep(takes)
         return answers.pop(0) if len(answers) > 1 else answers[0]
 
-    caller = StepCaller(Answering(run), "timestamp_invalidate")
+    caller = StepModuleCaller(Answering(run), "timestamp_invalidate")
     caller.store_timeout, caller.reconnect_seconds = patience, reconnect_seconds
     return lambda function: attempt(function, {}, caller)
 
@@ -86,7 +86,7 @@ def test_after_the_store_was_away_a_forgotten_client_has_time_to_connect_again_b
 @pytest.mark.parametrize("how", ["failed", "unreachable"])
 def test_a_call_that_went_wrong_is_no_change_of_the_step(how):
     came = {how: True, "changed": True, "diff": {"before": "active", "after": "invalidated"}}
-    caller = StepCaller(Answering(lambda *_call: came), "timestamp_invalidate")
+    caller = StepModuleCaller(Answering(lambda *_call: came), "timestamp_invalidate")
     with pytest.raises(Failed):
         timestamp_invalidate(caller)
     assert (caller.changed, caller.diffs) == (False, [])

@@ -10,10 +10,10 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import rollback
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.failure.decision import choose_recovery
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.node_progress import (
-    build_sources_update,
-    build_target_sources_update,
+    build_node_sources_update,
+    build_update_to_target_source,
     choose_nodes_to_start,
-    find_dropped_nodes,
+    find_nodes_dropped_from_run,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.results import BoundRaiseResult
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.step_input import StepInput
@@ -50,7 +50,7 @@ def given(direction, plan, **results):
     ],
 )
 def test_a_node_whose_own_file_is_for_the_goal_stays_there_on_record_though_it_is_gone(direction, plan, sides):
-    assert list(build_sources_update(given(direction, plan))["sides"]["nodes"].values()) == sides
+    assert list(build_node_sources_update(given(direction, plan))["sides"]["nodes"].values()) == sides
 
 
 @pytest.mark.parametrize(
@@ -128,16 +128,19 @@ def test_the_third_node_is_tried_unless_two_have_died_of_one_cause_whatever_the_
 )
 def test_a_node_that_cannot_be_stopped_again_is_done_without_if_it_has_its_new_file(code, plan, start, is_dropped):
     assert (
-        "a" in find_dropped_nodes(given("migrate", plan, offline=[failed(code), GONE], online=[start, {}]))
+        "a" in find_nodes_dropped_from_run(given("migrate", plan, offline=[failed(code), GONE], online=[start, {}]))
     ) == is_dropped
 
 
 def test_a_process_of_a_node_that_is_held_on_record_is_never_done_without():
     plan = {"accounted_for": NODES, "sides": {"a": HELD}}
-    assert not find_dropped_nodes(given("migrate", plan, offline=[failed("node-still-running"), GONE]))
+    assert not find_nodes_dropped_from_run(given("migrate", plan, offline=[failed("node-still-running"), GONE]))
 
 
 def test_the_next_node_to_try_gets_its_side_on_record_though_it_was_lost_since_it_was_named():
     plan = {"embedded": NODES, "accounted_for": NODES, "sides": dict.fromkeys(NODES, HELD)}
     run = given("migrate", plan, offline=[GONE, LOST], first_start={"next": ["b"]})
-    assert list(find_dropped_nodes(run)) == ["b"] and build_target_sources_update(run)["sides"]["nodes"]["b"] == ORDERS
+    assert (
+        list(find_nodes_dropped_from_run(run)) == ["b"]
+        and build_update_to_target_source(run)["sides"]["nodes"]["b"] == ORDERS
+    )

@@ -66,7 +66,7 @@ def tasks(name):
 
 def entries(way):
     """The entries of a way's file that belong to a step."""
-    (file,) = steps.get_steps_for_role(way)["files"]
+    (file,) = steps.get_task_file_and_step_titles(way)["files"]
     recovery, *_rollback = tasks("failure/recover.yml")
     own = (recovery if "failure/recover.yml" in entry.values() else entry for entry in tasks(f"{file}.yml"))
     return [entry for entry in own if "timelock_step" in entry.get("vars", {})]
@@ -106,7 +106,7 @@ def test_a_procedure_takes_its_steps_in_the_safe_order_and_ends_by_putting_back_
 
 @pytest.mark.parametrize("way", NAMES)
 def test_the_titles_of_a_procedure_count_its_steps(way):
-    numbers = [title.split()[0] for title in steps.get_steps_for_role(way)["titles"].values()]
+    numbers = [title.split()[0] for title in steps.get_task_file_and_step_titles(way)["titles"].values()]
     assert numbers == [f"({number}/{len(numbers)})" for number in range(1, len(numbers) + 1)]
 
 

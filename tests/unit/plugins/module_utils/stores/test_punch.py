@@ -10,10 +10,10 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import punch as cassandra_punch
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import (
-    PunchEntry,
-    decode_punch_key,
-    encode_punch_key,
-    merge_punch_rows,
+    PunchTimeAndTimestamp,
+    decode_time_from_punch_key,
+    encode_time_as_punch_key,
+    find_max_time_and_timestamp,
 )
 from hypothesis import given, strategies as st
 
@@ -22,22 +22,22 @@ NOW = 1_790_000_000_000
 
 
 def test_a_key_is_atlasdb_s_own():
-    assert encode_punch_key(10_001).hex() == "58ee"
-    assert encode_punch_key(1_790_000_000_000).hex() == "065f3baf93ff"
+    assert encode_time_as_punch_key(10_001).hex() == "58ee"
+    assert encode_time_as_punch_key(1_790_000_000_000).hex() == "065f3baf93ff"
 
 
 @given(st.integers(0, 2**56 - 1), st.integers(0, 2**56 - 1))
 def test_the_newest_row_comes_first_and_its_key_tells_when_it_was_written(one, other):
-    assert decode_punch_key(encode_punch_key(one)) == one
-    assert (encode_punch_key(one) < encode_punch_key(other)) == (one > other)
+    assert decode_time_from_punch_key(encode_time_as_punch_key(one)) == one
+    assert (encode_time_as_punch_key(one) < encode_time_as_punch_key(other)) == (one > other)
 
 
 class Cluster:
     """Has a row for each minute until NOW, and one that a wrong clock has dated a year ahead."""
 
     rows = sorted(
-        [(encode_punch_key(NOW - MINUTE * ago), 900 - ago) for ago in range(100)]
-        + [(encode_punch_key(NOW + 10**10), 7)]
+        [(encode_time_as_punch_key(NOW - MINUTE * ago), 900 - ago) for ago in range(100)]
+        + [(encode_time_as_punch_key(NOW + 10**10), 7)]
     )
 
     def __init__(self, partitioner):
@@ -70,7 +70,11 @@ def test_the_newest_rows_are_found_beside_one_of_a_wrong_clock(partitioner, monk
     cluster = Cluster(partitioner)
     assert cassandra_punch.highest(cluster, "orders") == 900
     times = [NOW, NOW - 5 * MINUTE - 1, NOW - 1000 * MINUTE]
-    assert _newest(cluster, "orders", times) == [PunchEntry(NOW, 900), PunchEntry(NOW - 6 * MINUTE, 894), None]
+    assert _newest(cluster, "orders", times) == [
+        PunchTimeAndTimestamp(NOW, 900),
+        PunchTimeAndTimestamp(NOW - 6 * MINUTE, 894),
+        None,
+    ]
     assert cluster.read == 202 if partitioner == HASHED else cluster.read <= 12
 
 
@@ -81,4 +85,4 @@ def test_a_table_that_is_too_large_to_be_read_is_not_taken_for_one_without_a_row
 
 
 def _newest(cluster, keyspace: str, times: list) -> list:
-    return [merge_punch_rows(rows) for rows in cassandra_punch.rows(cluster, keyspace, times, 3)]
+    return [find_max_time_and_timestamp(rows) for rows in cassandra_punch.rows(cluster, keyspace, times, 3)]

@@ -10,7 +10,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils import proofs
 from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import LARGEST_BOUND
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.cluster import (
-    fast_forward_above,
+    fast_forward_past_timestamp,
     inspect_cluster,
 )
 
@@ -77,7 +77,7 @@ def test_a_look_refuses_two_addresses_of_one_server(cluster, client):
 
 
 def test_a_namespace_is_brought_above_a_timestamp(cluster, client):
-    found = fast_forward_above(client(cluster.urls), "orders", 5000)
+    found = fast_forward_past_timestamp(client(cluster.urls), "orders", 5000)
     assert (found["changed"], found["before"], found["fresh_timestamp"]) == (True, 1, 5002)
     assert found["leader"] == cluster.urls[0]
     assert 0 <= proofs.age(found["taken"]) < 5
@@ -87,51 +87,51 @@ def test_a_namespace_is_brought_above_a_timestamp(cluster, client):
 @pytest.mark.parametrize(("highest", "sent"), [(4998, True), (4999, True), (5000, False), (6000, False)])
 def test_a_fast_forward_is_sent_only_where_the_next_timestamp_is_not_above(cluster, client, highest, sent):
     cluster.highest["orders"] = highest
-    found = fast_forward_above(client(cluster.urls), "orders", 5000)
+    found = fast_forward_past_timestamp(client(cluster.urls), "orders", 5000)
     assert found["changed"] is sent
     assert len(cluster.asked(FORWARD)) == sent
     assert found["fresh_timestamp"] > 5000
 
 
 def test_a_second_run_changes_nothing(cluster, client):
-    assert fast_forward_above(client(cluster.urls), "orders", 5000)["changed"] is True
-    assert fast_forward_above(client(cluster.urls), "orders", 5000)["changed"] is False
+    assert fast_forward_past_timestamp(client(cluster.urls), "orders", 5000)["changed"] is True
+    assert fast_forward_past_timestamp(client(cluster.urls), "orders", 5000)["changed"] is False
 
 
 def test_a_fast_forward_that_was_agreed_to_and_not_done_is_noticed(cluster, client):
     cluster.script(0, FORWARD, (204, {}, ""))
-    refused = refusal(fast_forward_above, client(cluster.urls), "orders", 5000)
+    refused = refusal(fast_forward_past_timestamp, client(cluster.urls), "orders", 5000)
     assert refused.code == "timelock-behind"
     assert "gave the fresh timestamp 2 after the fast-forward to 5000" in refused.found
 
 
 def test_a_timestamp_equal_to_the_bound_is_behind(cluster, client):
     cluster.script(0, FRESH, number(1), number(5000))
-    assert refusal(fast_forward_above, client(cluster.urls), "orders", 5000).code == "timelock-behind"
+    assert refusal(fast_forward_past_timestamp, client(cluster.urls), "orders", 5000).code == "timelock-behind"
 
 
 def test_timestamps_that_do_not_increase_are_noticed_whatever_they_are(cluster, client):
     cluster.script(0, FRESH, number(1), number(5002), number(5001))
-    assert refusal(fast_forward_above, client(cluster.urls), "orders", 5000).code == "timelock-went-backwards"
+    assert refusal(fast_forward_past_timestamp, client(cluster.urls), "orders", 5000).code == "timelock-went-backwards"
     cluster.script(0, FRESH, number(6000), number(5001))
-    assert refusal(fast_forward_above, client(cluster.urls), "orders", 5000).code == "timelock-went-backwards"
+    assert refusal(fast_forward_past_timestamp, client(cluster.urls), "orders", 5000).code == "timelock-went-backwards"
 
 
 @pytest.mark.parametrize("timestamp", [-1, LARGEST_BOUND + 1, 2**63 - 1, 2**64])
 def test_a_timestamp_that_cannot_be_a_bound_is_refused_before_anything_is_asked(cluster, client, timestamp):
-    assert refusal(fast_forward_above, client(cluster.urls), "orders", timestamp).code == "bound-out-of-range"
+    assert refusal(fast_forward_past_timestamp, client(cluster.urls), "orders", timestamp).code == "bound-out-of-range"
     assert cluster.asked("") == []
 
 
 def test_servers_of_two_clusters_are_not_fast_forwarded(make_cluster, client):
     one, other = make_cluster(3), make_cluster(3)
     servers = [*one.urls[:2], other.urls[0]]
-    assert refusal(fast_forward_above, client(servers), "orders", 5000).code == "timelock-clusters-differ"
+    assert refusal(fast_forward_past_timestamp, client(servers), "orders", 5000).code == "timelock-clusters-differ"
     assert one.asked(FORWARD) == other.asked(FORWARD) == []
 
 
 def test_check_mode_asks_nothing_that_creates(cluster, client):
-    found = fast_forward_above(client(cluster.urls), "orders", 5000, check_mode=True)
+    found = fast_forward_past_timestamp(client(cluster.urls), "orders", 5000, check_mode=True)
     assert found["changed"] is True
     assert found["asked"] is False
     assert found["before"] is found["fresh_timestamp"] is found["taken"] is None
@@ -141,10 +141,11 @@ def test_check_mode_asks_nothing_that_creates(cluster, client):
 
 def test_check_mode_refuses_what_it_can_see(cluster, client):
     assert (
-        refusal(fast_forward_above, client(cluster.urls), "a.b", 5, check_mode=True).code == "config-namespace-illegal"
+        refusal(fast_forward_past_timestamp, client(cluster.urls), "a.b", 5, check_mode=True).code
+        == "config-namespace-illegal"
     )
     cluster.script_all("", (404, {}, ""))
-    assert refusal(fast_forward_above, client(cluster.urls), "orders", 5, True).code == "timelock-not-timelock"
+    assert refusal(fast_forward_past_timestamp, client(cluster.urls), "orders", 5, True).code == "timelock-not-timelock"
 
 
 def test_a_leader_lost_during_the_fast_forward_is_followed_to_the_next(cluster, client):
@@ -156,5 +157,5 @@ def test_a_leader_lost_during_the_fast_forward_is_followed_to_the_next(cluster, 
         return "lost"
 
     cluster.script(0, FORWARD, die_after_doing_it)
-    found = fast_forward_above(client(cluster.urls, deadline=10.0), "orders", 5000)
+    found = fast_forward_past_timestamp(client(cluster.urls, deadline=10.0), "orders", 5000)
     assert (found["changed"], found["fresh_timestamp"]) == (True, 6002)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import pytest
 from ansible.plugins.loader import become_loader
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.become import BecomeWatch
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.become import BecomeObserver
 
 PROMPT = "[sudo via ansible, key=a] password:"
 EVERY_GREETING = pytest.mark.parametrize(
@@ -21,12 +21,12 @@ EVERY_GREETING = pytest.mark.parametrize(
 )
 
 
-def watch_sudo(greeting: bytes, password: str | None) -> BecomeWatch:
+def watch_sudo(greeting: bytes, password: str | None) -> BecomeObserver:
     """Return the watch of a call that has printed the ``greeting``, and then the prompt if there is a ``password``."""
     sudo = become_loader.get("sudo")
     sudo.set_options(direct={"become_pass": password})
     sudo.prompt, sudo.success = PROMPT, "BECOME-SUCCESS-a"
-    watch = BecomeWatch(sudo)
+    watch = BecomeObserver(sudo)
     sudo.check_success(greeting)
     if password:
         sudo.check_password_prompt(PROMPT.encode())

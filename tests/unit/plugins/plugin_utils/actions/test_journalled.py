@@ -15,10 +15,10 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timestamp_invalidate import (
     timestamp_invalidate,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.coordinator import StepCaller
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.coordinator import StepModuleCaller
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.journal import EFFECTS, LOOKS
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.journalled import Journalled, TaskJournal
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.task_caller import TaskCaller
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.task_caller import JournalingOperationCaller
 
 
 @pytest.mark.parametrize("module", sorted({*EFFECTS, *LOOKS}))
@@ -34,11 +34,11 @@ def test_the_action_of_an_effect_or_a_check_writes_into_the_journal(module):
 def test_an_operation_is_written_alike_whether_its_task_calls_it_or_a_step(tmp_path, function, lines):
     def written(step, through):
         journal = TaskJournal(str(tmp_path / step), {"run": "r1", "service": "orders", "step": step}, "migrate.yml")
-        through(TaskCaller(False, journal, lambda _call: {"changed": True}))
+        through(JournalingOperationCaller(False, journal, lambda _call: {"changed": True}))
         return [(line["step"], line["came"]) for line in map(json.loads, (tmp_path / step).read_text().splitlines())]
 
     def as_step(task):
-        caller = StepCaller(task, "timestamp_invalidate")
+        caller = StepModuleCaller(task, "timestamp_invalidate")
         with caller.attribute_to_step("stop"):
             function(caller)
 

@@ -20,7 +20,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.i
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.procedure import MIGRATION
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inventory.service_names import (
     SERVICE_NAME_VARIABLE,
-    add_service_assignments,
+    annotate_nodes_with_services,
 )
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inventory.task_variables import TaskVariables
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inventory.variable_origins import VariableOriginReader
@@ -53,7 +53,7 @@ def refused(tmp_path):
         look = {"config": {"shared": {"mode": "leader", "leader_count": leaders}}}
         nodes = [{"name": host, "service": seen[host].get(SERVICE_NAME_VARIABLE, ""), "look": look} for host in hosts]
         stores = {service: {"record": {"nodes": names}} for service, names in (moved or {}).items()}
-        read.named = add_service_assignments(nodes, places, seen, Templar(loader))
+        read.named = annotate_nodes_with_services(nodes, places, seen, Templar(loader))
         disputes = disputed_nodes(read.named, stores, MIGRATION)
         return {service: one.found for service, one in disputes.items() if one.is_refusal}
 

@@ -24,9 +24,9 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.command_li
     build_command_from_cli_args,
     build_playbook_command,
     describe_omitted_options,
+    describe_options_to_add,
     find_invoked_playbook,
     format_command_hint,
-    lacking_options,
 )
 from hypothesis import given, strategies as st
 
@@ -327,7 +327,7 @@ def test_no_playbook_of_the_team_is_printed_with_other_tags_than_it_was_called_w
 
 def test_lines_say_what_to_add_only_if_they_have_a_command(monkeypatch):
     monkeypatch.setattr(context, "CLIARGS", {"extra_vars": ("token=hunter2",)})
-    commands = ShownCommands(build_playbook_command, lacking_options())
+    commands = ShownCommands(build_playbook_command, describe_options_to_add())
     assert commands.command_for("nothing") is None and commands.remind_of_options() == []
     assert commands.command_for("resume.yml")
     assert commands.remind_of_options() == ["To each command, add -e token as before."]

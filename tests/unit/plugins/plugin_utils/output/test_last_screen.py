@@ -10,7 +10,7 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output import last_screen
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.last_screen import (
     build_interruption_message,
-    build_unfinished_servers_message,
+    describe_unfinished_server_change,
 )
 
 SERVES = [{"kind": "serving"}]
@@ -74,11 +74,11 @@ def test_the_number_that_was_named_for_a_lost_timelock_is_in_the_command_of_its_
 
 def test_a_run_on_the_servers_names_their_playbook_only_if_that_was_called():
     assert (
-        build_unfinished_servers_message("timelock_servers.yml")[-1]
+        describe_unfinished_server_change("timelock_servers.yml")[-1]
         == "ansible-playbook atlasdb.timelock.timelock_servers"
     )
-    assert build_unfinished_servers_message(None)[-1] == "To go on, type the same command."
-    assert build_unfinished_servers_message(None, has_failed=True)[-1].startswith(
+    assert describe_unfinished_server_change(None)[-1] == "To go on, type the same command."
+    assert describe_unfinished_server_change(None, has_failed=True)[-1].startswith(
         "When the cause above the recap is fixed"
     )
 
@@ -118,7 +118,7 @@ def test_an_outage_that_began_in_an_earlier_run_is_not_dated_by_this_one():
 )
 def test_a_good_verdict_is_repeated_as_far_as_it_fits_on_a_screen(monkeypatch, capsys, services, first):
     monkeypatch.setattr(last_screen, "_EXIT_STATE", bytearray(1 << 16))
-    last_screen.remember_success_verdict([*(f"s{number}: migrated" for number in range(services)), "The report"])
+    last_screen.save_success_summary_for_exit([*(f"s{number}: migrated" for number in range(services)), "The report"])
     last_screen._print_final_message(False)
     shown = capsys.readouterr().out.splitlines()
     assert (len(shown), shown[0], shown[-1]) == (21, first, "The report")

@@ -7,7 +7,10 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.masking import mask_known_secrets
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.secret_words import Secrecy, find_secret_words
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.secret_words import (
+    SecretCertainty,
+    find_secret_words,
+)
 
 
 @pytest.mark.parametrize(
@@ -48,5 +51,5 @@ def test_options_paths_and_addresses_stay_readable(name, value):
 
 
 def test_a_variable_of_the_team_is_surely_a_secret_only_by_its_name():
-    assert find_secret_words("release", "2026.10.1") == {"2026.10.1": Secrecy.POSSIBLE}
-    assert find_secret_words("token", "2026.10.1") == {"2026.10.1": Secrecy.SURE}
+    assert find_secret_words("release", "2026.10.1") == {"2026.10.1": SecretCertainty.POSSIBLE}
+    assert find_secret_words("token", "2026.10.1") == {"2026.10.1": SecretCertainty.SURE}

@@ -12,7 +12,7 @@ import re
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import info
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.cause import (
-    combine_log_and_exit,
+    choose_log_or_exit_cause,
     excerpt_log,
     find_logged_cause,
 )
@@ -112,7 +112,8 @@ def test_a_process_that_is_killed_among_requests_has_no_cause_in_its_log(name):
         lines = text.splitlines(keepends=True)
         assert [cause_in("".join(lines[:end])) for end in range(len(lines) - 4, len(lines) + 1)] == [None] * 5
         assert "HTTP/1.1\"" not in excerpt_log(text, set())
-        assert combine_log_and_exit(cause_in(text), ended_by(-9)) == ("ended", "its last process was killed by SIGKILL")
+        cause = choose_log_or_exit_cause(cause_in(text), ended_by(-9))
+        assert cause == ("ended", "its last process was killed by SIGKILL")
 
 
 @EVERY_LOG

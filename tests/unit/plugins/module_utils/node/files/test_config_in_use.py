@@ -9,7 +9,9 @@ from __future__ import annotations
 import subprocess
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.config_in_use import find_path_mismatches
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.config_in_use import (
+    find_config_path_mismatches,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.procfs import Processes
 
 
@@ -30,5 +32,5 @@ def test_the_file_that_a_service_names_in_place_of_the_inventorys_is_found(tmp_p
     command = ["sh", "-c", "echo; read line", "install.yml", f"--runtime={tmp_path}/runtime.yml"]
     with subprocess.Popen(command, cwd=tmp_path, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as service:
         service.stdout.readline()
-        found = find_path_mismatches(Processes(), [service.pid], [str(tmp_path / path) for path in paths])
+        found = find_config_path_mismatches(Processes(), [service.pid], [str(tmp_path / path) for path in paths])
     assert [(one["named"], one["is_backup"]) for one in found] == [(str(tmp_path / n), is_it) for n, is_it in expected]

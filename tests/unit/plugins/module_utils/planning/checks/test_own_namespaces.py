@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.timelock_checks import (
-    find_owned_namespaces,
+    find_namespaces_of_services,
 )
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
@@ -23,7 +23,7 @@ def nodes(mode="leader", **more):
 
 
 def asked(nodes, store, gone=True, take_over=None):
-    return find_owned_namespaces(nodes, {"orders": store}, fleets.SERVERS, take_over, lambda holder: gone)
+    return find_namespaces_of_services(nodes, {"orders": store}, fleets.SERVERS, take_over, lambda holder: gone)
 
 
 @pytest.mark.parametrize(

@@ -14,7 +14,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet im
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.nodes import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import Store
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import encode_punch_key
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import encode_time_as_punch_key
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
 TS = 2_000_000
@@ -34,12 +34,12 @@ class Punched(Store):
         for minute in range(since - until):
             for node in range(3):
                 seconds = fleets.CLOCK + 60 * (minute - since + ahead) + node + until % 7
-                self.rows.append((encode_punch_key(int(seconds * 1000)), first + 100 * minute + node))
+                self.rows.append((encode_time_as_punch_key(int(seconds * 1000)), first + 100 * minute + node))
         self.rows.sort()
         return self
 
     def rows_at(self, times: list, count: int) -> list:
-        firsts = [bisect_left(self.rows, (encode_punch_key(millis),)) for millis in times]
+        firsts = [bisect_left(self.rows, (encode_time_as_punch_key(millis),)) for millis in times]
         return [self.rows[first : first + count] for first in firsts]
 
 

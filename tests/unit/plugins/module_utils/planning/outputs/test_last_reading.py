@@ -16,7 +16,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.node_sta
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.nodes import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status, status_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.steadiness import (
-    get_remaining_steady_seconds,
+    get_seconds_until_uptime_reached,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.verdict import (
     Terminal,
@@ -120,8 +120,8 @@ def test_nodes_are_grouped_by_their_state_and_many_are_counted():
 )
 def test_a_run_waits_once_for_its_last_service_and_not_while_one_is_left_down(other, seconds):
     voices = {"orders": DONE, "users": other}
-    assert get_remaining_steady_seconds(voices, STEPS_ENDED + 10) == seconds
-    assert get_remaining_steady_seconds(voices, STEPS_ENDED + 99) == 0
+    assert get_seconds_until_uptime_reached(voices, STEPS_ENDED + 10) == seconds
+    assert get_seconds_until_uptime_reached(voices, STEPS_ENDED + 99) == 0
 
 
 def test_a_run_reads_again_what_it_was_to_move_and_what_was_not_up():

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.plan_lines import (
-    format_displayed_table,
+    format_fleet_plan_table,
     format_hook_warnings,
 )
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
@@ -21,12 +21,12 @@ def plan(nodes, playing=None):
 
 def test_no_service_would_move_if_a_host_is_refused_for_its_name():
     nodes = [fleets.node(number) for number in (1, 2, 3)]
-    assert format_displayed_table(plan(nodes))[1].endswith(" migrate")
+    assert format_fleet_plan_table(plan(nodes))[1].endswith(" migrate")
     nodes[0]["name"] = "orders*"
     planned = plan(nodes)
     assert planned["reasons"][0].startswith("inventory-name-unusable: ")
-    assert format_displayed_table(planned)[1].endswith(" refused")
-    assert format_displayed_table(planned)[2:] == planned["table"][2:]
+    assert format_fleet_plan_table(planned)[1].endswith(" refused")
+    assert format_fleet_plan_table(planned)[2:] == planned["table"][2:]
 
 
 def test_a_limit_that_takes_a_host_for_its_group_is_told_to_name_every_node():

@@ -11,7 +11,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks i
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.route import Route
+from ansible_collections.atlasdb.timelock.plugins.module_utils.route import NetworkRoute
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
 LISTED = {"refusals": [], "namespaces": ["orders"], "fresh": {}}
@@ -321,7 +321,7 @@ def test_a_node_that_was_not_restarted_since_its_file_was_changed_must_not_be_un
     monkeypatch, older, remote, state
 ):
     addresses = {"tl-2": ["10.9.9.9"]}
-    monkeypatch.setattr(Route, "resolve_host", lambda _way, host: addresses.get(host, ["10.9.9.1"]))
+    monkeypatch.setattr(NetworkRoute, "resolve_host", lambda _way, host: addresses.get(host, ["10.9.9.1"]))
 
     def seen(number):
         look = fleets.look(number, "timelock")
@@ -343,7 +343,7 @@ def test_a_node_that_was_not_restarted_since_its_file_was_changed_must_not_be_un
 def pushed(monkeypatch, seen, store=None, timelock=None, how=None, **more):
     """The status of nodes, each in ``seen``: "leader", or one with a file for TimeLock that is "down", has "served" on
     it, runs since before its file was "pushed", or serves on TimeLock and had its file "touched"."""
-    monkeypatch.setattr(Route, "resolve_host", lambda _way, host: ["10.9.9.1"])
+    monkeypatch.setattr(NetworkRoute, "resolve_host", lambda _way, host: ["10.9.9.1"])
     members = []
     for number, which in enumerate(seen, 1):
         look = fleets.look(number, "leader" if which == "leader" else "timelock", which != "down")
@@ -514,7 +514,7 @@ def test_whether_such_nodes_may_go_back_their_logs_tell(monkeypatch):
 def test_a_connection_is_not_enough_to_go_on_beside_a_node_whose_file_somebody_has_changed(
     monkeypatch, as_switched, refused
 ):
-    monkeypatch.setattr(Route, "resolve_host", lambda _way, host: ["10.9.9.9"])
+    monkeypatch.setattr(NetworkRoute, "resolve_host", lambda _way, host: ["10.9.9.9"])
     on_timelock, held = fleets.look(1, "timelock"), fleets.look(2, "held", running=False)
     pair = {"local": "10.0.0.1:5000", "remote": "10.9.9.9:8421"}
     on_timelock["probe"]["process"] |= {"older_than_file": True, "sockets": [pair]}

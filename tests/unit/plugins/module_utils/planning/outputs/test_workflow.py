@@ -79,8 +79,8 @@ def test_an_unfit_job_template_and_the_workflow_of_somebody_else_are_refused(fou
 def test_a_node_that_was_edited_is_noticed(edit):
     (node,) = workflow.build_workflow(plan("a"), SETTINGS)["nodes"]
     listed = {**node, "id": 1, "summary_fields": node, "success_nodes": [], "failure_nodes": [], "always_nodes": []}
-    assert workflow.matches_workflow([node], {"nodes": [listed]})
-    assert not workflow.matches_workflow([node], {"nodes": [{**listed, **edit}]})
+    assert workflow.is_awx_workflow_up_to_date([node], {"nodes": [listed]})
+    assert not workflow.is_awx_workflow_up_to_date([node], {"nodes": [{**listed, **edit}]})
 
 
 @pytest.mark.parametrize(

@@ -13,16 +13,18 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet im
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.nodes import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.procedure import get_procedure
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.sessions.route import (
-    RouteQuery,
+    RouteTracingInputs,
     trace_route_to_store,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.sessions.spare_poolers import (
-    FleetPoolerContext,
-    SparePoolerScanner,
+    SharedPoolerScanData,
+    SparePoolerClientScanner,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import later_stamp, stamp_now
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.messages import format_ignore_entries
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.messages import (
+    format_ignore_sessions_yaml,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.pgbouncer import PgBouncerConnections
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.sessions import sessions_of
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
@@ -86,11 +88,11 @@ def plan(
     members, sessions, *looks, ignore=(), server=None, store=None, console=unreachable, named=(), others=(), **settings
 ):
     read = {**fleets.store(**(store or {})), **sessions_of(Postgres(sessions, server or {}), list(ignore), [])}
-    asked = RouteQuery(get_procedure(settings.get("direction", "migrate")), False, KVS, [], console)
+    asked = RouteTracingInputs(get_procedure(settings.get("direction", "migrate")), False, KVS, [], console)
     own = [Node.of(one) for one in members]
     read.update(trace_route_to_store(read, own, looks, asked))
-    fleet = FleetPoolerContext([*own, *map(Node.of, others)], looks, settings.get("kept"))
-    read.update(SparePoolerScanner("orders", read, own, fleet, asked).scan(named))
+    fleet = SharedPoolerScanData([*own, *map(Node.of, others)], looks, settings.get("kept"))
+    read.update(SparePoolerClientScanner("orders", read, own, fleet, asked).scan(named))
     timelock = {"refusals": [], "namespaces": ["orders"] if read["record"] or read["backup"] else []}
     members = fleets.telling(members, settings)
     return plan_fleet(members, {"orders": read}, timelock, fleets.settings(**settings))["services"]["orders"]
@@ -434,6 +436,6 @@ def test_a_lock_of_a_node_is_not_in_the_way_and_that_of_a_prepared_transaction_i
 @pytest.mark.parametrize("name", ["", "no", "it's", "a: b, c]", "{{ 6 * 7 }}", "{% x", "two\nlines"])
 def test_the_line_to_paste_names_the_session_whatever_it_calls_itself(name, tmp_path):
     wanted = [{"user": "007", "application": name}]
-    (tmp_path / "vars.yml").write_text(f"pasted: {format_ignore_entries(wanted)}")
+    (tmp_path / "vars.yml").write_text(f"pasted: {format_ignore_sessions_yaml(wanted)}")
     loaded = DataLoader().load_from_file(str(tmp_path / "vars.yml"), trusted_as_template=True)
     assert Templar(loader=DataLoader()).template(loaded["pasted"]) == wanted

@@ -8,7 +8,7 @@ import ssl
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.route import Route, use_route
+from ansible_collections.atlasdb.timelock.plugins.module_utils.route import NetworkRoute, use_route
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import (
     connection as cassandra_connection,
 )
@@ -26,7 +26,7 @@ def test_certificates_are_read_no_more_strictly_than_java_does():
 def test_by_way_of_another_host_our_own_clients_are_those_with_our_login_and_a_driver_that_atlasdb_has_not():
     connection = cassandra_connection.CassandraConnection.__new__(cassandra_connection.CassandraConnection)
     connection.user = "orders"
-    elsewhere = Route()
+    elsewhere = NetworkRoute()
     elsewhere.keeps_source_port = False
     with use_route(elsewhere):
         is_own = connection.tells_own()
