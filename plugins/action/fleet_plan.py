@@ -12,7 +12,7 @@ from ansible.utils.display import Display
 
 from ..module_utils.findings import NODE_REACH
 from ..module_utils.operations.fleet_plan import fleet_plan, viewpoint_of
-from ..module_utils.planning.checks.workflow_job import JOB_VARIABLE, check_workflow_job
+from ..module_utils.planning.checks.workflow_job import JOB_VARIABLE, check_awx_workflow_job
 from ..module_utils.planning.outputs.plan_lines import format_fleet_plan_table, format_hook_warnings
 from ..module_utils.planning.plan_file import SavedPlan, get_saved_service_plan, parse_plan
 from ..module_utils.planning.service_plan import PlanResult, ServicePlan, parse_service_plans
@@ -73,7 +73,7 @@ class ActionModule(OperationAction):
         refusals = refuse_internal(self._loader), refuse_left_in_the_inventory(left)
         job = self._value_of(task_vars[JOB_VARIABLE]) if JOB_VARIABLE in task_vars else None
         handed = None if self._task.check_mode else task_vars
-        astray = check_workflow_job(job, self._task.args.get("kept"), result["services"], handed)
+        astray = check_awx_workflow_job(job, self._task.args.get("kept"), result["services"], handed)
         for refusal in filter(None, (*refusals, astray)):
             result = _refused(result, refusal)
         result = self._check_side_by_side(result, task_vars)

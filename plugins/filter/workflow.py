@@ -17,7 +17,7 @@ from ..module_utils.refusal import Refusal
 def plan_workflow(path: str, settings: workflow.WorkflowSettings, found: workflow.AwxObject) -> dict[str, object]:
     """Return the AWX workflow for the plan file at ``path``, and whether AWX has that workflow already."""
     try:
-        wanted = workflow.build_workflow(workflow.read_plan_file(path), settings)
+        wanted = workflow.build_awx_workflow(workflow.read_plan_file(path), settings)
         workflow.require_usable_awx_setup(found, settings)
     except Refusal as refusal:
         raise AnsibleFilterError(str(refusal)) from None

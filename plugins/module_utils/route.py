@@ -66,7 +66,7 @@ def get_current_route() -> NetworkRoute:
 
 @contextmanager
 def use_route(route: NetworkRoute) -> Iterator[None]:
-    """Make ``route`` the network route of the whole process inside the ``with`` block."""
+    """Send all of the process's connections along ``route``, such as an SSH tunnel, inside the ``with`` block."""
     global _process_route
     before, _process_route = _process_route, route
     try:

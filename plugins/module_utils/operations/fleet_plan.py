@@ -27,7 +27,7 @@ from ..planning.punches import read_punches
 from ..planning.resume_abort import ABORT, RESUME
 from ..planning.service_plan import ServicePlan
 from ..planning.sessions.route import RouteTracingInputs, trace_route_to_store
-from ..planning.sessions.spare_poolers import SharedPoolerScanData, SparePoolerClientScanner
+from ..planning.sessions.spare_poolers import SharedPoolerScanData, UnusedPoolerClientScanner
 from ..planning.store_snapshot import LoginFenceSnapshot, StoreSnapshot
 from ..proofs import boot_id
 from ..refusal import Refusal
@@ -215,7 +215,7 @@ def _look_at_store(named: dict, params: dict, ahead: dict, fleet: SharedPoolerSc
                 choice.procedure, choice.highest_issued is not None, kvs, local, read_pgbouncer_connections
             )
             view.update(trace_route_to_store(view, nodes, params["host_looks"], asked))
-            view.update(SparePoolerClientScanner(named["service"], view, nodes, fleet, asked).scan(named["poolers"]))
+            view.update(UnusedPoolerClientScanner(named["service"], view, nodes, fleet, asked).scan(named["poolers"]))
     except Refusal as refusal:
         view["refusal"] = _with_way_into_cluster(refusal, members)
     except Exception as error:

@@ -14,7 +14,7 @@ from contextlib import closing, suppress
 
 from ..planning.checks.numbers import issued
 from ..planning.service_plan import ServicePlan
-from ..planning.service_record import ServiceRecord
+from ..planning.service_record import StoredRunHistory
 from ..planning.store_snapshot import StoreSnapshot
 from ..proofs import Guard
 from ..refusal import Refusal
@@ -54,7 +54,7 @@ def record_timestamps_used_by_plans(
         return
     known = [number for _source, number in issued(plan.backup, plan.corroboration, plan.record)]
     highest = max(*known, int(plan.record.get("highest_issued") or 0))
-    own_namespaces = ServiceRecord(plan.record).namespaces
+    own_namespaces = StoredRunHistory(plan.record).namespaces
     lagging = {
         namespace: TimestampsConsumedByPlans(first=str(first), last=str(fresh[namespace]))
         for namespace, first in discounted.items()

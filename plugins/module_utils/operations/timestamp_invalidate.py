@@ -13,7 +13,7 @@ from ..arguments import KVS, PROOFS
 from ..bound import ACTIVE, INVALIDATED, StoreState, parse_number
 from ..identity import later_identity
 from ..planning.checks.numbers import witness_above
-from ..planning.service_record import ServiceRecord
+from ..planning.service_record import StoredRunHistory
 from ..refusal import Refusal
 from ..run.operation import Caller, Result, operation
 from ..stores.bound_changes import (
@@ -107,6 +107,6 @@ def _given_out(store: Store, declared: str | None, proof: Result | None, expecte
     record = store.record()
     return (
         int(proof["fresh_timestamp"])
-        if proof and record and ServiceRecord(record.flatten()).client_may_self_migrate
+        if proof and record and StoredRunHistory(record.flatten()).client_may_self_migrate
         else None
     )

@@ -19,12 +19,12 @@ from ..stores.record import NodeTimestampSources, RunLockHolder
 from ..timelock.servers import in_common, places
 from .nodes import TIMELOCK, Node
 from .procedure import MIGRATION, Procedure, select_procedure
-from .service_record import ServiceRecord
+from .service_record import StoredRunHistory
 from .service_state import (
     MISPLACED_BACKUP_CODE,
     REPAIR_BACKUP,
     REPAIR_HANDOVER,
-    HandoverEvidence,
+    BoundHandoverEvidence,
     MigrationCompleteness,
     ServiceState,
     classify_handover_evidence,
@@ -137,8 +137,8 @@ class ServiceFacts:
     """The nodes that the operator has confirmed to be down, in place of a proof: see confirmation.py."""
 
     @cached_property
-    def record(self) -> ServiceRecord:
-        return ServiceRecord(self.store.get("record") or {})
+    def record(self) -> StoredRunHistory:
+        return StoredRunHistory(self.store.get("record") or {})
 
     @cached_property
     def state(self) -> ServiceState:
@@ -154,7 +154,7 @@ class ServiceFacts:
         )
 
     @cached_property
-    def handover_evidence(self) -> HandoverEvidence:
+    def handover_evidence(self) -> BoundHandoverEvidence:
         """How strong the recorded evidence is that the service's handover to TimeLock was completed."""
         return classify_handover_evidence(
             self.store_state, self.store.get("backup"), self.store.get("bound"), self.record
@@ -180,7 +180,9 @@ class ServiceFacts:
 
         No pod can have had a timestamp with that file.
         """
-        is_migrated = self.handover_evidence is HandoverEvidence.FINISHED and not self.state.is_rolling_back_or_renaming
+        is_migrated = (
+            self.handover_evidence is BoundHandoverEvidence.FINISHED and not self.state.is_rolling_back_or_renaming
+        )
         return [node.name for node in self.readable_nodes if is_migrated and node.has_old_file_deployed]
 
     @property
@@ -335,7 +337,7 @@ class ServiceFacts:
     def migrates_remaining_nodes(self) -> bool:
         """Whether the request is to migrate further nodes of a service that a finished run has left on TimeLock."""
         record = self.record
-        has_ended = self.handover_evidence in (HandoverEvidence.FINISHED, HandoverEvidence.WITHOUT_BOUND)
+        has_ended = self.handover_evidence in (BoundHandoverEvidence.FINISHED, BoundHandoverEvidence.WITHOUT_BOUND)
         is_migrated = has_ended and not (record.has_unfinished_run or record.last_run_ended_embedded)
         return self.request.procedure.starts_embedded and is_migrated and bool(self.embedded_node_names or self.absent)
 
@@ -392,7 +394,7 @@ class ServiceFacts:
         return REPAIR_HANDOVER if not switched and self.no_run_left_it_on_timelock else None
 
     @cached_property
-    def began_on_timelock(self) -> bool:
+    def never_ran_embedded(self) -> bool:
         """Whether the store looks as if its client never had an embedded timestamp service.
 
         An unfinished rollback or rename can have begun on such a store only if that was true.

@@ -30,7 +30,7 @@ from .procedures.rollback import without_timelock
 from .resume_abort import Choice, choose, note_on_choice
 from .service import plan_service
 from .service_plan import FleetPlan, ServicePlan
-from .service_record import ServiceRecord
+from .service_record import StoredRunHistory
 from .sessions.pods import attach_pod_sockets
 from .sessions.visibility import (
     collect_store_clients,
@@ -131,7 +131,9 @@ def _plan_services(nodes: list[FleetNode], stores: StoreSnapshots, timelock: dic
         found += without
         request = _request(members[0], settings, choice, reasons, {
             "limit": _limit(members, binding),
-            "task_file_options": task_files.format_task_file_options(members, ServiceRecord(store.get("record") or {})),
+            "task_file_options": task_files.format_task_file_options(
+                members, StoredRunHistory(store.get("record") or {})
+            ),
             "hosts": {member["name"]: member["host"] for member in members},
             "known_clients": tuple(settings["known_clients"] + store.get("known_clients", [])),
             "other_clients": find_services_sharing_store(clients, name),

@@ -85,7 +85,7 @@ def plan_service(service: ServiceFacts, inventory_refusals: Iterable[Finding]) -
         notes += node_checks.note_unchecked_task_includes(stopped)
         notes += node_checks.note_inventory_mistakes(stopped) + node_checks.note_settings_lost_on_restart(stopped)
     drifted = find_unsafe_drift(service) + find_second_timestamp_service(service)
-    drifted += find_pods_without_leader_block(service) + wall_clock_checks.find_timestamps_going_back(service)
+    drifted += find_pods_without_leader_block(service) + wall_clock_checks.find_past_timestamp_regression(service)
     drifted += find_reverted_workloads(service)
     refusals, drifted = add_pod_details_to_refusals(service, refusals), add_pod_details_to_refusals(service, drifted)
     plan = _seen(service)._replace(

@@ -22,9 +22,9 @@ from ..stores.session_names import StoreSession, TableLockHolder
 from .action_plan import REFUSED
 from .old_texts import classify_legacy_note_text
 from .procedure import Procedure, get_procedure
-from .service_record import ServiceRecord
+from .service_record import StoredRunHistory
 from .service_state import (
-    HandoverEvidence,
+    BoundHandoverEvidence,
     MigrationCompleteness,
     ServiceState,
     classify_handover_evidence,
@@ -272,16 +272,16 @@ class ServicePlan(NamedTuple):
         """The service's migration state at the time when the plan was made."""
         if self.resuming:
             return classify_service_mid_run(
-                ServiceRecord(self.record or {}).procedure, self.store, self.handover_evidence
+                StoredRunHistory(self.record or {}).procedure, self.store, self.handover_evidence
             )
         return classify_service_between_runs(
             self.store, self.migration_completeness, self.repair, self.modes.values(), self.embedded or ()
         )
 
     @property
-    def handover_evidence(self) -> HandoverEvidence:
+    def handover_evidence(self) -> BoundHandoverEvidence:
         """How strong the recorded evidence was, at planning time, that the handover to TimeLock was completed."""
-        return classify_handover_evidence(self.store, self.backup, self.bound, ServiceRecord(self.record or {}))
+        return classify_handover_evidence(self.store, self.backup, self.bound, StoredRunHistory(self.record or {}))
 
     @property
     def migration_completeness(self) -> MigrationCompleteness:

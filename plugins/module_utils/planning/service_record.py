@@ -17,7 +17,7 @@ from .starts import EMBEDDED, UNKNOWN, format_timelock_source
 
 
 @dataclass(frozen=True)
-class ServiceRecord:
+class StoredRunHistory:
     """A read-only view of the record that runs keep in a service's database: its lock, and what they have done."""
 
     document: FlatHandoverRecord

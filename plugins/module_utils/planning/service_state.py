@@ -16,7 +16,7 @@ from enum import Enum, auto
 from ..bound import ACTIVE, INVALIDATED
 from .nodes import EMBEDDED_MODES, TIMELOCK
 from .procedure import Procedure
-from .service_record import ServiceRecord
+from .service_record import StoredRunHistory
 
 MISPLACED_BACKUP_CODE = "bound-manual-backup"
 """The refusal code of a store whose backup of the bound is in a column that AtlasDB does not read."""
@@ -77,7 +77,7 @@ class MigrationCompleteness(Enum):
     COMPLETE = auto()
 
 
-class HandoverEvidence(Enum):
+class BoundHandoverEvidence(Enum):
     """How strong the recorded evidence is that a service's handover to TimeLock was completed."""
 
     NONE = auto()
@@ -97,25 +97,25 @@ def is_above_bound(number: int | str, backup: int | None, bound: int | None) -> 
 
 
 def classify_handover_evidence(
-    store_state: str | None, backup: int | None, bound: int | None, record: ServiceRecord
-) -> HandoverEvidence:
+    store_state: str | None, backup: int | None, bound: int | None, record: StoredRunHistory
+) -> BoundHandoverEvidence:
     """Return how strong the evidence in the ``record`` is that the service's handover to TimeLock was completed."""
     if store_state != INVALIDATED:
-        return HandoverEvidence.NONE
+        return BoundHandoverEvidence.NONE
     fresh = int(record.recorded_timestamps.get("fresh", 0))
     if is_above_bound(fresh, backup, bound):
-        return HandoverEvidence.FINISHED
-    return HandoverEvidence.WITHOUT_BOUND if fresh > int(backup or 0) else HandoverEvidence.UNPROVED
+        return BoundHandoverEvidence.FINISHED
+    return BoundHandoverEvidence.WITHOUT_BOUND if fresh > int(backup or 0) else BoundHandoverEvidence.UNPROVED
 
 
 def classify_migration_completeness(
-    handover: HandoverEvidence, is_unfinished: bool, modes: Collection[str | None], embedded: Collection[str]
+    handover: BoundHandoverEvidence, is_unfinished: bool, modes: Collection[str | None], embedded: Collection[str]
 ) -> MigrationCompleteness:
     """Return how completely a service is on TimeLock, judging by its store and its nodes' configuration files.
 
     ``modes`` has the mode of each node's current file, or None. ``embedded`` are the nodes whose own file is embedded.
     """
-    if handover is HandoverEvidence.NONE or is_unfinished:
+    if handover is BoundHandoverEvidence.NONE or is_unfinished:
         return MigrationCompleteness.NONE
     known_modes = set(modes) - {None}
     if known_modes == {TIMELOCK}:
@@ -126,7 +126,7 @@ def classify_migration_completeness(
 
 
 def classify_service_mid_run(
-    procedure: Procedure, store_state: str | None = None, handover: HandoverEvidence = HandoverEvidence.NONE
+    procedure: Procedure, store_state: str | None = None, handover: BoundHandoverEvidence = BoundHandoverEvidence.NONE
 ) -> ServiceState:
     """Return the state of a service on which ``procedure`` has begun and not ended.
 
@@ -136,7 +136,7 @@ def classify_service_mid_run(
         return ServiceState.ROLLING_BACK if procedure.ends_embedded else ServiceState.RENAMING
     if store_state == ACTIVE:
         return ServiceState.MIGRATING
-    return ServiceState.JOINING if handover is HandoverEvidence.FINISHED else ServiceState.HANDING_OVER
+    return ServiceState.JOINING if handover is BoundHandoverEvidence.FINISHED else ServiceState.HANDING_OVER
 
 
 def classify_service_between_runs(

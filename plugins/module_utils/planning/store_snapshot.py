@@ -53,7 +53,7 @@ class PunchHistory(TypedDict, total=False):
     """When the live bound was written, if the store reports that."""
 
 
-class RecordOfOtherTable(TypedDict):
+class RunStateOfOtherTimestampTable(TypedDict):
     """A handover record that names this service's nodes, but belongs to another timestamp table in the database.
 
     See Store.records_elsewhere.
@@ -124,7 +124,7 @@ class StoreSnapshot(SeenSessions, total=False):
     """The connections of each workload."""
 
     punches: PunchHistory
-    elsewhere: list[RecordOfOtherTable]
+    elsewhere: list[RunStateOfOtherTimestampTable]
     fence: LoginFenceSnapshot
     """What was read about the fence, only if the inventory or the record has one."""
 

@@ -22,7 +22,7 @@ from .checks.reach_checks import check_nodes_reach_timelock
 from .checks.record_checks import check_no_other_unfinished_run
 from .facts import ServiceFacts
 from .nodes import HELD, NOT_WRITABLE, TIMELOCK, Node
-from .service_state import HandoverEvidence, MigrationCompleteness, ServiceState
+from .service_state import BoundHandoverEvidence, MigrationCompleteness, ServiceState
 from .starts import EMBEDDED, UNKNOWN, NodeStartFacts, decide_nodes_to_start, format_timelock_source
 
 
@@ -84,7 +84,7 @@ def _infer_source_from_record(service: ServiceFacts, name: str) -> str:
         return service.recorded_timestamp_sources[name]
     # All had stopped when the handover bound was read, and none took a block since. A later run may have further nodes.
     has_ts = service.is_bound_invalidated and record.is_bound_of_unfinished_migration(service.store["backup"])
-    is_handed_over = has_ts and service.handover_evidence is not HandoverEvidence.FINISHED
+    is_handed_over = has_ts and service.handover_evidence is not BoundHandoverEvidence.FINISHED
     is_unnoted = service.request.procedure.starts_embedded and _continues_earlier_run(service)
     return get_target_source(service) if is_handed_over and is_unnoted else service.recorded_timestamp_sources[name]
 
@@ -274,7 +274,7 @@ def plan_without_absent_nodes(
         return service, full_plan
     down, target = [node.name for node in present.nodes if not node.serves], get_target_source(service)
     # Unless a run has ended from this bound, an absent node may have a block of the store still.
-    has_arrived = _only_restarts_migrated_nodes(service) and service.handover_evidence is HandoverEvidence.FINISHED
+    has_arrived = _only_restarts_migrated_nodes(service) and service.handover_evidence is BoundHandoverEvidence.FINISHED
     if has_arrived and down and {find_node_timestamp_sources(service)[name] for name in absent} <= {HELD, target}:
         # No node that serves is stopped while another one is missing.
         action_plan = plan_actions(present)

@@ -14,7 +14,7 @@ from dataclasses import replace
 from ..planning.action_plan import WAS_RESTORED
 from ..refusal import Refusal
 from .checks.migration import require_node_success_proofs
-from .coordinator import StepModuleCaller, release_service_lock, update_record
+from .coordinator import StepModuleCaller, release_service_lock, update_stored_run_state
 from .failure.decision import RESTORE
 from .failure.messages import describe_left
 from .failure.recover import decide
@@ -35,7 +35,9 @@ def check_restorable(caller: StepModuleCaller, inputs: StepInput) -> RecoveryDec
         reason = describe_left(decision.way, context.nodes, inputs.offline, []).words
         raise Refusal("plan-stale", f"The service is not as it was planned: {reason}.", "See what its status is now.")
     if not context.procedure.keeps_namespace:
-        update_record(caller, context, build_node_sources_update(inputs, decision.nodes, context.original_source))
+        update_stored_run_state(
+            caller, context, build_node_sources_update(inputs, decision.nodes, context.original_source)
+        )
     return decision
 
 

@@ -165,7 +165,7 @@ def poll_store_until(caller: Caller, context: ServiceContext, condition: Callabl
     return timestamp_info(caller, kvs=context.kvs)
 
 
-def update_record(
+def update_stored_run_state(
     caller: Caller, context: ServiceContext, changes: RecordedRunState, state: str = "noted", **options: Any
 ) -> Result:
     """Write ``changes`` into the service's handover record in its database, and return handover_record's result."""
@@ -182,7 +182,7 @@ def release_service_lock(
     The store must be that of ``kvs_identity``, if given.
     """
     return LockReleaseResult.from_registered(
-        update_record(caller, context, changes, "released", kvs_identity=kvs_identity)
+        update_stored_run_state(caller, context, changes, "released", kvs_identity=kvs_identity)
     )
 
 

@@ -16,7 +16,13 @@ from ..planning.checks.numbers import highest_of_rename
 from ..run.operation import Result
 from ..timelock.cluster import get_clock_offsets, is_namespace_idle
 from .checks.migration import are_proofs_recent
-from .coordinator import StepModuleCaller, get_lock_arguments, prove_no_other_sessions, query_timelock, update_record
+from .coordinator import (
+    StepModuleCaller,
+    get_lock_arguments,
+    prove_no_other_sessions,
+    query_timelock,
+    update_stored_run_state,
+)
 from .node_progress import (
     build_node_sources_update,
     build_update_to_target_source,
@@ -47,7 +53,7 @@ def quiet_stop(caller: StepModuleCaller, inputs: StepInput) -> NamespaceIdlePeri
         if context.procedure.reactivates_bound
         else build_node_sources_update(inputs)
     )
-    update_record(caller, context, changes)
+    update_stored_run_state(caller, context, changes)
     idle.left = take_final_namespace_timestamp(caller, context, idle)
     idle.young = are_proofs_recent(idle.proofs, context.max_proof_age)
     return idle

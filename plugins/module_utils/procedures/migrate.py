@@ -21,7 +21,7 @@ from .coordinator import (
     prove_service_offline,
     query_timelock,
     release_service_lock,
-    update_record,
+    update_stored_run_state,
 )
 from .leave_namespace import build_new_idle_period, extend_idle_period, read_store_and_client_writes
 from .node_progress import (
@@ -58,7 +58,7 @@ def read(caller: StepModuleCaller, inputs: StepInput) -> HandoverBound:
         prove_no_other_sessions(caller, inputs)
     bound.ts, bound.ts_above = str(ts), str(ts + 1)
     changes: RecordedRunState = {"numbers": {"bound": bound.ts}, **build_node_sources_update(inputs)}
-    update_record(caller, context, changes, kvs_identity=bound.store["identity"])
+    update_stored_run_state(caller, context, changes, kvs_identity=bound.store["identity"])
     return bound
 
 
@@ -115,7 +115,7 @@ def allow_first_start(caller: StepModuleCaller, inputs: StepInput, changes: Reco
 
     ``changes`` are written in the same update.
     """
-    update_record(caller, inputs.context, {**changes, **build_update_to_target_source(inputs, is_open=True)})
+    update_stored_run_state(caller, inputs.context, {**changes, **build_update_to_target_source(inputs, is_open=True)})
     return choose_nodes_to_start(inputs).now
 
 

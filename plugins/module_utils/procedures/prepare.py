@@ -21,7 +21,7 @@ from ..stores.record import RecordedRunState
 from ..timelock.servers import in_order
 from .checks.migration import require_plan_not_refused, require_timelock_above_issued
 from .checks.rollback import require_same_procedure
-from .coordinator import StepModuleCaller, query_timelock, update_record
+from .coordinator import StepModuleCaller, query_timelock, update_stored_run_state
 from .leave_namespace import extend_idle_period, fetch_max_timestamp_of_namespaces
 from .node_progress import (
     build_node_sources_update,
@@ -46,7 +46,7 @@ def lock(caller: StepModuleCaller, inputs: StepInput) -> LockResult:
         if context.procedure.keeps_namespace
         else build_planned_node_sources(inputs.plan)
     )
-    taken = update_record(
+    taken = update_stored_run_state(
         caller, context, {}, "taken", take_over=context.take_over, obeyed_epoch=context.obeyed_epoch,
         planned_epoch=record.get("epoch", 0), sides=sources, planned_sides=record.get("sides"),
     )  # fmt: skip
@@ -90,8 +90,10 @@ def _prepare_abort(caller: StepModuleCaller, inputs: StepInput, intent: PrepareR
         **_build_initial_bound_update(inputs.plan),
         **build_node_sources_update(inputs),
     }
-    changes.update(_build_locked_out_service_update(context))
-    intent.document = update_record(caller, context, {} if context.procedure.keeps_namespace else changes)["document"]
+    changes.update(_build_fenced_second_service_entry(context))
+    intent.document = update_stored_run_state(caller, context, {} if context.procedure.keeps_namespace else changes)[
+        "document"
+    ]
     if context.procedure.leaves_namespace:
         require_timelock_above_issued(
             inputs.plan, query_timelock(caller, context, context.left_namespace)["fresh_timestamp"]
@@ -107,7 +109,9 @@ def _prepare_outage(caller: StepModuleCaller, inputs: StepInput, intent: Prepare
     """
     context, plan = inputs.context, inputs.plan
     sources = build_node_sources_update(inputs, (node for turn in plan.turns for node in turn), context.original_source)
-    intent.document = update_record(caller, context, {**_build_intent_record(context), **sources})["document"]
+    intent.document = update_stored_run_state(caller, context, {**_build_run_intent_to_store(context), **sources})[
+        "document"
+    ]
     if context.procedure.changes_bound:
         _run_store_preflight(caller, context)
     if plan.rehearsal:
@@ -147,7 +151,7 @@ def _run_store_preflight(caller: StepModuleCaller, context: ServiceContext) -> N
     )  # fmt: skip
 
 
-def _build_intent_record(context: ServiceContext) -> RecordedRunState:
+def _build_run_intent_to_store(context: ServiceContext) -> RecordedRunState:
     """Return the fields that mark a run as begun in the service's record, with what it intends to do."""
     plan = context.plan
     claimed: RecordedRunState = {"namespace": context.left_namespace, "servers": context.timelock["servers"]}
@@ -163,7 +167,7 @@ def _build_intent_record(context: ServiceContext) -> RecordedRunState:
         "sessions_recalled": plan.sessions_recalled,
         "pooler": plan.view.get("pooler"),
         "fence": plan.fence,
-        **_build_locked_out_service_update(context),
+        **_build_fenced_second_service_entry(context),
         "own_migration": plan.own_begun,
         "task_files": plan.task_files,
         "repair": plan.repair,
@@ -183,7 +187,7 @@ def _list_removed_nodes_seen_connected(plan: ServicePlan) -> list[str]:
     return [name for name in seen if name in plan.sides and name not in plan.nodes]
 
 
-def _build_locked_out_service_update(context: ServiceContext) -> RecordedRunState:
+def _build_fenced_second_service_entry(context: ServiceContext) -> RecordedRunState:
     """Return the record update that notes, or clears, a second timestamp service locked out by the login fence."""
     plan = context.plan
     if found := next((finding["found"] for finding in plan.drifted if finding["code"] == SECOND_SERVICE_CODE), None):

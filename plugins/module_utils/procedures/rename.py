@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from ..operations.timestamp_info import timestamp_info
 from .checks.start_proofs import Evidence, rename_at, renamed
-from .coordinator import StepModuleCaller, update_record
+from .coordinator import StepModuleCaller, update_stored_run_state
 from .leave_namespace import (
     fetch_max_timestamp_of_namespaces,
     get_highest_issued_timestamp,
@@ -31,7 +31,7 @@ def rename_read(caller: StepModuleCaller, inputs: StepInput) -> HandoverBound:
     bound.left = take_final_namespace_timestamp(caller, context, inputs.idle.require_proved_idle())
     highest = fetch_max_timestamp_of_namespaces(caller, context, get_highest_issued_timestamp(context, bound.left))
     bound.ts, bound.proofs = str(rename_at(inputs.plan, highest)), inputs.idle.require_proved_idle().proofs
-    update_record(caller, context, {"numbers": {"fresh": bound.ts}})
+    update_stored_run_state(caller, context, {"numbers": {"fresh": bound.ts}})
     return bound
 
 

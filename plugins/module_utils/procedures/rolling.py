@@ -20,7 +20,7 @@ from .checks.migration import (
     require_same_timelock_cluster,
     require_timelock_above_issued,
 )
-from .coordinator import StepModuleCaller, query_timelock, release_service_lock, update_record
+from .coordinator import StepModuleCaller, query_timelock, release_service_lock, update_stored_run_state
 from .results import LockReleaseResult, PrepareResult, RollingRestartTurnResult
 from .step_input import StepInput
 
@@ -37,7 +37,7 @@ def prepare_server_list_change(caller: StepModuleCaller, inputs: StepInput, inte
     context, servers = inputs.context, inputs.context.timelock["servers"]
     begun = servers if inputs.plan.todo == NEW_SERVER_LIST else (inputs.plan.record or {}).get("new_list")
     changes: RecordedRunState = {"new_list": begun, "task_files": inputs.plan.task_files}
-    intent.document = update_record(caller, context, changes)["document"]
+    intent.document = update_stored_run_state(caller, context, changes)["document"]
     fresh = query_timelock(caller, context)
     require_timelock_above_issued(inputs.plan, fresh["fresh_timestamp"])
     for node, used in inputs.plan.used_servers.items():

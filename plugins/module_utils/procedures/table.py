@@ -41,7 +41,7 @@ from .results import StepResult
 from .step_input import StepInput
 
 
-class WaitSpec(NamedTuple):
+class ProgressWaitDescription(NamedTuple):
     """A task's wait, for the progress display: what it waits for, and the timeouts that add up to its limit.
 
     Each of the ``limits`` is a number of seconds, or the name of a variable.
@@ -57,7 +57,7 @@ class StepTask(NamedTuple):
     function: Callable[[StepModuleCaller, StepInput], StepResult | None]
     effect: str | None = None
     """The only module through which the task may change anything."""
-    waits_for: str | WaitSpec | None = None
+    waits_for: str | ProgressWaitDescription | None = None
     """The task's longest wait, or the module in which that wait occurs. By default this is its ``effect``."""
 
 
@@ -72,12 +72,16 @@ _RECORD, _FORWARD, _LOGIN = "handover_record", "timelock_fast_forward", "kvs_log
 _INVALIDATE, _RESTORE, _OPEN = "timestamp_invalidate", "timestamp_restore", "timestamp_open"
 _SESSIONS, _TIMELOCK, _STORE = "kvs_sessions_info", "timelock_info", "timestamp_info"
 
-_IDLE_WAIT = WaitSpec("TimeLock to be asked by nobody else", ("timelock_context.quiet_wait", "timelock_timeout"))
+_IDLE_WAIT = ProgressWaitDescription(
+    "TimeLock to be asked by nobody else", ("timelock_context.quiet_wait", "timelock_timeout")
+)
 _NAMESPACE_USE_SECONDS = cast(Result, timelock_info.ARGUMENT_SPEC["moved_seconds"])["default"]
-_TIMELOCK_USE_WAIT = WaitSpec("a node to take timestamps from TimeLock", (_NAMESPACE_USE_SECONDS, "timelock_timeout"))
-_BOUND_USE_WAIT = WaitSpec("a node to take timestamps from its bound")
-_OLD_LOGIN_WAIT = WaitSpec("the store to let the old login in")
-_STEADY_WAIT = WaitSpec("the nodes to have served for long enough", ("timelock_steady_seconds",))
+_TIMELOCK_USE_WAIT = ProgressWaitDescription(
+    "a node to take timestamps from TimeLock", (_NAMESPACE_USE_SECONDS, "timelock_timeout")
+)
+_BOUND_USE_WAIT = ProgressWaitDescription("a node to take timestamps from its bound")
+_OLD_LOGIN_WAIT = ProgressWaitDescription("the store to let the old login in")
+_STEADY_WAIT = ProgressWaitDescription("the nodes to have served for long enough", ("timelock_steady_seconds",))
 
 RECOVERY_STEP = "put_back"
 """The name of the step that follows a failed one, in which the service is restored or stays held.

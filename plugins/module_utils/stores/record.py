@@ -266,7 +266,7 @@ class HandoverRecord:
         return {"epoch": self.epoch, "holder": self.holder, **self.document}
 
 
-def get_record_from_result(result: Mapping[str, Any]) -> FlatHandoverRecord:
+def get_stored_lock_and_run_state(result: Mapping[str, Any]) -> FlatHandoverRecord:
     """Return a service's lock and saved run state from its plan or a result of timestamp_info; empty if it has none."""
     record: FlatHandoverRecord | None = result["record"]
     return record or {}

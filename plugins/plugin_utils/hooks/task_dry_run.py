@@ -53,7 +53,7 @@ _ALWAYS_LATE_NAMES = (
 _VARIABLE_DEFINING_MODULES = ("include_vars", "setup", "gather_facts", "getent", "hostname", "add_host", "group_by")
 
 
-class RunCertainty(IntEnum):
+class WhetherTaskWillRun(IntEnum):
     """Whether a task will run: never, maybe or surely. MAYBE is also for a task whose failure is ignored or rescued."""
 
     NEVER = 0
@@ -65,7 +65,7 @@ class TaskIteration(NamedTuple):
     """One iteration of a task's loop, or the whole of a task without one: its variables, and whether it will run."""
 
     variables: Mapping[str, Any]
-    runs: RunCertainty
+    runs: WhetherTaskWillRun
 
 
 class HookDryRun:
@@ -87,7 +87,7 @@ class HookDryRun:
         # A task has the variables of its own connection, which may be to a delegate.
         self._late_names.update(constants.COMMON_CONNECTION_VARS - variables.keys())
         self._any_name_is_late = False
-        self._max_certainty = RunCertainty.SURELY
+        self._max_certainty = WhetherTaskWillRun.SURELY
 
     def mark_variables_unknown(self, names: Iterable[str] | None) -> None:
         """Mark variables as getting their values only when the hook really runs, so that reading one is no error.
@@ -96,11 +96,11 @@ class HookDryRun:
         """
         self._late_names.update(names or ())
         if names is None:
-            self._any_name_is_late, self._max_certainty = True, RunCertainty.MAYBE
+            self._any_name_is_late, self._max_certainty = True, WhetherTaskWillRun.MAYBE
 
-    def record_failure(self, task: Task, runs: RunCertainty, reason: str) -> None:
+    def record_failure(self, task: Task, runs: WhetherTaskWillRun, reason: str) -> None:
         """Record that a hook's ``task`` would fail: as a sure failure if it surely runs, else as a possible one."""
-        messages = self.faults if min(runs, self._max_certainty) == RunCertainty.SURELY else self.doubts
+        messages = self.faults if min(runs, self._max_certainty) == WhetherTaskWillRun.SURELY else self.doubts
         messages.append(printable(f"the task at {task.get_path()}: {brief(' '.join(reason.split())).rstrip('.')}"))
 
     def list_iterations(self, task: Task, outer: TaskIteration) -> Iterator[TaskIteration]:
@@ -108,7 +108,7 @@ class HookDryRun:
         if not outer.runs:
             return
         if task.ignore_errors or _is_skipped_by_tags(task, outer.variables):
-            outer = outer._replace(runs=RunCertainty.MAYBE)
+            outer = outer._replace(runs=WhetherTaskWillRun.MAYBE)
         for iteration in self._expand_loop(task, outer):
             if runs := self._evaluate_when(task, iteration):
                 yield iteration._replace(runs=runs)
@@ -138,7 +138,7 @@ class HookDryRun:
         if reason := describe_forbidden_task(task):
             self.record_failure(task, iteration.runs, f"{reason}. Skip its other tasks with when")
         elif _get_module_name(task) == "meta" and task.args.get("_raw_params") == "end_role":
-            self._max_certainty = RunCertainty.MAYBE
+            self._max_certainty = WhetherTaskWillRun.MAYBE
 
     def mark_task_outputs_unknown(self, task: Task) -> None:
         """Mark the variables that ``task`` registers or sets as not known yet, whether it runs on this node or not."""
@@ -155,7 +155,7 @@ class HookDryRun:
         if not task.notify or task.changed_when in (False, [False]):
             return
         handlers = [handler for block in task.get_play().handlers for handler in block.block]
-        quiet = iteration._replace(runs=RunCertainty.NEVER)
+        quiet = iteration._replace(runs=WhetherTaskWillRun.NEVER)
         known = [
             self.render_template(task, quiet, name) for handler in handlers for name in _list_handler_names(handler)
         ]
@@ -163,7 +163,7 @@ class HookDryRun:
         for name in iterate_nested_strings(self.render_template(task, iteration, task.notify)):
             if name not in known:
                 reason = f"there is no handler '{name}'. Only the roles that a hook includes give it handlers"
-                self.record_failure(task, iteration.runs if is_fatal else RunCertainty.MAYBE, reason)
+                self.record_failure(task, iteration.runs if is_fatal else WhetherTaskWillRun.MAYBE, reason)
 
     def _expand_loop(self, task: Task, outer: TaskIteration) -> list[TaskIteration]:
         if task.loop is None:
@@ -176,22 +176,22 @@ class HookDryRun:
         if task.loop_with in (None, "list", "items") and (runs := self._evaluate_when(task, unknown, quietly=True)):
             items = self.render_template(task, outer._replace(runs=runs), task.loop)
         if not isinstance(items, list):
-            return [unknown._replace(runs=RunCertainty.MAYBE)]
+            return [unknown._replace(runs=WhetherTaskWillRun.MAYBE)]
         if task.loop_with == "items":
             items = [element for item in items for element in (item if isinstance(item, list) else [item])]
         return [unknown._replace(variables={**unknown.variables, control.loop_var: item}) for item in items]
 
-    def _evaluate_when(self, task: Task, iteration: TaskIteration, quietly: bool = False) -> RunCertainty:
+    def _evaluate_when(self, task: Task, iteration: TaskIteration, quietly: bool = False) -> WhetherTaskWillRun:
         for condition in task.when:
             if condition in self._calling_task.when:
                 continue
             holds = self._evaluate_condition(
-                task, iteration._replace(runs=RunCertainty.NEVER) if quietly else iteration, condition
+                task, iteration._replace(runs=WhetherTaskWillRun.NEVER) if quietly else iteration, condition
             )
             if holds is False:
-                return RunCertainty.NEVER
+                return WhetherTaskWillRun.NEVER
             if holds is UNKNOWN:
-                iteration = iteration._replace(runs=RunCertainty.MAYBE)
+                iteration = iteration._replace(runs=WhetherTaskWillRun.MAYBE)
         return iteration.runs
 
     def _evaluate_condition(self, task: Task, iteration: TaskIteration, condition: Any) -> Any:
@@ -218,7 +218,9 @@ class HookDryRun:
             ):
                 # The hook of another service may set it on that host.
                 self.record_failure(
-                    task, RunCertainty.MAYBE if "hostvars" in f"{source} {message}".lower() else iteration.runs, message
+                    task,
+                    WhetherTaskWillRun.MAYBE if "hostvars" in f"{source} {message}".lower() else iteration.runs,
+                    message,
                 )
         except (AnsibleTemplateSyntaxError, AnsibleBrokenConditionalError) as error:
             if iteration.runs:

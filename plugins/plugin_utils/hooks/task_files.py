@@ -30,7 +30,7 @@ from ..ansible_insides.objects import (
     get_role_path,
     get_task_role,
 )
-from .task_dry_run import UNKNOWN, HookDryRun, RunCertainty, TaskIteration, is_template
+from .task_dry_run import UNKNOWN, HookDryRun, TaskIteration, WhetherTaskWillRun, is_template
 
 if TYPE_CHECKING:
     from ansible.playbook.task import Task
@@ -87,7 +87,7 @@ def try_task_files(variables: Mapping, templar: Templar, task: Task, loader: Dat
     for option, file in named.items():
         files = _TaskFiles(trial, task, loader)
         try:
-            files.load(str(file), task, TaskIteration(variables, RunCertainty.SURELY), ())
+            files.load(str(file), task, TaskIteration(variables, WhetherTaskWillRun.SURELY), ())
         except AnsibleError as error:
             said = f"{option} names {file}, which cannot be loaded: {_words(error)}."
             raise Refusal("inventory-vars-invalid", said, "Correct that option, or the file.") from None
@@ -139,7 +139,7 @@ class _TaskFiles:
         self._walk(LOAD_BLOCKS.look_up()(tasks, play=self._play, parent_block=parent, **around), turn, (*within, path))
 
     def _walk(self, tasks: list, outer: TaskIteration, within: tuple[str, ...]) -> None:
-        unsure = outer._replace(runs=min(outer.runs, RunCertainty.MAYBE))
+        unsure = outer._replace(runs=min(outer.runs, WhetherTaskWillRun.MAYBE))
         for one in tasks:
             if isinstance(one, BLOCK.look_up()):
                 self._walk(one.block, unsure if one.rescue else outer, within)
@@ -170,18 +170,20 @@ class _TaskFiles:
         is_literal = not any(map(is_template, names))
         is_required = is_literal and get_task_role(include) is self._own_role
         turns = list(islice(self._trial.list_iterations(include, outer), _TURNS if is_literal else None))
-        for turn in turns or [outer._replace(runs=RunCertainty.NEVER)] * is_required:
+        for turn in turns or [outer._replace(runs=WhetherTaskWillRun.NEVER)] * is_required:
             resolved = [self._trial.render_template(include, turn, name) for name in names]
             if any(name is UNKNOWN for name in resolved):
                 self.unseen.append(" ".join(map(str, names)))
                 self._trial.mark_variables_unknown(None)
                 continue
-            applied = turn._replace(runs=min(turn.runs, RunCertainty.MAYBE)) if include.args.get("apply") else turn
+            applied = (
+                turn._replace(runs=min(turn.runs, WhetherTaskWillRun.MAYBE)) if include.args.get("apply") else turn
+            )
             self._trial.mark_variables_unknown((include.args.get("apply") or {}).get("vars", ()))
             try:
                 self._follow(include, [str(name) for name in resolved], applied, within)
             except AnsibleError as error:
-                if is_required or (turn.runs == RunCertainty.SURELY and get_task_role(include) is self._own_role):
+                if is_required or (turn.runs == WhetherTaskWillRun.SURELY and get_task_role(include) is self._own_role):
                     raise
                 self._trial.record_failure(include, turn.runs, _words(error))
                 self._trial.mark_variables_unknown(None)

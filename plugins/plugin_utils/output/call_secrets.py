@@ -24,7 +24,7 @@ from ..ansible_insides.patches import install_display_filter
 from ..memory_files import append_json_line, open_memory_file, read_json_lines
 from .command_line import build_playbook_command, find_possibly_secret_variables
 from .public_values import are_ssh_options_safe_to_print
-from .secret_words import SecretCertainty, find_secret_words
+from .secret_words import SecretLikelihood, find_secret_words
 
 _MESSAGE_KEYS = (
     "msg", "found", "error", "failed", "detail", "cause", "line", "evidence", "warnings", "hook_warnings",
@@ -71,13 +71,15 @@ def register_secrets(connection: ConnectionBase, variables: Mapping[str, Any]) -
         groups = variables.get("groups", {})
         names = [*groups, *groups.get("all", ()), variables.get("atlasdb_service_name"), os.getcwd()]
         public = " ".join(map(str, [*names, build_playbook_command("resume.yml"), "abort status migrate"]))
-        new.update((word, SecretCertainty.PUBLIC) for word in list(new) if mask_known_secrets(public, [word]) != public)
+        new.update(
+            (word, SecretLikelihood.PUBLIC) for word in list(new) if mask_known_secrets(public, [word]) != public
+        )
         append_json_line(_SECRETS_FILE, new)
 
 
 def mask_secrets_in_result(result: Value) -> Value:
     """Return a task's ``result`` with the registered secrets masked in its message fields, at any depth."""
-    secrets = _list_secrets_to_mask(SecretCertainty.POSSIBLE)
+    secrets = _list_secrets_to_mask(SecretLikelihood.POSSIBLE)
     return cast(Value, _mask_nested_messages(result, secrets, is_message=False)) if secrets else result
 
 
@@ -96,12 +98,12 @@ def _mask_displayed_message(message: str, color: str | None) -> str:
     """
     is_error = color in (constants.COLOR_ERROR, constants.COLOR_UNREACHABLE, constants.COLOR_VERBOSE)
     return mask_known_secrets(
-        message, _list_secrets_to_mask(SecretCertainty.POSSIBLE if is_error else SecretCertainty.SURE)
+        message, _list_secrets_to_mask(SecretLikelihood.POSSIBLE if is_error else SecretLikelihood.SURE)
     )
 
 
 @cache
-def _find_command_line_secrets() -> dict[str, SecretCertainty]:
+def _find_command_line_secrets() -> dict[str, SecretLikelihood]:
     per_variable = (find_secret_words(name, value) for name, value in find_possibly_secret_variables(context.CLIARGS))
     return dict(sorted((pair for words in per_variable for pair in words.items()), key=lambda pair: pair[1]))
 
@@ -120,7 +122,7 @@ def _read_ssh_and_become_options(connection: ConnectionBase) -> Iterator[str]:
         yield from (given for given in words if " " in given or given.startswith("-"))
 
 
-def _list_secrets_to_mask(min_secrecy: SecretCertainty) -> list[str]:
+def _list_secrets_to_mask(min_secrecy: SecretLikelihood) -> list[str]:
     return [word for word, secrecy in _read_registered_secrets().items() if secrecy >= min_secrecy]
 
 

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 
 from ...module_utils.planning.service_plan import parse_service_plans
 from ...module_utils.procedures.handover_step import find_step_task
-from ...module_utils.procedures.table import WaitSpec, get_step_title
+from ...module_utils.procedures.table import ProgressWaitDescription, get_step_title
 
 WAITS = {
     "client_config": ("{nodes} to stage the new configuration", ()),
@@ -40,7 +40,7 @@ The limit is a sum of numbers and variables, or empty if unknown, as for a store
 retries.
 """
 
-_FOR_NO_MODULE = WaitSpec("a check of what the nodes have said")
+_FOR_NO_MODULE = ProgressWaitDescription("a check of what the nodes have said")
 
 LONG_SECONDS = 10.0
 """A task without a description of its wait, such as a service's hook, is shown only after this long."""

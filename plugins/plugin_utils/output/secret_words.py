@@ -36,7 +36,7 @@ _NEVER_SECRET = re.compile(r"-.*|[~.]*/.*|.*(://|%[hpr]|[{}]{2}).*|(?i:true|fals
 _ORDINARY_WORD = re.compile(r"[a-z]{1,7}|[\d.]{1,5}")
 
 
-class SecretCertainty(IntEnum):
+class SecretLikelihood(IntEnum):
     """How certain it is that a word is a secret: not at all, possibly, or surely."""
 
     PUBLIC = 0
@@ -44,28 +44,28 @@ class SecretCertainty(IntEnum):
     SURE = 2
 
 
-def find_secret_words(name: str, value: object) -> dict[str, SecretCertainty]:
+def find_secret_words(name: str, value: object) -> dict[str, SecretLikelihood]:
     """Return the words in a setting's ``value`` that are to be masked, each with how certain it is to be a secret.
 
     The setting is one that is not known to be safe to print. A word in a variable of the user's own is only a possible
     secret, unless a key or a URL marks it as one.
     """
     is_user_variable = not name.startswith((*_ANSIBLE_PREFIXES, *_ROLE_PREFIXES))
-    found: dict[str, SecretCertainty] = {}
+    found: dict[str, SecretLikelihood] = {}
     for key, text in _flatten_to_key_value_pairs(name, value):
         if not name.startswith(_ROLE_PREFIXES) or name.endswith(_FREE_FORM_SUFFIXES):
             for word in _find_possibly_secret_arguments(text, is_strict=name.startswith(_ANSIBLE_PREFIXES)):
                 found.setdefault(
                     word,
-                    SecretCertainty.POSSIBLE
+                    SecretLikelihood.POSSIBLE
                     if is_user_variable or _ORDINARY_WORD.fullmatch(word)
-                    else SecretCertainty.SURE,
+                    else SecretLikelihood.SURE,
                 )
         whole = (
             [text, *filterfalse(_ORDINARY_WORD.fullmatch, _SHELL_TOKEN.findall(text))] if is_secret_name(key) else []
         )
         sure = [*whole, *find_secrets(text), *_find_url_secrets(text)]
-        found.update((word, SecretCertainty.SURE) for word in sure if not (os.sep in word and os.path.exists(word)))
+        found.update((word, SecretLikelihood.SURE) for word in sure if not (os.sep in word and os.path.exists(word)))
     return {
         spelling: secrecy
         for word, secrecy in found.items()

@@ -15,11 +15,11 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.workflow_job import (
     JOB_VARIABLE,
     build_job_success_artifact,
-    check_workflow_job,
+    check_awx_workflow_job,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.document import FORMAT
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.workflow import (
-    build_workflow as workflow_of,
+    build_awx_workflow as workflow_of,
 )
 
 from lab import playbooks
@@ -129,7 +129,7 @@ def test_after_a_job_that_did_not_succeed_no_later_one_changes_anything_and_the_
 
         def run(node: dict, handed: dict) -> tuple[str, dict]:
             job, fate = node.get("extra_data", {}).get(JOB_VARIABLE), fates.get(node["identifier"], SUCCESSFUL)
-            if job and check_workflow_job(job, plan, job["services"], handed):
+            if job and check_awx_workflow_job(job, plan, job["services"], handed):
                 return FAILED, {}
             begun.add(node["identifier"])
             # A playbook of the user's own may fail the job after the migration has ended well.

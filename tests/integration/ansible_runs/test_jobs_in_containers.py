@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.workflow_job import JOB_VARIABLE
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.workflow import (
-    build_workflow,
+    build_awx_workflow,
     read_plan_file,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run import journal
@@ -70,7 +70,7 @@ def test_a_slice_is_refused_and_a_new_job_takes_up_the_locks_and_the_report_of_a
         file = str(tmp_path / "plan.json")
         assert services.play("plan.yml", "-e", f"timelock_plan_file={file}").ok
         settings = {"organization": "Default", "job_template": "Migrate", "group_size": 1, "jobs_at_once": 1}
-        (node,) = build_workflow(read_plan_file(file), {**settings, "plan_path": file, "canary": names})["nodes"]
+        (node,) = build_awx_workflow(read_plan_file(file), {**settings, "plan_path": file, "canary": names})["nodes"]
 
         def second_slice(everything: dict) -> None:
             groups = everything["children"]["atlasdb_services"]["children"]

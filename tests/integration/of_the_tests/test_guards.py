@@ -91,7 +91,7 @@ GUARDS = {
         f"{PLAN}/test_siblings.py::test_a_template_needs_a_pod_that_bears_it_out",
     ),
     "no_pod_is_spared_that_may_have_a_block": Guard(
-        "planning/facts.py", "self.handover_evidence is HandoverEvidence.FINISHED",
+        "planning/facts.py", "self.handover_evidence is BoundHandoverEvidence.FINISHED",
         f"{PLAN}/test_siblings.py::test_the_workload_is_stopped_unless_a_pod_is_known_to_serve_on_timelock",
         "self.is_bound_invalidated",
     ),
@@ -603,11 +603,11 @@ GUARDS = {
         "procedures/node_progress.py", ' and result.get("held")', f"{UNITS}/procedures/test_node_progress.py", "",
     ),
     "a_lost_node_of_a_migrated_service_was_seen_on_timelock": Guard(
-        "planning/timestamp_sources.py", " and service.handover_evidence is HandoverEvidence.FINISHED",
+        "planning/timestamp_sources.py", " and service.handover_evidence is BoundHandoverEvidence.FINISHED",
         f"{PLAN}/test_timestamp_sources.py", "",
     ),
     "ts_speaks_only_for_the_nodes_of_its_own_migration": Guard(
-        "planning/timestamp_sources.py", " and service.handover_evidence is not HandoverEvidence.FINISHED",
+        "planning/timestamp_sources.py", " and service.handover_evidence is not BoundHandoverEvidence.FINISHED",
         f"{PLAN}/test_timestamp_sources.py", "",
     ),
     "an_absent_node_has_no_unread_file_to_start_with": Guard(
@@ -673,7 +673,7 @@ GUARDS = {
     "a_node_that_stays_held_is_proved_gone": Guard(
         "procedures/rollback.py", "not set(stopped) <= set(starting)", STEPS,
     ),
-    "the_intent_is_on_record": Guard("procedures/prepare.py", "**_build_intent_record(context), ", STEPS, ""),
+    "the_intent_is_on_record": Guard("procedures/prepare.py", "**_build_run_intent_to_store(context), ", STEPS, ""),
     "a_rehearsal_asks_timelock_nothing": Guard("procedures/prepare.py", "if plan.rehearsal:", STEPS, "if False:"),
     "every_node_is_proved_gone": Guard(
         "procedures/node_progress.py",

@@ -112,7 +112,7 @@ class ServiceProcessClassifier:
         ports = {split(remote)[1] for remote in self._before.get("connected") or []}
         outgoing = (sock for sock in self._read_table().outgoing() if not ports or split(sock.remote)[1] in ports)
         return (
-            self._has_any_socket(pid, {f"socket:[{sock.inode}]" for sock in outgoing})
+            self._holds_one_of_these_sockets(pid, {f"socket:[{sock.inode}]" for sock in outgoing})
             or self._processes.command(pid) in self._before.get("commands", [])
             or ProcessFileView(self._processes, pid).uses_file(self._config_path)
             or self._has_cwd_above_config(pid)
@@ -121,7 +121,7 @@ class ServiceProcessClassifier:
     def find_listener_pids(self, port: int) -> list[int]:
         """Return the pids that listen on ``port``, as far as this login sees them."""
         sockets = {f"socket:[{sock.inode}]" for sock in self._read_table().listening if sock.port == port}
-        return [pid for pid in sorted(self._all_processes) if self._has_any_socket(pid, sockets)]
+        return [pid for pid in sorted(self._all_processes) if self._holds_one_of_these_sockets(pid, sockets)]
 
     def classify_pids(self, hinted: set[int]) -> ClassifiedPids:
         """Classify the ``hinted`` pids and their descendants as proved to be the service's, likely so, or foreign."""
@@ -223,12 +223,12 @@ class ServiceProcessClassifier:
 
     def listens_on_service_port(self, pid: int) -> bool:
         """Return whether the process itself listens on a port of the service."""
-        return self._has_any_socket(pid, self._service_port_sockets)
+        return self._holds_one_of_these_sockets(pid, self._service_port_sockets)
 
     def _has_outgoing_connection(self, pid: int) -> bool:
-        return self._has_any_socket(pid, self._outgoing_sockets)
+        return self._holds_one_of_these_sockets(pid, self._outgoing_sockets)
 
-    def _has_any_socket(self, pid: int, sockets: set[str]) -> bool:
+    def _holds_one_of_these_sockets(self, pid: int, sockets: set[str]) -> bool:
         return bool(sockets) and not sockets.isdisjoint(self._processes.open_files(pid))
 
     @functools.cached_property

@@ -68,7 +68,7 @@ def _is_closed_after_rollback(service: ServiceFacts) -> bool:
     return bool(service.store.get("guarded")) and is_at_rest and _was_rolled_back(service)
 
 
-def would_start_on_timelock_fail(service: ServiceFacts) -> bool:
+def is_closed_to_timelock_starts(service: ServiceFacts) -> bool:
     """Return whether a node's start on TimeLock would fail, because a rollback has closed the store to migration."""
     return _is_closed_after_rollback(service) and _all_clients_notice_closed_store(service)
 
@@ -88,7 +88,7 @@ def was_timelock_blocked_since_rollback(service: ServiceFacts) -> bool:
     """
     sources = service.trusted_node_sources_record.get("nodes") if service.state.is_migrating else None
     if not sources:
-        return would_start_on_timelock_fail(service)
+        return is_closed_to_timelock_starts(service)
     was_switched = any(node.switched.get("how") == SWITCHED for node in service.readable_nodes)
     is_closed = (
         bool(service.store.get("guarded")) and _was_rolled_back(service) and _all_clients_notice_closed_store(service)
@@ -98,7 +98,7 @@ def was_timelock_blocked_since_rollback(service: ServiceFacts) -> bool:
 
 def note_closed_store(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
     """Return a note on what a node's start on TimeLock would do, for a store that a rollback closed to migration."""
-    if would_start_on_timelock_fail(service):
+    if is_closed_to_timelock_starts(service):
         error = _CASSANDRA_START_ERROR if service.config["shared"]["store"] == "cassandra" else _POSTGRES_START_ERROR
         found = f"its store is closed: until a run migrates it, a start with a file for TimeLock fails with '{error}'"
     elif _is_closed_after_rollback(service):

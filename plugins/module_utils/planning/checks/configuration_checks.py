@@ -17,8 +17,8 @@ from ..action_plan import MIGRATE, ROLL_BACK, ActionPlan
 from ..facts import Findings, ServiceFacts
 from ..grouping import group_by_key
 from ..nodes import HELD, TIMELOCK, Node
-from ..service_record import ServiceRecord
-from ..service_state import HandoverEvidence, ServiceState
+from ..service_record import StoredRunHistory
+from ..service_state import BoundHandoverEvidence, ServiceState
 from .first_start import find_nodes_to_reconfigure, has_served_on_timelock
 
 _KEYS_SHARED_BY_ALL = ("namespace", "store", "kvs")
@@ -208,7 +208,7 @@ def check_namespace_matches_record(service: ServiceFacts, _action_plan: ActionPl
         service.trusted_node_sources_record.get("open") and service.namespace in service.timelock.namespaces
     )
     has_let_start = service.is_bound_invalidated and service.state.is_migrating and bool(may_have_served)
-    is_migrated = service.handover_evidence is HandoverEvidence.FINISHED or has_let_start
+    is_migrated = service.handover_evidence is BoundHandoverEvidence.FINISHED or has_let_start
     if service.state is ServiceState.RENAMING or (record.has_unfinished_run and not is_migrated):
         return []
     return _refuse_pre_rename_namespace(service.readable_nodes, record) + _refuse_unknown_namespace(
@@ -216,17 +216,17 @@ def check_namespace_matches_record(service: ServiceFacts, _action_plan: ActionPl
     )
 
 
-def _has_newer_epoch_than_record(node: Node, record: ServiceRecord) -> bool:
+def _has_newer_epoch_than_record(node: Node, record: StoredRunHistory) -> bool:
     """Return whether ``node`` has seen a later run (a higher epoch) than the last one in the service's ``record``."""
     return node.obeyed_epoch > record.epoch
 
 
-def has_config_from_unrecorded_run(node: Node, record: ServiceRecord) -> bool:
+def has_config_from_unrecorded_run(node: Node, record: StoredRunHistory) -> bool:
     """Return whether ``node`` got its configuration file from a later run than the service's ``record`` knows."""
     return _has_newer_epoch_than_record(node, record) and bool(node.probe.get("as_switched"))
 
 
-def _drop_nodes_with_unrecorded_config(record: ServiceRecord, nodes: Sequence[Node]) -> list[Node]:
+def _drop_nodes_with_unrecorded_config(record: StoredRunHistory, nodes: Sequence[Node]) -> list[Node]:
     """Return the ``nodes`` without those whose configuration comes from a later run than the ``record`` knows.
 
     A record restored from an older copy of the store does not know the files that a later run has switched in.
@@ -234,7 +234,7 @@ def _drop_nodes_with_unrecorded_config(record: ServiceRecord, nodes: Sequence[No
     return [node for node in nodes if not has_config_from_unrecorded_run(node, record)]
 
 
-def _refuse_pre_rename_namespace(nodes: Sequence[Node], record: ServiceRecord) -> list[Refusal]:
+def _refuse_pre_rename_namespace(nodes: Sequence[Node], record: StoredRunHistory) -> list[Refusal]:
     """Return refusals for nodes whose configuration has gone back to the namespace from before a rename."""
     left, now = record.document.get("renamed_from"), record.document.get("namespace")
     reverted = [
@@ -259,7 +259,9 @@ def _refuse_pre_rename_namespace(nodes: Sequence[Node], record: ServiceRecord) -
     return refusals
 
 
-def _refuse_unknown_namespace(nodes: Sequence[Node], record: ServiceRecord, is_migrated: bool = False) -> list[Refusal]:
+def _refuse_unknown_namespace(
+    nodes: Sequence[Node], record: StoredRunHistory, is_migrated: bool = False
+) -> list[Refusal]:
     """Return a refusal for nodes on TimeLock whose namespace the service's ``record`` does not know.
 
     That namespace's counter is unrelated to the timestamps that the service got before. If the service ``is_migrated``,
@@ -281,7 +283,7 @@ def _refuse_unknown_namespace(nodes: Sequence[Node], record: ServiceRecord, is_m
     return [Refusal("config-other-timelock", f"{found}, but the service's record has the namespace {now}.", do)]
 
 
-def _choose_namespace_advice(do: str, nodes: Sequence[Node], record: ServiceRecord) -> str:
+def _choose_namespace_advice(do: str, nodes: Sequence[Node], record: StoredRunHistory) -> str:
     """Return the advice for nodes with a wrong namespace: ``do``, or a cautious one if the ``record`` may be stale.
 
     It may be if a node has seen a later run than the record knows.

@@ -19,7 +19,7 @@ def has_served_on_timelock(service: ServiceFacts) -> bool:
     """Return whether any node is known to have served on TimeLock since the embedded timestamps were last in use."""
     written = [entry["number"] for entry in service.store.get("corroboration") or []]
     if (
-        service.began_on_timelock
+        service.never_ran_embedded
         or has_migration_finished(service)
         or any(_is_timestamp_above_bound(service, number) for number in written)
     ):

@@ -13,7 +13,7 @@ from ...refusal import Refusal
 from ...run.journal_line import IssuedTimestampEvidence
 from ...stores.interface import PUNCH_TABLE
 from ...stores.record import FlatHandoverRecord
-from ..service_record import ServiceRecord
+from ..service_record import StoredRunHistory
 from ..store_snapshot import StoreSnapshot
 
 
@@ -81,7 +81,7 @@ def contradiction(
     number = state["bound"] if state["state"] == ACTIVE else state["backup"]
     if number is None:
         return None
-    on_timelock, witnesses = lost or ServiceRecord(record or {}).client_may_self_migrate, state["corroboration"]
+    on_timelock, witnesses = lost or StoredRunHistory(record or {}).client_may_self_migrate, state["corroboration"]
     if state["state"] != ACTIVE or (on_timelock and fresh is None):
         witnesses = [one for one in witnesses if one["source"] != PUNCH_TABLE]
     wrong = witness_above(number, witnesses, fresh if on_timelock else None)

@@ -12,8 +12,8 @@ from ...refusal import Refusal
 from ..action_plan import ActionPlan
 from ..facts import ServiceFacts
 from ..nodes import TIMELOCK, Node
-from ..service_state import HandoverEvidence
-from .closed_store import would_start_on_timelock_fail
+from ..service_state import BoundHandoverEvidence
+from .closed_store import is_closed_to_timelock_starts
 
 _WRONG_CONFIG_CODES = ("config-mixed-active", "config-drifted", "config-other-timelock")
 _PATCH_CHART_ADVICE = "Give its chart the patch that the run has left, or the next deployment brings that file again."
@@ -48,9 +48,9 @@ def add_pod_details_to_refusals(service: ServiceFacts, refusals: list[Refusal]) 
     wrong = [node for node in service.readable_nodes if node.mode == TIMELOCK]
     # A workload that has missed the rollback has no embedded pods, and no embedded file to be put back.
     missed_rollback = any(node.switched.get("how") == SWITCHED for node in wrong)
-    if service.is_bound_live and would_start_on_timelock_fail(service) and not missed_rollback:
+    if service.is_bound_live and is_closed_to_timelock_starts(service) and not missed_rollback:
         labels = "Embedded", "With the file for TimeLock, and no timestamps"
-    elif service.handover_evidence is HandoverEvidence.FINISHED:
+    elif service.handover_evidence is BoundHandoverEvidence.FINISHED:
         wrong = [node for node in wrong if node.namespace != namespace]
         labels = f"On the namespace {namespace}", "On the wrong namespace, whose timestamps are old ones"
     else:

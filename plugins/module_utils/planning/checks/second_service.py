@@ -15,7 +15,7 @@ from ...stores.session_names import StoreSession, describe_sessions
 from ..action_plan import MIGRATE, ROLL_BACK, ActionPlan
 from ..facts import ServiceFacts
 from ..nodes import HELD
-from ..service_record import ServiceRecord
+from ..service_record import StoredRunHistory
 from ..sessions.visibility import list_unrelated_client_addresses
 from ..store_snapshot import StoreSnapshot, will_fence_old_login
 from ..timestamp_sources import find_node_timestamp_sources
@@ -30,7 +30,7 @@ def has_bound_moved_since_stop(store: StoreSnapshot) -> bool:
     stop. The block then counts only if a client has written one of its timestamps into the store. So it does in a
     rollback, whose bound is not on record.
     """
-    record, bound = ServiceRecord(store.get("record") or {}), store.get("bound")
+    record, bound = StoredRunHistory(store.get("record") or {}), store.get("bound")
     if record.unfinished_direction not in (MIGRATE, ROLL_BACK) or store.get("state") != ACTIVE or bound is None:
         return False
     if record.unfinished_direction == ROLL_BACK:

@@ -39,7 +39,7 @@ def check_timestamp_table_state(service: ServiceFacts) -> Refusal | None:
     code = service.store.get("code")
     if not code:
         return check_closure_is_from_rollback(service)
-    if (get_requested_repair(service) and code == MISPLACED_BACKUP_CODE) or service.began_on_timelock:
+    if (get_requested_repair(service) and code == MISPLACED_BACKUP_CODE) or service.never_ran_embedded:
         return None
     reason = service.store["reason"]
     if code == MISPLACED_BACKUP_CODE and service.state.is_rolling_back_or_renaming:
@@ -53,9 +53,9 @@ _MOVE_BACKUP_ADVICE = (
 )
 
 
-def note_began_on_timelock(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
+def note_never_ran_embedded(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
     """Return a note if the service has used TimeLock from its first start, so that its store never had a bound."""
-    return [build_note("its store never held a bound: it began on TimeLock")] if service.began_on_timelock else []
+    return [build_note("its store never held a bound: it began on TimeLock")] if service.never_ran_embedded else []
 
 
 def check_not_rolled_back_by_hand(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
@@ -103,7 +103,7 @@ def check_login_rights(service: ServiceFacts, action_plan: ActionPlan) -> Findin
     ]
 
 
-def check_record_is_durable(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
+def check_run_state_writes_are_durable(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
     """Return a refusal if the handover record could be lost while the service's data survives.
 
     It is only a note if a run is unfinished, and in a rollback: neither can wait for a repair of the keyspace.
@@ -166,11 +166,11 @@ def check_no_timestamp_above_bound(service: ServiceFacts, _action_plan: ActionPl
 
 COMMON_STORE_CHECKS = (
     check_store_was_read,
-    note_began_on_timelock,
+    note_never_ran_embedded,
     note_closed_store,
     check_not_rolled_back_by_hand,
     check_store_usable,
     check_login_rights,
-    check_record_is_durable,
+    check_run_state_writes_are_durable,
     check_replication,
 )

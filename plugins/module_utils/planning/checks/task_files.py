@@ -24,7 +24,7 @@ from ..action_plan import RUN_ACTIONS
 from ..grouping import abbreviate_names
 from ..nodes import FleetNode, config_of
 from ..service_plan import ServicePlan
-from ..service_record import ServiceRecord
+from ..service_record import StoredRunHistory
 
 _CLEANUP_OPTION = "timelock_cleanup_tasks"
 TASK_FILE_OPTIONS = ("atlasdb_before_stop_tasks", "atlasdb_after_start_tasks", _CLEANUP_OPTION)
@@ -42,7 +42,7 @@ def collect_task_files(nodes: Sequence[FleetNode]) -> TaskFiles:
     return files
 
 
-def format_task_file_options(nodes: Sequence[FleetNode], record: ServiceRecord) -> str:
+def format_task_file_options(nodes: Sequence[FleetNode], record: StoredRunHistory) -> str:
     """Return the -e options that pass this run's and the unfinished run's task files to a printed command."""
     given, lacking = collect_task_files(nodes), _find_missing_task_files(nodes, record)
     of_playbook = {option for node in nodes for option in node.get("set_by_playbook", ())}
@@ -55,7 +55,7 @@ def check_no_task_file_missing(plan: ServicePlan, nodes: Sequence[FleetNode], is
 
     The same goes for what a hook needs, such as a variable. Other playbooks get a note instead.
     """
-    record = ServiceRecord(plan.record or {})
+    record = StoredRunHistory(plan.record or {})
     if plan.todo not in RUN_ACTIONS:
         return plan
     if lacking := _find_missing_task_files(nodes, record):
@@ -76,13 +76,13 @@ def check_no_task_file_missing(plan: ServicePlan, nodes: Sequence[FleetNode], is
     return plan.copy_as_refused([cast(FindingData, Refusal("hook-missing", f"The {found}.", do).result())])
 
 
-def _get_recorded_files(record: ServiceRecord) -> TaskFiles:
+def _get_recorded_files(record: StoredRunHistory) -> TaskFiles:
     """Return the task files on record for the unfinished run, which may be a change of TimeLock's server list."""
     is_unfinished = record.has_unfinished_run or record.document.get("new_list")
     return (record.document.get("task_files") or {}) if is_unfinished else {}
 
 
-def _find_missing_task_files(nodes: Sequence[FleetNode], record: ServiceRecord) -> TaskFiles:
+def _find_missing_task_files(nodes: Sequence[FleetNode], record: StoredRunHistory) -> TaskFiles:
     """Return the task files that the unfinished run had and this run was not given.
 
     An option that is set to nothing counts as given.
@@ -96,7 +96,7 @@ def _find_missing_task_files(nodes: Sequence[FleetNode], record: ServiceRecord) 
     return missing
 
 
-def _find_failing_hook_task(nodes: Sequence[FleetNode], record: ServiceRecord) -> str | None:
+def _find_failing_hook_task(nodes: Sequence[FleetNode], record: StoredRunHistory) -> str | None:
     """Return why a hook would fail in this run, such as for a missing variable; None if none would.
 
     Only nodes that had a hook in the unfinished run count.

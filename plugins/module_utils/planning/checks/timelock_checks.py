@@ -20,7 +20,7 @@ from ...timelock.servers import in_common
 from ..action_plan import RENAME, ActionPlan
 from ..facts import ServiceFacts
 from ..nodes import HELD, TIMELOCK, FleetNode, Node
-from ..service_record import ServiceRecord
+from ..service_record import StoredRunHistory
 from ..store_snapshot import StoreSnapshot, StoreSnapshots
 from .configuration_checks import has_config_from_unrecorded_run
 from .inventory import services_of
@@ -41,7 +41,7 @@ def find_namespaces_of_services(
     owned: set[str | None] = set()
     for name, members in services_of(nodes).items():
         store = stores.get(name) or {}
-        record = ServiceRecord(store.get("record") or {})
+        record = StoredRunHistory(store.get("record") or {})
         if record.find_blocking_lock_holder(take_over, holder_gone) is None:
             owned |= _find_namespaces_of_service(
                 [Node.of(node) for node in members], members[0]["adopt_namespace"], store, record, servers
@@ -50,7 +50,7 @@ def find_namespaces_of_services(
 
 
 def _find_namespaces_of_service(
-    nodes: list[Node], adopted: bool, store: StoreSnapshot, record: ServiceRecord, servers: list[str]
+    nodes: list[Node], adopted: bool, store: StoreSnapshot, record: StoredRunHistory, servers: list[str]
 ) -> set[str | None]:
     read = [node for node in nodes if node.config]
     used = {node.namespace for node in read}

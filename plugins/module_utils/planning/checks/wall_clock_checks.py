@@ -295,7 +295,7 @@ def note_timestamp_history(service: ServiceFacts, _action_plan: ActionPlan) -> F
     if (
         not snapshot
         or not snapshot["hours"]
-        or find_timestamps_going_back(service)
+        or find_past_timestamp_regression(service)
         or _find_current_timestamp_regression(service)
     ):
         return []
@@ -315,7 +315,7 @@ def note_timestamp_history(service: ServiceFacts, _action_plan: ActionPlan) -> F
     ]
 
 
-def find_timestamps_going_back(service: ServiceFacts) -> list[Refusal]:
+def find_past_timestamp_regression(service: ServiceFacts) -> list[Refusal]:
     """Return a refusal if clients wrote a smaller timestamp after a larger one in the requested period.
 
     A clock that was set back since, or that is wrong on a machine that is gone, looks the same.

@@ -24,7 +24,7 @@ It has the run id of the ``plan``, the job's own ``services`` and ``name``, and 
 _REMAKE_ADVICE = "Make the workflow anew from the plan that is agreed, then launch it."
 
 
-def check_workflow_job(
+def check_awx_workflow_job(
     job: object, saved_plan: SavedPlan | None, services: Iterable[str], variables: Container[str] | None = None
 ) -> Refusal | None:
     """Return a refusal if an AWX ``job`` has the wrong plan or services, or a job before it has not succeeded.

@@ -20,7 +20,7 @@ from ..node_state import DOWN as IS_DOWN, NOT_SERVING, PARTLY_SERVING, describe_
 from ..nodes import EMBEDDED_MODES
 from ..resume_abort import ABORT
 from ..service_plan import FleetPlan, ServicePlan, parse_service_plans
-from ..service_state import HandoverEvidence, MigrationCompleteness, ServiceState
+from ..service_state import BoundHandoverEvidence, MigrationCompleteness, ServiceState
 from .conditions import (
     RESTARTING,
     STARTING,
@@ -298,7 +298,7 @@ def _state(service: ServicePlan, wrong: list, codes: list) -> str:
         return "new"
     if state is ServiceState.EMBEDDED:
         return "embedded"
-    return "unclear" if service.handover_evidence is HandoverEvidence.NONE else "invalidated"
+    return "unclear" if service.handover_evidence is BoundHandoverEvidence.NONE else "invalidated"
 
 
 def _way_out(service: ServicePlan, wrong: list) -> dict:

@@ -32,7 +32,7 @@ AwxObject = Mapping[str, Any]
 """A dictionary that the awx.awx modules take, or that the AWX API returns."""
 
 
-class WorkflowDefinition(TypedDict):
+class AwxWorkflowDefinition(TypedDict):
     """An AWX workflow's ``description`` and ``nodes``, and ``lines`` that summarize the nodes for the operator.
 
     The first two are as awx.awx.workflow_job_template takes them.
@@ -60,7 +60,7 @@ def read_plan_file(path: str) -> SavedPlan:
     return plan
 
 
-def build_workflow(plan: SavedPlan, settings: WorkflowSettings) -> WorkflowDefinition:
+def build_awx_workflow(plan: SavedPlan, settings: WorkflowSettings) -> AwxWorkflowDefinition:
     """Build the AWX workflow for a ``plan``: a canary job, an approval, and then rounds of parallel jobs.
 
     A round begins when the whole round before it has succeeded. Raises Refusal ``inventory-vars-invalid``.
@@ -93,7 +93,7 @@ def build_workflow(plan: SavedPlan, settings: WorkflowSettings) -> WorkflowDefin
         children = [*following, *(converging if current[0]["identifier"] == _APPROVAL_NODE_ID else [])]
         related = {"success_nodes": [{"identifier": node["identifier"]} for node in children]}
         nodes += [{**_make_node_wait_for_parents(before, node), "related": related} for node in current]
-        lines += [f"{number}. {node['identifier']}: {_describe_workflow_node(node)}" for node in current]
+        lines += [f"{number}. {node['identifier']}: {_describe_awx_workflow_node(node)}" for node in current]
     return {"description": DESCRIPTION, "nodes": nodes, "lines": lines or ["The plan moves no service."]}
 
 
@@ -140,7 +140,7 @@ def _build_job_node(identifier: str, services: list[str], plan: SavedPlan, setti
     }
 
 
-def _describe_workflow_node(node: AwxObject) -> str:
+def _describe_awx_workflow_node(node: AwxObject) -> str:
     return (
         ", ".join(node["extra_data"][JOB_VARIABLE]["services"])
         if "limit" in node

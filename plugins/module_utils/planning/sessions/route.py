@@ -37,7 +37,7 @@ from ...stores.clients.sessions import SeenSessions, behind, listed
 from ...stores.session_names import SessionUserAndApp, StoreSession
 from ..nodes import Node
 from ..procedure import Procedure
-from ..service_record import ServiceRecord
+from ..service_record import StoredRunHistory
 from ..store_snapshot import StoreSnapshot, is_login_fence_requested, will_fence_old_login
 from .pods import attach_pod_sockets, infer_pod_sockets
 
@@ -101,7 +101,7 @@ def trace_route_to_store(
         store["sessions"], [node for node in nodes if node.running and node.config], store
     )
     probes = [probe for probe in probes if probe.get("pooler")]
-    record = ServiceRecord(store.get("record") or {})
+    record = StoredRunHistory(store.get("record") or {})
     shows_no_route = record.has_unfinished_run and not all(map(list_db_connections, nodes))
     pooler = exclude_unused_poolers(record.document.get("pooler")) if shows_no_route else None
     found: StoreSnapshot = {"sessions": store["sessions"], "view": store["view"], "shown": [], "astray": False}

@@ -89,7 +89,7 @@ class _DiscoveredPooler(NamedTuple):
         return {split(end) for process in self.host.pooler_processes for end in process["onward"]}
 
 
-class SparePoolerClientScanner:
+class UnusedPoolerClientScanner:
     """Searches for a service's forgotten clients behind connection poolers that none of its known nodes uses.
 
     ``store`` is as route.trace_route_to_store has left it.
@@ -282,7 +282,7 @@ def _find_console_address(probe: HostSocketSnapshot, ports: Sequence[int]) -> st
     return None
 
 
-def note_checks_of_spare_poolers(service: ServiceFacts, action_plan: ActionPlan) -> list[Finding]:
+def note_checks_of_unused_poolers(service: ServiceFacts, action_plan: ActionPlan) -> list[Finding]:
     """Return notes on which of the poolers that no node uses are checked for forgotten clients, and which are not."""
     is_fenced = will_fence_old_login(service.store, service.request.procedure)
     if "server" not in service.store or is_fenced or not action_plan.stop or action_plan.todo not in RUN_ACTIONS:

@@ -140,7 +140,7 @@ def check_sessions_visible(service: ServiceFacts, action_plan: ActionPlan) -> Fi
         _note_indirect_connection,
         note_other_sessions,
         note_ignored_sessions,
-        spare_poolers.note_checks_of_spare_poolers,
+        spare_poolers.note_checks_of_unused_poolers,
     )
     found = [
         *hard,

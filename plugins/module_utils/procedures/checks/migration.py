@@ -25,7 +25,7 @@ from ...refusal import CODES, FailedStart, Refusal
 from ...run.operation import Result
 from ...stores.bound_changes import another_number, require_in_time
 from ...stores.lock import describe
-from ...stores.record import get_record_from_result
+from ...stores.record import get_stored_lock_and_run_state
 from ...timelock.servers import in_common
 from .rollback import require_answer
 from .start_proofs import Evidence, Start, proved
@@ -148,7 +148,7 @@ def verify_handover_bound(plan: ServicePlan, store: Result, fresh: int | None = 
     must be the one that the run wrote its intent into.
     """
     lost = store["state"] == ACTIVE and was_any_node_on_timelock(plan)
-    later_identity(get_record_from_result(store).get("identity") or {}, store["identity"])
+    later_identity(get_stored_lock_and_run_state(store).get("identity") or {}, store["identity"])
     ts = get_bound_or_backup(store, plan.repairing)
     refusal = contradiction(cast(StoreSnapshot, store), store["record"], fresh, lost)
     if refusal:
@@ -194,7 +194,7 @@ def prove_timestamp_handover(plan: ServicePlan, store: Result, expected: Result,
     refusal = behind(cast(StoreSnapshot, store), None, fresh)
     if refusal:
         raise refusal
-    record, (run_id, epoch) = get_record_from_result(store), _get_lock_holder(store)
+    record, (run_id, epoch) = get_stored_lock_and_run_state(store), _get_lock_holder(store)
     if (run_id, epoch) != _get_lock_holder(expected):
         found = f"The service is held by {describe(record.get('holder'))} since TS was read."
         raise Refusal("operator-lock-lost", found)
@@ -232,7 +232,7 @@ def require_migration_logged(plan: ServicePlan, log: list[str], log_before: list
 
 def _get_lock_holder(store: Result) -> tuple[str | None, int | None]:
     """Return the id and epoch of the run that held the service's lock when the ``store`` was read."""
-    record = get_record_from_result(store)
+    record = get_stored_lock_and_run_state(store)
     return (record.get("holder") or {}).get("run_id"), record.get("epoch")
 
 

@@ -14,7 +14,7 @@ from ...planning.service_plan import ServicePlan
 from ...refusal import Refusal
 from ...run.operation import Result
 from ...stores.lock import describe
-from ...stores.record import RecordedRunState, get_record_from_result
+from ...stores.record import RecordedRunState, get_stored_lock_and_run_state
 
 
 def require_answer(result: Result, key: str, code: str) -> None:
@@ -55,7 +55,7 @@ def require_above_known(plan: ServicePlan, fresh: int, code: str) -> None:
 
 def require_given_back(plan: ServicePlan, store: Result, restored: int | str, guard: tuple[str, int]) -> None:
     """Refuse unless the bound is live, guarded and not below the ``restored`` one, and ``guard`` has the lock still."""
-    record = get_record_from_result(store)
+    record = get_stored_lock_and_run_state(store)
     if not store["guarded"] and not (store["state"] == ACTIVE and plan.store == ACTIVE):
         raise Refusal("bound-moved", f"The store is {store['state']}, with bound {store['bound']}: it is not live.")
     if int(store["bound"]) < int(restored):

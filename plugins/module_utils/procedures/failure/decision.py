@@ -20,7 +20,7 @@ from ...planning.service_plan import ServicePlan
 from ...planning.service_state import MISPLACED_BACKUP_CODE, ServiceState, classify_service_mid_run
 from ...planning.starts import NodeStartFacts, StartDecision, decide_nodes_to_start
 from ...run.operation import Result
-from ...stores.record import RecordedRunState, get_record_from_result
+from ...stores.record import RecordedRunState, get_stored_lock_and_run_state
 from ..checks.migration import get_bound_or_backup, was_any_node_on_timelock
 from ..node_progress import compute_node_sources, list_nodes_dropped_before_staging, was_task_sent
 from ..results import LockResult, RecoveryDecision
@@ -101,7 +101,7 @@ def choose_recovery_by_store_state(
     if get_bound_or_backup(store) < _get_highest_bound_read(plan, expected):
         return STORE_IS_OLDER
     # A node that was started to migrate itself may do so at any moment.
-    if get_record_from_result(store).get("own_migration"):
+    if get_stored_lock_and_run_state(store).get("own_migration"):
         return MAY_MIGRATE_ITSELF
     return STORE_ACTIVE_AGAIN if _may_any_node_use_timelock(plan, starts) else RESTORE
 

@@ -23,7 +23,7 @@ from ...planning.starts import UNKNOWN
 from ...planning.store_snapshot import StoreSnapshot
 from ...refusal import Refusal
 from ...run.operation import Failed, Result, went_wrong
-from ...stores.record import RecordedRunState, get_record_from_result
+from ...stores.record import RecordedRunState, get_stored_lock_and_run_state
 from ..checks.migration import check_node_result
 from ..coordinator import (
     StepModuleCaller,
@@ -31,7 +31,7 @@ from ..coordinator import (
     query_timelock,
     read_store_sessions,
     release_service_lock,
-    update_record,
+    update_stored_run_state,
 )
 from ..migrate import invalidate, record_completion
 from ..node_progress import (
@@ -68,7 +68,7 @@ def decide(caller: StepModuleCaller, inputs: StepInput) -> RecoveryDecision:
     if inputs.context.procedure.starts_embedded and inputs.lock.succeeded:
         try:
             store = timestamp_info(caller, kvs=inputs.context.kvs)
-            has_fenced_service = store["state"] == ACTIVE and get_record_from_result(store).get("fenced_service")
+            has_fenced_service = store["state"] == ACTIVE and get_stored_lock_and_run_state(store).get("fenced_service")
             if has_fenced_service or check_second_timestamp_service(caller, inputs, store):
                 return RecoveryDecision(way=HAS_SECOND_SERVICE)
             if inputs.failure.step == "invalidate" and inputs.failure.fate_unknown and store["state"] == ACTIVE:
@@ -120,7 +120,9 @@ def allow_restore(caller: StepModuleCaller, inputs: StepInput) -> RecoveryDecisi
     if decision.way != RESTORE or context.procedure.keeps_namespace:
         return decision
     try:
-        update_record(caller, context, build_node_sources_update(inputs, decision.nodes, context.original_source))
+        update_stored_run_state(
+            caller, context, build_node_sources_update(inputs, decision.nodes, context.original_source)
+        )
     except Failed:
         as_planned = {inputs.plan.sides.get(node, UNKNOWN) for node in decision.nodes}
         if inputs.bound.ts or inputs.idle.nodes or not as_planned <= {context.original_source, UNKNOWN}:
@@ -153,7 +155,7 @@ def record_recovery(caller: StepModuleCaller, inputs: StepInput) -> RecoveryOutc
             # The run tells no further node to start, so those that it has not told are still held and gone.
             has_tried = inputs.failure.step in FIRST_START_STEPS and decision.way != RESTORE
             changes.update(build_node_sources_update(inputs) if has_tried else {})
-            update_record(caller, context, changes, "released" if outcome.as_it_was else "noted")
+            update_stored_run_state(caller, context, changes, "released" if outcome.as_it_was else "noted")
     except Failed as failed:
         # A record that cannot be written changes nothing about the nodes, unless another run has taken them over.
         if state == FORWARD_ONLY and failed.result.get("code") == _LOCK_LOST_CODE:

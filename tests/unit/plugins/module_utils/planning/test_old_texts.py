@@ -17,7 +17,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import (
     build_note,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_record import ServiceRecord
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_record import StoredRunHistory
 
 REWORDED = {"outcome": "restored", "outcome_kind": "put back", "outcome_kind_of": "restored"}
 HELD = "no node was put back, since the store is invalidated"
@@ -37,7 +37,7 @@ HELD = "no node was put back, since the store is invalidated"
     ],
 )
 def test_the_kind_of_an_outcome_counts_only_beside_the_text_that_it_was_written_with(record, outcome):
-    assert ServiceRecord(record).outcome == outcome
+    assert StoredRunHistory(record).outcome == outcome
 
 
 @pytest.mark.parametrize(

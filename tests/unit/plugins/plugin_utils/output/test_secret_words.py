@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.masking import mask_known_secrets
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.secret_words import (
-    SecretCertainty,
+    SecretLikelihood,
     find_secret_words,
 )
 
@@ -51,5 +51,5 @@ def test_options_paths_and_addresses_stay_readable(name, value):
 
 
 def test_a_variable_of_the_team_is_surely_a_secret_only_by_its_name():
-    assert find_secret_words("release", "2026.10.1") == {"2026.10.1": SecretCertainty.POSSIBLE}
-    assert find_secret_words("token", "2026.10.1") == {"2026.10.1": SecretCertainty.SURE}
+    assert find_secret_words("release", "2026.10.1") == {"2026.10.1": SecretLikelihood.POSSIBLE}
+    assert find_secret_words("token", "2026.10.1") == {"2026.10.1": SecretLikelihood.SURE}

@@ -17,7 +17,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.s
     find_shared_runtime_files,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.workflow import build_workflow
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.workflow import build_awx_workflow
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.waves import waves
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.client_config.conftest import LEADER, POSTGRES
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
@@ -45,7 +45,7 @@ def test_they_never_move_at_the_same_time_and_others_do_not_wait_for_them(per_wa
 def test_nor_in_jobs_of_a_workflow_that_run_at_once():
     settings = {"canary": "f", "group_size": 1, "jobs_at_once": 2}
     settings |= dict.fromkeys(("job_template", "organization", "plan_path"), "")
-    lines = build_workflow({"run_id": "1", "services": FLEET}, settings)["lines"][2:]
+    lines = build_awx_workflow({"run_id": "1", "services": FLEET}, settings)["lines"][2:]
     assert [f"{line[0]}{line[-1]}" for line in lines] == ["3a", "3d", "4b", "4e", "5c"]
 
 

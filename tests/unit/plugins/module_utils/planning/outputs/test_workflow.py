@@ -9,7 +9,9 @@ from __future__ import annotations
 import json
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.workflow_job import check_workflow_job
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.workflow_job import (
+    check_awx_workflow_job,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs import workflow
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.document import FORMAT
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
@@ -30,7 +32,7 @@ def plan(moving="abcdef", **others):
 
 
 def test_each_service_that_moves_is_in_one_job_and_the_canary_comes_first():
-    assert workflow.build_workflow(plan(x="nothing", y="refused"), {**SETTINGS, "canary": "c"})["lines"] == [
+    assert workflow.build_awx_workflow(plan(x="nothing", y="refused"), {**SETTINGS, "canary": "c"})["lines"] == [
         "1. canary: c", "2. approval: The canary is on TimeLock. Move 5 more?", "3. group-1: a, b", "3. group-2: d, e",
         "4. group-3: f",
     ]  # fmt: skip
@@ -38,13 +40,13 @@ def test_each_service_that_moves_is_in_one_job_and_the_canary_comes_first():
 
 @pytest.mark.parametrize(("moving", "nodes"), [("", []), ("a", ["canary"])])
 def test_nobody_is_asked_to_approve_nothing(moving, nodes):
-    assert [node["identifier"] for node in workflow.build_workflow(plan(moving), SETTINGS)["nodes"]] == nodes
+    assert [node["identifier"] for node in workflow.build_awx_workflow(plan(moving), SETTINGS)["nodes"]] == nodes
 
 
 @pytest.mark.parametrize(("name", "value"), [("canary", ["x"]), ("group_size", 0), ("jobs_at_once", "many")])
 def test_a_wrong_setting_is_named(name, value):
     with pytest.raises(Refusal, match=f"inventory-vars-invalid: timelock_workflow_{name} "):
-        workflow.build_workflow(plan(x="nothing"), {**SETTINGS, name: value})
+        workflow.build_awx_workflow(plan(x="nothing"), {**SETTINGS, name: value})
 
 
 @pytest.mark.parametrize("content", [None, [], {**plan(), "kind": "status"}, {**plan(), "refused": True}])
@@ -77,7 +79,7 @@ def test_an_unfit_job_template_and_the_workflow_of_somebody_else_are_refused(fou
     ],
 )  # fmt: skip
 def test_a_node_that_was_edited_is_noticed(edit):
-    (node,) = workflow.build_workflow(plan("a"), SETTINGS)["nodes"]
+    (node,) = workflow.build_awx_workflow(plan("a"), SETTINGS)["nodes"]
     listed = {**node, "id": 1, "summary_fields": node, "success_nodes": [], "failure_nodes": [], "always_nodes": []}
     assert workflow.is_awx_workflow_up_to_date([node], {"nodes": [listed]})
     assert not workflow.is_awx_workflow_up_to_date([node], {"nodes": [{**listed, **edit}]})
@@ -94,13 +96,13 @@ def test_a_node_that_was_edited_is_noticed(edit):
     ],
 )
 def test_a_job_is_refused_that_is_not_as_its_workflow_was_made(job, kept, services, words):
-    assert words in check_workflow_job(job, kept, list(services)).found
+    assert words in check_awx_workflow_job(job, kept, list(services)).found
 
 
 def test_a_job_as_it_was_made_passes_and_so_does_a_run_of_no_workflow():
-    assert check_workflow_job(JOB, plan(), ["b", "a"]) is None
-    assert check_workflow_job(JOB, {"run_id": "the job's own"}, ["a"]) is None
-    assert check_workflow_job(None, plan(), ["c"]) is None
+    assert check_awx_workflow_job(JOB, plan(), ["b", "a"]) is None
+    assert check_awx_workflow_job(JOB, {"run_id": "the job's own"}, ["a"]) is None
+    assert check_awx_workflow_job(None, plan(), ["c"]) is None
 
 
 def test_each_job_hands_on_how_the_services_before_it_ended():

@@ -18,7 +18,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.sessions
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.sessions.spare_poolers import (
     SharedPoolerScanData,
-    SparePoolerClientScanner,
+    UnusedPoolerClientScanner,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import later_stamp, stamp_now
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
@@ -92,7 +92,7 @@ def plan(
     own = [Node.of(one) for one in members]
     read.update(trace_route_to_store(read, own, looks, asked))
     fleet = SharedPoolerScanData([*own, *map(Node.of, others)], looks, settings.get("kept"))
-    read.update(SparePoolerClientScanner("orders", read, own, fleet, asked).scan(named))
+    read.update(UnusedPoolerClientScanner("orders", read, own, fleet, asked).scan(named))
     timelock = {"refusals": [], "namespaces": ["orders"] if read["record"] or read["backup"] else []}
     members = fleets.telling(members, settings)
     return plan_fleet(members, {"orders": read}, timelock, fleets.settings(**settings))["services"]["orders"]
