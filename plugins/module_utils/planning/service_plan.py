@@ -275,7 +275,7 @@ class ServicePlan(NamedTuple):
                 StoredRunHistory(self.record or {}).procedure, self.store, self.handover_evidence
             )
         return classify_service_between_runs(
-            self.store, self.migration_completeness, self.repair, self.modes.values(), self.embedded or ()
+            self.store, self.migration_completeness, self.repair, [*self.modes.values()], self.embedded or ()
         )
 
     @property
@@ -292,7 +292,7 @@ class ServicePlan(NamedTuple):
         if self.migrated:
             return MigrationCompleteness.COMPLETE
         return classify_migration_completeness(
-            self.handover_evidence, self.resuming, self.modes.values(), self.embedded or ()
+            self.handover_evidence, self.resuming, [*self.modes.values()], self.embedded or ()
         )
 
     @property

@@ -258,7 +258,7 @@ class Contract:
         assert (record.document["words"], record.document["servers"]) == (words, ["a"])
         assert record.document["numbers"] == {"bound": str(2**62), "fresh": "8"}
         again = opened(place.kvs).record()
-        assert (again.highest(), again.holder) == (2**62, None)
+        assert (again.get_highest_timestamp(), again.holder) == (2**62, None)
 
     def test_what_a_later_release_has_put_into_the_record_survives_every_write(self, place, opened):
         later = {

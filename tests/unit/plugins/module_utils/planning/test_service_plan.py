@@ -13,6 +13,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import s
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.document import SERVICE
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_state import ServiceState
 from ansible_collections.atlasdb.timelock.plugins.modules.fleet_plan import RETURN
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
@@ -48,3 +49,12 @@ def test_the_module_and_the_document_name_only_fields_of_the_plan():
 def test_each_field_names_the_release_that_brought_it():
     source = Path(service_plan.__file__).read_text(encoding="utf-8")
     assert set(re.findall(r'^    (\w+): .* = .*\n    """\d+\.\d+\.\d+: ', source, re.MULTILINE)) == FIELDS
+
+
+def test_the_state_is_found_in_a_plan_as_ansible_gives_it_to_a_filter():
+    class LazyDictionary(dict):
+        def values(self):
+            yield from super().values()
+
+    plan = {"store": "active", "modes": LazyDictionary({"orders-1": "held"}), "embedded": ["orders-1"]}
+    assert ServicePlan.from_result(plan).state is ServiceState.LEFT_HELD
