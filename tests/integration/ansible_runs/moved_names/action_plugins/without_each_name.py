@@ -45,7 +45,7 @@ class ActionModule(ActionBase):
         commands = _import("plugin_utils.output.command_line")
         commands._read_playbook_options.cache_clear()
         try:
-            _import("plugin_utils.hooks.containment").contain_hook_failures()
+            _import("plugin_utils.hooks.containment").limit_hook_failures_to_host()
             patches = _import("plugin_utils.ansible_insides.patches")
             patches.install_template_cache(lambda _text, compile_anew: compile_anew())
             _import("plugin_utils.output.skipped_tasks").hide_skipped_tasks.__wrapped__()

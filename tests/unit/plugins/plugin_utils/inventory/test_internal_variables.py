@@ -44,7 +44,7 @@ def test_only_what_a_role_gives_a_value_itself_is_refused(monkeypatch, given, re
 
 def test_what_the_inventory_has_is_refused_only_where_a_role_could_take_it_for_its_own():
     where = "group_vars/all.yml"
-    asked_for = ("atlasdb_offline", "timelock_failure", "timelock_lock", "timelock_recovery", "timelock_played")
+    asked_for = ("atlasdb_offline", "timelock_failure", "timelock_lock", "timelock_played", "timelock_recovery")
     found = refuse_left_in_the_inventory(dict.fromkeys((*asked_for, "atlasdb_owner", "step"), where)).found
     assert (
         found == f"Internal variables are set in the inventory: {', '.join(f'{name} ({where})' for name in asked_for)}."
