@@ -61,7 +61,7 @@ def find_service_container(spec: ApiObject, path: str, named: str) -> ApiObject:
 def find_keys_mounted_at(spec: ApiObject, container: ApiObject, path: str) -> list[MountedKey]:
     """Return the ConfigMap and Secret keys that may be mounted at ``path``. Raises Refusal.
 
-    Of those that exist, the last one counts.
+    The last key that exists is the mounted one.
     """
     mount = find_mount(container, path)
     if mount is None:

@@ -89,7 +89,7 @@ def _gather_node_results(settings: RoleSettings, nodes: Sequence[HostVariables])
 def _collect_stop_results(
     settings: RoleSettings, nodes: Sequence[HostVariables], plan: ServicePlan
 ) -> dict[str, Result]:
-    """Return the stop result of each node that has to stop, or the failure of its before-stop hook."""
+    """Return the stop result of each node that has to stop, or the failure of its atlasdb_before_stop_tasks."""
     by_name = dict(zip(settings["nodes"], nodes))
     return {
         name: by_name[name].get("atlasdb_offline") or _build_stop_hook_failure(by_name[name])

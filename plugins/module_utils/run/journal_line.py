@@ -146,7 +146,7 @@ class JournalLine(JournalLineOrigin, total=False):
     warnings: list[str]
     """The warnings that the effect has reported. Since 0.5.0."""
 
-    # Of an inspection.
+    # These keys belong to the line of an inspection.
     took: float
     """The duration of the inspection in seconds, up to ``time``. Since 0.1.0."""
     state: str
@@ -166,7 +166,7 @@ class JournalLine(JournalLineOrigin, total=False):
     unseen: list[str]
     """Messages about the hosts on which sessions could not be checked. Since 0.1.0."""
 
-    # Of an inspection that has made a plan. The report of a killed run is made from these.
+    # These keys belong to an inspection that has made a plan, and give a killed run its report.
     plan: dict[str, Any]
     """The result of fleet_plan, without the parts that are only for display. Since 0.2.0."""
     playbook: str
