@@ -21,7 +21,7 @@ def format_plan_table(plans: Mapping[str, ServicePlan], is_resume_or_abort: bool
 
     For resume.yml and abort.yml a row is not marked "(resume)", since the service's note says so.
     """
-    rows = [("SERVICE", "NAMESPACE", "STORE", "STATE", "BOUND", "TIMELOCK", "PROOFS", "WOULD")]
+    rows = [("SERVICE", "NAMESPACE", "BACKEND", "STORE", "BOUND", "TIMELOCK", "PROOFS", "WOULD")]
     for name, plan in plans.items():
         seen = [proof for proof in plan.proofs.values() if proof["process"] and proof["sessions"]]
         number = plan.bound if plan.bound is not None else plan.backup

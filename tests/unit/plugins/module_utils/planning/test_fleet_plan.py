@@ -818,7 +818,7 @@ def test_what_is_accepted_unproven_is_noted():
 
 def test_the_table_has_a_line_for_each_service():
     heads, line = plan()["table"]
-    assert heads.split() == ["SERVICE", "NAMESPACE", "STORE", "STATE", "BOUND", "TIMELOCK", "PROOFS", "WOULD"]
+    assert heads.split() == ["SERVICE", "NAMESPACE", "BACKEND", "STORE", "BOUND", "TIMELOCK", "PROOFS", "WOULD"]
     cells = [cell.strip() for cell in line.split("  ") if cell]
     assert cells == ["orders", "orders", "postgres", "active", "2000000", "free, not asked", "3/3 nodes", "migrate"]
 
