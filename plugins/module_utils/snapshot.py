@@ -74,7 +74,7 @@ class ProcessSnapshot(TypedDict, total=False):
     sockets: list[SocketEndpoints]  # Its established connections.
     connected: list[str]  # The remote ends of those that it has opened.
     boot_id: str  # The host's boot, without which a pid means nothing.
-    likes: list[str]  # Fingerprints that match a copy of the main process, whoever starts it.
+    likes: list[str]  # Fingerprints that match a copy of the service or of its wrappers, whoever starts it.
     user: ProcessUser | None  # That of the main process; None if none runs.
     pid_files: dict[str, int]  # When each was written, in nanoseconds.
     suspended: list[int]  # The pids that a signal has stopped. [0.2.0]

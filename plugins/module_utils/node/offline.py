@@ -251,7 +251,8 @@ def _send(node: LocalNode, seen: ProcessSnapshot, planned: list[ProcessOrPod] | 
 
 
 def _signal(node: LocalNode, processes: Iterable[Process], number: signal.Signals) -> None:
-    for process in processes:
+    """Send the signal to the oldest first: a wrapper that sees its child end before that starts another."""
+    for process in sorted(processes, key=lambda process: (process.start, process.pid)):
         with contextlib.suppress(ProcessLookupError):  # it ended meanwhile
             if (now := node.processes.get(process.pid)) and now.start == process.start:
                 os.kill(process.pid, number)

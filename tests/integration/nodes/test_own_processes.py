@@ -157,3 +157,16 @@ def test_a_wrapper_that_starts_the_service_again_and_again_is_stopped_after_a_tr
     assert node.do("node_offline", service=service, state="tried")["proofs"]
     assert not node.lives(int(node.sh(f"cat {loop}.pid")))
     assert node.online("embedded", service=service)["started"] and node.serves()
+
+
+def test_a_service_that_its_wrapper_forks_at_the_moment_of_the_stop_is_stopped_too(node):
+    loop = f"{node.folder}/loop"
+    # It reads no file for as long as the test lasts, like a JVM that is slow to start.
+    slow = f"import os, runpy, time\nos.path.exists('{loop}.slow') and time.sleep(3600)\nrunpy.run_path({SERVICE!r})\n"
+    node.host.write(f"{loop}.py", slow)
+    command = node.command.replace(SERVICE, f"{loop}.py")
+    fork = f"touch {loop}.slow; {command} & echo $! > {loop}.orphan; exit"
+    node.host.write(loop, f"trap '{fork}' TERM; echo $$ > {loop}.pid; {command} & while :; do wait; done\n")
+    started(node, f"sh {loop}")
+    node.do("node_offline", service={"pid_file": f"{loop}.pid", "stop_timeout": STOP_SECONDS})
+    assert not node.lives(int(node.sh(f"cat {loop}.orphan")))

@@ -145,6 +145,10 @@ class ServiceProcessClassifier:
         """Return whether the process itself listens on a port of the service, or uses its configuration file."""
         return self.listens_on_service_port(pid) or ProcessFileView(self._processes, pid).uses_file(self._config_path)
 
+    def is_or_started_service(self, pid: int) -> bool:
+        """Return whether the process or a descendant listens on a port of the service, or uses its configuration."""
+        return any(map(self.uses_service_port_or_config, self._add_descendants({pid})))
+
     def has_connection_or_service_cwd(self, pid: int) -> bool:
         """Return whether the process has an outgoing connection, or its working directory holds the configuration.
 

@@ -299,7 +299,7 @@ class Probe:
             "suspended": self.suspended(look),
             "listening_anywhere": any(found.inode in own for table in tables for found in table.listening),
             "boot_id": self._processes.boot_id(),
-            "likes": self._likes(look),
+            "likes": self._likes(look, set(proved)),
             "user": self._processes.user(main) if main else None,
             "pid_files": look.state.pid_files,
             "proved": proved,
@@ -368,16 +368,18 @@ class Probe:
         published = look.state.published or {}
         return [port for port in self._service.ports if port in ports or published.get(port) in ports]
 
-    def _likes(self, look: Look) -> list[str]:
-        """The likeness of each main process, unless a process outside the service has the same one.
+    def _likes(self, look: Look, proved: set[int]) -> list[str]:
+        """The likeness of each main process, and of each ``proved`` one on the way down to the service itself.
 
-        Containers of other services may have the same arguments in the same folder.
+        A wrapper may fork just as it is stopped, and only the likeness leads to the orphan. A likeness that a
+        process outside the service shares is left out. Containers of other services may have the same arguments in the
+        same folder.
         """
-        main = {
-            pid for pid in look.state.main & set(look.pids) if not ProcessFileView(self._processes, pid).has_own_root
-        }
-        folders = set(map(self._processes.working_folder, main))
-        likes = {self._processes.likeness(pid) for pid in main} - {None}
+        main = look.state.main & set(look.pids)
+        chosen = main | {pid for pid in proved - main if look.ownership.is_or_started_service(pid)}
+        chosen = {pid for pid in chosen if not ProcessFileView(self._processes, pid).has_own_root}
+        folders = set(map(self._processes.working_folder, chosen))
+        likes = {self._processes.likeness(pid) for pid in chosen} - {None}
         others = set(self._processes.pids()) - set(look.pids) if likes else set()
         beside = (pid for pid in others if self._processes.working_folder(pid) in folders)
         return sorted(likes - set(map(self._processes.likeness, beside)))

@@ -79,6 +79,30 @@ def test_a_wrapper_is_the_parent_of_the_service_and_of_nothing_else(host):
     assert host.proved() == [OWN, OTHER, WRAPPER]
 
 
+def test_a_wrapper_gets_its_signal_before_its_child(host):
+    host.names(WRAPPER)
+    host.start(WRAPPER, "sh")
+    host.start(OWN, has=(LISTENING,), parent=WRAPPER, start=101)
+    refused(offline.stop_service, host.node(), host.seen())
+    assert host.signals == [(WRAPPER, signal.SIGTERM), (OWN, signal.SIGTERM)]
+
+
+@pytest.mark.parametrize(("orphan", "is_found"), [("java", True), ("run.sh", True), ("sleep", False)])
+def test_what_a_wrapper_forks_as_it_ends_is_found_if_it_is_the_service_or_starts_it(host, orphan, is_found):
+    nap, late = WRAPPER + 1, WRAPPER + 2
+    commands = {"java": ("java",), "run.sh": ("sh", "run.sh"), "sleep": ("sleep", "1")}
+    host.names(WRAPPER)
+    host.start(WRAPPER, "sh")
+    host.start(OTHER, *commands["run.sh"], parent=WRAPPER)
+    host.start(OWN, *commands["java"], has=(LISTENING,), parent=OTHER)
+    host.start(nap, *commands["sleep"], parent=WRAPPER)
+    seen = host.seen()
+    for pid in (WRAPPER, OTHER, OWN, nap):
+        host.end(pid)
+    host.start(late, *commands[orphan], start=200)
+    assert host.node().probe.look(seen).pids == ([late] if is_found else [])
+
+
 @pytest.mark.parametrize("who", ["first process", "supervisor", "login"])
 def test_some_processes_are_never_the_services_own_even_with_its_port(host, who):
     pid = {"first process": 1, "supervisor": OTHER, "login": os.getpid()}[who]
