@@ -35,7 +35,7 @@ CODES = {
     "inventory-service-split": Code("plan", "Use --limit with whole services: name the service's group."),
     "inventory-node-missing": Code(
         "plan",
-        "Put every node of the service into its group, also one whose host is dead. Name that one in"
+        "Put every node of the service into its group, even a node whose host is dead. Name that node in"
         " timelock_confirmed_down: nothing then proves that it is down.",
     ),
     "inventory-node-shared": Code(
@@ -51,7 +51,7 @@ CODES = {
     "inventory-vars-invalid": Code(
         "plan",
         "Correct that variable in the inventory, or after -e. The command ansible-doc -t role"
-        " atlasdb.timelock.atlasdb atlasdb.timelock.timelock says what each may be.",
+        " atlasdb.timelock.atlasdb atlasdb.timelock.timelock shows the valid values.",
     ),
     "controller-requirements": Code("plan", "Install the collection's requirements.txt where its modules run."),
     "internal-error": Code(
@@ -60,7 +60,7 @@ CODES = {
         " fixed, start no node of this service by hand.",
     ),
     "inventory-vars-internal": Code(
-        "plan", "Remove or rename that variable: the roles use the name themselves, and it is no option."
+        "plan", "Remove or rename that variable: the roles use the name themselves, and it is not an option."
     ),
     "delegate-elsewhere": Code(
         "plan",
@@ -78,7 +78,7 @@ CODES = {
     ),
     "config-missing": Code(
         "plan",
-        "If the path is wrong, correct atlasdb_config_path or atlasdb_runtime_config_path. If it is right, see that"
+        "If the path is wrong, correct atlasdb_config_path or atlasdb_runtime_config_path. If it is right, check that"
         " it is a file that Ansible's user may read.",
     ),
     "config-invalid": Code("plan", "Correct that in the service's configuration file on the node."),
@@ -140,7 +140,8 @@ CODES = {
     ),
     "config-template": Code(
         "plan",
-        "Correct the template that atlasdb_config_template names. Or unset that variable: the file is edited then.",
+        "Correct the template that atlasdb_config_template names. Or unset that variable: the run then edits the"
+        " existing file.",
     ),
     "config-client-too-old": Code(
         "plan",
@@ -148,8 +149,8 @@ CODES = {
     ),
     "kvs-unreachable": Code(
         "plan",
-        "Check host, port and TLS of the store, and that it runs. To connect otherwise than the service does, set"
-        " atlasdb_kvs_overrides.",
+        "Check host, port and TLS of the store, and that it runs. To connect with other settings than the service's,"
+        " set atlasdb_kvs_overrides.",
     ),
     "kvs-rejected": Code(
         "prepare", "Have the database's administrator remove the cause, such as a trigger, for the time of the run."
@@ -160,8 +161,8 @@ CODES = {
     "kvs-record-at-risk": Code("plan", "Give the keyspace of the records as many copies as the service's own has."),
     "kvs-standby-away": Code(
         "plan",
-        "Bring the standby back. If it is gone for good, put another one in its place in "
-        "synchronous_standby_names. Without one there, a failover may lose what the run writes.",
+        "Bring the standby back. If it is gone for good, put another one in its place in synchronous_standby_names."
+        " Without a standby there, a failover may lose what the run writes.",
     ),
     "kvs-published": Code("plan", "Run the statements that are named, on each subscriber and then on the publisher."),
     "kvs-identity": Code(
@@ -248,8 +249,8 @@ CODES = {
     ),
     "timelock-namespace-used": Code(
         "plan",
-        "If the namespace really is this service's own, set timelock_adopt_namespace for the service. Nothing can"
-        " check whose it is, so be sure.",
+        "If the namespace really is this service's own, set timelock_adopt_namespace for the service. The run cannot"
+        " check who owns it, so be sure.",
     ),
     "timelock-behind-backup": Code(
         "plan",
@@ -276,7 +277,7 @@ CODES = {
         " If it does, stop every service that uses it, and see 'TS was too small' in the runbook.",
     ),
     "node-unreachable": Code(
-        "plan", "Fix what keeps Ansible from looking at the node. Leave the node in its group: it may be running."
+        "plan", "Fix what keeps Ansible from probing the node. Leave the node in its group: it may be running."
     ),
     "node-unhealthy-before": Code("plan", "Bring the node into service first."),
     "node-lost": Code("window", "Make the node reachable."),
@@ -318,14 +319,14 @@ CODES = {
     "fence-open": Code("window", "Find out who keeps those sessions or changes the login, and stop that."),
     "probe-blind": Code(
         "plan",
-        "Correct atlasdb_service_manager, atlasdb_service_unit, atlasdb_service_ports or the store's address: a"
-        " check that does not see the node run cannot prove that it has stopped.",
+        "Correct atlasdb_service_manager, atlasdb_service_unit, atlasdb_service_ports or the store's address: a check"
+        " that does not detect the running node cannot prove that it has stopped.",
     ),
     "proof-missing": Code(
         "plan",
-        "The next run repeats the check. If that is refused too, see on every host that no process"
-        " of the service is left that the run does not know, and say so in timelock_accept_unproven. The run then"
-        " goes without the proof, and would not notice such a process.",
+        "The next run repeats the check. If that is refused too, check on every host that the service has no process"
+        " left that is unknown to the run, and confirm this in timelock_accept_unproven. The run then continues"
+        " without the proof, and would not notice such a process.",
     ),
     "reason-missing": Code(
         "any", "Set the variable to a few words that say why the risk is acceptable, or leave it out."
@@ -342,7 +343,8 @@ CODES = {
         "The output says which step took the time: fix the cause, or raise timelock_window_limit.",
     ),
     "hook-missing": Code(
-        "plan", "Give the run the task files that the message names, or set each of those options to nothing with -e."
+        "plan",
+        "Give the run the task files that the message names, or set each of those options to an empty value with -e.",
     ),
     "plan-stale": Code("plan", "Make a new plan, and read it."),
     "node-unhealthy": Code(
@@ -388,8 +390,8 @@ CODES = {
     ),
     "second-timestamp-service": Code(
         "any",
-        "Stop that client now, and start no node before: beside it they would issue timestamps out of order, which"
-        " corrupts the service's data.",
+        "Stop that client now, and start no node until it has stopped: together they would issue timestamps out of"
+        " order, which corrupts the service's data.",
     ),
     "reverse-unfinished": Code("plan", "Finish that rollback first."),
     "server-cluster-split": Code("plan", "Run without --limit: what one server may do depends on all the others."),
@@ -409,20 +411,20 @@ CODES = {
     "server-data-lost": Code(
         "plan",
         "Do not let that server start as new: timestamps could be issued twice. Mount its disk, or restore both of"
-        " its data directories as they were last.",
+        " its data directories in their latest state.",
     ),
     "server-data-unknown": Code(
         "plan", "Find out whose data that is. A cluster that something else has installed is not adopted."
     ),
     "server-data-precreated": Code(
         "plan",
-        "Remove the empty directory: TimeLock takes any directory that exists for data, and would not start as new. "
-        "Mount a volume on the folder above it.",
+        "Remove the empty directory: TimeLock treats any existing directory as data, and would not start as new."
+        " Mount a volume on the folder above it.",
     ),
     "server-members-changed": Code(
         "plan",
-        "Make the group timelock_servers as it was: TimeLock has no way to change its members. If you need other"
-        " members, set up another cluster, and move the services to it.",
+        "Give the group timelock_servers its original members again: TimeLock has no way to change its members. If"
+        " you need other members, set up another cluster, and move the services to it.",
     ),
     "server-clusters-differ": Code("plan", "Put the servers of one cluster into timelock_servers, and only those."),
     "server-quorum": Code("window", "Bring the other servers into service first."),
@@ -435,13 +437,15 @@ CODES = {
     "workload-denied": Code(
         "plan", "Log in to the cluster, and give that login the Role under 'Kubernetes' in docs/privileges.md."
     ),
-    "workload-managed": Code("plan", "Pause it for the time of the run, and name it in atlasdb_kubernetes_paused."),
-    "workload-rollout": Code("plan", "Wait until it has ended, or undo it."),
-    "workload-unsupported": Code("plan", "See the limits in docs/kubernetes.md for another way."),
+    "workload-managed": Code(
+        "plan", "Pause that operator or tool during the run, and name it in atlasdb_kubernetes_paused."
+    ),
+    "workload-rollout": Code("plan", "Wait until the rollout has ended, or undo it."),
+    "workload-unsupported": Code("plan", "See the limits in docs/kubernetes.md for an alternative."),
     "config-shared": Code(
         "plan",
-        "Delete what else mounts it for the time of the run. If that never reads the file, have its volume list only"
-        " the items that it needs.",
+        "Delete the other pod or workload that mounts the file until the run has ended. If it never reads the file,"
+        " have its volume list only the items that it needs.",
     ),
     "rehearsal-needs-outage": Code(
         "plan",
