@@ -20,7 +20,6 @@ import pytest
 import yaml
 
 ROOT = Path(__file__).parents[2]
-_PRIVATE = re.compile(r"short_description: For the roles only\. .*\n *version_added: (?!0\.[1-4]\.0)")
 
 
 def _merged(before: object, news: object) -> object:
@@ -75,8 +74,13 @@ def _names(folder: Path, suffix: str) -> list[str]:
 
 def _promised(folder: Path, suffix: str) -> list[Path]:
     """All plugins but those for the roles only that are newer than 0.4.0."""
-    texts = {path: path.read_text(encoding="utf-8") for path in sorted(folder.glob(f"*.{suffix}"))}
-    return [path for path, text in texts.items() if not _PRIVATE.search(text)]
+    return [path for path in sorted(folder.glob(f"*.{suffix}")) if not _is_private(path.read_text(encoding="utf-8"))]
+
+
+def _is_private(text: str) -> bool:
+    """The plugin's own version_added is the first in its file, before or after its short description."""
+    is_marked = "short_description: For the roles only. " in text
+    return is_marked and not re.match(r"0\.[1-4]\.0", text.partition("version_added: ")[2])
 
 
 def _parts(fragment: Path) -> dict:
@@ -169,6 +173,7 @@ def test_the_file_of_a_release_has_only_what_is_new_and_loses_nothing():
 
 def test_a_plugin_for_the_roles_only_is_promised_only_if_a_release_up_to_0_4_0_had_it():
     assert {"node_facts", "release_pods"}.intersection(offered(ROOT)["modules"]) == {"node_facts"}
+    assert {"handover_steps", "get_procedure"}.intersection(offered(ROOT)["filters"]) == {"handover_steps"}
 
 
 def test_what_is_taken_away_is_noticed():

@@ -22,7 +22,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.server import rec
 from lab import by_hand, playbooks
 from lab.callback.breakpoints import moment_of
 from lab.service import Node, Service
-from releases.test_left_by_the_release import SERVER_FILE, identity_of, placeholders_of
+from releases.test_left_by_the_release import CLEANUP, SERVER_FILE, identity_of, placeholders_of
 from support.faults.kills import kill_at
 from support.fleets.fleet import Fleet, dump, fleet, new_lab
 from unit.plugins.module_utils.kubernetes.cluster import Cluster, Run
@@ -31,7 +31,7 @@ from unit.test_offered import RELEASED, offered, text_of_news
 HERE = Path(__file__).parent
 NODES = {
     "migrated": 1, "taken_back": 1, "held": 1, "invalidated": 1, "planned": 1, "held_in_a_rehearsal": 1,
-    "held_for_a_list": 2,
+    "held_for_a_list": 2, "restored": 1,
 }  # fmt: skip
 FIRST_NODE_STOPPED = moment_of("past", "node_by_node", "Hold and stop the node, and prove it offline")
 BY_KEY = ("uid", "gid", "host", "user", "boot_id", "pid_namespace", "database_oid", "table_oid")
@@ -70,20 +70,29 @@ def _prepare(services: Fleet, state: str, service: Service, by_plan: tuple[str, 
         timelock.kill(2)
         services.migrate(*only, "-e", json.dumps({"timelock_server_urls": services.lab.settings.timelock_urls[:2]}))
         timelock.start_node(2)
+    cleanup = services.reports.with_name("cleanup.yml")
+    cleanup.write_text(yaml.safe_dump([{"name": "Clean up", "ansible.builtin.debug": {"msg": "done"}}]))
+    with_cleanup = ("-e", f"{CLEANUP}={cleanup}")
     return {
         "migrated": lambda: services.migrate(*only, *by_plan),
         "taken_back": lambda: _play(services, "reverse.yml", *only),
         "held": lambda: kill_at(services, "migrate.yml", "begin-fast_forward", *only, *by_plan),
-        "invalidated": lambda: kill_at(services, "migrate.yml", "end-invalidate", *only, *by_plan),
+        "invalidated": lambda: kill_at(services, "migrate.yml", "end-invalidate", *only, *by_plan, *with_cleanup),
         "planned": lambda: None,
         "held_in_a_rehearsal": lambda: kill_at(services, "rehearse.yml", "begin-try_hold", *only),
         "held_for_a_list": lambda: kill_at(services, "server_list.yml", FIRST_NODE_STOPPED, *only),
+        "restored": lambda: _fail_before_the_invalidation(services, *only),
     }[state]
 
 
 def _play(services: Fleet, playbook: str, *arguments: str) -> None:
     run = services.play(playbook, *arguments)
     assert run.ok, run.tail
+
+
+def _fail_before_the_invalidation(services: Fleet, *arguments: str) -> None:
+    run = services.play("migrate.yml", *arguments, "-e", json.dumps({"timelock_window_limit": 0.01}))
+    assert run.codes == ["window-too-long"], run.tail
 
 
 def _left(services: Fleet, service: Service, values: dict, plan: dict, reports: list[Path]) -> dict:
@@ -98,7 +107,7 @@ def _left(services: Fleet, service: Service, values: dict, plan: dict, reports: 
         "record": _template("\n".join(statements), values),
         "nodes": [_files(node, values) for node in service.nodes],
         "plan": _template(json.dumps(plan), values),
-        "reports": {path.name: _template(path.read_text(), values) for path in reports},
+        "reports": {_template(path.name, values): _template(path.read_text(), values) for path in reports},
     }
 
 

@@ -20,6 +20,7 @@ import yaml
 
 from lab import playbooks
 from lab.layout import DEFAULT_VERSION, NodeSettings, ServiceSettings
+from releases.test_left_by_the_release import mark_older_releases_long
 from support.fleets.fleet import Fleet, Run, lab
 
 __all__ = ["lab"]
@@ -124,11 +125,12 @@ SAID = {
     "0.3.0": ["leader, active, logins: 1"],
     "0.4.0": ["leader, asked: True, runs: True", "orders-1 joins, on Linux", "orders-2 joins, on Linux"],
     "0.5.0": ["coming: False, ended: False, timed: True"],
+    "0.6.0": ["runs: True, guarded is known: True, hook faults: 0, on record: embedded"],
 }
 """What the modules and hooks of each version's site.yml tell."""
 
 
-@pytest.mark.parametrize("version", SAID)
+@pytest.mark.parametrize("version", mark_older_releases_long(SAID))
 def test_what_was_written_for_a_later_release_migrates_and_goes_back(services, tmp_path, version):
     user = User(services, tmp_path, version, "inventory.yml")
     assert sorted(user.play("site.yml").said("Say what they found", "Tell the load balancer")) == SAID[version]

@@ -5,7 +5,8 @@
 
 `left-by-VERSION.json` has what that version left of services of the lab: timestamp row, record, and the files of the
 nodes. Two runs were killed, before the fast-forward and after the invalidation. From 0.2.0 on there are also the plan
-that these runs applied, journals and reports, and a node that server_list.yml held; from 0.3.0 on a killed rehearsal.
+that these runs applied, journals and reports, and a node that server_list.yml held; from 0.3.0 on a killed rehearsal;
+from 0.6.0 on a closed store, a killed run with a clean-up file, and a service that a failed run has restored.
 What belongs to one lab or machine is a placeholder there, and so are the hashes of files that hold one. `record.py`
 writes these files, and those of a TimeLock server and of workloads.
 """
@@ -15,6 +16,7 @@ from __future__ import annotations
 import hashlib
 import json
 import os
+from collections.abc import Iterable
 from pathlib import Path
 from string import Template
 from urllib.parse import urlsplit
@@ -23,6 +25,7 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes import workload
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.holder import holder_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.server import record
+from packaging.version import Version
 
 from lab import by_hand
 from lab.lab import Lab
@@ -38,9 +41,16 @@ def _by_version(name: str) -> dict[str, dict]:
     return {path.stem.removeprefix(f"{name}-"): json.loads(path.read_text()) for path in paths}
 
 
+def mark_older_releases_long(versions: Iterable[str]) -> list:
+    """Return the ``versions`` as parameters, of which CI runs the newest two. The oldest has a story of its own."""
+    ordered = sorted(versions, key=Version)
+    return [pytest.param(version, marks=pytest.mark.long("faults")) for version in ordered[:-2]] + ordered[-2:]
+
+
 LEFT, SERVERS, WORKLOADS = map(_by_version, ("left-by", "server-left-by", "workloads-left-by"))
 SERVER_FILE = "timelock.yml"
 """The one file of the recorded server, which holds its own name."""
+CLEANUP = "timelock_cleanup_tasks"
 IDENTITY = """
 SELECT system_identifier, oid, '_timestamp'::regclass::oid, pg_current_wal_lsn() - '0/0'
 FROM pg_control_system(), pg_database WHERE datname = current_database()
@@ -61,7 +71,7 @@ def test_what_0_1_0_left_is_migrated_and_goes_back_to_the_files_that_it_kept(lab
         _assert_migrated_and_back(services, first)
 
 
-@pytest.mark.parametrize("version", [version for version in LEFT if version != "0.1.0"])
+@pytest.mark.parametrize("version", mark_older_releases_long(LEFT.keys() - {"0.1.0"}))
 def test_what_a_later_release_left_is_reported_migrated_by_its_plan_and_goes_back(lab, tmp_path, version):
     states = LEFT[version]
     with fleet(lab, tmp_path, *(len(left["nodes"]) for left in states.values()), rate=2) as services:
@@ -91,6 +101,8 @@ def test_what_a_later_release_left_is_reported_migrated_by_its_plan_and_goes_bac
 
         changed = services.migrate("-e", f"timelock_plan_file={plan}").changed
         assert not {named["migrated"].nodes[0].name, held.name} & set(changed)
+        notes = services.report()[0]["services"][named["invalidated"].name]["notes"]
+        assert any(CLEANUP in note for note in notes) == (CLEANUP in states["invalidated"]["record"]), notes
         _assert_migrated_and_back(services, first)
 
 
@@ -110,7 +122,7 @@ def test_resume_and_abort_end_each_run_that_a_release_left_unfinished(lab, tmp_p
             _leave(services, service, states[state])
         lab.timelock.start_node(2)
 
-        run = services.play(playbook)
+        run = services.play(playbook, "-e", f"{CLEANUP}=")
 
         assert run.ok, run.tail
         moved = ("migrated", "held_for_a_list", *(("held", "invalidated") if playbook == "resume.yml" else ()))
@@ -162,7 +174,7 @@ def _leave_on_controller(services: Fleet, states: dict[Service, dict]) -> Path:
         own = _leave(services, service, left)
         plans.append(json.loads(Template(left["plan"]).substitute(own)))
         for name, text in left["reports"].items():
-            (services.reports / name).write_text(Template(text).substitute(own))
+            (services.reports / Template(name).substitute(own)).write_text(Template(text).substitute(own))
     path = services.reports.with_name("plan.json")
     whole = {name: one for plan in plans for name, one in plan["services"].items()}
     path.write_text(json.dumps({**plans[0], "services": whole}))
@@ -176,15 +188,19 @@ def _leave(services: Fleet, service: Service, left: dict) -> dict:
     own = placeholders_of(services, service) | identity_of(lab, service)
     with lab.postgres.connect(service.name) as session:
         session.execute(f"SET ROLE {service.name}; {Template(left['record']).substitute(own)}")
-    ((column, bound),) = left["timestamp"].items()
-    store = by_hand.store(lab, service.name)
+    row, store = left["timestamp"], by_hand.store(lab, service.name)
+    column = by_hand.LIVE if by_hand.LIVE in row else by_hand.BACKUP
     # A plan's service has not been touched, and keeps the bound that it has.
     if left["record"]:
-        store.write_bound(bound)
+        store.write_bound(row[column])
     if left["timelock"]:
         by_hand.fast_forward(lab, service.name, left["timelock"])
     if column == by_hand.BACKUP:
         store.invalidate()
+    elif by_hand.BACKUP in row:
+        # A rollback has closed the store.
+        with by_hand.tables(lab, service.name) as session:
+            session.execute(f"ALTER TABLE _timestamp ADD COLUMN {by_hand.BACKUP} int8")
     for node, files in zip(service.nodes, left["nodes"], strict=True):
         _write(node, files, dict(own))
         if "held" not in files:
