@@ -29,16 +29,12 @@ OPENING = """\
 # Refusals
 <!-- tests/tools/refusals_page.py writes this page. Edit refusal.py or refusals_page.yml, and run it. -->
 
-When the collection will not go on, it says so in one line:
+When the collection refuses to continue, it prints `CODE: what was found. What to do next.` Search this page for the
+code. The message's own advice may be more precise. Modules return the three parts as `code`, `found` and `do`. The
+codes do not change between versions. The [glossary](glossary.md) defines the terms.
 
-    CODE: what was found, with its values. What to do next.
-
-Search this page for the code. The message's own advice may be more precise than the one here. Modules return the three
-parts as `code`, `found` and `do`. The codes do not change between versions.
-
-Most codes come from the *plan*, before anything is changed. The others say when they come: in the step *prepare*, when
-still no node is stopped; in the *window*, when nodes are stopped ([the runbook](runbook.md) has what follows); or in
-*status*."""
+Most codes come from the *plan*, before anything is changed. For the others, the entry begins with the phase: *prepare*
+(before any node is stopped), *window* (while nodes are stopped: see [the runbook](runbook.md)) or *status*."""
 
 
 def meanings() -> dict[str, dict[str, str]]:
