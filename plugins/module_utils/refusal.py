@@ -89,7 +89,7 @@ CODES = {
     "config-mixed-active": Code(
         "plan",
         "Stop the service. Whether those nodes may be put back depends on whether they have served on TimeLock: see "
-        "'Nodes on both sides' in the runbook.",
+        "'Nodes use both sources' in the runbook.",
     ),
     "config-changed": Code(
         "window",
@@ -167,7 +167,7 @@ CODES = {
     "kvs-published": Code("plan", "Run the statements that are named, on each subscriber and then on the publisher."),
     "kvs-identity": Code(
         "plan",
-        "If the database was restored or failed over, see 'The store is another one' in the runbook. Otherwise name"
+        "If the database was restored or failed over, see 'The store was replaced' in the runbook. Otherwise name"
         " the primary that the service itself uses, with hosts and port in atlasdb_kvs_overrides.",
     ),
     "kvs-lock-held": Code("window", "If that database session is not needed, end it; otherwise wait for it."),
@@ -186,14 +186,14 @@ CODES = {
         "plan",
         "Check database, login, search path and table prefix, in the service's configuration and in"
         " atlasdb_kvs_overrides. If the service has never run, set atlasdb_service_is_new. If its table is lost,"
-        " see 'A number is to be written by hand' in the runbook.",
+        " see 'Repair the bound by hand' in the runbook.",
     ),
     "bound-ambiguous": Code(
-        "plan", "Change nothing, and restart no node. See 'A number is to be written by hand' in the runbook."
+        "plan", "Change nothing, and restart no node. See 'Repair the bound by hand' in the runbook."
     ),
     "bound-unreadable": Code(
         "plan",
-        "Start nothing. Find the number in a backup of the database, and see 'A number is to be written by hand' in "
+        "Start nothing. Find the number in a backup of the database, and see 'Repair the bound by hand' in "
         "the runbook.",
     ),
     "bound-manual-backup": Code(
@@ -203,10 +203,10 @@ CODES = {
     ),
     "bound-renamed": Code(
         "plan",
-        "Start nothing. Find out who renamed the column, and see 'A number is to be written by hand' in the runbook.",
+        "Start nothing. Find out who renamed the column, and see 'Repair the bound by hand' in the runbook.",
     ),
     "bound-length": Code(
-        "plan", "AtlasDB 0.32.0 wrote it in another form. See 'A number is to be written by hand' in the runbook."
+        "plan", "AtlasDB 0.32.0 wrote it in another form. See 'Repair the bound by hand' in the runbook."
     ),
     "bound-out-of-range": Code(
         "plan", "AtlasDB does not issue such a number. Find out where it comes from before you do anything else."
@@ -334,7 +334,7 @@ CODES = {
     "operator-locked": Code(
         "plan",
         "If that run is alive, wait for it to end. If it has died, add -e timelock_take_over_run=RUN to the command,"
-        " where RUN is that run's name. To only release the lock, see 'A lock is left'"
+        " where RUN is that run's name. To only release the lock, see 'A dead run left its lock'"
         " in the runbook.",
     ),
     "operator-lock-lost": Code("any", "Another run has taken over the lock. Let it finish."),

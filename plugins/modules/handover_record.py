@@ -63,11 +63,13 @@ options:
     description:
       - Where each node may take timestamps. V(taken) writes it into the document together with the lock.
     type: dict
+    version_added: 0.6.0
   planned_sides:
     description:
       - The C(sides) in the document when O(sides) was worked out; left out if there were none. If they have changed
         since, V(taken) refuses with C(plan-stale).
     type: dict
+    version_added: 0.6.0
   changes:
     description:
       - The values to write into the document, by key. C(numbers) is a dictionary of timestamps that can only increase.

@@ -147,6 +147,7 @@ cause:
   description: Why the node does not serve, in a line from its log or its manager.
   returned: if the start has failed
   type: str
+  version_added: 0.6.0
 cause_kind:
   description:
     - The kind of RV(cause). V(configuration) is a file that Dropwizard refuses, V(out-of-memory) a kill by the kernel,

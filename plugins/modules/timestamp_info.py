@@ -100,6 +100,7 @@ guarded:
   description: Whether an V(active) store is closed to AtlasDB's own migration, as a rollback leaves it.
   returned: success
   type: bool
+  version_added: 0.6.0
 empty_table:
   description: Whether the timestamp table is the expected one, but holds no bound.
   returned: success

@@ -270,7 +270,7 @@ The bound:
   bound-moved: |
     *Window.* The bound changed while every node was down. If it rose, a client is still running. The service is
     restored, unless that client is still connected (`second-timestamp-service`). If it fell, the store was replaced
-    with an older copy: see [the runbook](runbook.md#the-store-is-another-one).
+    with an older copy: see [the runbook](runbook.md#the-store-was-replaced).
 
 TimeLock:
   timelock-unreachable: |

@@ -299,6 +299,7 @@ argument_specs:
         type: list
         elements: str
         default: []
+        version_added: 0.6.0
         description:
           - The nodes, by their names in the inventory or the record, that you have seen to be down and that no run can
             prove so. Each must stay down until the run is finished, and never start with an outdated file for TimeLock.

@@ -48,8 +48,8 @@ def check_timestamp_table_state(service: ServiceFacts) -> Refusal | None:
 
 
 _MOVE_BACKUP_ADVICE = (
-    "Start nothing. A repair cannot move the backup during a rollback or a rename. Move it by hand, as 'A number is"
-    " to be written by hand' in the runbook says."
+    "Start nothing. A repair cannot move the backup during a rollback or a rename. Move it by hand, as 'Repair the"
+    " bound by hand' in the runbook says."
 )
 
 

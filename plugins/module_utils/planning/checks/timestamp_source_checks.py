@@ -90,8 +90,8 @@ _SELF_MIGRATION_NOTE = (
     " release none by hand. resume.yml ends it."
 )
 _STOP_OLD_NODE_ADVICE = (
-    "Stop it now, and see that its process is gone. Then say so in timelock_accept_unproven: see 'Nodes on"
-    " both sides' in the runbook."
+    "Stop it now, and see that its process is gone. Then say so in timelock_accept_unproven: see 'Nodes use"
+    " both sources' in the runbook."
 )
 
 
@@ -249,7 +249,7 @@ _MIXED_CONFIGS_ADVICE = (
     "Start none of these nodes with this configuration: they would use TimeLock, while the others use the store."
     " The others may go on. Read the service's log on these nodes. If none has served on TimeLock with this file,"
     " give each the configuration file of the others, and only then start it. Otherwise stop the service, and see"
-    " 'Nodes on both sides' in the runbook."
+    " 'Nodes use both sources' in the runbook."
 )
 _CHECK_IF_SERVED_ADVICE = (
     "The nodes' logs say whether one has served on TimeLock with this file. If none has, and none runs, give each the "
