@@ -10,6 +10,7 @@ from ansible.plugins.action import ActionBase
 
 from ..module_utils.planning.checks.workflow_job import JOB_VARIABLE, build_job_success_artifact
 from ..module_utils.report.handover_report import ARGUMENT_SPEC, RULES, file_of, patches_of, summary, with_earlier
+from ..module_utils.report.patches import leave_patches
 from ..plugin_utils.output.last_screen import save_verdict_for_exit
 from ..plugin_utils.output.run_reports import build_report, write_killed_runs_reports, write_report
 
@@ -37,12 +38,22 @@ class ActionModule(ActionBase):
                 save_verdict_for_exit(screen and [f"The report of this run: {result['page']}", *screen])
                 data["timelock_run"] = with_earlier(told, (task_vars or {}).get("timelock_run"))
                 result["summary"] = told
+                result["patch_lines"] = [] if self._task.check_mode else self._leave_patches(params, task_vars)
                 result["patches"] = patches_of(params)
             killed = [] if self._task.check_mode else write_killed_runs_reports(params["directory"])
             return {**result, "killed": killed}
         except OSError as error:
             found = f"{error.filename or params['directory']}: {error.strerror}"
             return {**result, "failed": True, "msg": found}
+
+    def _leave_patches(self, params: dict, task_vars: dict) -> list[str]:
+        """Write the patches from the last snapshot of each node, and return the lines that name them."""
+        hostvars = task_vars["hostvars"]
+
+        def get_snapshot(node: str) -> dict:
+            return hostvars.raw_get(node).get("atlasdb_look", {}) if node in hostvars else {}
+
+        return leave_patches(params["directory"], params["plan"], get_snapshot)
 
     def _for_later_jobs(self, params: dict, task_vars: dict) -> dict:
         failed = params["plan"].get("refused") or params["verdict"].get("not_migrated")

@@ -160,6 +160,26 @@ class SavedEnvironmentData(TypedDict):
     own_pid_file: bool  # Whether its own user wrote its pid file.
 
 
+class RecordedConfigChange(TypedDict):
+    """The last change that runs have made to a host's files, from which a run's patch is built. [0.6.0]"""
+
+    run_id: str  # The run that made it, or that first saw the node serve with it.
+    before: ConfigHashes  # The files that configuration management is taken to have.
+    runtime: str | None  # The SHA-256 of the runtime configuration that was written; None if none was.
+    served: bool  # Whether the node has served with it.
+
+
+class ChangedConfigFile(TypedDict):
+    path: str  # The file.
+    before_b64: str  # Its content before the change.
+    after_b64: str  # Its content after it.
+
+
+class LastConfigChange(TypedDict):
+    run_id: str  # As in RecordedConfigChange.
+    files: list[ChangedConfigFile]  # Those that differ, and whose former content is still kept.
+
+
 class LastConfigSwitch(RunIdAndLockEpoch, total=False):
     """The record of the last time that a run gave a held (blocked from starting) node a configuration file.
 
@@ -178,6 +198,7 @@ class LastConfigSwitch(RunIdAndLockEpoch, total=False):
     heritage: SavedEnvironmentData | None  # The environment for a start, without secrets. It stays on the node. [0.3.0]
     held_ticks: int  # Since when the hold had lain there untouched. [0.4.0]
     log_marks: Any  # The log positions of node/failed_start/logs.py, as a list. It stays on the node. [0.4.0]
+    change: RecordedConfigChange | None  # None if no switch has changed a file. It stays on the node. [0.6.0]
 
 
 class FileWritability(TypedDict, total=False):
@@ -319,6 +340,7 @@ class ConfigContents(TypedDict, total=False):
     files: ConfigFiles  # The files as they are.
     kept_content_b64: str | None  # The original of a held node.
     embedded: PreMigrationFiles | None  # The files before the last switch to TimeLock; None without such a switch.
+    last_change: LastConfigChange | None  # None if no run has changed the files. A workload lacks it. [0.6.0]
     environment: dict[str, str]  # The variables of a workload that its files name. [0.4.0]
     in_pod: PodRenderedConfig | None  # None unless a workload has a template, and a pod has shown its file. [0.6.0]
     rendering: RenderedTemplate  # Only in NodeSnapshot: kept, since a template may give another text each time. [0.4.0]

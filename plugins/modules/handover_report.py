@@ -14,6 +14,7 @@ description:
   - The report shows the run's plan and outcome. It also shows the actions, observations and proofs that were recorded
     in the run's journal, C(RUN.jsonl) in O(directory).
   - Also writes the missing reports of runs that were killed. Such a report comes entirely from the journal.
+  - Writes the change of each host's configuration as a patch, from the run's last reading of that host.
   - The page has charts if the Python package pygal is installed. It always has the same data in tables.
   - Changes no service, so C(changed) is always false.
 options:
@@ -80,11 +81,17 @@ summary:
   returned: success, with O(plan)
   type: dict
 patches:
-  description: The changes that the run has made to workloads of Kubernetes, as files for their charts.
+  description: The paths of the run's patches, C(RUN.HOST.patch), one for each host or workload whose files it changed.
   returned: success, with O(plan)
   type: list
   elements: str
   version_added: 0.4.0
+patch_lines:
+  description: The lines that name the RV(patches) at the end of a run, at most one for hosts and one for workloads.
+  returned: success, with O(plan)
+  type: list
+  elements: str
+  version_added: 0.6.0
 killed:
   description: The HTML reports that were written for killed runs.
   returned: success

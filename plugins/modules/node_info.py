@@ -114,6 +114,13 @@ embedded:
     C(runtime_b64). A key is null if that file is not kept. The whole value is null if the node was never switched.
   returned: success
   type: dict
+last_change:
+  description:
+    - The last change that a run has made to the files of a node on a host; else null.
+    - C(run_id) names the run. C(files) has C(path), C(before_b64) and C(after_b64) for each file that differs.
+  returned: success, on a host
+  type: dict
+  version_added: 0.6.0
 hold:
   description: The marker of a node that is held, with what was seen before its stop; else null.
   returned: success

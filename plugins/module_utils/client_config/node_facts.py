@@ -217,7 +217,7 @@ class NodeConfig:
         return templated(before, install, self._rendered, runtime, harmless_keys=harmless, **self._about())
 
 
-_CONTENT = ("files", "kept_content_b64", "embedded", "environment", "in_pod")
+_CONTENT = ("files", "kept_content_b64", "embedded", "last_change", "environment", "in_pod")
 """The keys of a node module's result that hold the files' text, which no plan needs."""
 
 

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import base64
+import contextlib
 import json
 import os
 import platform
@@ -18,10 +19,13 @@ import time
 from ..findings import NOTE, FindingData
 from ..refusal import Refusal
 from ..snapshot import (
+    ChangedConfigFile,
     ConfigFileInfo,
+    ConfigFiles,
     FileWritability,
     HealthCheckResult,
     HoldMarker,
+    LastConfigChange,
     LastConfigSwitch,
     NodeInfo,
     PreMigrationFiles,
@@ -67,15 +71,20 @@ def look(
     holders, lost = node.probe.port_holders(seen), node.probe.lost_ports(seen)
     noted = marker or offline.kept_sight(node, seen)
     before = noted["seen"] if noted else process
+    files: ConfigFiles = {
+        "install": _file(node.install),
+        "runtime": _file(node.runtime) if node.runtime is not None else None,
+    }
+    last_change = None
+    with contextlib.suppress(Refusal):  # A kept file that cannot be read costs only the patch.
+        last_change = _read_last_change(node, record, marker, files)
     return {
-        "files": {
-            "install": _file(node.install),
-            "runtime": _file(node.runtime) if node.runtime is not None else None,
-        },
+        "files": files,
         "same_file": _which_file(node, node.install),
         "same_runtime_file": _which_file(node, node.runtime) if node.runtime is not None else None,
         "kept_content_b64": base64.b64encode(kept).decode() if kept is not None else None,
         "embedded": _embedded(node),
+        "last_change": last_change,
         "hold": marker,
         "hold_intact": marker is not None and _holds(node, marker, seen),
         "hold_undone": marker is not None and hold.is_original(node.install, marker),
@@ -207,6 +216,28 @@ def _embedded(node: LocalNode) -> PreMigrationFiles | None:
         return None
     install, runtime = record["embedded"]["install"], record["embedded"]["runtime"]
     return {"install_b64": _kept(node.install, install), "runtime_b64": _kept(node.runtime, runtime)}
+
+
+def _read_last_change(
+    node: LocalNode, record: LastConfigSwitch | None, marker: HoldMarker | None, files: ConfigFiles
+) -> LastConfigChange | None:
+    """Return the files before and after the last change that a run has made; None if no run has made one."""
+    change = record.get("change") if record else None
+    if not change:
+        return None
+    install = _kept(node.install, marker["sha256"]) if marker else files["install"]["content_b64"]
+    contents = [(node.install, change["before"]["install"], install)]
+    if files["runtime"] and change["runtime"]:
+        # Another service that has changed the same file since has kept what it found, and has a patch of its own.
+        is_own = files["runtime"]["sha256"] in (change["runtime"], change["before"]["runtime"])
+        found_by_other = None if is_own else _kept(node.runtime, change["runtime"])
+        contents.append((node.runtime, change["before"]["runtime"], found_by_other or files["runtime"]["content_b64"]))
+    changed: list[ChangedConfigFile] = []
+    for beside, sha256, after in contents:
+        before = _kept(beside, sha256)
+        if before is not None and after is not None and before != after:
+            changed.append({"path": beside.path, "before_b64": before, "after_b64": after})
+    return {"run_id": change["run_id"], "files": changed}
 
 
 def _kept(beside: Beside | None, sha256: str | None) -> str | None:

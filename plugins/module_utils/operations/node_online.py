@@ -12,7 +12,7 @@ from typing import Any
 from ansible.module_utils.basic import AnsibleModule
 
 from ..node.commands import saved_environment
-from ..node.files import hold
+from ..node.files import hold, switching
 from ..node.files.epoch import Run, obey, require_current
 from ..node.files.lock import WARNINGS
 from ..node.files.rewriting import REWRITE_ADJECTIVES
@@ -70,6 +70,7 @@ def node_online(module: AnsibleModule, result: dict[str, Any]) -> None:
         if parameters["start"] and wants_start(node, parameters["state"]):
             _start_and_await_service(node, parameters, began, result, restarts)
             saved_environment.move_to_tmpfs(node)
+            switching.note_served(node.install, run)
         elif parameters["state"] == "timelock":
             result["elapsed_at_proof"] = time.monotonic() - began
             result["proofs"] = [prove_configured(node, restarts)]

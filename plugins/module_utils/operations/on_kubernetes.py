@@ -7,18 +7,17 @@
 from __future__ import annotations
 
 import base64
-import contextlib
 import time
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 from importlib import import_module
-from pathlib import Path
 from typing import Any
 
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
+from ..client_config.patch import write_patch
 from ..kubernetes import offline, online, switching
-from ..kubernetes.chart_patch import build_chart_patch
+from ..kubernetes.chart_patch import list_chart_changes
 from ..kubernetes.dry_run.admission import check_admission
 from ..kubernetes.dry_run.recording import DryRunConfigChange
 from ..kubernetes.info import inspect_workload
@@ -240,21 +239,9 @@ def _wait_until_ready_and_clean_up(workload: Workload, run: Run, result: Result)
         result["serves_in_part"] = bool(workload.ready_pods)
     result.update(proof=proof, proofs=[proof] if proof else [])
     online.clean_up_after_start(workload)
-    _write_chart_patch(workload, run)
-
-
-def _write_chart_patch(workload: Workload, run: Run) -> None:
-    """Write the run's change of the configuration as a patch file beside the report.
-
-    A folder that cannot be written fails no start: the plan has warned of it, and the report says so.
-    """
     if workload.settings.reports:
-        path = Path(patch_file(workload.settings.reports, run.run_id, workload.settings.host))
-        with contextlib.suppress(OSError):
-            path.unlink(missing_ok=True)
-            if text := build_chart_patch(workload):
-                path.touch(0o600)
-                path.write_bytes(text.encode())
+        path = patch_file(workload.settings.reports, run.run_id, workload.settings.host)
+        write_patch(path, list_chart_changes(workload))
 
 
 _CHANGING_OPERATIONS = {

@@ -43,7 +43,7 @@ def file_of(params: dict, ending: str) -> str:
 
 
 def patches_of(params: dict) -> list[str]:
-    """The patches that the run has left for the charts of its workloads."""
+    """The patches that the run has left for its nodes."""
     nodes = (node for service in parse_service_plans(params["plan"]["services"]).values() for node in service.nodes)
     paths = (journal.patch_file(params["directory"], params["plan"]["run_id"], node) for node in nodes)
     return list(filter(os.path.exists, paths))

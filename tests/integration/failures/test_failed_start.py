@@ -18,7 +18,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import
 from lab import by_hand
 from support.faults import failed_starts
 from support.faults.kills import kill_past, usual_effects
-from support.fleets.fleet import ACTIVE, EACH_STORE, INVALIDATED, POSTGRES, fleet, lab, seconds_by, wait_for
+from support.fleets.fleet import ACTIVE, EACH_STORE, INVALIDATED, PATCH_LINE, POSTGRES, fleet, lab, seconds_by, wait_for
 
 __all__ = ["lab"]
 
@@ -55,6 +55,7 @@ def test_in_one_wave_each_failed_start_ends_with_its_service_up_and_the_next_run
             services.write(change)
 
         write(hanging=True)
+        before = services.read_configurations()
         for service, (_migration, fault) in zip(services.services, cases, strict=True):
             if fault == HANGS:
                 failed_starts.hang(service.nodes[0], tmp_path / service.name)
@@ -78,6 +79,7 @@ def test_in_one_wave_each_failed_start_ends_with_its_service_up_and_the_next_run
                 assert all(node.config_path.read_bytes() == files[node] for node in service.nodes)
                 assert services.store(service)[0] == ACTIVE
         services.assert_clean()
+        services.assert_patches_lead_from(before, run)
 
         write()
         for node in services.nodes:
@@ -96,6 +98,7 @@ def test_the_run_says_first_that_the_service_is_up_and_its_report_has_the_outage
 
         run = services.play("migrate.yml")
 
+        assert not list(services.reports.glob("*.patch")) and PATCH_LINE not in run.output
         first, *_more = run.said("Fail the hosts of every service that is not migrated")
         assert not run.ok and first.startswith(f"{service.name} is up. It is not migrated"), run.tail
         assert done.read_text().split() == ["ran", "ran"]

@@ -5,9 +5,12 @@
 
 from __future__ import annotations
 
+import subprocess
+
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.results import RESULT_VARIABLES
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import list_procedure_steps
+from ansible_collections.atlasdb.timelock.plugins.module_utils.report.patches import leave_patches
 
 from histories.controller import Run, simulating
 from histories.history import Command, Event, History
@@ -67,6 +70,51 @@ def test_no_result_of_a_failed_attempt_stands_in_for_one_of_its_rollback(command
     simulation = after(*before, last._replace(events=(Event("break_new_file", step="restart_first"),)))
     assert found == [[]]
     assert "the run has rolled it back" in simulation.screen.text and len(serving(simulation)) == 3
+
+
+_FAILED_START = MIGRATE._replace(events=(Event("break_new_file", step="restart_first"),))
+_PATCHED = {
+    "migration": ((), (MIGRATE,), 3),
+    "second run": ((MIGRATE,), (MIGRATE,), 0),
+    "rollback": ((MIGRATE,), (REVERSE,), 3),
+    "rename": ((MIGRATE,), (Command(RENAME),), 3),
+    "server list": ((MIGRATE,), (Command("server_list.yml"),), 3),
+    "rehearsal": ((MIGRATE, REVERSE), (Command("rehearse.yml"),), 0),
+    "failed start": ((), (_FAILED_START,), 0),
+    "resumed": ((), (Command("migrate.yml", (Event("kill", None, "restart_others"),)), Command("resume.yml")), 3),
+    "killed at its end": ((), (Command("migrate.yml", (Event("kill", None, "report"),)), MIGRATE), 3),
+    "restored": ((MIGRATE,), (Command(RENAME, (Event("kill", None, "fast_forward"),)), Command("abort.yml")), 0),
+}
+
+
+@pytest.mark.parametrize(("earlier", "commands", "count"), _PATCHED.values(), ids=_PATCHED)
+def test_the_last_run_leaves_a_patch_for_each_node_whose_file_has_changed(
+    earlier, commands, count, monkeypatch, tmp_path
+):
+    report, lock, patches = Run._handover_report, Run._handover_step, {}
+
+    def journal_and_step(run, host, arguments):
+        (tmp_path / f"{run.hostvars[host]['timelock_run_id']}.jsonl").touch()
+        return lock(run, host, arguments)
+
+    def leave_patches_and_report(run, host, arguments):
+        leave_patches(str(tmp_path), arguments["plan"], lambda node: run.hostvars[node]["atlasdb_look"])
+        patches.clear()
+        patches.update((path.suffixes[0][1:], path) for path in tmp_path.glob(f"{arguments['plan']['run_id']}.*.patch"))
+        return report(run, host, arguments)
+
+    monkeypatch.setattr(Run, "_handover_step", journal_and_step)
+    monkeypatch.setattr(Run, "_handover_report", leave_patches_and_report)
+    simulation = after(*earlier)
+    before = {host.name: host.content for host in simulation.world.hosts}
+    simulation.replay(commands)
+    assert len(patches) == count, simulation.story
+    for host in simulation.world.hosts:
+        file = tmp_path / "install.yml"
+        file.write_bytes(before[host.name])
+        if host.name in patches:
+            subprocess.run(["patch", "--force", file, patches[host.name]], check=True)
+        assert file.read_bytes() == host.content
 
 
 def test_a_rollback_whose_first_step_fails_keeps_every_node_in_the_run_and_can_be_resumed():

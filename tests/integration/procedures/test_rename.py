@@ -68,9 +68,11 @@ def test_a_service_gets_another_namespace_and_its_counter_goes_with_it(lab, tmp_
         (service,) = services.services
         new = f"{service.name}_shop"
 
+        before = services.read_configurations()
         run = _rename(services, new)
         assert run.ok, run.tail
         assert run.verdict[0].startswith(f"{service.name}: renamed, {service.name} -> {new}, TS ")
+        services.assert_patches_lead_from(before, run)
         report, page = services.report()
         end = report["services"][service.name]["end"]
         assert (report["playbook"], end["outcome"]) == ("rename_namespace.yml", "renamed")

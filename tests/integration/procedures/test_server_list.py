@@ -79,8 +79,10 @@ def test_a_wrong_server_is_named_and_a_corrected_list_comes_to_one_node_after_th
         assert not drained.ok and joined.exists(), drained.tail
         assert [node.process() for node in services.nodes] == before
 
+        files = services.read_configurations()
         brought = services.play("server_list.yml")
         assert brought.ok, brought.tail
+        services.assert_patches_lead_from(files, brought)
         assert _named(services, [*right, wrong]) == [right] * 2
         assert not set(before) & {node.process() for node in services.nodes}
         services.assert_migrated()

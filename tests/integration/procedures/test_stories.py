@@ -19,7 +19,7 @@ def test_two_services_move_to_timelock_whatever_happens_and_back(lab, tmp_path):
     with fleet(lab, tmp_path, 2, 1, managers=("sls", "command")) as services:
         services.set(timelock_waves=[2], timelock_quiet_seconds=1)
         moved, failing = services.services
-        files = {node: node.config_path.read_bytes() for node in services.nodes}
+        files = services.read_configurations()
 
         TELL("the plan says what would be done, and changes not one byte")
         services.rest()
@@ -54,11 +54,18 @@ def test_two_services_move_to_timelock_whatever_happens_and_back(lab, tmp_path):
         assert run.begun() == STEPS
         services.assert_migrated()
 
+        TELL("it leaves a patch for each node, with which configuration management gets the new files")
+        services.assert_patches_lead_from(files, run)
+        migrated = services.read_configurations()
+
         TELL("another run changes nothing")
-        assert services.migrate().changed == {}
+        run = services.migrate()
+        assert run.changed == {}
+        services.assert_patches_lead_from(migrated, run)
 
         TELL("the rollback: both serve as before, above all that TimeLock gave out")
         run = services.play("reverse.yml")
         assert run.ok, run.tail
         services.assert_as_before()
-        assert {node: node.config_path.read_bytes() for node in services.nodes} == files
+        assert services.read_configurations() == files
+        services.assert_patches_lead_from(migrated, run)

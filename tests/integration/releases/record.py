@@ -55,7 +55,8 @@ def services_left(folder: Path) -> dict:
             last_run = _prepare(services, state, service, ("-e", f"timelock_plan_file={folder / 'plan.json'}"))
             earlier = set(services.reports.glob("*"))
             last_run()
-            reports = sorted(path for path in set(services.reports.glob("*")) - earlier if path.suffix != ".html")
+            written = set(services.reports.glob("*")) - earlier
+            reports = sorted(path for path in written if path.suffix not in (".html", ".patch"))
             own = {**plan, "services": {service.name: plan["services"][service.name]}}
             left[state] = _left(services, service, values[state], own, reports)
         return left

@@ -10,7 +10,7 @@ import contextlib
 import os
 
 from ...refusal import Refusal
-from ...snapshot import ConfigHashes, HoldMarker, LastConfigSwitch, StagedFileInfo
+from ...snapshot import ConfigHashes, HoldMarker, LastConfigSwitch, RecordedConfigChange, StagedFileInfo
 from .. import staging
 from ..commands import saved_environment
 from ..node import LocalNode
@@ -32,7 +32,7 @@ def read_record(beside: Beside) -> LastConfigSwitch | None:
 
 def public(record: LastConfigSwitch | None) -> LastConfigSwitch | None:
     """The record without what stays on the node."""
-    return record and {key: value for key, value in record.items() if key not in ("log_marks", "heritage")}
+    return record and {key: value for key, value in record.items() if key not in ("log_marks", "heritage", "change")}
 
 
 def note(beside: Beside, more: LastConfigSwitch) -> None:
@@ -44,6 +44,13 @@ def note(beside: Beside, more: LastConfigSwitch) -> None:
             record.pop("heritage", None)
         with contextlib.suppress(Refusal):
             disk.write_json(beside.switched, {**record, **more})
+
+
+def note_served(beside: Beside, run: Run) -> None:
+    """Record that the node has served with the last change of its files."""
+    change = (read_record(beside) or {}).get("change")
+    if change and not change["served"]:
+        note(beside, {"change": {**change, "run_id": run.run_id, "served": True}})
 
 
 def in_place(beside: Beside) -> LastConfigSwitch | None:
@@ -169,8 +176,30 @@ def _record(node: LocalNode, run: Run, how: str, about: StagedFileInfo, marker: 
         "boot_id": node.processes.boot_id(), "ticks": now,
         "held_ticks": held_ticks if hold.is_intact(node.install, marker) else now,
         "heritage": saved_environment.load_without_secrets(node),
+        "change": _describe_change(node, run, how, about, marker),
     }  # fmt: skip
     disk.write_json(node.install.switched, record)
+
+
+def _describe_change(
+    node: LocalNode, run: Run, how: str, about: StagedFileInfo, marker: HoldMarker
+) -> RecordedConfigChange | None:
+    """Return the change that the node has once the file ``about`` is in place. Unchanged files keep the earlier one."""
+    record = read_record(node.install) or {}
+    # A switch that was cut short has written its record, but not its file.
+    is_repeated = record.get("hold_sha256") == marker["hold_sha256"]
+    earlier = record.get("change") if is_repeated or record.get("sha256") == marker["sha256"] else None
+    runtime = staging.read_about(node.runtime) if node.runtime is not None and how != PUT_BACK else None
+    if about["sha256"] == marker["sha256"] and runtime is None:
+        return earlier
+    before = ConfigHashes(install=marker["sha256"], runtime=runtime["source_sha256"] if runtime else None)
+    written = runtime["sha256"] if runtime else None
+    # Nobody has taken a change into configuration management that has not served, or that this very run has made.
+    if earlier and (earlier["run_id"] == run.run_id or not earlier["served"]):
+        first = earlier["before"]
+        before = ConfigHashes(install=first["install"], runtime=first["runtime"] or before["runtime"])
+        written = written or earlier["runtime"]
+    return {"run_id": run.run_id, "before": before, "runtime": written, "served": False}
 
 
 def is_clear(node: LocalNode) -> bool:

@@ -21,11 +21,9 @@
   atlasdb.timelock.say:
     lines: >-
       {{ timelock_lines | default([])
-         + timelock_report.patches | default([]) | map('regex_replace', '^', timelock_before_patch) | list
+         + timelock_report.patch_lines | default([])
          + ([] if timelock_report is skipped
             else ['The report of this run: ' ~ timelock_report.page] if timelock_report.summary is defined
             else ['The report could not be written: ' ~ timelock_report.msg | default('no reason given')]) }}
     is_good_verdict: "{{ not timelock_first_plan.refused and timelock_verdict.not_migrated | length == 0 }}"
-  vars:
-    timelock_before_patch: "The next deployment brings the old file back, unless the chart gets this patch: "
   run_once: true

@@ -16,6 +16,7 @@ import shlex
 import signal
 import sqlite3
 import subprocess
+import tempfile
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -35,6 +36,7 @@ from lab.service import Node, Service
 PATIENCE_SECONDS = 300
 LONGEST_RUN_SECONDS = 1200
 TAIL_LINES = 60
+PATCH_LINE = "Configuration management brings the old file back, unless it gets "
 NO_WAITS = {"timelock_steady_seconds": 0, "timelock_store_timeout": 0}
 """Tests of these waits ask for them."""
 
@@ -203,7 +205,8 @@ class Run:
     @property
     def verdict(self) -> list[str]:
         """How every service ended."""
-        return [line for line in self.said("Say how every service ended") if not line.startswith("The report ")]
+        lines = self.said("Say how every service ended")
+        return [line for line in lines if not line.startswith(("The report ", PATCH_LINE))]
 
     @property
     def last_screen(self) -> list[str]:
@@ -264,6 +267,33 @@ class Fleet:
         path = max(self.reports.glob("*.json"), key=lambda path: json.loads(path.read_text())["ended"])
         page = re.sub(r"<(style|svg).*?</\1>|<[^>]+>", " ", path.with_suffix(".html").read_text(), flags=re.DOTALL)
         return json.loads(path.read_text()), " ".join(html.unescape(page).split())
+
+    def read_configurations(self) -> dict[Node, dict[str, bytes]]:
+        """The files of each node, by their names. Of a held node it is the file that the hold has replaced."""
+
+        def read(path: Path) -> bytes:
+            marker = path.with_name(f".{path.name}.timelock-held")
+            return Path(json.loads(marker.read_text())["kept"] if marker.exists() else path).read_bytes()
+
+        paths = {node: filter(None, (node.config_path, node.runtime_path)) for node in self.nodes}
+        return {node: {path.name: read(path) for path in paths[node]} for node in self.nodes}
+
+    def assert_patches_lead_from(self, before: dict[Node, dict[str, bytes]], run: Run) -> None:
+        """The ``run``, which was the last, names a patch for just the nodes that differ from ``before``.
+
+        Each turns the files of ``before`` into those that the node has.
+        """
+        run_id, now = self.report()[0]["run_id"], self.read_configurations()
+        patches = {node: self.reports / f"{run_id}.{node.name}.patch" for node in before if before[node] != now[node]}
+        assert set(self.reports.glob(f"{run_id}.*.patch")) == set(patches.values()), run.tail
+        lines = [line for line in run.said("Say how every service ended") if line.startswith(PATCH_LINE)]
+        assert [any(path.name in line for path in patches.values()) for line in lines] == [True] * bool(patches)
+        for node, patch in patches.items():
+            with tempfile.TemporaryDirectory() as folder:
+                for name, content in before[node].items():
+                    Path(folder, name).write_bytes(content)
+                subprocess.run(["patch", "--force", "-p1", "-d", folder], input=patch.read_bytes(), check=True)
+                assert {path.name: path.read_bytes() for path in Path(folder).iterdir()} == now[node]
 
     def write(self, change: Callable[[dict], object] = lambda everything: None) -> None:
         """The inventory; `change` gets it as a dictionary, to have a part of it otherwise."""

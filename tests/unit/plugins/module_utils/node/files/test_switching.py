@@ -5,12 +5,13 @@
 
 from __future__ import annotations
 
+import base64
 import socket
 from pathlib import Path
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.addresses import Endpoints
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node import offline, online, staging
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node import info, offline, online, staging
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files import disk, hold, switching
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.names import is_hold
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.pid_command import PidCommand
@@ -43,6 +44,11 @@ def switch_in(host, looked_at: dict | None = None, effects: bool = True) -> bool
 
 def put_back(host, effects: bool = True) -> bool:
     return online.put_back(host.node(), RUN, effects)
+
+
+def read_last_change(host) -> list[tuple[bytes, bytes]]:
+    files = info.look(host.node(), [], [])["last_change"]["files"]
+    return [(base64.b64decode(file["before_b64"]), base64.b64decode(file["after_b64"])) for file in files]
 
 
 def prove(host, store: Endpoints | None = None) -> list[dict]:
@@ -191,6 +197,10 @@ def test_a_runtime_file_is_switched_with_the_other_one_unless_it_has_changed(hos
         host.runtime.write_bytes(b"old")
         step(host)
     assert (host.config.read_bytes(), host.runtime.read_bytes()) == (NEW, b"new")
+    assert read_last_change(host) == [(OLD, NEW), (b"old", b"new")]
+    hold.keep(host.node().runtime, b"new", disk.private())
+    host.runtime.write_bytes(b"new, and another service's change")
+    assert read_last_change(host) == [(OLD, NEW), (b"old", b"new")]
 
 
 def test_a_node_whose_switch_was_cut_short_gets_its_runtime_file_back_too(host):

@@ -1,0 +1,70 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Leaves the patches of nodes on hosts at the end of a run, and names all patches of the run."""
+
+from __future__ import annotations
+
+import base64
+import contextlib
+import os
+from collections.abc import Callable, Sequence
+
+from ..client_config.patch import FileChange, write_patch
+from ..planning.service_plan import RunPlan, parse_service_plans
+from ..run.journal import patch_file
+from ..snapshot import LastConfigChange, NodeSnapshot
+
+
+def leave_patches(folder: str, plan: RunPlan, get_snapshot: Callable[[str], NodeSnapshot]) -> list[str]:
+    """Write a patch for each host that the run has changed, and return the lines that name the run's patches.
+
+    A host that a killed run has changed gets its patch now. A workload's was written when its pods were ready.
+    """
+    run_id, newest_patches = plan["run_id"], _find_newest_patches(folder)
+    of_hosts: list[str] = []
+    of_workloads: list[str] = []
+    for service in () if plan["refused"] else parse_service_plans(plan["services"]).values():
+        holder = (service.record or {}).get("holder")
+        for node in service.nodes:
+            path, snapshot = patch_file(folder, run_id, node), get_snapshot(node)
+            if change := snapshot.get("content", {}).get("last_change"):
+                changed_by = change["run_id"]
+                is_known_run = os.path.exists(os.path.join(folder, f"{changed_by}.jsonl")) or (
+                    holder and holder["run_id"] == changed_by
+                )
+                has_patch = newest_patches.get(os.path.basename(path).partition(".")[2], "") >= changed_by
+                if changed_by == run_id or (is_known_run and not has_patch):
+                    write_patch(path, _list_file_changes(change))
+            if os.path.exists(path):
+                (of_hosts if change else of_workloads).append(path)
+    return [
+        *_name_patches("Configuration management brings the old file back, unless it gets", of_hosts),
+        *_name_patches("The next deployment brings the old file back, unless the chart gets", of_workloads),
+    ]
+
+
+def _find_newest_patches(folder: str) -> dict[str, str]:
+    """Return the last run that has left a patch for each ``HOST.patch``. A run's id begins with its time."""
+    with contextlib.suppress(OSError):
+        names = (name.partition(".") for name in sorted(os.listdir(folder)) if name.endswith(".patch"))
+        return {ending: run_id for run_id, _dot, ending in names}
+    return {}
+
+
+def _list_file_changes(change: LastConfigChange) -> list[FileChange]:
+    """Return a host's changed files, named by their paths below the folder that they have in common."""
+    paths = [os.path.join(os.sep, file["path"]) for file in change["files"]]
+    common = os.path.commonpath([os.path.dirname(path) for path in paths] or [os.sep])
+    return [
+        FileChange(os.path.relpath(path, common), path, *map(base64.b64decode, (file["before_b64"], file["after_b64"])))
+        for path, file in zip(paths, change["files"])
+    ]
+
+
+def _name_patches(warning: str, paths: Sequence[str]) -> list[str]:
+    """Return one line for all ``paths``, or none if there are none."""
+    if len(paths) > 1:
+        return [f"{warning} these patches: {paths[0]} and {len(paths) - 1} more beside it"]
+    return [f"{warning} this patch: {path}" for path in paths]
