@@ -10,6 +10,7 @@ Its source is a folder with the checkout's Markdown at its own places, and the p
 from __future__ import annotations
 
 import os
+import re
 import shutil
 import sys
 from pathlib import Path
@@ -25,6 +26,11 @@ LEFT_OUT = (".", "changelogs/", "tests/")
 PRIVATE = "For the roles only"
 """How the first line of a module's or filter's documentation begins, if users' playbooks have no need of it."""
 
+PRIVATE_INDEX = "for_the_roles_only"
+PLUGIN_SOURCES = {"module": "modules/[!_]*.py", "filter": "filter/*.yml"}
+LISTED_PLUGIN = re.compile(r"\* :ansplugin:`(\w+) (module|filter) ")
+PLUGIN_LINK = re.compile(r'<a [^>]*href="(\w+_(?:module|filter))\.html')
+
 
 def lay_out() -> None:
     """Everything that a page can be, show or lead to: Markdown, pictures, the model, and files without a suffix."""
@@ -37,16 +43,45 @@ def lay_out() -> None:
     shutil.copyfile(checkout.ROOT / CONFIGURATION / "index.md", SOURCE / "index.md")
 
 
-def set_apart(index: Path) -> None:
-    """Move the plugins that only the roles need to a section of their own, at the end of ``index``."""
-    mark = f" -- {PRIVATE}. "
-    lines = index.read_text(encoding="utf-8").splitlines()
-    private = [line.replace(mark, " -- ") for line in lines if mark in line]
-    if not private:
-        raise Failed(f"{index.name} lists no plugin as '{PRIVATE}'")
-    section = ["", PRIVATE, "-" * len(PRIVATE), "", "The roles use these. Your playbooks do not need them.", ""]
-    public = [line for line in lines if mark not in line]
-    index.write_text("\n".join([*public, *section, *private, ""]), encoding="utf-8")
+def read_plugin_pages(private: bool) -> set[str]:
+    """Return the page names of the private or of the public modules and filters, as their documentation marks them."""
+    return {
+        f"{path.stem}_{kind}"
+        for kind, pattern in PLUGIN_SOURCES.items()
+        for path in (checkout.ROOT / "plugins").glob(pattern)
+        if (f"short_description: {PRIVATE}. " in path.read_text(encoding="utf-8")) == private
+    }
+
+
+def move_private_plugins(index: Path, private: set[str]) -> None:
+    """Move the ``private`` plugins from antsibull-docs' index to a page of their own, last in the navigation."""
+    kept, moved = [], []
+    for line in index.read_text(encoding="utf-8").splitlines():
+        listed = LISTED_PLUGIN.match(line)
+        if listed and "_".join(listed.groups()) in private:
+            moved.append(line.replace(f" -- {PRIVATE}. ", " -- "))
+        elif line.strip() not in private:
+            kept.append(line)
+    kept += ["", PRIVATE, "-" * len(PRIVATE), ""]
+    kept += [f"The modules and filters that only the roles need are on :doc:`a separate page <{PRIVATE_INDEX}>`."]
+    page = [PRIVATE, "=" * len(PRIVATE), "", "The roles use these. Your playbooks do not need them.", "", *moved]
+    _write_page(index, kept, [PRIVATE_INDEX])
+    _write_page(index.with_stem(PRIVATE_INDEX), page, sorted(private))
+
+
+def _write_page(path: Path, lines: list[str], subpages: list[str]) -> None:
+    navigation = [".. toctree::", "    :hidden:", "", *(f"    {name}" for name in subpages)]
+    path.write_text("\n".join([*lines, "", *navigation, ""]), encoding="utf-8")
+
+
+def check_plugin_lists(folder: Path, public: set[str], private: set[str]) -> None:
+    """Raise Failed unless each built index lists exactly its plugins, and the navigation has the public ones first."""
+    for name, expected in (("index", public), (PRIVATE_INDEX, private)):
+        navigation, _, rest = (folder / f"{name}.html").read_text(encoding="utf-8").partition("<article")
+        if wrong := expected ^ set(PLUGIN_LINK.findall(rest.partition("</article>")[0])):
+            raise Failed(f"{name}.html lacks or wrongly lists {', '.join(sorted(wrong))}")
+        if wrong := public ^ set(PLUGIN_LINK.findall(navigation)[: len(public)]):
+            raise Failed(f"the navigation does not begin with the public plugins: see {', '.join(sorted(wrong))}")
 
 
 def site(log: Log) -> None:
@@ -58,11 +93,13 @@ def site(log: Log) -> None:
     # It logs to a file in the home.
     env = {**os.environ, "HOME": str(WORK)}
     log.run(*command, "--no-add-antsibull-docs-version", "--dest-dir", pages, "atlasdb.timelock", env=env)
-    set_apart(pages / "index.rst")
+    public, private = read_plugin_pages(private=False), read_plugin_pages(private=True)
+    move_private_plugins(pages / "index.rst", private)
     shutil.rmtree(HTML, ignore_errors=True)
     command = [sys.executable, "-m", "sphinx", "--fresh-env", "--fail-on-warning", "--keep-going", "--nitpicky"]
     command += ["--conf-dir", checkout.ROOT / CONFIGURATION, "--doctree-dir", WORK / "doctrees"]
     log.run(*command, "--builder", "html", SOURCE, HTML)
+    check_plugin_lists(HTML / pages.name, public, private)
     # The theme shows contents beside a page, and a red error above those that stand on it.
     require_none_with('class="contents')
     require_none_with('href=""')
