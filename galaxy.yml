@@ -21,7 +21,9 @@ build_ignore:
   # What develops and tests the collection.
   - .ansible-lint
   - .ci
+  - .github
   - .gitignore
+  - .pre-commit-config.yaml
   - .yamllint
   - LICENSES
   - Makefile

@@ -24,7 +24,7 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from threading import Lock
 
-from checks import model, package, sanity, site, style, suites, typed
+from checks import model, package, sanity, site, style, suites, typed, workflows
 from checks.outcome import LOGS, ROOT, Check, Log, Outcome, perform
 from checks.parts import PARTS
 
@@ -66,6 +66,7 @@ FILES = [
     first("units", suites.units),
     then("changelog", style.changelog, "lint"),
     then("licences", style.licences, "lint"),
+    then("actionlint", workflows.actionlint, "lint"),
     then("package", package.package, "lint"),
     then("documentation", style.documentation, "lint", reads=COLLECTION),
     then("docs", site.site, "lint", reads=(*COLLECTION, *PAGES)),
