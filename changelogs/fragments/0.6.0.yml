@@ -129,7 +129,8 @@ minor_changes:
   - A failed start has a ``cause_kind`` beside its ``cause``, in the report and in the result of ``node_online``.
     ``node_info`` returns it as ``cause.kind``. The last screen shows the cause first, on one line.
   - A run on hosts leaves its change of the configuration as ``RUN.HOST.patch`` beside the report, as a run on a
-    workload does. Apply it to the source from which you deploy that configuration.
+    workload does. Apply it to the source from which you deploy that configuration. ``handover_report`` returns those
+    files in ``patches`` and the lines that name them in ``patch_lines``. ``node_info`` returns ``last_change``.
   - A successful run repeats its verdict below the recap, and shows the title of its seventh step before the first
     start.
   - Ansible's default callback no longer shows the collection's skipped tasks, includes and ``set_fact`` tasks, unless
@@ -167,6 +168,8 @@ bugfixes:
   - A process that a wrapper script started at the moment of its stop could outlive the stop and take the service's
     port.
   - A runtime configuration that cannot be parsed is no longer reported under the path of the install configuration.
+  - A workload's patch had wrong line numbers below a secret of several lines, and left out a line in which only a
+    password had changed.
   - A wrong password for ``become`` is sent only once, with every method of ansible-core and community.general. The
     message names the cause, such as a user who is not in sudoers.
   - An exception in the planning of one service now refuses only that service (``internal-error``).

@@ -283,7 +283,7 @@ CODES = {
     "node-lost": Code("window", "Make the node reachable."),
     "node-still-running": Code(
         "window",
-        "See in the node's log why the process does not end. If it is only slow, raise atlasdb_stop_timeout."
+        "Check the node's log for why the process does not end. If it is only slow, raise atlasdb_stop_timeout."
         " Otherwise end it with kill.",
     ),
     "port-still-open": Code(
@@ -411,7 +411,7 @@ CODES = {
     "server-data-lost": Code(
         "plan",
         "Do not let that server start as new: timestamps could be issued twice. Mount its disk, or restore both of"
-        " its data directories in their latest state.",
+        " its data directories exactly as they were when it last ran.",
     ),
     "server-data-unknown": Code(
         "plan", "Find out whose data that is. A cluster that something else has installed is not adopted."
@@ -423,12 +423,12 @@ CODES = {
     ),
     "server-members-changed": Code(
         "plan",
-        "Give the group timelock_servers its original members again: TimeLock has no way to change its members. If"
-        " you need other members, set up another cluster, and move the services to it.",
+        "Give the group timelock_servers its original members, addresses and ports again: TimeLock cannot change them."
+        " If you need other members, set up another cluster, and move the services to it.",
     ),
     "server-clusters-differ": Code("plan", "Put the servers of one cluster into timelock_servers, and only those."),
     "server-quorum": Code("window", "Bring the other servers into service first."),
-    "server-not-serving": Code("after", "Look at that server's log and fix it. The next run goes on with that server."),
+    "server-not-serving": Code("after", "Look at that server's log and fix it. The next run resumes at that server."),
     "server-bootstrap-unfinished": Code(
         "after",
         "Remove nothing from the servers, and migrate no service yet. Fix the failure above: the next run finishes the"
@@ -458,7 +458,7 @@ CODES = {
     ),
     "rename-unclear": Code("plan", "Name one service with --limit, and its new namespace with timelock_rename_to."),
     "rename-not-migrated": Code("plan", "Only a service on TimeLock has a namespace there: migrate it first."),
-    "rename-unfinished": Code("plan", "Finish that rename first, or give it up."),
+    "rename-unfinished": Code("plan", "Finish that rename first, or abort it."),
     "reverse-multi-node": Code(
         "plan", "Stay on TimeLock: this AtlasDB version has no embedded service of several nodes."
     ),

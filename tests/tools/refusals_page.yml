@@ -108,8 +108,8 @@ The nodes' configuration:
     AtlasDB before 0.49.0 needs a lock service that TimeLock no longer has.
   config-store-unsupported: |
     The store is neither PostgreSQL 10 or later nor Cassandra. Or the collection cannot interpret a key that selects the
-    database or table, such as `socketFactory` or another `driverClass`. Then set the values that the message names in
-    `atlasdb_kvs_overrides`.
+    database or table, such as `socketFactory` or another `driverClass`. Then
+    set the named keys in `atlasdb_kvs_overrides` to the service's own values.
   config-secret-encrypted: |
     A credential, an address or the namespace in the file is encrypted, or is a placeholder such as `${KEYSPACE}`. A
     namespace that you supply is written into the configuration. With a fence, an encrypted login or password needs
@@ -159,7 +159,8 @@ Where timestamps come from:
     TimeLock configuration may have done that while the others served.
   node-on-old-service: |
     *Status.* The store is invalidated, but a node still issues the rest of its block, up to 1,000,000 timestamps. If
-    its file is already for TimeLock, it was not restarted: stop it, check that its process is gone, and start it.
+    its file is already for TimeLock, the node was not
+    restarted: stop it, check that its process is gone, and start it.
     Behind a proxy, merely touching the file causes this code too. *If the store is active*, see [the
     runbook](runbook.md#files-for-timelock-and-an-active-store).
   second-timestamp-service: |
@@ -230,7 +231,8 @@ The fence:
     login. Or the variable was set after a run had started nodes with the old login.
   fence-unsupported: |
     This Cassandra has no authentication or no authorizer, or the service's login is a superuser, so no rights can be
-    revoked. Instead of unsetting the variable, you can make that login an ordinary one.
+    revoked. Instead of unsetting the variable, grant that login the service's rights, and then remove
+    `SUPERUSER`.
   fence-open: |
     *Window.* The old login was disabled, but still has sessions or can log in again. The service was restored.
     Cassandra may cache rights for longer than the run waits (`permissions_validity_in_ms`, `roles_validity_in_ms`). If

@@ -94,7 +94,7 @@ def first_column(heading):
 
 
 def test_the_first_table_has_every_required_variable_and_none_that_the_roles_lack():
-    named = {name for name in first_column("What an inventory says") if not name.startswith("ansible_")}
+    named = {name for name in first_column("Basic variables") if not name.startswith("ansible_")}
     known = {**NODE, **RUN}
     assert {name for name, spec in known.items() if spec.get("required")} <= named <= known.keys()
     assert "timelock_server_urls" in named
