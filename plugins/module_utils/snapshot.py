@@ -74,7 +74,7 @@ class ProcessSnapshot(TypedDict, total=False):
     sockets: list[SocketEndpoints]  # Its established connections.
     connected: list[str]  # The remote ends of those that it has opened.
     boot_id: str  # The host's boot, without which a pid means nothing.
-    likes: list[str]  # Fingerprints that match a copy of the service or of its wrappers, whoever starts it.
+    likes: list[str]  # Fingerprints that match a copy of the main process, whoever starts it.
     user: ProcessUser | None  # That of the main process; None if none runs.
     pid_files: dict[str, int]  # When each was written, in nanoseconds.
     suspended: list[int]  # The pids that a signal has stopped. [0.2.0]
@@ -84,6 +84,7 @@ class ProcessSnapshot(TypedDict, total=False):
     own_network: bool  # Whether it has a network of its own, as in a container. [0.3.0]
     own_root: bool  # Whether it has a root directory of its own. [0.3.0]
     manager: ServiceManagerFacts  # What its manager has to remember. [0.3.0]
+    child_likes: list[str]  # As likes, of the processes from a wrapper down to the service itself. [0.6.0]
     atlasdb_version: AtlasdbVersion  # Only in a hold: a container that is down shows no jars. [0.3.0]
 
 
@@ -340,7 +341,7 @@ class ConfigContents(TypedDict, total=False):
     files: ConfigFiles  # The files as they are.
     kept_content_b64: str | None  # The original of a held node.
     embedded: PreMigrationFiles | None  # The files before the last switch to TimeLock; None without such a switch.
-    last_change: LastConfigChange | None  # None if no run has changed the files. A workload lacks it. [0.6.0]
+    last_change: LastConfigChange | None  # None until the node has served with one. A workload lacks it. [0.6.0]
     environment: dict[str, str]  # The variables of a workload that its files name. [0.4.0]
     in_pod: PodRenderedConfig | None  # None unless a workload has a template, and a pod has shown its file. [0.6.0]
     rendering: RenderedTemplate  # Only in NodeSnapshot: kept, since a template may give another text each time. [0.4.0]

@@ -141,7 +141,10 @@ class Probe:
 
         Releases up to 0.2.0 remembered whatever a pid file named, so each of theirs needs some evidence now.
         """
-        found = self._remembered(remembered, everything) | self._alike(remembered, everything)
+        found = self._remembered(remembered, everything) | self._alike(remembered["likes"], everything)
+        # A wrapper may fork just as it is stopped. Only its likeness leads to the orphan, and others may share that.
+        orphans = self._alike(remembered.get("child_likes", []), everything)
+        found |= set(filter(ownership.is_or_started_service, orphans))
         possible = {pid for pid in found if not ownership.explain_why_never_service(pid)}
         if "proved" in remembered:
             return possible
@@ -271,8 +274,7 @@ class Probe:
             return set()
         return _among(everything.values(), remembered["pids"])
 
-    def _alike(self, remembered: ProcessSnapshot, everything: dict[int, Process]) -> set[int]:
-        likes = set(remembered["likes"])
+    def _alike(self, likes: list[str], everything: dict[int, Process]) -> set[int]:
         return {pid for pid in everything if self._processes.likeness(pid) in likes} if likes else set()
 
     def sight(self, look: Look) -> ProcessSnapshot:
@@ -293,13 +295,15 @@ class Probe:
         """The result of ``sight``, and all else that a hold remembers."""
         tables, own, main = self._tables(look), self._own(look), look.main
         proved = [process.pid for process in self.proved(look, planned)]
+        children = set(proved) - look.state.main
         return {
             **self.sight(look),
             "connected": sorted({found.remote for table in tables for found in table.outgoing() if found.inode in own}),
             "suspended": self.suspended(look),
             "listening_anywhere": any(found.inode in own for table in tables for found in table.listening),
             "boot_id": self._processes.boot_id(),
-            "likes": self._likes(look, set(proved)),
+            "likes": self._likes(look, look.state.main & set(look.pids)),
+            "child_likes": self._likes(look, set(filter(look.ownership.is_or_started_service, children))),
             "user": self._processes.user(main) if main else None,
             "pid_files": look.state.pid_files,
             "proved": proved,
@@ -368,16 +372,12 @@ class Probe:
         published = look.state.published or {}
         return [port for port in self._service.ports if port in ports or published.get(port) in ports]
 
-    def _likes(self, look: Look, proved: set[int]) -> list[str]:
-        """The likeness of each main process, and of each ``proved`` one on the way down to the service itself.
+    def _likes(self, look: Look, pids: set[int]) -> list[str]:
+        """The likeness of each of the ``pids``, unless a process outside the service has the same one.
 
-        A wrapper may fork just as it is stopped, and only the likeness leads to the orphan. A likeness that a
-        process outside the service shares is left out. Containers of other services may have the same arguments in the
-        same folder.
+        Containers of other services may have the same arguments in the same folder.
         """
-        main = look.state.main & set(look.pids)
-        chosen = main | {pid for pid in proved - main if look.ownership.is_or_started_service(pid)}
-        chosen = {pid for pid in chosen if not ProcessFileView(self._processes, pid).has_own_root}
+        chosen = {pid for pid in pids if not ProcessFileView(self._processes, pid).has_own_root}
         folders = set(map(self._processes.working_folder, chosen))
         likes = {self._processes.likeness(pid) for pid in chosen} - {None}
         others = set(self._processes.pids()) - set(look.pids) if likes else set()

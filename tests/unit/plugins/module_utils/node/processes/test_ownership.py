@@ -87,19 +87,21 @@ def test_a_wrapper_gets_its_signal_before_its_child(host):
     assert host.signals == [(WRAPPER, signal.SIGTERM), (OWN, signal.SIGTERM)]
 
 
-@pytest.mark.parametrize(("orphan", "is_found"), [("java", True), ("run.sh", True), ("sleep", False)])
-def test_what_a_wrapper_forks_as_it_ends_is_found_if_it_is_the_service_or_starts_it(host, orphan, is_found):
-    nap, late = WRAPPER + 1, WRAPPER + 2
-    commands = {"java": ("java",), "run.sh": ("sh", "run.sh"), "sleep": ("sleep", "1")}
+@pytest.mark.parametrize(
+    ("orphan", "is_ours", "is_found"),
+    [("java", True, True), ("run.sh", True, True), ("java", False, False), ("vim", True, False)],
+    ids=["the service", "its start script", "another service", "another program"],
+)
+def test_what_a_wrapper_forks_as_it_ends_is_found_if_it_is_the_service_or_starts_it(host, orphan, is_ours, is_found):
+    ours, late = f"CONFIG={host.config}", WRAPPER + 1
     host.names(WRAPPER)
     host.start(WRAPPER, "sh")
-    host.start(OTHER, *commands["run.sh"], parent=WRAPPER)
-    host.start(OWN, *commands["java"], has=(LISTENING,), parent=OTHER)
-    host.start(nap, *commands["sleep"], parent=WRAPPER)
+    host.start(OTHER, "run.sh", parent=WRAPPER, environment=ours)
+    host.start(OWN, "java", has=(LISTENING,), parent=OTHER, environment=ours)
     seen = host.seen()
-    for pid in (WRAPPER, OTHER, OWN, nap):
+    for pid in (WRAPPER, OTHER, OWN):
         host.end(pid)
-    host.start(late, *commands[orphan], start=200)
+    host.start(late, orphan, start=200, environment=ours if is_ours else "CONFIG=/other/install.yml")
     assert host.node().probe.look(seen).pids == ([late] if is_found else [])
 
 
