@@ -116,7 +116,7 @@ embedded:
   type: dict
 last_change:
   description:
-    - The last change that a run has made to the files of a node on a host; else null.
+    - The last change that a run has made to the files of a node on a host, once the node has served with it; else null.
     - C(run_id) names the run. C(files) has C(path), C(before_b64) and C(after_b64) for each file that differs.
   returned: success, on a host
   type: dict

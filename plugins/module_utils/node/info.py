@@ -221,17 +221,22 @@ def _embedded(node: LocalNode) -> PreMigrationFiles | None:
 def _read_last_change(
     node: LocalNode, record: LastConfigSwitch | None, marker: HoldMarker | None, files: ConfigFiles
 ) -> LastConfigChange | None:
-    """Return the files before and after the last change that a run has made; None if no run has made one."""
+    """Return the files before and after the last change that a run has made, once the node has served with it.
+
+    A file that somebody has edited since is left out, since the edit is no part of the run's change.
+    """
     change = record.get("change") if record else None
-    if not change:
+    if not change or not change["served"]:
         return None
-    install = _kept(node.install, marker["sha256"]) if marker else files["install"]["content_b64"]
-    contents = [(node.install, change["before"]["install"], install)]
+    contents = []
+    if (marker or files["install"])["sha256"] == record["sha256"] or record.get("rewritten"):
+        install = _kept(node.install, marker["sha256"]) if marker else files["install"]["content_b64"]
+        contents.append((node.install, change["before"]["install"], install))
     if files["runtime"] and change["runtime"]:
         # Another service that has changed the same file since has kept what it found, and has a patch of its own.
         is_own = files["runtime"]["sha256"] in (change["runtime"], change["before"]["runtime"])
-        found_by_other = None if is_own else _kept(node.runtime, change["runtime"])
-        contents.append((node.runtime, change["before"]["runtime"], found_by_other or files["runtime"]["content_b64"]))
+        runtime = files["runtime"]["content_b64"] if is_own else _kept(node.runtime, change["runtime"])
+        contents.append((node.runtime, change["before"]["runtime"], runtime))
     changed: list[ChangedConfigFile] = []
     for beside, sha256, after in contents:
         before = _kept(beside, sha256)

@@ -25,7 +25,7 @@ def leave_patches(folder: str, plan: RunPlan, get_snapshot: Callable[[str], Node
     run_id, newest_patches = plan["run_id"], _find_newest_patches(folder)
     of_hosts: list[str] = []
     of_workloads: list[str] = []
-    for service in () if plan["refused"] else parse_service_plans(plan["services"]).values():
+    for service in () if plan.get("refused") else parse_service_plans(plan["services"]).values():
         holder = (service.record or {}).get("holder")
         for node in service.nodes:
             path, snapshot = patch_file(folder, run_id, node), get_snapshot(node)

@@ -279,12 +279,13 @@ class Fleet:
         return {node: {path.name: read(path) for path in paths[node]} for node in self.nodes}
 
     def assert_patches_lead_from(self, before: dict[Node, dict[str, bytes]], run: Run) -> None:
-        """The ``run``, which was the last, names a patch for just the nodes that differ from ``before``.
+        """The ``run``, which was the last, names a patch for just the nodes that serve and differ from ``before``.
 
         Each turns the files of ``before`` into those that the node has.
         """
         run_id, now = self.report()[0]["run_id"], self.read_configurations()
-        patches = {node: self.reports / f"{run_id}.{node.name}.patch" for node in before if before[node] != now[node]}
+        changed = [node for node in before if before[node] != now[node] and node.health() is None]
+        patches = {node: self.reports / f"{run_id}.{node.name}.patch" for node in changed}
         assert set(self.reports.glob(f"{run_id}.*.patch")) == set(patches.values()), run.tail
         lines = [line for line in run.said("Say how every service ended") if line.startswith(PATCH_LINE)]
         assert [any(path.name in line for path in patches.values()) for line in lines] == [True] * bool(patches)

@@ -197,10 +197,24 @@ def test_a_runtime_file_is_switched_with_the_other_one_unless_it_has_changed(hos
         host.runtime.write_bytes(b"old")
         step(host)
     assert (host.config.read_bytes(), host.runtime.read_bytes()) == (NEW, b"new")
+
+
+def test_the_last_change_is_that_of_the_run_alone_and_counts_once_the_node_has_served(host):
+    host.runtime = host.config.with_name("runtime.yml")
+    host.runtime.write_bytes(b"old")
+    stage(host.node().runtime, b"new", b"old")
+    stage(host.node().install, with_runtime=disk.sha256(b"new"))
+    host.hold()
+    switch_in(host)
+    assert info.look(host.node(), [], [])["last_change"] is None
+    switching.note_served(host.node().install, RUN)
     assert read_last_change(host) == [(OLD, NEW), (b"old", b"new")]
+    host.runtime.write_bytes(b"edited")
+    assert read_last_change(host) == [(OLD, NEW)]
+    # Another service's run keeps what it finds.
     hold.keep(host.node().runtime, b"new", disk.private())
-    host.runtime.write_bytes(b"new, and another service's change")
-    assert read_last_change(host) == [(OLD, NEW), (b"old", b"new")]
+    host.config.write_bytes(NEW + b"# edited\n")
+    assert read_last_change(host) == [(b"old", b"new")]
 
 
 def test_a_node_whose_switch_was_cut_short_gets_its_runtime_file_back_too(host):
