@@ -401,7 +401,7 @@ GUARDS = {
         "node/processes/probe.py", "self._remembered(remembered, everything) | self._alike", OWNERSHIP, "self._alike",
     ),
     "no_process_like_them_may_be_there": Guard(
-        "node/processes/probe.py", " | self._alike(remembered, everything)", OWNERSHIP, "",
+        "node/processes/probe.py", ' | self._alike(remembered["likes"], everything)', OWNERSHIP, "",
     ),
     "nobody_may_listen_on_the_ports": Guard("node/offline.py", "set(look.listening) - ", SWITCHING, "set() - "),
     "no_process_of_the_host_may_be_connected_to_the_store": Guard(

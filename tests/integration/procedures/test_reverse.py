@@ -206,7 +206,7 @@ def test_one_that_has_its_old_file_again_stays_held_then_and_the_others_go_on_wi
         assert not run.ok and "node-still-running" in run.codes, run.tail
         assert first.mode() == "timelock", run.tail
         assert any(f"put back, except {drifted.name}: " in line for line in run.verdict), run.verdict
-        assert "the file that is kept is for" in drifted.config_path.read_text()
+        assert "Never release it by hand" in drifted.config_path.read_text()
         services.set(timelock_quiet_seconds=1)
         run = services.play("reverse.yml")
         assert run.ok, run.tail

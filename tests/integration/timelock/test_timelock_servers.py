@@ -200,7 +200,7 @@ def test_a_downgrade_that_would_read_half_of_the_data_is_refused(cluster):
 @pytest.mark.long("hosts")
 def test_a_member_that_would_be_added_is_refused_with_the_reason(cluster):
     output = refused(cluster, "server-members-changed", cluster.version, names=(*NAMES, "tl-4"))
-    assert "10.77.0.4:8421 would be added" in output and "has no way to change its members" in output
+    assert "10.77.0.4:8421 would be added" in output and "TimeLock cannot change them" in output
 
 
 @pytest.mark.long("hosts")
