@@ -111,7 +111,11 @@ def test_a_node_that_starts_on_no_configuration_costs_one_node(lab, tmp_path):
         services.set(**QUICK)
         failed_starts.break_start(bad)
         run = services.play("migrate.yml")
-        assert f"{service.name} is up on 2 of 3 nodes." in screen(run) and "127" in screen(run), run.tail
+        shown = screen(run)
+        assert f"{service.name} is up on 2 of 3 nodes." in shown, run.tail
+        assert re.search(rf"Cause \(node-unhealthy\): {bad.name}: .*no-such-java: .*not found", shown), run.tail
+        assert "To do: Correct the start command" in shown, run.tail
+        assert any(f"{bad.name}: " in line and "exit status 127" in line for line in run.verdict), run.tail
         assert [(node.mode(), node.health()) for node in others] == [("timelock", None)] * 2
         failed_starts.mend(bad)
         untouched = [node.process() for node in others]
