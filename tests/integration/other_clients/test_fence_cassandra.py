@@ -178,7 +178,8 @@ def look(service: Fenced, opened, kvs: dict | None = None) -> dict:
 def against(seen: dict) -> list:
     """What the plan says against it."""
     identity = seen["trial"]["identity"] if seen["trial"] and "identity" in seen["trial"] else {}
-    node = Node.of({"name": "orders-1", "look": {"config": {"mode": "leader", "login": "orders"}}})
+    config = {"mode": "leader", "login": "orders", "shared": {"mode": "leader"}}
+    node = Node.of({"name": "orders-1", "look": {"config": config}})
     timelock = TimelockSnapshot(refusals=(), namespaces=(), fresh={})
     return against_shutting_out(ServiceFacts("orders", (node,), {"identity": identity}, timelock, None), seen)
 
