@@ -27,7 +27,7 @@ from support.faults.window_faults import (
     Faults,
     behind_ssh,
 )
-from support.fleets.fleet import ACTIVE, CASSANDRA, INVALIDATED, fleet, lab, wait_for
+from support.fleets.fleet import ACTIVE, CASSANDRA, INVALIDATED, fleet, lab, new_lab, wait_for
 from support.machine.mounts import MAY_MOUNT, disk_of_its_own
 
 __all__ = ["lab"]
@@ -288,8 +288,9 @@ def test_it_starts_a_node_whose_file_was_corrected_by_hand_with_that_file(story)
 
 
 @pytest.mark.refuses("second-timestamp-service")
-def test_a_client_that_takes_a_block_in_the_window_keeps_the_node_held_until_it_is_stopped(lab, tmp_path):
-    with fleet(lab, tmp_path, 1) as services, contextlib.ExitStack() as stray:
+def test_a_client_that_takes_a_block_in_the_window_keeps_the_node_held_until_it_is_stopped(tmp_path):
+    # A refusal is checked against the whole lab, and in the file's lab the story's services take timestamps.
+    with new_lab(tmp_path / "lab") as lab, fleet(lab, tmp_path, 1) as services, contextlib.ExitStack() as stray:
         ((service,), (node,)) = services.services, services.nodes
         services.set(timelock_session_wait=6)
         faults = OfAService(lab, service, tmp_path / "copy.yml")
