@@ -18,7 +18,9 @@ PROOF_ON_TIMELOCK = 1
 
 
 @pytest.mark.long("faults")
-def test_a_migration_calls_a_node_twice_inside_the_window_and_is_measured_as_a_bare_restart_is(tmp_path):
+def test_a_migration_calls_a_node_twice_inside_the_window_and_is_measured_as_a_bare_restart_is(tmp_path, monkeypatch):
+    # The bench reports no share of the lab for an outage as short as this one.
+    monkeypatch.setattr("bench.rounds.SHARE_SECONDS", 0)
     with new_lab(tmp_path / "lab") as lab:
         played = Bench(lab, tmp_path / "round").migrations(Shape(3))
     bare, migration = played["bare"].seen, played["checkout"].seen
