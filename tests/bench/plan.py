@@ -23,6 +23,7 @@ from lab.layout import DEFAULT_VERSION
 from lab.service import Service
 from support.fleets.fleet import Fleet, fleet, new_lab
 
+LOOK = "Look at the node and its configuration"
 TURN = "Hand over"
 VERDICT = "Evaluate how every service ended"
 MOVED = 5
@@ -69,7 +70,7 @@ def measure(lab: Lab, folder: Path, count: int) -> list[list[float]]:
         running.assert_on_timelock()
         ends = [whole.report()[0]["services"][service.name]["end"] for service in running.services]
     tasks = [event for event in run.events if event["event"] == "task"]
-    look = tasks[1]["at"] - tasks[0]["at"]
+    look = tasks[[task["name"] for task in tasks].index(LOOK) + 1]["at"] - tasks[0]["at"]
     turns = [number for number, task in enumerate(tasks) if task["name"] in (TURN, VERDICT)]
     rest = tasks[turns[0]]["at"] - began - look
     rows = []
