@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import contextlib
 import json
+import shutil
 import tempfile
 from collections.abc import Iterator
 from dataclasses import dataclass, field
@@ -158,8 +159,7 @@ def _give_the_kept_file_back(node: Node) -> None:
     marker = folder / f".{name}.timelock-held"
     if marker.exists() and not is_held(node):
         kept = json.loads(marker.read_text())["sha256"][:16]
-        (folder / f".{name}.timelock-kept-{kept}").rename(node.config_path)
-        marker.unlink()
+        shutil.copy2(folder / f".{name}.timelock-kept-{kept}", node.config_path)
 
 
 def end_of(services: Fleet, service: Service, copies: dict[Node, bytes]) -> str:
