@@ -46,6 +46,13 @@ def put_back(host, effects: bool = True) -> bool:
     return online.put_back(host.node(), RUN, effects)
 
 
+def stage_both_files(host) -> None:
+    host.runtime = host.config.with_name("runtime.yml")
+    host.runtime.write_bytes(b"old")
+    stage(host.node().runtime, b"new", b"old")
+    stage(host.node().install, with_runtime=disk.sha256(b"new"))
+
+
 def read_last_change(host) -> list[tuple[bytes, bytes]]:
     files = info.look(host.node(), [], [])["last_change"]["files"]
     return [(base64.b64decode(file["before_b64"]), base64.b64decode(file["after_b64"])) for file in files]
@@ -187,10 +194,7 @@ def test_the_new_file_must_be_what_was_staged_and_its_source_what_was_held(held,
 
 
 def test_a_runtime_file_is_switched_with_the_other_one_unless_it_has_changed(host):
-    host.runtime = host.config.with_name("runtime.yml")
-    host.runtime.write_bytes(b"old")
-    stage(host.node().runtime, b"new", b"old")
-    stage(host.node().install, with_runtime=disk.sha256(b"new"))
+    stage_both_files(host)
     for step in (type(host).hold, switch_in):
         host.runtime.write_bytes(b"edited")
         assert refused(step, host).code == "config-changed"
@@ -200,10 +204,7 @@ def test_a_runtime_file_is_switched_with_the_other_one_unless_it_has_changed(hos
 
 
 def test_the_last_change_is_that_of_the_run_alone_and_counts_once_the_node_has_served(host):
-    host.runtime = host.config.with_name("runtime.yml")
-    host.runtime.write_bytes(b"old")
-    stage(host.node().runtime, b"new", b"old")
-    stage(host.node().install, with_runtime=disk.sha256(b"new"))
+    stage_both_files(host)
     host.hold()
     switch_in(host)
     assert info.look(host.node(), [], [])["last_change"] is None
@@ -218,10 +219,7 @@ def test_the_last_change_is_that_of_the_run_alone_and_counts_once_the_node_has_s
 
 
 def test_a_node_whose_switch_was_cut_short_gets_its_runtime_file_back_too(host):
-    host.runtime = host.config.with_name("runtime.yml")
-    host.runtime.write_bytes(b"old")
-    stage(host.node().runtime, b"new", b"old")
-    stage(host.node().install, with_runtime=disk.sha256(b"new"))
+    stage_both_files(host)
     host.hold()
     node = host.node()
     marker = hold.read_marker(node.install)
