@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Finds the collection's journals and reports in the report folder, which may hold other programs' files too."""
+"""Finds the collection's journals, reports and patches in the report folder, which may hold other files too."""
 
 from __future__ import annotations
 
@@ -50,6 +50,12 @@ def read_reports(folder: str) -> Iterator[Result]:
                 report = json.load(file)
         if isinstance(report, dict) and (report.get("format"), report.get("kind")) == (FORMAT, REPORT):
             yield report
+
+
+def find_newest_patches(folder: str) -> dict[str, str]:
+    """Return the id of the last run that has left a patch in ``folder``, for each ending ``HOST.patch``."""
+    names = (os.path.basename(path).partition(".") for _stem, path in reversed(_list_files_by_suffix(folder, ".patch")))
+    return {ending: run_id for run_id, _dot, ending in names}
 
 
 def _list_files_by_suffix(folder: str, suffix: str) -> list[tuple[str, str]]:

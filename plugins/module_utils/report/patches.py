@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import base64
-import contextlib
 import os
 from collections.abc import Callable, Sequence
 
@@ -15,6 +14,7 @@ from ..client_config.patch import FileChange, write_patch
 from ..planning.service_plan import RunPlan, parse_service_plans
 from ..run.journal import patch_file
 from ..snapshot import LastConfigChange, NodeSnapshot
+from .folder import find_newest_patches
 
 
 def leave_patches(folder: str, plan: RunPlan, get_snapshot: Callable[[str], NodeSnapshot]) -> list[str]:
@@ -22,7 +22,7 @@ def leave_patches(folder: str, plan: RunPlan, get_snapshot: Callable[[str], Node
 
     A host that a killed run has changed gets its patch now. A workload's was written when its pods were ready.
     """
-    run_id, newest_patches = plan["run_id"], _find_newest_patches(folder)
+    run_id, newest_patches = plan["run_id"], find_newest_patches(folder)
     of_hosts: list[str] = []
     of_workloads: list[str] = []
     for service in () if plan.get("refused") else parse_service_plans(plan["services"]).values():
@@ -43,14 +43,6 @@ def leave_patches(folder: str, plan: RunPlan, get_snapshot: Callable[[str], Node
         *_name_patches("Configuration management brings the old file back, unless it gets", of_hosts),
         *_name_patches("The next deployment brings the old file back, unless the chart gets", of_workloads),
     ]
-
-
-def _find_newest_patches(folder: str) -> dict[str, str]:
-    """Return the last run that has left a patch for each ``HOST.patch``. A run's id begins with its time."""
-    with contextlib.suppress(OSError):
-        names = (name.partition(".") for name in sorted(os.listdir(folder)) if name.endswith(".patch"))
-        return {ending: run_id for run_id, _dot, ending in names}
-    return {}
 
 
 def _list_file_changes(change: LastConfigChange) -> list[FileChange]:

@@ -233,7 +233,7 @@ def parse(texts: Iterable[bytes]) -> list[JournalLine]:
 
 
 def patch_file(folder: str, run_id: str, node: str) -> str:
-    """Where a run leaves its change to the configuration of a workload, beside the journal."""
+    """Where a run leaves its change to the configuration of a node, beside the journal."""
     return os.path.join(folder, f"{run_id}.{node.replace(os.sep, '-')}.patch")
 
 
