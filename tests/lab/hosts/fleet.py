@@ -16,7 +16,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from lab import processes
-from lab.hosts import image, network
+from lab.hosts import image, network, programs
 from lab.hosts.host import Bind, Host, kill_group
 
 PLACES = Path("/run/atlasdb-lab")
@@ -75,7 +75,7 @@ class Hosts:
     def boot(self, binds: tuple[Bind, ...] = ()) -> None:
         """All at once, until all of them are up. Raises RuntimeError where one does not come up."""
         for host in self.all.values():
-            host.boot(binds)
+            host.boot((programs.CODE_BIND, programs.COMPILED_BIND, *binds))
         self.each(Host.wait_booted)
 
     def _make(self, base: Path, owned: bool) -> None:
@@ -93,6 +93,7 @@ class Hosts:
 
         def make(host: Host) -> None:
             host.make(base)
+            programs.write_python(host)
             host.write("etc/hostname", f"{host.name}\n")
             host.write("etc/hosts", f"127.0.0.1 localhost\n{names}")
             host.write(f"etc/sudoers.d/{image.LOGIN}", SUDOERS, 0o440)
@@ -133,11 +134,13 @@ class Hosts:
         options = (
             f"-F /dev/null -o UserKnownHostsFile={self.known_hosts} -o ControlMaster=auto -o ControlPersist=10s"
             " -o ServerAliveInterval=2 -o ServerAliveCountMax=3"
+            # The default key exchange costs several times as much processor time.
+            " -o KexAlgorithms=curve25519-sha256"
         )
         return {
             "ansible_user": image.LOGIN,
             "ansible_become": True,
-            "ansible_python_interpreter": "/usr/bin/python3",
+            "ansible_python_interpreter": programs.PYTHON,
             "ansible_remote_tmp": "~/.ansible/tmp",
             "ansible_ssh_private_key_file": str(self.key),
             "ansible_ssh_args": options,

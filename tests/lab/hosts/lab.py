@@ -19,7 +19,7 @@ import yaml
 
 from lab import clusters, inventory, templates
 from lab.checker import ServiceReport, check_folder
-from lab.hosts import network, programs
+from lab.hosts import network
 from lab.hosts.fleet import Hosts
 from lab.hosts.host import Bind
 from lab.hosts.node import JOURNAL, PORT, SHARED, TRUST_STORE, HostNode
@@ -104,7 +104,6 @@ class HostLab:
         self.postgres.start()
         self._make_cassandra()
         self.timelock.write()
-        self.hosts.each(programs.write_python)
         for name in small_disks:
             for node in self.services[name].nodes:
                 node.give_small_disk()
@@ -115,10 +114,10 @@ class HostLab:
         self.write_inventory()
         self.hosts.boot(
             (
-                programs.CODE_BIND, programs.COMPILED_BIND, Bind(str(self.layout.journal), JOURNAL, writable=True),
+                Bind(str(self.layout.journal), JOURNAL, writable=True),
                 Bind(str(self.layout.services), SHARED, writable=True),
             )
-        )  # fmt: skip
+        )
         self.timelock.wait_ready()
         for service in self.services.values():
             service.wait_healthy()
@@ -170,7 +169,7 @@ class HostLab:
             for service in services
         }  # fmt: skip
         variables = {
-            **self.hosts.connection(), "ansible_python_interpreter": programs.PYTHON,
+            **self.hosts.connection(),
             "timelock_port": PORTS["application"], "timelock_ca_path": str(self.layout.trust_store),
         }  # fmt: skip
         cassandra = inventory.cassandra_hosts(services, self.cassandra)
