@@ -143,18 +143,8 @@ def new_bench(by_ssh: bool = False, via: bool = False, with_release: bool = Fals
         login = stack.enter_context(ssh.server(folder, ADDRESSES)) if by_ssh else {}
         lab = Lab.up(folder / "lab", [])
         stack.callback(lab.down)
-        yield Bench(lab, folder, login, via, _unpack_release(folder / "release") if with_release else None)
-
-
-def _unpack_release(folder: Path) -> Path | None:
-    """The collection's folder; None in a clone without that commit."""
-    archive = subprocess.run(["git", "archive", RELEASE], cwd=playbooks.ROOT, capture_output=True, check=False)
-    if archive.returncode != 0:
-        return None
-    collection = folder / "ansible_collections/atlasdb/timelock"
-    collection.mkdir(parents=True)
-    subprocess.run(["tar", "-x"], input=archive.stdout, cwd=collection, check=True)
-    return collection
+        release = playbooks.unpack_release(RELEASE, folder / "release") if with_release else None
+        yield Bench(lab, folder, login, via, release)
 
 
 def slow_down(node: Node, stop: float, start: float) -> None:

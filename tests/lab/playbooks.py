@@ -25,6 +25,17 @@ def environment(**more: str) -> dict[str, str]:
     return {key: value for key, value in os.environ.items() if key != "PYTHONPATH"} | more
 
 
+def unpack_release(commit: str, folder: Path) -> Path | None:
+    """Make `folder` a collections path with that commit. Return the collection, or None if the clone lacks it."""
+    archive = subprocess.run(["git", "archive", commit], cwd=ROOT, capture_output=True, check=False)
+    if archive.returncode != 0:
+        return None
+    collection = folder / "ansible_collections/atlasdb/timelock"
+    collection.mkdir(parents=True)
+    subprocess.run(["tar", "-x"], input=archive.stdout, cwd=collection, check=True)
+    return collection
+
+
 def run_in_steps(inventory: Path, playbook: str, log: Path) -> bool:
     """Run a playbook, with its steps written to the end of ``log`` as they happen; whether it ended well."""
     settings = environment(ANSIBLE_STDOUT_CALLBACK="atlasdb.timelock.progress")

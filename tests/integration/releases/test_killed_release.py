@@ -1,0 +1,58 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Release 0.5.0 itself is killed in a rollback or a rename, which its recorded data lacks, and this version goes on."""
+
+from __future__ import annotations
+
+import pytest
+import yaml
+
+from lab import playbooks
+from support.faults.kills import kill_at
+from support.fleets.fleet import Fleet, fleet, lab
+
+__all__ = ["lab"]
+
+pytestmark = pytest.mark.long("kills")
+
+COMMIT = "9eef5e99"
+
+
+@pytest.fixture(scope="module")
+def release(tmp_path_factory):
+    collection = playbooks.unpack_release(COMMIT, tmp_path_factory.mktemp("release"))
+    return collection or pytest.skip(f"This clone lacks the commit {COMMIT}: run git fetch --unshallow.")
+
+
+def _resume_one_and_abort_the_other(services: Fleet, release, playbook: str, moment: str) -> None:
+    """The release first migrates both services, and is then killed at that moment of the playbook."""
+    services.set(timelock_waves=[2], timelock_quiet_seconds=1, timelock_rename_to="{{ atlasdb_service_name }}_shop")
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("ANSIBLE_COLLECTIONS_PATH", str(release.parents[2]))
+        migrated = services.play(str(release / "playbooks/migrate.yml"))
+        assert migrated.ok, migrated.tail
+        assert services.report()[0]["by"]["collection"] == "0.5.0"
+        kill_at(services, str(release / "playbooks" / playbook), moment)
+    for recovery, service in zip(("resume.yml", "abort.yml"), services.services, strict=True):
+        run = services.play(recovery, "--limit", service.name)
+        assert run.ok, run.tail
+
+
+@pytest.mark.parametrize("moment", ["begin-reverse_restore", "end-reverse_restore"])
+def test_resume_and_abort_finish_its_rollback_once_the_nodes_have_their_embedded_files(lab, tmp_path, release, moment):
+    with fleet(lab, tmp_path, 2, 2, rate=2) as services:
+        _resume_one_and_abort_the_other(services, release, "reverse.yml", moment)
+
+        services.assert_as_before()
+
+
+@pytest.mark.parametrize("moment", ["begin-rename_read_back", "begin-restart_others"])
+def test_resume_finishes_its_rename_and_abort_leads_back_to_the_old_namespace(lab, tmp_path, release, moment):
+    with fleet(lab, tmp_path, 2, 2, rate=2) as services:
+        _resume_one_and_abort_the_other(services, release, "rename_namespace.yml", moment)
+
+        services.assert_migrated()
+        resumed, aborted = services.services
+        namespaces = [yaml.safe_load(node.config_path.read_text())["atlasdb"]["namespace"] for node in services.nodes]
+        assert namespaces == [f"{resumed.name}_shop"] * 2 + [aborted.name] * 2
