@@ -123,6 +123,7 @@ class Cassandra:
             self._wait_answer(0, deadline)
             self._replicate_logins(deadline)
             down.remove(0)
+            deadline = time.monotonic() + START_SECONDS
         for node in down:
             self._launch(node)
         for node in down:
