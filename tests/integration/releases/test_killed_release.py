@@ -26,14 +26,16 @@ def release(tmp_path_factory):
 
 
 def _resume_one_and_abort_the_other(services: Fleet, release, playbook: str, moment: str) -> None:
-    """The release first migrates both services, and is then killed at that moment of the playbook."""
-    services.set(timelock_waves=[2], timelock_quiet_seconds=1, timelock_rename_to="{{ atlasdb_service_name }}_shop")
+    """The release first migrates both services, and is then killed at that moment of the playbook for each."""
+    services.set(timelock_waves=[2], timelock_quiet_seconds=1)
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("ANSIBLE_COLLECTIONS_PATH", str(release.parents[2]))
         migrated = services.play(str(release / "playbooks/migrate.yml"))
         assert migrated.ok, migrated.tail
         assert services.report()[0]["by"]["collection"] == "0.5.0"
-        kill_at(services, str(release / "playbooks" / playbook), moment)
+        for service in services.services:
+            own = ("--limit", service.name, "-e", f"timelock_rename_to={service.name}_shop")
+            kill_at(services, str(release / "playbooks" / playbook), moment, *own)
     for recovery, service in zip(("resume.yml", "abort.yml"), services.services, strict=True):
         run = services.play(recovery, "--limit", service.name)
         assert run.ok, run.tail
