@@ -866,6 +866,8 @@ releases:
       - migrate, resume - a new fence is refused if it would shut out an absent node
         that is on TimeLock. Another namespace is refused once an unfinished migration
         has let nodes start.
+      - rehearse - if a store could not be read or had no clear bound, the plan said
+        that another run had begun with the service, and left out some of its refusals.
       - resume - adding a fence to an unfinished migration was refused for a role
         ``None``. A rehearsal that held a file for TimeLock was accepted by the plan
         and then failed, and is now refused.

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ...bound import ACTIVE
 from ...client_config.reading import LEADER
 from ...findings import Finding, build_note
 from ...refusal import Refusal
@@ -54,7 +53,7 @@ def _is_too_late_to_rehearse(service: ServiceFacts) -> bool:
     all_stopped = record.has_unfinished_run and record.incomplete_rehearsal_kind != ROLLING
     if service.request.rehearsal == ROLLING and all_stopped:
         return True
-    return service.store_state != ACTIVE or bool(service.timelock_node_names) or record.client_may_self_migrate
+    return service.is_bound_invalidated or bool(service.timelock_node_names) or record.client_may_self_migrate
 
 
 def note_skipped_service(_service: ServiceFacts, action_plan: ActionPlan) -> list[Finding]:

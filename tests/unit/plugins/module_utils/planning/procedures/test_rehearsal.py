@@ -12,6 +12,7 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.time_estimates import estimate_durations
+from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
 LISTED = {"refusals": [], "namespaces": ["orders"]}
@@ -47,6 +48,25 @@ def test_a_node_that_a_killed_rehearsal_has_left_held_comes_first_and_status_nam
 )
 def test_a_migration_that_is_past_its_point_of_no_return_is_not_rehearsed(store):
     assert plan(("held",) * 3, store, LISTED, rehearsal="whole")["services"]["orders"]["todo"] == "left alone"
+
+
+@pytest.mark.parametrize("rehearsal", ["whole", "rolling"])
+@pytest.mark.parametrize(
+    "store",
+    [
+        {"refusal": Refusal("kvs-denied", "Wrong password.")},
+        fleets.store(state="absent", bound=None, code="bound-absent", reason="No table."),
+        fleets.store(state="ambiguous", bound=None, code="bound-ambiguous", reason="Two rows."),
+    ],
+    ids=["unread", "absent", "ambiguous"],
+)
+def test_a_store_without_a_known_bound_gets_the_refusals_of_a_migration_and_no_word_of_another_run(store, rehearsal):
+    unusable = {"refusals": [Refusal("timelock-unreachable", "No answer.")], "namespaces": []}
+    migration, rehearsed = (
+        plan(store=store, timelock=unusable, **asked)["services"]["orders"] for asked in ({}, {"rehearsal": rehearsal})
+    )
+    assert rehearsed["todo"] == "refused"
+    assert (rehearsed["refusals"], rehearsed["notes"]) == (migration["refusals"], migration["notes"])
 
 
 @pytest.mark.parametrize(("outage", "how", "estimate"), [(12.5, "with an outage of 12.5 s", 12.5), (None, "one", 11.0)])
