@@ -854,6 +854,9 @@ releases:
       - Report - the page of a killed run no longer mentions a cause to fix (``interrupted``
         in the JSON). The page of a resumed run says from when its seconds count.
         A history of timestamps that was not checked is always listed.
+      - Side by side, a service on Cassandra could be refused at its turn with ``kvs-session-open``,
+        because of the run's own connection for another service. That check now waits
+        up to ``timelock_session_wait``, as the later ones do.
       - The callback ``progress`` no longer prints Ansible's "Pausing for" lines.
       - The cause of a failed start is now the root of a stack trace, also in Dropwizard's
         layouts, or the key that Dropwizard refuses. A line of a request log is never

@@ -140,5 +140,7 @@ timelock_store_probe:
        :: timelock_settings.nodes | length] }}
   ports: "{{ timelock_settings.view.ports | default([]) }}"
   addresses: "{{ timelock_settings.view.addresses | default([]) }}"
-  known: "{{ timelock_settings.other_clients }}"
+  known: "{{ timelock_settings.other_clients + timelock_serving_addresses }}"
   pooler: "{{ timelock_settings.view.pooler | default({}) }}"
+# Only before the stop are the service's own nodes meant to stay connected.
+timelock_serving_addresses: []

@@ -6,13 +6,14 @@
 from __future__ import annotations
 
 import re
+import time
 
 import pytest
 
 from lab import by_hand, ports
 from lab.by_hand_cassandra import INVALIDATED, OLD_TS, TS, CassandraByHand, encode
 from lab.service import Service
-from support.fleets.fleet import CASSANDRA, fleet, lab
+from support.fleets.fleet import CASSANDRA, PATIENCE_SECONDS, fleet, lab
 from support.machine import cassandra_here
 
 __all__ = ["lab"]
@@ -210,3 +211,18 @@ def test_a_plan_of_all_services_lets_one_of_them_be_migrated_alone(two, tmp_path
     two.migrate("--limit", first.name, *file)
     assert (first.nodes[0].mode(), second.nodes[0].mode()) == ("timelock", "embedded")
     assert (two.store(first)[0], two.store(second)[0]) == ("invalidated", "active")
+
+
+def test_side_by_side_a_passing_connection_of_the_controller_refuses_no_service(two):
+    moment = "before-prepare-Look-at-who-is-connected-on-the-hosts-of-the-store"
+    two.set(timelock_side_by_side=2, timelock_waves=[2], timelock_session_wait=PATIENCE_SECONDS)
+    with two.paused(moment) as run:
+        session = two.lab.cassandra[CASSANDRA].connect()
+        try:
+            run.go_on(moment)
+            # A look that does not wait is over by then.
+            time.sleep(15)
+        finally:
+            session.cluster.shutdown()
+    assert run.ok, run.tail
+    assert set(two.modes().values()) == {"timelock"}

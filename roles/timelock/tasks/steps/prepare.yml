@@ -16,9 +16,12 @@
         atlasdb_new_list: "{{ (timelock_request.direction | atlasdb.timelock.get_procedure).keeps_namespace }}"
         atlasdb_tries_timelock: "{{ timelock_planned_procedure != 'put back' }}"
 
+    # Side by side, the run may be connected for another service just now, and a socket does not show whose it is.
     - name: Look at the hosts of its store again
       ansible.builtin.include_tasks: plan/probe_store_hosts.yml
-      vars: {timelock_store_wait: 0}
+      vars:
+        timelock_store_wait: "{{ timelock_session_wait if hostvars['localhost'].timelock_at_once > 1 else 0 }}"
+        timelock_serving_addresses: "{{ timelock_planned.addresses }}"
       run_once: "{{ timelock_is_only_service and not (timelock_settings.view.kind == 'hosts') }}"
       when: timelock_settings.view.kind == 'hosts'
 
