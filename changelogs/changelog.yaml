@@ -844,6 +844,9 @@ releases:
       - Kubernetes - after a deployment had brought the old file back, ``status``
         told you to stop the pods that served on TimeLock. It now names each pod's
         timestamp source, and prints a command that repairs the file without an outage.
+      - Kubernetes - on Cassandra with ``timelock_via_kubernetes``, a run could take
+        its own closing connection for a client (``kvs-session-open``), and leave the
+        service down. It now waits for that connection to close.
       - Kubernetes - the advice for an immutable ConfigMap led to a change that the
         API refuses. The advice for ``timelock_via_kubernetes`` behind a proxy did
         not name the proxy.

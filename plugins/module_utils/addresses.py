@@ -9,6 +9,7 @@ from __future__ import annotations
 import ipaddress
 import re
 import socket
+from collections.abc import Container
 
 
 def spelled(address: str) -> str:
@@ -27,6 +28,16 @@ def split(endpoint: str) -> tuple:
     """Address and port of ``ip:port``, an IPv6 address without its brackets."""
     address, dummy, port = endpoint.rpartition(":")
     return address.strip("[]"), int(port)
+
+
+def leads_to_server(local: str, addresses: Container[str], listening: Container[str]) -> bool:
+    """Whether a connection that came in at the endpoint ``local`` is to the server that advertises ``addresses``.
+
+    ``listening`` has the host's listeners. One on all addresses is reachable at each, as on loopback by a port forward.
+    """
+    address, port = split(local)
+    everywhere = any(f"{wildcard}:{port}" in listening for wildcard in ("0.0.0.0", "[::]"))
+    return address in addresses or (everywhere and local not in listening)
 
 
 def addresses_of(host: str) -> list:

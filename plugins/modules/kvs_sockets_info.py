@@ -38,7 +38,7 @@ options:
   addresses:
     description:
       - The local addresses whose connections are waited for, where the host has other servers on the same ports. By
-        default all.
+        default all. A server that listens on all addresses is waited for at each of them.
     type: list
     elements: str
     default: []

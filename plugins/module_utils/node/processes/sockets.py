@@ -14,7 +14,7 @@ import struct
 import time
 from dataclasses import dataclass
 
-from ...addresses import AddressSet, addresses_of, joined, spelled, split
+from ...addresses import AddressSet, addresses_of, joined, leads_to_server, spelled, split
 from ...refusal import Refusal
 
 _ESTABLISHED = "01"
@@ -168,8 +168,8 @@ _POLL_SECONDS = 0.1
 class Waiting:
     """Which connections to wait for, and for how many seconds.
 
-    Connections from ``known`` clients are ignored. If ``addresses`` are given, only connections to these local
-    addresses count.
+    Connections from ``known`` clients are ignored. If ``addresses`` are given, only connections to the server that
+    has these local addresses count.
     """
 
     def __init__(self, seconds: float, known: list, addresses: list):
@@ -179,10 +179,11 @@ class Waiting:
         self._everywhere = not addresses
         self._addresses = AddressSet(addresses)
 
-    def is_for(self, connection: Socket) -> bool:
-        """Whether to wait for this connection to close."""
-        local, remote = split(connection.local)[0], split(connection.remote)[0]
-        return remote not in self._known and (self._everywhere or local in self._addresses)
+    def is_for(self, connection: Socket, listening: set[str]) -> bool:
+        """Whether to wait for this connection to close. ``listening`` has the local ends of the host's listeners."""
+        if split(connection.remote)[0] in self._known:
+            return False
+        return self._everywhere or leads_to_server(connection.local, self._addresses, listening)
 
 
 def look(sockets: Sockets, ports: list[int], waiting: Waiting) -> tuple[dict, float]:
@@ -195,9 +196,9 @@ def look(sockets: Sockets, ports: list[int], waiting: Waiting) -> tuple[dict, fl
     while True:
         looked_at = time.monotonic()
         table = sockets.table()
-        listening = [found for found in table.listening if not ports or found.port in ports]
-        incoming = table.incoming(ports or [found.port for found in listening])
-        left = [found for found in incoming if waiting.is_for(found)]
+        listening = {found.local for found in table.listening if not ports or found.port in ports}
+        incoming = table.incoming(ports or [found.port for found in table.listening])
+        left = [found for found in incoming if waiting.is_for(found, listening)]
         if not left or time.monotonic() >= deadline:
             break
         time.sleep(_POLL_SECONDS)
@@ -206,6 +207,6 @@ def look(sockets: Sockets, ports: list[int], waiting: Waiting) -> tuple[dict, fl
             ({"local": found.local, "remote": found.remote} for found in incoming),
             key=lambda pair: (pair["local"], pair["remote"]),
         ),
-        "listening": sorted({found.local for found in listening}),
+        "listening": sorted(listening),
         "addresses": sockets.addresses(),
     }, looked_at

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, TypedDict
 
-from ...addresses import AddressSet, spelled, split
+from ...addresses import AddressSet, leads_to_server, spelled, split
 from ...proofs import stamp_now
 from ...refusal import Refusal
 from ..interface import Store
@@ -151,18 +151,11 @@ def _covered(look: HostSocketSnapshot, place: View) -> set:
 
 
 def _sessions(look: HostSocketSnapshot, place: View) -> list:
-    """The connections to the cluster that a look shows.
-
-    A server that listens on all addresses is reachable at every address of its host, not only the advertised one.
-    """
+    """The connections to the cluster that a look shows."""
     listening = set(look["listening"])
     found = []
     for pair in look["sockets"]:
-        local, port = split(pair["local"])
-        if port not in place["ports"]:
-            continue
-        everywhere = any(f"{address}:{port}" in listening for address in ("0.0.0.0", "[::]"))
-        if local in place["addresses"] or (everywhere and pair["local"] not in listening):
+        if split(pair["local"])[1] in place["ports"] and leads_to_server(pair["local"], place["addresses"], listening):
             address, remote_port = split(pair["remote"])
             found.append({"user": "", "application": "", "address": address, "port": remote_port, "at": pair["local"]})
     return found

@@ -4,10 +4,16 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
+
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.sockets import (
+    Socket,
     Sockets,
+    Table,
+    Waiting,
     endpoint,
+    look,
     own_ipv4,
     own_ipv6,
     parse,
@@ -131,3 +137,20 @@ def test_a_hosts_own_addresses_are_read_without_those_that_every_host_has(proc):
     (proc / "self/net/fib_trie").write_text(FIB_TRIE)
     (proc / "self/net/if_inet6").write_text("00000000000000000000000000000001 01 80 10 80       lo\n")
     assert Sockets(str(proc)).addresses() == ["10.0.1.1"]
+
+
+@pytest.mark.parametrize(
+    ("listeners", "waits"),
+    [
+        (["0.0.0.0:9042"], True),
+        (["[::]:9042"], True),
+        (["10.0.1.1:9042", "127.0.0.1:9042"], False),
+        (["0.0.0.0:9042", "127.0.0.1:9042"], False),
+    ],
+)
+def test_a_port_forward_that_closes_is_waited_for_unless_it_leads_to_another_server(listeners, waits):
+    listening = [Socket(local, "0.0.0.0:0", 9042, 1) for local in listeners]
+    tables = iter([Table(listening, [Socket("127.0.0.1:9042", "127.0.0.1:34214", 9042, 2)]), Table(listening, [])])
+    sockets = SimpleNamespace(table=lambda: next(tables), addresses=list)
+    seen, _at = look(sockets, [9042], Waiting(600, [], ["10.0.1.1"]))
+    assert seen["sockets"] == ([] if waits else [{"local": "127.0.0.1:9042", "remote": "127.0.0.1:34214"}])
