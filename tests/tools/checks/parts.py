@@ -20,11 +20,11 @@ class Part(NamedTuple):
 
 PARTS = {
     "faults": Part("rarer faults and refusals of each procedure, on PostgreSQL", 61),
-    "draws": Part("drawn faults that the simulator lacks, its histories, and drawn calls", 74, is_dealt_singly=True),
+    "draws": Part("drawn faults that the simulator lacks, its histories, and drawn calls", 80, is_dealt_singly=True),
     "kills": Part("a run killed at each effect of each procedure", 65, is_dealt_singly=True),
     "cassandra": Part("the procedures on Cassandra, its clusters and its other versions", 21),
     "hosts": Part("every service manager, faults of booted hosts, TimeLock's servers", 73),
-    "kubernetes": Part("a real cluster: 40 drawn shapes, other writers, Helm, faults, kills and refusals", 125),
+    "kubernetes": Part("a real cluster: 40 drawn shapes, other writers, Helm, faults, kills and refusals", 145),
     "lab": Part("the lab itself: its nodes, stores, hosts and simulator", 6),
     "pairs": Part("each pair of the options that change the course of a run", 23, is_dealt_singly=True),
 }
