@@ -91,7 +91,7 @@ def _run(options: argparse.Namespace) -> None:
         log("INFO", "org.eclipse.jetty.server.Server", "Started @1ms")
         work_when_idle(take, store.replace_broken)
         if configuration.parse_version(options.atlasdb_version) >= WHEN_IDLE_SINCE:
-            punch_every_minute(take, timestamps.clock, store)
+            punch_every_minute(*_sources_of_punches(read, options, timestamps, take), store)
         # This thread must keep waking: after a SIGSTOP another may get the SIGTERM, and it would never hear of it.
         Load(options.shared / "load.json", take).run()
 
@@ -101,17 +101,34 @@ def _create(read: configuration.Configuration, options: argparse.Namespace, stor
         return EmbeddedTimestamps(store)
 
     def timelock() -> TimeLockTimestamps:
-        tls = context_of(read.ssl) if read.ssl else None
-        client = TimeLockClient(options.service, read.namespace, [Server(url, tls) for url in read.servers])
         migrates = read.store.invalidates
         invalidate = store.backup_and_invalidate if migrates else lambda: no_invalidator(read.store.kind)
-        return TimeLockTimestamps(client, invalidate)
+        return TimeLockTimestamps(_connect_to_timelock(read, options), invalidate)
 
     if read.mode == "leader":
         others = [url for url in read.leaders if url != read.local_server]
         return LeaderTimestamps(embedded, options.shared, read.local_server, others, read.quorum, options.reached_at)
     create = timelock if read.mode == "timelock" else embedded
     return WaitingTimestamps(read.mode, create) if read.initialize_async else create()
+
+
+def _connect_to_timelock(read: configuration.Configuration, options: argparse.Namespace) -> TimeLockClient:
+    tls = context_of(read.ssl) if read.ssl else None
+    return TimeLockClient(options.service, read.namespace, [Server(url, tls) for url in read.servers])
+
+
+def _sources_of_punches(
+    read: configuration.Configuration, options: argparse.Namespace, timestamps: Timestamps,
+    take: Callable[[int], tuple[int, int]],
+) -> tuple[Callable[[int], tuple[int, int]], Callable[[], float]]:  # fmt: skip
+    """The timestamps and the clock for `_punch`. The real puncher asks TimeLock also while its node waits.
+
+    The application does not get such a timestamp, so the journal does not either.
+    """
+    if not (isinstance(timestamps, WaitingTimestamps) and read.mode == "timelock"):
+        return take, timestamps.clock
+    client = _connect_to_timelock(read, options)
+    return lambda count: client.fresh(count) if timestamps.waits else take(count), lambda: client.current_time() / 1000
 
 
 def _recorded(timestamps: Timestamps, journal: Journal) -> Callable[[int], tuple[int, int]]:

@@ -5,32 +5,54 @@
 
 from __future__ import annotations
 
+import itertools
 import threading
 import time
 from collections.abc import Callable
+from pathlib import Path
 
 from lab.node.failures import AtlasFailure, NotInitialized
 from lab.node.limits import ASYNC_INITIALIZE_PAUSE
 from lab.node.log import log
 from lab.node.timestamps import Timestamps
 
+LOGGER = "com.palantir.async.initializer.AsyncInitializer"
+
 
 class WaitingTimestamps:
-    """Fails every request until `create` succeeds, which is tried again and again (AsyncInitializer, 0.905.0)."""
+    """Fails every request until `create` succeeds, which is tried again and again (AsyncInitializer, 0.905.0).
+
+    The thread that tries has the real one's name, as far as Linux keeps it, and ends when it has succeeded.
+    """
 
     def __init__(self, mode: str, create: Callable[[], Timestamps]):
         self.mode = mode
         self._create = create
         self._created: Timestamps | None = None
-        threading.Thread(target=self._initialize, daemon=True).start()
+        self._part = "TimeLockMigrator" if mode == "timelock" else "PersistentTimestampService"
+        named = threading.Event()
+        threading.Thread(target=self._initialize, args=(named,), daemon=True).start()
+        named.wait()
 
-    def _initialize(self) -> None:
-        while self._created is None:
+    @property
+    def waits(self) -> bool:
+        return self._created is None
+
+    def _initialize(self, named: threading.Event) -> None:
+        Path("/proc/thread-self/comm").write_text(f"AsyncInitializer-{self._part}-0")
+        named.set()
+        began = time.monotonic()
+        for attempt in itertools.count(1):
+            which = f"{self._part} on the attempt {attempt}"
+            log("INFO", LOGGER, f"Attempting to initialize {which}.")
             try:
                 self._created = self._create()
             except AtlasFailure as error:
-                log("INFO", "com.palantir.async.initializer.AsyncInitializer", f"Failed to initialize | {error}")
+                log("INFO", LOGGER, f"Failed to initialize {which}", error)
                 time.sleep(ASYNC_INITIALIZE_PAUSE)
+            else:
+                log("INFO", LOGGER, f"Initialized {which} in {(time.monotonic() - began) * 1000:.0f} milliseconds")
+                return
 
     def fresh(self, count: int) -> tuple[int, int]:
         return self._initialized().fresh(count)
