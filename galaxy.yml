@@ -1,7 +1,7 @@
 ---
 namespace: atlasdb
 name: timelock
-version: 0.6.0
+version: 1.0.0
 readme: README.md
 authors:
   - the atlasdb.timelock authors
