@@ -14,6 +14,7 @@ A proof is a dictionary, so that it can travel as an Ansible variable. All have 
 from __future__ import annotations
 
 import time
+from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import TypedDict
 
@@ -201,6 +202,11 @@ def require_each(kind: str, nodes: list, proofs: list, max_age: float, waived: b
             _check_age(found[-1], max_age)
         elif not waived:
             raise Refusal("proof-missing", f"{_name({'kind': kind, 'node': node})} is missing.")
+
+
+def has_each(kind: str, nodes: Sequence[str | None], proofs: Sequence[dict]) -> bool:
+    """Whether there are ``nodes``, and each has a proof of ``kind``. None stands for the whole service."""
+    return bool(nodes) and set(nodes) <= {proof.get("node") for proof in proofs if proof.get("kind") == kind}
 
 
 def require_timelock(proof: dict | None, identity: Identity, above: int, max_age: float) -> None:

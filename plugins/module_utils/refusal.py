@@ -290,6 +290,11 @@ CODES = {
         "window",
         "As root on the node, ss -tlnp shows which process listens there. Stop it.",
     ),
+    "kvs-client-waiting": Code(
+        "after",
+        "Find the process that logs 'Failed to initialize TimeLockMigrator', also on hosts and in pods that are not in"
+        " the inventory. Stop it, or restart it with its embedded file: it keeps waiting if only its file changes.",
+    ),
     "kvs-session-open": Code(
         "plan",
         "As root on the machine with that address, ss -tnp shows which process has that port. If it is a client of"

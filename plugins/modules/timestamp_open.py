@@ -11,12 +11,21 @@ version_added: 0.6.0
 description:
   - A rollback leaves the store closed to AtlasDB's own migration. This opens it, with the same proofs as
     M(atlasdb.timelock.timestamp_invalidate).
+  - Without a proof that nobody has a session, it first watches for a client that waits to migrate the store, as
+    M(atlasdb.timelock.timestamp_restore) does.
   - A store that is open or invalidated at O(expected_bound) is left alone.
 options:
   expected_bound:
     description: The bound that was read after the nodes had stopped, in decimal digits.
     type: str
     required: true
+  idle_seconds:
+    description:
+      - The seconds within which every AtlasDB client writes to the table C(_punch), even an idle or a starting one.
+        Raise it if the service sets C(punchIntervalMillis). With too low a value, a waiting client can be missed.
+    type: float
+    default: 90.0
+    version_added: 0.7.0
 extends_documentation_fragment:
   - atlasdb.timelock.kvs
   - atlasdb.timelock.proofs

@@ -41,6 +41,12 @@ options:
       - If V(false), and without O(raise_only), a guarded store whose bound is at least O(at_least) is opened to
         AtlasDB's own migration, and its bound is not changed. Opening requires a V(serving) proof for each of O(nodes),
         and needs no O(offline_proofs). A call that raises the bound never opens the store.
+      - A client with a file for TimeLock and C(initializeAsync) waits on a guarded store, and migrates it once it is
+        opened. So the module first watches C(_punch) for O(idle_seconds), also in check mode. It refuses with
+        C(kvs-client-waiting) if a client writes a timestamp that is not the embedded service's.
+      - Without V(serving) proofs it also refuses, with C(proof-missing), if fewer clients write than may be running.
+        Those are counted by the addresses of their sessions, or else by O(nodes), or else by the nodes on record.
+        O(accept_unproven) waives neither check.
     type: bool
     default: false
   node_proofs:
@@ -55,6 +61,13 @@ options:
         the timestamps that TimeLock issued. All other proofs are still required.
     type: bool
     default: false
+  idle_seconds:
+    description:
+      - The seconds within which every AtlasDB client writes to the table C(_punch), even an idle or a starting one.
+        Raise it if the service sets C(punchIntervalMillis). With too low a value, a waiting client can be missed.
+    type: float
+    default: 90.0
+    version_added: 0.7.0
 extends_documentation_fragment:
   - atlasdb.timelock.kvs
   - atlasdb.timelock.proofs

@@ -210,6 +210,9 @@ The store:
     *Prepare, window.* Another session, such as a backup, has locked PostgreSQL's timestamp table or the record.
     `timelock_ignore_sessions` does not help. The run waits for `timelock_session_wait` before the stop, and for 5 s
     after it.
+  kvs-client-waiting: |
+    A rollback or a task of yours was to open [a closed store](runbook.md#a-closed-store), but a process that started
+    with a file for TimeLock still runs. It would migrate the store while embedded nodes serve. Nothing was changed.
   kvs-session-open: |
     *Prepare, window; on Cassandra also plan.* [Somebody else uses the
     database](runbook.md#somebody-else-uses-the-database). If that is an AtlasDB client, it can still issue timestamps.

@@ -98,7 +98,8 @@ def kvs_sessions_info(
             raise Refusal(
                 "kvs-lock-held", f"The timestamp table is locked by {describe_lock_holders(locks)}.", TABLE_LOCK_ADVICE
             )
-        do = build_session_advice(sessions, _names(kvs, planned), ignore_sessions) if "server" in seen else None
+        names = planned.get("names") or [usual_session_names(kvs)]
+        do = build_session_advice(sessions, names, ignore_sessions) if "server" in seen else None
         require_nobody(sessions, view["unseen"] if earlier is None else [], accept_unproven, do)
     complete = earlier is None and view["kind"] != NODES and not view["unseen"]
     stamps = [taken, *(look["taken"] for look in host_looks if look["host"] in view["hosts"])]
@@ -135,10 +136,9 @@ def _which(session: dict) -> list:
     return [session.get(key) for key in ("user", "application", "address", "port", "since")]
 
 
-def _names(kvs: Result, planned: Result) -> list:
-    """The names of the nodes' own sessions: by the plan, or else as most services have them."""
-    usual = {"user": kvs["service_user"] or kvs["user"], "application": DEFAULT_APPLICATION_NAME}
-    return planned.get("names") or [usual]
+def usual_session_names(kvs: Result) -> SessionUserAndApp:
+    """The user and application name that the sessions of most services' nodes have."""
+    return {"user": kvs["service_user"] or kvs["user"], "application": DEFAULT_APPLICATION_NAME}
 
 
 def require_nobody(sessions: list, unseen: list, accept_unproven: str | None, do: str | None = None) -> None:

@@ -10,13 +10,20 @@ from collections.abc import Sequence
 from contextlib import closing
 
 from ..arguments import KVS, PROOFS
-from ..bound import ACTIVE, StoreState, parse_number
+from ..bound import parse_number
+from ..proofs import SERVICE_KIND, has_each
 from ..run.operation import Caller, Result, operation
 from ..stores.bound_changes import Proofs, already_made, another_number, change_result, require_proofs, require_usable
-from ..stores.interface import Change
 from ..stores.opening import open_store
+from ..stores.waiting_clients import IDLE_SECONDS, Clients, open_closed_store
+from .kvs_sessions_info import usual_session_names
 
-ARGUMENT_SPEC = {"kvs": KVS, "expected_bound": {"type": "str", "required": True}, **PROOFS}
+ARGUMENT_SPEC = {
+    "kvs": KVS,
+    "expected_bound": {"type": "str", "required": True},
+    "idle_seconds": {"type": "float", "default": IDLE_SECONDS},
+    **PROOFS,
+}
 
 
 @operation(ARGUMENT_SPEC)
@@ -25,6 +32,7 @@ def timestamp_open(
     *,
     kvs: Result,
     expected_bound: str,
+    idle_seconds: float = IDLE_SECONDS,
     nodes: Sequence[str] = (),
     offline_proofs: Sequence[Result] = (),
     timelock_proof: Result | None = None,
@@ -33,7 +41,8 @@ def timestamp_open(
 ) -> Result:
     """Remove the guard that keeps an AtlasDB client from migrating the store by itself.
 
-    It has the proofs and refusals of an invalidation. An invalidated store stays as it is.
+    It has the proofs and refusals of an invalidation, and those of ``open_closed_store``.
+    An invalidated store stays as it is.
     """
     expected = parse_number(expected_bound, "expected_bound")
     proofs = Proofs(nodes, offline_proofs, timelock_proof, accept_unproven, max_proof_age)
@@ -46,6 +55,9 @@ def timestamp_open(
         if not before.guarded:
             return change_result(already_made(store, before, caller.check_mode), proofs)
         guard = require_proofs(store, proofs, expected)
-        if caller.check_mode:
-            return change_result(Change(True, before, StoreState(ACTIVE, bound=expected)), proofs)
-        return change_result(store.open_up(guard), proofs)
+        clients = Clients(
+            tuple(nodes), are_proved=has_each("process", nodes, offline_proofs),
+            is_nobody_connected=has_each(SERVICE_KIND, [None], offline_proofs), session_names=usual_session_names(kvs),
+            idle_seconds=idle_seconds,
+        )  # fmt: skip
+        return change_result(open_closed_store(store, before, guard, clients, caller.check_mode), proofs)

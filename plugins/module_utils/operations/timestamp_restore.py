@@ -11,7 +11,7 @@ from contextlib import closing
 
 from ..arguments import KVS, PROOFS
 from ..bound import ACTIVE, StoreState, out_of_range, parse_number
-from ..proofs import CONFIGURED, SERVING, guard_of, require_each
+from ..proofs import CONFIGURED, SERVING, Guard, guard_of, has_each, require_each
 from ..refusal import Refusal
 from ..run.operation import Caller, Result, operation
 from ..stores.bound_changes import (
@@ -24,9 +24,11 @@ from ..stores.bound_changes import (
     require_restorable,
     require_standbys,
 )
-from ..stores.interface import Change, Store
+from ..stores.interface import Change
 from ..stores.lock import require_guard
 from ..stores.opening import open_store
+from ..stores.waiting_clients import IDLE_SECONDS, Clients, open_closed_store
+from .kvs_sessions_info import usual_session_names
 
 ARGUMENT_SPEC = {
     "kvs": KVS,
@@ -35,6 +37,7 @@ ARGUMENT_SPEC = {
     "guarded": {"type": "bool", "default": False},
     "node_proofs": {"type": "list", "elements": "dict", "default": []},
     "timelock_lost": {"type": "bool", "default": False},
+    "idle_seconds": {"type": "float", "default": IDLE_SECONDS},
     **PROOFS,
 }
 
@@ -49,6 +52,7 @@ def timestamp_restore(
     guarded: bool = False,
     node_proofs: Sequence[Result] = (),
     timelock_lost: bool = False,
+    idle_seconds: float = IDLE_SECONDS,
     nodes: Sequence[str] = (),
     offline_proofs: Sequence[Result] = (),
     timelock_proof: Result | None = None,
@@ -58,7 +62,8 @@ def timestamp_restore(
     """Make the bound live at the largest of at_least, TimeLock's proof, backup + 1 and each number on record + 1.
 
     Raises Refusal: ``bound-out-of-range``, ``bound-moved``, ``proof-missing``, ``timelock-behind``, ``kvs-identity``,
-    ``operator-lock-lost``, ``operator-locked``, ``kvs-lock-held``, ``kvs-standby-away``, or the state's own code.
+    ``operator-lock-lost``, ``operator-locked``, ``kvs-lock-held``, ``kvs-standby-away``,
+    ``kvs-client-waiting``, or the state's own code.
     """
     minimum = parse_number(at_least, "at_least")
     problem = out_of_range(minimum)
@@ -70,7 +75,12 @@ def timestamp_restore(
         # The bound is never raised under nodes that are said to serve.
         only_raises = raise_only or not (node_proofs or is_restored(before, minimum, guarded))
         if before.guarded and not (guarded or only_raises):
-            return change_result(_open_up(store, before, minimum, node_proofs, proofs, caller.check_mode), proofs)
+            guard = _require_serving(before, minimum, node_proofs, proofs)
+            clients = Clients(
+                tuple(nodes), are_proved=has_each(SERVING, nodes, node_proofs), is_nobody_connected=False,
+                session_names=usual_session_names(kvs), idle_seconds=idle_seconds,
+            )  # fmt: skip
+            return change_result(open_closed_store(store, before, guard, clients, caller.check_mode), proofs)
         require_restorable(before, raise_only, guarded)
         if is_restored(before, minimum, guarded):
             return change_result(already_made(store, before, caller.check_mode), proofs)
@@ -92,18 +102,11 @@ def timestamp_restore(
         return change_result(store.restore(minimum, guard, raise_only, guarded), proofs)
 
 
-def _open_up(
-    store: Store, before: StoreState, at_least: int, serving: Sequence[Result], proofs: Proofs, check_mode: bool
-) -> Change:
-    """Open a guarded store to AtlasDB's own migration, now that every node is proved to serve on it."""
+def _require_serving(before: StoreState, at_least: int, serving: Sequence[Result], proofs: Proofs) -> Guard | None:
+    """Refuse to open a guarded store unless every node is proved to serve on it; return the lock of those proofs."""
     if before.bound < at_least:
         raise Refusal("bound-moved", f"The store's bound is {before.bound}, below the required minimum {at_least}.")
     if not proofs.nodes and not proofs.accept_unproven:
         raise Refusal("proof-missing", "No node is named, so none is proved to serve.")
     require_each(SERVING, proofs.nodes, serving, proofs.max_age, bool(proofs.accept_unproven))
-    guard = guard_of(serving)
-    if check_mode:
-        require_guard(store.record(), guard)
-        require_standbys(store)
-        return Change(True, before, StoreState(ACTIVE, bound=before.bound))
-    return store.open_up(guard)
+    return guard_of(serving)

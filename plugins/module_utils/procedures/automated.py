@@ -58,7 +58,7 @@ def open_for_client(caller: StepModuleCaller, inputs: StepInput) -> None:
     if allowed.store["guarded"]:
         timestamp_open(
             caller, kvs=context.kvs, expected_bound=inputs.bound.ts, nodes=exclude_dropped_nodes(inputs, context.nodes),
-            offline_proofs=allowed.proofs, timelock_proof=allowed.timelock_proof,
+            offline_proofs=allowed.proofs, timelock_proof=allowed.timelock_proof, idle_seconds=context.idle_seconds,
             accept_unproven=context.accept_unproven, max_proof_age=context.max_proof_age,
         )  # fmt: skip
 

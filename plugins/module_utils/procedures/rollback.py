@@ -156,6 +156,7 @@ def reverse_open(caller: StepModuleCaller, inputs: StepInput) -> MigrationGuardR
     opened = timestamp_restore(
         caller, kvs=context.kvs, at_least=inputs.raised.bound, nodes=inputs.plan.nodes,
         node_proofs=inputs.serving.proofs, accept_unproven=context.accept_unproven, max_proof_age=context.max_proof_age,
+        idle_seconds=context.idle_seconds,
     )  # fmt: skip
     return MigrationGuardRemovalResult.from_registered(opened)
 

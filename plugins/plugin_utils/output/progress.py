@@ -30,7 +30,7 @@ WAITS = {
     "timelock_info": ("TimeLock to answer", ("timelock_timeout",)),
     "timestamp_info": ("the store to answer", ()),
     "timestamp_invalidate": ("the store to invalidate the old timestamp service", ()),
-    "timestamp_open": ("the store to open for the client's own migration", ()),
+    "timestamp_open": ("the store to show that no client waits to migrate it", ()),
     "timestamp_restore": ("the store to raise the bound", ()),
     "wait_steady": ("the nodes to have served for long enough", ("timelock_to_read.seconds",)),
 }

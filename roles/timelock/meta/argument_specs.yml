@@ -217,8 +217,11 @@ argument_specs:
         version_added: 0.6.0
         description:
           - Whether a rollback, also an automatic one, opens the store to the client's own migration at its end.
-          - By default the store stays closed, so a node that is started with a file for TimeLock fails. On an open
-            store it migrates under the nodes that serve, and timestamps go back. No playbook needs an open store.
+          - By default the store stays closed, so a node that is started with a file for TimeLock does not serve. On
+            an open store it migrates under the nodes that serve, and timestamps go back. No playbook needs an open
+            store.
+          - The run first watches for C(timelock_idle_seconds) that no client waits to migrate it. The nodes serve
+            meanwhile.
           - It does not open the store of a service that is rolled back already.
       timelock_start_together:
         type: bool

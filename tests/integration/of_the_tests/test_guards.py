@@ -24,6 +24,7 @@ SWITCHING = f"{UNITS}/node/files/test_switching.py"
 WORKLOAD = f"{UNITS}/kubernetes/test_handover.py"
 WRITERS = f"{UNITS}/kubernetes/test_other_writers.py"
 SHARED = f"{UNITS}/kubernetes/test_shared_file.py"
+WAITING = f"{UNITS}/stores/test_waiting_clients.py"
 NEXT = f"{PLAN}/test_next_command.py"
 STORE = "tests/integration/postgres/test_postgres_store.py"
 MODULES = "tests/integration/postgres/test_kvs_modules.py"
@@ -574,6 +575,13 @@ GUARDS = {
         f"{EFFECTS}::test_a_store_is_opened_only_when_every_node_serves",
         "require_each(SERVING, []",
     ),
+    "no_store_is_opened_beside_a_client_of_timelock": Guard(
+        "stores/waiting_clients.py", "not lowest <= punch.timestamp <= state.bound", WAITING,
+    ),
+    "a_punch_from_an_earlier_block_is_watched_again": Guard(
+        "stores/waiting_clients.py", "punch.timestamp < bound - BLOCK", WAITING,
+    ),
+    "no_store_is_opened_beside_a_silent_client": Guard("stores/waiting_clients.py", "not clients.are_proved", WAITING),
     "no_bound_is_moved_under_nodes_that_may_run": Guard(
         "stores/bound_changes.py", "guarded and state.state == ACTIVE",
         f"{EFFECTS}::test_a_rollback_does_not_move_a_bound_that_embedded_nodes_may_use",

@@ -18,10 +18,11 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.nam
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reading import read_config
 
 from lab import by_hand, playbooks, ports
+from lab.layout import POSTGRES
 from lab.postgres import Postgres
 from lab.service import Service
 from support.faults.mistakes import copy_of, replica
-from support.fleets.fleet import Fleet, Run, but_questions, dump, fleet, lab
+from support.fleets.fleet import CASSANDRA, Fleet, Run, but_questions, dump, fleet, lab, wait_for
 
 __all__ = ["lab"]
 
@@ -241,6 +242,33 @@ def test_the_runbook_opens_a_closed_store_and_ends_the_alarm_at_its_clients_own_
         status = services.play("status.yml")
         assert status.ok, status.tail
         services.assert_migrated()
+
+
+@pytest.mark.refuses("kvs-client-waiting")
+@pytest.mark.parametrize("store", [POSTGRES, pytest.param(CASSANDRA, marks=pytest.mark.long("cassandra"))])
+def test_the_runbook_opens_no_store_until_the_node_that_waits_to_migrate_it_is_restarted(lab, tmp_path, store):
+    """That node has its embedded file back, so only its process is wrong."""
+    task = _of_the_runbook("Back to embedded timestamps", "timestamp_restore")
+    with fleet(lab, tmp_path, 3, stores=(store,)) as services:
+        (service,), node = services.services, services.nodes[-1]
+        services.set(timelock_quiet_seconds=1)
+        services.migrate()
+        for_timelock = node.config_path.read_text().replace("initializeAsync: false", "initializeAsync: true")
+        assert services.play("reverse.yml").ok
+        embedded = node.config_path.read_text()
+        node.stop()
+        node.config_path.write_text(for_timelock)
+        node.start()
+        wait_for(lambda: "Failed to initialize" in node.log_path.read_text(), "the node to wait")
+        node.config_path.write_text(embedded)
+        refused = _by_hand(services, service, tmp_path, task)
+        assert (refused.ok, refused.codes) == (False, ["kvs-client-waiting"]), refused.tail
+        node.stop()
+        node.start()
+        node.wait_healthy()
+        opened = _by_hand(services, service, tmp_path, task)
+        assert opened.ok and any(opened.changed.values()), opened.tail
+        services.assert_as_before()
 
 
 def _of_the_runbook(section: str, module: str) -> list[dict]:

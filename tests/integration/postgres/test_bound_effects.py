@@ -42,7 +42,8 @@ def invalidate(handover, check_mode: bool = False) -> dict:
 
 
 def restore(handover, check_mode: bool = False, **more) -> dict:
-    return call(timestamp_restore, check_mode, **{"kvs": handover.kvs, "at_least": str(ABOVE), "nodes": NODES, **more})
+    usual = {"kvs": handover.kvs, "at_least": str(ABOVE), "nodes": NODES, "idle_seconds": 0}
+    return call(timestamp_restore, check_mode, **{**usual, **more})
 
 
 def state(result: dict) -> tuple:

@@ -69,7 +69,7 @@ def _is_closed_after_rollback(service: ServiceFacts) -> bool:
 
 
 def is_closed_to_timelock_starts(service: ServiceFacts) -> bool:
-    """Return whether a node's start on TimeLock would fail, because a rollback has closed the store to migration."""
+    """Return whether a node that starts on TimeLock would not serve, because a rollback has closed the store."""
     return _is_closed_after_rollback(service) and _all_clients_notice_closed_store(service)
 
 
@@ -82,7 +82,7 @@ def _all_clients_notice_closed_store(service: ServiceFacts) -> bool:
 
 
 def was_timelock_blocked_since_rollback(service: ServiceFacts) -> bool:
-    """Return whether no node can have started on TimeLock since the rollback, because the store has blocked that.
+    """Return whether no node can have served on TimeLock since the rollback, because the store has blocked that.
 
     That holds only while no run has let a node start there.
     """
@@ -100,7 +100,10 @@ def note_closed_store(service: ServiceFacts, _action_plan: ActionPlan) -> Findin
     """Return a note on what a node's start on TimeLock would do, for a store that a rollback closed to migration."""
     if is_closed_to_timelock_starts(service):
         error = _CASSANDRA_START_ERROR if service.config["shared"]["store"] == "cassandra" else _POSTGRES_START_ERROR
-        found = f"its store is closed: until a run migrates it, a start with a file for TimeLock fails with '{error}'"
+        found = (
+            f"its store is closed: until a run migrates it, a node with a file for TimeLock logs '{error}' and does not"
+            " serve. It exits, or with initializeAsync it waits until it is restarted"
+        )
     elif _is_closed_after_rollback(service):
         found = (
             "its store is closed, but AtlasDB before 0.253.2 ignores that: a start with a file for TimeLock corrupts"

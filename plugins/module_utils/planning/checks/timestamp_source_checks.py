@@ -229,8 +229,9 @@ def _advise_on_repeated_timestamps(service: ServiceFacts) -> str | None:
 
 
 _CLOSED_STORE_ADVICE = (
-    "The store is closed since the rollback, so no start with that file succeeds. Processes from before it may go on."
-    " Give these nodes their embedded file again, also in whatever deploys it, and start what is down."
+    "The store is closed since the rollback, so no node that starts with that file serves. Processes from before it may"
+    " go on. Give these nodes their embedded file again, also in whatever deploys it. Then restart each that does not"
+    " serve: with initializeAsync it stays up, and waits to migrate the store."
 )
 _LOST_INVALIDATION_ADVICE = (
     "Start nothing. The bound is TS, the number that the run recorded after the stop, so nobody has used it since."
