@@ -102,6 +102,12 @@ options:
         description: Seconds to wait until the service serves.
         type: int
         default: 300
+      atlasdb_version:
+        description:
+          - The version of the service's AtlasDB client. Only 0.64.0 to 0.75.0 with C(initializeAsync) need it, because
+            their threads look as if they still waited when they serve.
+        type: str
+        version_added: 1.0.0
       stop_kill:
         description:
           - Whether to kill what is left after O(service.stop_timeout). Otherwise the module fails, and names the

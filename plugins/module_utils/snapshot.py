@@ -85,6 +85,7 @@ class ProcessSnapshot(TypedDict, total=False):
     own_root: bool  # Whether it has a root directory of its own. [0.3.0]
     manager: ServiceManagerFacts  # What its manager has to remember. [0.3.0]
     child_likes: list[str]  # As likes, of the processes from a wrapper down to the service itself. [0.6.0]
+    fixed_ports: list[int]  # The ports of its own choice on which it listens, or else last did. [1.0.0]
     atlasdb_version: AtlasdbVersion  # Only in a hold: a container that is down shows no jars. [0.3.0]
 
 
@@ -323,6 +324,7 @@ class WorkloadInfo(TypedDict, total=False):
     template: InitContainerTemplate | None  # None unless an init container makes its file. [0.6.0]
     replaced: PodsAfterConfigOverwrite | None  # None if its file is as a run has left it, or nothing tells. [0.6.0]
     shared_with: list[str]  # The other workloads that mount its file. [0.6.0]
+    is_probed: bool  # Whether a readinessProbe asks the service, and does not only try its port. [1.0.0]
     ready_beside: int  # How many of their pods are ready. [0.6.0]
     namespace_id: str  # Its context and namespace. [0.6.0]
     settings: dict[str, Any]  # What the call for a sibling needs to find it. [0.6.0]
@@ -393,6 +395,7 @@ class NodeInfo(ConfigContents, StopConsequences, JarAndKeyStoreInfo, total=False
     restarts: int | None  # How often it has been restarted at least, if that is known. [0.5.0]
     restarted_at: float | None  # When the process began that they have led to. [0.5.0]
     ended: str | None  # How its last process ended, if that is known. [0.5.0]
+    obstacle: str | None  # Why its process does not serve, whatever its health URL and ports show. [1.0.0]
 
 
 class SharedServiceSettings(TypedDict):

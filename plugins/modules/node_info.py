@@ -254,6 +254,13 @@ ended:
   returned: success, on a host
   type: str
   version_added: 0.5.0
+obstacle:
+  description:
+    - Why the running process does not serve, whatever its health URL and ports show; null if nothing shows that.
+    - Its AtlasDB client may wait (C(initializeAsync)), or it may not listen yet on the ports that it had before.
+  returned: success, on a host
+  type: str
+  version_added: 1.0.0
 clock:
   description: The node's time when it was looked at, in seconds since 1970.
   returned: success

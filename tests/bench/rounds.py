@@ -163,7 +163,7 @@ class _Fleet:
     def __init__(self, bench: Bench, services: list[Service]):
         self.folder = bench.folder / services[0].name
         self.folder.mkdir(parents=True, exist_ok=True)
-        rendered = inventory.render(bench.lab.layout, services, bench.lab.settings.timelock_urls)
+        rendered = inventory.render(bench.lab.layout, services, bench.lab.settings.timelock_urls, names_health=True)
         self.all = yaml.safe_load(rendered)["all"]
         self.all["vars"] |= {"ansible_python_interpreter": sys.executable, "ansible_pipelining": True}
         nodes = [node for service in services for node in service.nodes]

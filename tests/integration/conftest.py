@@ -120,6 +120,10 @@ def pytest_configure(config):
     config.addinivalue_line(
         "markers", "kills_at(task, ...): a test that kills runs before and after these tasks, which few runs come to"
     )
+    from support.fleets.fleet import Fleet  # only now are its assertions rewritten
+
+    # CI tells each story with the README's inventory. The long parts repeat them with health URLs and ports.
+    Fleet.names_health = bool(config.getoption("long"))
     config.addinivalue_line("markers", "long(part): a test of this part of `make test-long`, and not of CI")
 
 

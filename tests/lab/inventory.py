@@ -19,9 +19,13 @@ if TYPE_CHECKING:
 
 
 def render(
-    layout: Layout, services: list[Service], timelock_urls: list[str], cassandra: Mapping[str, Cassandra] | None = None
-) -> str:
-    """The inventory's YAML; with the hosts of the services' clusters where `cassandra` has these by name."""
+    layout: Layout, services: list[Service], timelock_urls: list[str], cassandra: Mapping[str, Cassandra] | None = None,
+    names_health: bool = False,
+) -> str:  # fmt: skip
+    """The inventory's YAML; with the hosts of the services' clusters where `cassandra` has these by name.
+
+    As the README's, it has no health URLs and no ports, unless it `names_health`.
+    """
     local = {"ansible_connection": "local", "ansible_python_interpreter": str(layout.host_python)}
     addresses = [urlsplit(url) for url in timelock_urls]
     timelock_hosts = {
@@ -37,7 +41,7 @@ def render(
         "timelock_servers": {"hosts": timelock_hosts},
         "atlasdb_services": {
             "vars": {"timelock_client_ssl": {"trustStorePath": str(layout.trust_store)}},
-            "children": {service.name: _group(service, cassandra or {}) for service in services},
+            "children": {service.name: _group(service, cassandra or {}, names_health) for service in services},
         },
     }
     hosts = cassandra_hosts(services, cassandra or {})
@@ -64,20 +68,18 @@ def overrides(service: ServiceSettings, cassandra: Mapping[str, Cassandra]) -> d
     return {"atlasdb_kvs_overrides": {"ca_path": str(stores[0]), "client_cert": str(stores[1])}} if stores else {}
 
 
-def _group(service: Service, cassandra: Mapping[str, Cassandra]) -> dict:
+def _group(service: Service, cassandra: Mapping[str, Cassandra], names_health: bool) -> dict:
     variables = {"atlasdb_service_name": service.name, "atlasdb_service_manager": service.settings.manager}
     if service.settings.manager == "command":
         variables["atlasdb_version"] = service.settings.version
     variables |= overrides(service.settings, cassandra)
-    return {"vars": variables, "hosts": {node.name: _host(node) for node in service.nodes}}
+    return {"vars": variables, "hosts": {node.name: _host(node, names_health) for node in service.nodes}}
 
 
-def _host(node: Node) -> dict:
-    variables = {
-        "atlasdb_config_path": str(node.config_path),
-        "atlasdb_service_ports": [node.port],
-        "atlasdb_health_url": f"{node.url}/health",
-    }
+def _host(node: Node, names_health: bool) -> dict:
+    variables = {"atlasdb_config_path": str(node.config_path)}
+    if names_health:
+        variables |= {"atlasdb_service_ports": [node.port], "atlasdb_health_url": f"{node.url}/health"}
     if node.service.manager == "sls":
         variables["atlasdb_service_unit"] = str(node.unit)
     else:

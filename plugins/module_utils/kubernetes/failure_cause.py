@@ -36,7 +36,7 @@ class WorkloadFailureCause(NamedTuple):
 
 def diagnose_failure(workload: Workload) -> WorkloadFailureCause:
     """Return why the workload is not ready, judged by the unready pod that has been restarted most often."""
-    unready = [pod for pod in workload.live_pods if not pod.is_ready]
+    unready = [pod for pod in workload.live_pods if pod not in workload.ready_pods]
     pod = max(
         unready,
         key=lambda candidate: sum(status["restartCount"] for status in candidate.container_statuses),

@@ -56,6 +56,7 @@ def inspect_workload(workload: Workload) -> NodeInfo:
 
     The result lacks ``reach``, and has the extra key ``workload``.
     """
+    workload.read_waiting_pods()
     saved, settings, original = workload.saved, workload.settings, workload.original_config_hashes
     hold, switch, live = saved.hold, saved.switch, workload.live_pods
     cause = None if workload.is_fully_ready or (hold and not live) else diagnose_failure(workload)
@@ -116,6 +117,7 @@ def inspect_workload(workload: Workload) -> NodeInfo:
                 {status["name"] for pod in live for status in pod.container_statuses}.intersection(_MESH_SIDECAR_NAMES)
             ),
             "ready": len(workload.ready_pods),
+            "is_probed": workload.is_probed,
             "stop_seconds": estimate_prestop_seconds(workload.pod_spec),
             "starts_in_turn": workload.starts_pods_in_order,
             "can_surge": workload.can_surge,

@@ -57,6 +57,8 @@ def wait_until_ready(workload: Workload, run: Run) -> dict[str, Any]:
             raise _stop_after_config_overwrite(workload, run)
         if (progress := sum(pod.start_progress for pod in workload.live_pods)) > furthest:
             furthest, since = progress, time.monotonic()
+        if workload.is_fully_ready or workload.waiting_uids:
+            workload.read_waiting_pods()
         waited = (time.monotonic() - since) / max(timeout, 1)
         if (
             workload.is_fully_ready
@@ -90,7 +92,7 @@ def wait_until_ready(workload: Workload, run: Run) -> dict[str, Any]:
     return {
         "kind": "serving",
         "pids": [{"pid": pod.name, "start": pod.uid} for pod in workload.ready_pods],
-        "health": {"ok": True, "detail": workload.readiness_text} if "readinessProbe" in workload.container else None,
+        "health": {"ok": True, "detail": workload.readiness_text} if workload.is_probed else None,
     }
 
 

@@ -10,6 +10,7 @@ holds the workload changes both. So a run that has lost its lock either sees tha
 
 from __future__ import annotations
 
+import contextlib
 import posixpath
 import re
 import time
@@ -17,9 +18,12 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
+from ..node.failed_start.entries import parse_log
+from ..node.failed_start.log_analysis import find_unfinished_initializations
 from ..node.files.disk import sha256
 from ..node.files.epoch import Run, is_new_run
 from ..node.files.names import is_hold
+from ..node.waiting import WAITING
 from ..refusal import Refusal
 from .kubectl import ApiObject, CommandRunner, Kubectl
 from .mounts import MountedKey, find_service_container, is_key_mounted_in_pod
@@ -121,6 +125,8 @@ class Workload:
         self.other_pods: list[Pod] = []
         self.ended_uids: set[str] = set()
         """The UIDs of the pods that were seen to have ended."""
+        self.waiting_uids: set[str] = set()
+        """The UIDs of the pods that pass for ready while their AtlasDB client waits: see ``read_waiting_pods``."""
         self.stop_progress = StopProgress()
         self.warnings: list[str] = []
         self.served_for = 0.0
@@ -319,7 +325,24 @@ class Workload:
 
     @property
     def ready_pods(self) -> list[Pod]:
-        return [pod for pod in self.live_pods if pod.is_ready]
+        return [pod for pod in self.live_pods if pod.is_ready and pod.uid not in self.waiting_uids]
+
+    @property
+    def is_probed(self) -> bool:
+        """Whether a readinessProbe asks the service, and does not only try its port."""
+        return "readinessProbe" in self.container and "tcpSocket" not in self.container["readinessProbe"]
+
+    def read_waiting_pods(self) -> None:
+        """Read from the logs of the ready pods whose AtlasDB client still waits. Those no longer count as ready.
+
+        A readinessProbe may not ask AtlasDB. A log that cannot be read shows nothing. See node/waiting.py.
+        """
+        self.waiting_uids = set()
+        for pod in self.ready_pods:
+            with contextlib.suppress(Refusal):
+                if find_unfinished_initializations(parse_log(self.kubectl.read_log(pod.name, self.container["name"]))):
+                    self.waiting_uids.add(pod.uid)
+        self.served_for = self.served_for if self.ready_pods else 0.0
 
     @property
     def pods_not_confirmed_ended(self) -> dict[str, str]:
@@ -328,7 +351,8 @@ class Workload:
 
     @property
     def readiness_text(self) -> str:
-        return f"{self.name} has {len(self.ready_pods)} of {self.replicas} replicas ready"
+        waiting = f"; in {len(self.waiting_uids)}, {WAITING}" if self.waiting_uids else ""
+        return f"{self.name} has {len(self.ready_pods)} of {self.replicas} replicas ready{waiting}"
 
     @property
     def is_fully_ready(self) -> bool:

@@ -47,6 +47,7 @@ from .processes.java import list_config_override_options, list_proxy_and_dns_opt
 from .processes.port_holders import describe_port_holders
 from .processes.probe import Look
 from .service import Service
+from .waiting import WAITING, is_client_waiting
 
 
 def look(
@@ -75,6 +76,9 @@ def look(
         "install": _file(node.install),
         "runtime": _file(node.runtime) if node.runtime is not None else None,
     }
+    jars = inspect_jars_and_tls_stores(node, seen, folders, required_files)
+    version = node.service.atlasdb_version or (jars["atlasdb_version"] or {}).get("version") or ""
+    obstacle = _find_obstacle(node, seen, process, bool(health and health["ok"]), log_path, version)
     last_change = None
     with contextlib.suppress(Refusal):  # A kept file that cannot be read costs only the patch.
         last_change = _read_last_change(node, record, marker, files)
@@ -114,11 +118,26 @@ def look(
         "manager_state": seen.state.words,
         **predict_stop_consequences(node, seen),
         "health": health,
-        **_course(node, seen, process, health, log_path, bool(not marker or seen.running or holders)),
-        **inspect_jars_and_tls_stores(node, seen, folders, required_files),
+        "obstacle": obstacle,
+        **_course(node, seen, process, health, obstacle, log_path, bool(not marker or seen.running or holders)),
+        **jars,
         "reach": _reach(node, seen, marker or record, timelock) if timelock else None,
         "python": platform.python_version(),
     }
+
+
+def _find_obstacle(
+    node: LocalNode, seen: Look, process: ProcessSnapshot, is_healthy: bool, log_path: str, version: str
+) -> str | None:
+    """Return what shows that a running process does not serve, besides the inventory's health URL and ports."""
+    began = node.probe.started_at(seen)
+    if began is None:
+        return None
+    if is_client_waiting(node, seen, log_path, is_healthy, version):
+        return WAITING
+    if process["listening_anywhere"] or began < time.time() - node.service.start_timeout:
+        return None
+    return f"it does not listen on port {', '.join(map(str, node.usual_ports))} yet" if node.usual_ports else None
 
 
 def _course(
@@ -126,6 +145,7 @@ def _course(
     seen: Look,
     process: ProcessSnapshot,
     health: HealthCheckResult | None,
+    obstacle: str | None,
     log_path: str,
     is_told: bool,
 ) -> NodeInfo:
@@ -136,6 +156,8 @@ def _course(
         kind, what = PROCESS_EXITED, f"it has no process: {seen.state.words}"
     elif closed:
         what = f"it does not listen on port {', '.join(map(str, closed))}"
+    elif obstacle:
+        what = obstacle
     elif health is not None and not health["ok"]:
         kind, what = classify_health_failure(health)
     restarts, began = estimate_restarts(node, seen, log_path)

@@ -56,6 +56,7 @@ def node_arguments() -> dict:
                 "stop_timeout": {"type": "int", "default": 120},
                 "start_timeout": {"type": "int", "default": 300},
                 "stop_kill": {"type": "bool", "default": False},
+                "atlasdb_version": {"type": "str"},
             },
             "required_if": [["manager", "command", ["start_command", "stop_command", "pid_file"]]],
         },

@@ -40,6 +40,11 @@ class LocalNode:
     def files(self) -> list[Beside]:
         return [self.install, *([self.runtime] if self.runtime else [])]
 
+    @property
+    def usual_ports(self) -> list[int]:
+        """The ports that the service had before its last hold, if the inventory names no ports and no health URL."""
+        return [] if self.service.ports or self.service.health_url else self.before.get("fixed_ports", [])
+
     def lacks_its_container(self, look: Look) -> bool:
         """Whether the service has files of its own, which cannot be seen since it does not run."""
         return look.main is None and (look.state.published is not None or self.before.get("own_root", False))

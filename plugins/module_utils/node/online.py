@@ -35,12 +35,13 @@ from .offline import Restarts
 from .processes.port_holders import describe_port_holders
 from .processes.probe import Look
 from .processes.procfs import Process, descendants
+from .waiting import WAITING, is_client_waiting
 
 _FIRST_POLL_SECONDS = 0.02
 _LAST_POLL_SECONDS = 0.25
 _LOOK_SECONDS = 1.0
-# A process that outlived its stop gets this multiple of the stop timeout to exit. The wait is capped, since other
-# services of the wave may be down meanwhile.
+# A process that outlived its stop gets this multiple of the stop timeout to exit. What goes beyond one timeout is
+# capped, since other services of the wave may be down meanwhile.
 _END_SHARE = 4
 _END_SECONDS = 60
 # Polling has a cost, so the pause grows to a tenth of the time waited so far.
@@ -176,7 +177,7 @@ def _clear(node: LocalNode, effects: bool) -> bool:
 
 
 def _patience(node: LocalNode) -> float:
-    return min(_END_SHARE * node.service.stop_timeout, _END_SECONDS)
+    return max(node.service.stop_timeout, min(_END_SHARE * node.service.stop_timeout, _END_SECONDS))
 
 
 def _await_end(node: LocalNode, marker: HoldMarker, effects: bool, restarts: Restarts) -> bool:
@@ -239,6 +240,7 @@ class Starting:
         self._mains: set[int] = set()
         self._while_held = switching.while_held(node)
         self._node = node
+        self._log_path = log_path
         self._cause = StartDiagnoser(node, log_path)
         self._watch = ConfigRewriteDetector(node)
         self._endpoints = endpoints
@@ -338,7 +340,7 @@ class Starting:
             well = look.running and not has_strays and (answer is None or answer["ok"])
             # The kernel's sockets cost more to look at than anything else here.
             if well or given_up:
-                proof, missing = self._prove(look, answer)
+                proof, missing = self._prove(look, answer, given_up)
                 if missing is None or given_up or (answer and self._undone()):
                     self._conclude(command, missing, look, outcome)
                     self._keep_sight(look)
@@ -353,7 +355,7 @@ class Starting:
                 if not answer["ok"]:
                     _pause(began)
 
-    def _prove(self, look: Look, answer: HealthCheckResult | None) -> tuple[dict, _Missing | None]:
+    def _prove(self, look: Look, answer: HealthCheckResult | None, is_last: bool) -> tuple[dict, _Missing | None]:
         seen = self._node.probe.sight(look)
         listening = seen["listening_own"]
         proof = {"kind": "serving", "since_ticks": self._since, "pids": seen["pids"], "listening": listening}
@@ -372,7 +374,13 @@ class Starting:
         if closed:
             kind = kinds.PORT_TAKEN if set(closed) & set(seen["listening"]) else kinds.NOT_SERVING
             return proof, _Missing(f"it does not listen on port {', '.join(map(str, closed))}", _MAY_BE_SLOW, kind=kind)
+        if awaited := self._list_awaited_ports(look, is_last):
+            what = f"it does not listen on port {', '.join(map(str, awaited))}, as it did before"
+            return proof, _Missing(what, f"{_MAY_BE_SLOW} If its ports have changed, set atlasdb_service_ports.")
         proof["health"] = answer
+        is_healthy, version = bool(answer and answer["ok"]), self._node.service.atlasdb_version
+        if is_client_waiting(self._node, look, self._log_path, is_healthy, version):
+            return proof, _Missing(WAITING, _MAY_BE_SLOW)
         if answer is not None and not answer["ok"]:
             return proof, _Missing(answer["detail"], _MAY_BE_SLOW, kind=kinds.classify_health_failure(answer).kind)
         if self._endpoints:
@@ -383,6 +391,16 @@ class Starting:
                 do = "Fix what the node's log and configuration show, on the node or in the inventory."
                 return proof, _Missing(what, do, "node-not-on-timelock")
         return proof, None
+
+    def _list_awaited_ports(self, look: Look, is_last: bool) -> list[int]:
+        """Return the usual ports that the service does not have yet. It opens them when its AtlasDB client is made.
+
+        A new file may drop a port, such as that of the leader block. So at the end of the wait any one of them will do,
+        or else the connection to TimeLock.
+        """
+        usual = self._node.usual_ports
+        awaited = sorted(set(usual) - set(self._node.probe.fixed_ports(look))) if usual else []
+        return [] if is_last and (self._endpoints or awaited != usual) else awaited
 
     def _keep_sight(self, look: Look) -> None:
         """Remember a service that was down at its hold, and so has not been seen before."""

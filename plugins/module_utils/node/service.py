@@ -43,6 +43,7 @@ class Service:
     health_headers: dict[str, str] = field(default_factory=dict, repr=False)
     health_login: str = field(default="", repr=False)
     health_timeout: float = 5
+    atlasdb_version: str = ""
 
     @classmethod
     def from_options(cls, name: str, options: dict) -> Service:
@@ -75,6 +76,7 @@ class Service:
             health_headers=headers,
             health_login=login,
             health_timeout=_check_health_timeout(options.get("health_timeout")),
+            atlasdb_version=options.get("atlasdb_version") or "",
         )
 
 

@@ -26,6 +26,7 @@ from ..planning.nodes import Node
 from ..planning.punches import read_punches
 from ..planning.resume_abort import ABORT, RESUME
 from ..planning.service_plan import ServicePlan
+from ..planning.service_record import StoredRunHistory
 from ..planning.sessions.route import RouteTracingInputs, trace_route_to_store
 from ..planning.sessions.spare_poolers import SharedPoolerScanData, UnusedPoolerClientScanner
 from ..planning.store_snapshot import LoginFenceSnapshot, StoreSnapshot
@@ -201,7 +202,8 @@ def _look_at_store(named: dict, params: dict, ahead: dict, fleet: SharedPoolerSc
             view.update(cast(StoreSnapshot, sessions_of(store, named["ignore_sessions"], params["host_looks"])))
             view.update(cast(StoreSnapshot, describe_store(store)))
             view["replication"] += [finding.as_replication_entry() for finding in of_ports + store.hindrances()]
-            view["punches"] = read_punches(store, nodes, params["history_hours"], ahead)
+            was_rolled_back = bool(StoredRunHistory(view["record"] or {}).skipped_ranges)
+            view["punches"] = read_punches(store, nodes, params["history_hours"], ahead, was_rolled_back)
             view["elsewhere"] = store.records_elsewhere([node.name for node in nodes])
             if new or (view["record"] or {}).get("fence"):
                 view["fence"] = fence_look(store, kvs, old_login(nodes, view["record"] or {}), new)

@@ -39,7 +39,7 @@ def node_info(module: AnsibleModule, result: dict[str, Any]) -> None:
     files = parameters["library_paths"], parameters["required_files"]
     result.update(look(node, *files, parameters["timelock"], parameters["log_path"] or ""))
     if parameters["local_server"]:
-        result["leads"] = leads(parameters["local_server"])
+        result["leads"] = leads(parameters["local_server"], node.service.health_timeout)
 
 
 OPERATION = Operation(ARGUMENT_SPEC, node_info)

@@ -15,6 +15,7 @@ from ..refusal import Refusal
 from ..stores.record import RunLockHolder
 from . import internal_errors
 from .action_plan import LEFT_ALONE, MIGRATE, NOTHING, REFUSED, RENAME, RUN_ACTIONS
+from .cannot_serve import mark_nodes_that_cannot_serve
 from .checks import fence, inventory, kept_plan, task_files
 from .checks.dependents import dependents, depends, unseen, words
 from .checks.shared_files import find_shared_runtime_files
@@ -39,6 +40,7 @@ from .sessions.visibility import (
     note_services_of_unknown_keyspace,
 )
 from .store_snapshot import StoreSnapshots
+from .waiting_punches import set_aside_waiting_punches
 
 
 class Settings(TypedDict, total=False):
@@ -145,7 +147,8 @@ def _plan_services(nodes: list[FleetNode], stores: StoreSnapshots, timelock: dic
             if astray
             else TimelockSnapshot.from_facts(timelock)
         )
-        service = _with_confirmation(ServiceFacts(name, read[name], store, said, request), members, settings)
+        service = mark_nodes_that_cannot_serve(ServiceFacts(name, read[name], store, said, request))
+        service = _with_confirmation(set_aside_waiting_punches(service), members, settings)
         taking_part = [member for member in members if member["name"] in service.node_names]
         split = inventory.split_services({name: taking_part}, settings["playing"]).values()
         service = without_timelock(service) if settings.get("is_automatic") else service

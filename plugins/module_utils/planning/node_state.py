@@ -16,6 +16,11 @@ from .service_plan import ServicePlan
 SERVING, NOT_SERVING, DOWN, UNKNOWN = "serving", "not serving", "down", "unknown"
 PARTLY_SERVING = "serving in part"
 """The state of a workload of which some pods serve, and others do not."""
+UNVERIFIED = "unverified"
+UNVERIFIED_MEANS = (
+    "Such a node runs, and shows no fault. Only atlasdb_health_url, or a readinessProbe that asks the service, can show"
+    " that it serves."
+)
 
 PROCESS_AGE_TOLERANCE_SECONDS = 1.0
 """The uncertainty, in seconds, with which the age of a process is known."""
@@ -50,6 +55,12 @@ class NodeState(NamedTuple):
     """For how many seconds the node's health URL was waited for, if no answer came in that time."""
     pods: Sequence[int] | None = None
     """How many pods of a workload serve, and how many it should have."""
+    is_unverified: bool = False
+    """Whether the node only counts as serving because it runs and shows no fault: it has no health check."""
+    obstacle: str | None = None
+    """What shows that the node's process does not serve, whatever a health check says."""
+    has_newer_file: bool = False
+    """Whether the node's configuration has changed since its process began."""
 
     @classmethod
     def from_node(cls, node: Node) -> NodeState:
@@ -78,6 +89,9 @@ class NodeState(NamedTuple):
             answers=bool((node.probe.get("health") or {}).get("status")),
             health_timeout=(node.probe.get("health") or {}).get("timeout"),
             pods=None if ready is None else [ready, node.replicas],
+            is_unverified=node.running and not node.has_health_check,
+            obstacle=node.obstacle,
+            has_newer_file=node.process.older_than_file,
         )
 
     @property
@@ -101,6 +115,7 @@ class NodeState(NamedTuple):
             return "down, and kept from starting" if self.state == DOWN else "running, and kept from starting again"
         if self.serves:
             pods = " with {} of {} pods".format(*self.pods) if self.pods and self.state == PARTLY_SERVING else ""
+            pods += f" ({UNVERIFIED})" if self.is_unverified else ""
             return f"serving on TimeLock{pods}" if self.on_timelock else f"serving{pods}"
         return DOWN if self.state == DOWN else "running, but not serving"
 
@@ -124,6 +139,11 @@ def describe_nodes(states: Mapping[str, NodeState], overrides: Mapping[str, str]
     """
     texts = {**{node: state.description for node, state in states.items()}, **(overrides or {})}
     return "; ".join(f"{nodes}: {text}" for text, nodes in group_by_text(texts))
+
+
+def list_unverified_nodes(states: Mapping[str, NodeState]) -> list[str]:
+    """Return the nodes that count as serving, although no health check has shown that."""
+    return [node for node, state in states.items() if state.serves and state.is_unverified]
 
 
 def describe_availability(states: Mapping[str, NodeState]) -> str | None:

@@ -190,9 +190,19 @@ class Node:
         return None if health is None else health["ok"]
 
     @property
+    def has_health_check(self) -> bool:
+        """Whether anything asks the service itself if it serves. Otherwise that is only assumed of a process."""
+        return self.workload.get("is_probed", self.healthy is not None)
+
+    @property
+    def obstacle(self) -> str | None:
+        """What else shows that its process does not serve: see node/waiting.py and cannot_serve.py."""
+        return self.probe.get("obstacle")
+
+    @property
     def up(self) -> bool | None:
-        """Whether the node runs and passes its health check, if it has one; None if the process was not inspected."""
-        return self.running and self.healthy is not False if self.process.seen else None
+        """Whether the node runs, and nothing shows that it is unwell; None if the process was not inspected."""
+        return self.running and self.healthy is not False and not self.obstacle if self.process.seen else None
 
     @property
     def serves(self) -> bool:

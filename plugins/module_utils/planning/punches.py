@@ -25,21 +25,27 @@ _MAX_SAMPLES = 1000
 
 
 def read_punches(
-    store: Store, nodes: Iterable[Node], hours: int, ahead: Mapping[str, int] | None = None
+    store: Store,
+    nodes: Iterable[Node],
+    hours: int,
+    ahead: Mapping[str, int] | None = None,
+    was_rolled_back: bool = False,
 ) -> PunchHistory:
     """Read a sample of the punches (timestamps with their wall-clock time) in ``store``, up to now.
 
     Writes nothing. See checks.wall_clock_checks.
 
     ``ahead`` has the seconds by which the clock of each TimeLock server is ahead of this machine's. A few times in the
-    last year are sampled, and the last ``hours`` once a minute, in at most a thousand steps.
+    last year are sampled, and the last ``hours`` once a minute, in at most a thousand steps. If the service
+    ``was_rolled_back``, any client may have gone back to TimeLock, also one that is not among the ``nodes``.
     """
     now, nodes = int(time.time() * 1000), list(nodes)
     node_clocks = {
         node.name: int(node.probe["clock"] * 1000) for node in nodes if node.running and "clock" in node.probe
     }
     server_clocks = {url: now + seconds * 1000 for url, seconds in (ahead or {}).items()}
-    used_clocks = set(server_clocks.values()) if any(node.runs_on_timelock for node in nodes) else set()
+    may_use_timelock = was_rolled_back or any(node.runs_on_timelock for node in nodes)
+    used_clocks = set(server_clocks.values()) if may_use_timelock else set()
     clocks = _drop_near_duplicate_times([now, *used_clocks, *node_clocks.values()])
     step = max(_MINUTE_MS, hours * _HOUR_MS * len(clocks) // _MAX_SAMPLES)
     period = [

@@ -74,6 +74,7 @@ def plan_service(service: ServiceFacts, inventory_refusals: Iterable[Finding]) -
     notes = [finding for finding in (*by_inventory, *findings) if not finding.is_refusal]
     notes += node_checks.note_held_but_running(service) + timelock_checks.note_unresponsive_servers(service)
     notes += timelock_checks.note_too_few_servers(service) + note_config_rewritten_at_start(service)
+    notes += wall_clock_checks.note_punches_of_waiting_nodes(service)
     todo = REFUSED if refusals else _todo(service.request, course)
     if todo == NEW:
         notes.append(new_service.NEW_SERVICE_NOTE)

@@ -71,6 +71,16 @@ class StoredRunHistory:
         return self.document.get("numbers") or {}
 
     @property
+    def skipped_ranges(self) -> list[list[str]]:
+        """The ranges of timestamps that rollbacks have skipped, and where TimeLock goes on counting.
+
+        That of the last run is in ``numbers``. The next run records it before it raises those.
+        """
+        ranges, numbers = self.document.get("skipped") or [], self.recorded_timestamps
+        is_last_run = self.outcome == ROLLED_BACK and not self.has_unfinished_run and {"fresh", "bound"} <= set(numbers)
+        return [*ranges, [numbers["fresh"], numbers["bound"]]] if is_last_run else ranges
+
+    @property
     def namespaces(self) -> set[str | None]:
         """The service's TimeLock namespaces: the current one, and the old and the new name of its last rename."""
         return {self.document.get("namespace"), self.document.get("rename_to"), self.document.get("renamed_from")}

@@ -49,6 +49,8 @@ class PunchHistory(TypedDict, total=False):
     """The time of each TimeLock server that reports it."""
     of_servers: list[PunchedTimestamp]
     """Every punch of the last minutes, by the clocks of TimeLock's servers."""
+    of_waiting: list[PunchedTimestamp]
+    """The punches that were taken out of the others, since a waiting node has written them: see waiting_punches.py."""
     bound_written: int | None
     """When the live bound was written, if the store reports that."""
 

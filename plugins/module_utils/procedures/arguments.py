@@ -141,6 +141,7 @@ def build_service_context(settings: RoleSettings, nodes: Sequence[HostVariables]
         "has_stop_hook": any(snapshot.get("has_stop_hook") for snapshot in snapshots),
         "kvs": next((snapshot["kvs"] for snapshot in snapshots if snapshot.get("kvs")), {}),
         "obeyed_epoch": max((snapshot.get("probe", {}).get("epoch") or {}).get("epoch", 0) for snapshot in snapshots),
+        "start_timeout": max(snapshot.get("probe", {}).get("start_timeout", 0) for snapshot in snapshots),
         "epoch": lock.epoch,
         "idle": _find_namespace_idle_period(coordinator),
     }
@@ -276,7 +277,7 @@ def _summarize_node_probe(probe: Result, variables: HostVariables) -> Result:
     snapshot = cast(NodeSnapshot, {"probe": probe, "ports": variables["atlasdb_look"].get("ports")})
     node = Node.of({"name": "", "look": snapshot})
     state = probe["health"]["detail"] if node.running and node.healthy is False else probe["manager_state"]
-    return {"serves": node.serves, "state": state, "node": NodeState.from_node(node)._asdict()}
+    return {"serves": node.serves, "state": node.obstacle or state, "node": NodeState.from_node(node)._asdict()}
 
 
 def collect_database_host_sockets(

@@ -156,13 +156,11 @@ def query_timelock(caller: Caller, context: ServiceContext, namespace: str | Non
 
 
 def poll_store_until(caller: Caller, context: ServiceContext, condition: Callable[[Result], bool]) -> Result:
-    """Poll the store for about 15 seconds until ``condition`` holds, and return its last state in either case."""
-    for _second in range(15):
-        store = timestamp_info(caller, kvs=context.kvs)
-        if condition(store):
-            return store
+    """Poll the store until ``condition`` holds, for as long as a start may take, and return its last state."""
+    deadline = time.monotonic() + context.start_timeout
+    while not condition(store := timestamp_info(caller, kvs=context.kvs)) and time.monotonic() < deadline:
         time.sleep(1)
-    return timestamp_info(caller, kvs=context.kvs)
+    return store
 
 
 def update_stored_run_state(

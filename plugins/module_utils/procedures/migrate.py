@@ -157,7 +157,7 @@ def restart_first(caller: StepModuleCaller, inputs: StepInput) -> FirstStartResu
     is_later = (inputs.first_start.fresh_timestamp or 0) > (inputs.read_back.fresh_timestamp or 0)
     before: FirstStartResult | StateBeforeFirstStart = inputs.first_start if is_later else inputs.read_back
     since = {"fresh_timestamp": before.fresh_timestamp, "leader": before.leader}
-    fresh = query_timelock(caller, context, moved_since=since if serving else None)
+    fresh = query_timelock(caller, context, moved_since=since if serving else None, moved_seconds=context.start_timeout)
     first.fresh_timestamp, first.leader = fresh["fresh_timestamp"], fresh["leader"]
     if serving:
         checks.require_namespace_used(serving[0], fresh["moved"], fresh)

@@ -15,6 +15,7 @@ from ..planning.action_plan import RESTORE_NODES
 from ..planning.checks.client_migration import AUTOMATED
 from ..planning.checks.second_service import SECOND_SERVICE_CODE
 from ..planning.service_plan import ServicePlan
+from ..planning.service_record import StoredRunHistory
 from ..stores.clients.sessions import HOSTS
 from ..stores.interface import INVALIDATE, LET_IN, OPEN, RESTORE, SHUT_OUT
 from ..stores.record import RecordedRunState
@@ -155,6 +156,7 @@ def _build_run_intent_to_store(context: ServiceContext) -> RecordedRunState:
     """Return the fields that mark a run as begun in the service's record, with what it intends to do."""
     plan = context.plan
     claimed: RecordedRunState = {"namespace": context.left_namespace, "servers": context.timelock["servers"]}
+    skipped = StoredRunHistory(plan.record or {}).skipped_ranges
     return {
         "unfinished": True,
         "aborted": False,
@@ -177,6 +179,7 @@ def _build_run_intent_to_store(context: ServiceContext) -> RecordedRunState:
         "renames_back": bool(plan.renames_back),
         "highest_issued": plan.highest_issued,
         "highest_proved": plan.highest_proved,
+        **(RecordedRunState(skipped=skipped) if skipped else RecordedRunState()),
         **(RecordedRunState() if plan.rehearsal else claimed),
     }
 

@@ -70,6 +70,8 @@ class ServiceContext(NamedTuple):
     store_timeout: float = 0.0
     steady_seconds: float = 0.0
     idle_seconds: float = 0.0
+    start_timeout: float = 15.0
+    """The longest atlasdb_start_timeout of its nodes. The default is for a caller that gives its own context."""
     take_over: str | None = None
     accept_unproven: str | None = None
     ignore_sessions: Sequence[SessionUserAndApp] = ()

@@ -12,11 +12,10 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from functools import lru_cache
 from pathlib import Path
-from typing import Any, NamedTuple, cast
+from typing import Any, NamedTuple
 
 from ansible.module_utils.common.yaml import yaml_load
 
-from ..operations import timelock_info
 from ..planning.action_plan import MIGRATE, NEW_SERVER_LIST, REHEARSE, ROLLING, RUN_ACTIONS, START
 from ..planning.checks.client_migration import AUTOMATED
 from ..planning.procedure import NO_PROCEDURE, get_procedure, select_procedure
@@ -75,11 +74,11 @@ _SESSIONS, _TIMELOCK, _STORE = "kvs_sessions_info", "timelock_info", "timestamp_
 _IDLE_WAIT = ProgressWaitDescription(
     "TimeLock to be asked by nobody else", ("timelock_context.quiet_wait", "timelock_timeout")
 )
-_NAMESPACE_USE_SECONDS = cast(Result, timelock_info.ARGUMENT_SPEC["moved_seconds"])["default"]
+_START_TIMEOUT = "timelock_context.start_timeout"
 _TIMELOCK_USE_WAIT = ProgressWaitDescription(
-    "a node to take timestamps from TimeLock", (_NAMESPACE_USE_SECONDS, "timelock_timeout")
+    "a node to take timestamps from TimeLock", (_START_TIMEOUT, "timelock_timeout")
 )
-_BOUND_USE_WAIT = ProgressWaitDescription("a node to take timestamps from its bound")
+_BOUND_USE_WAIT = ProgressWaitDescription("a node to take timestamps from its bound", (_START_TIMEOUT,))
 _OLD_LOGIN_WAIT = ProgressWaitDescription("the store to let the old login in")
 _STEADY_WAIT = ProgressWaitDescription("the nodes to have served for long enough", ("timelock_steady_seconds",))
 

@@ -26,6 +26,15 @@ _STOP_EFFECT, _START_EFFECT = journal.EFFECTS["node_offline"], journal.EFFECTS["
 _LEADER_ELECTION_STEPS = ("reverse_start_first", "reverse_start_others", "start_as_before")
 """The steps that start embedded nodes, which issue no timestamp until a majority runs and elects a leader."""
 
+_LOOK_AWAITING_TIMESTAMP = {
+    "restart_first": journal.LOOKS["timelock_info"],
+    "own_migration": journal.LOOKS["timelock_info"],
+    "reverse_start_first": journal.LOOKS["timestamp_info"],
+}
+"""The steps that wait for the service's first timestamp after a start, each with the look by which it does so."""
+_POLL_SECONDS = 1.0
+"""The longest pause between two such looks. A shorter wait cannot be told from none."""
+
 
 class NodeStopOrStart(NamedTuple):
     """The moment at which a node was asked to stop or began to serve, with its ``line`` of the journal."""
@@ -60,6 +69,22 @@ class JournaledServiceRun(NamedTuple):
         return sorted(
             (event for lines in by_node.values() for event in _extract_node_events(lines)), key=lambda event: event.time
         )
+
+    def find_time_of_first_timestamp(self, start: NodeStopOrStart) -> str:
+        """Return when the service took its first timestamp after the ``start`` of a node.
+
+        A node may count as started long before. The step then has to wait for that timestamp, and its wait tells.
+        """
+        step = start.line["step"]
+        look = _LOOK_AWAITING_TIMESTAMP.get(step)
+        looks = [
+            line
+            for line in self.lines
+            if look and (line["step"], line.get("look")) == (step, look) and line["time"] >= start.time
+        ]
+        if not looks or looks[0]["took"] + get_seconds_between(looks[0]["time"], looks[-1]["time"]) < _POLL_SECONDS:
+            return start.time
+        return looks[-1]["time"]
 
     @property
     def steps_causing_outage(self) -> tuple[str, ...]:
@@ -149,7 +174,8 @@ class ServiceOutage:
             elif event.line["step"] in steps:
                 self._add_node_stop(event)
             if event is end and self.since:
-                self.seconds = round((self.seconds or 0) + get_seconds_between(self.since, event.time), 3)
+                ended = run.find_time_of_first_timestamp(event)
+                self.seconds = round((self.seconds or 0) + get_seconds_between(self.since, ended), 3)
                 self.since = None
 
     def _add_node_stop(self, event: NodeStopOrStart) -> None:

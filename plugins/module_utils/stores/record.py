@@ -206,6 +206,8 @@ class RecordedRunState(TypedDict, total=False):
     """The live bound when the run began. Since 0.6.0."""
     task_files: TaskFiles
     """The paths of the run's hook and clean-up task files. Since 0.6.0."""
+    skipped: list[list[str]]
+    """The ranges that earlier rollbacks have skipped: TimeLock's last timestamp, and the new bound. Since 1.0.0."""
     aborted: bool
     """Whether abort.yml has begun to undo the unfinished run. Since 0.5.0."""
 

@@ -206,12 +206,13 @@ argument_specs:
         description:
           - The TCP ports that the service listens on. The plan must see the node's process listen on them, and nobody
             may listen there when the node is stopped. For a container, its own ports or the published ones.
+          - Without ports and health URL, a start waits for the ports that the node had before its stop.
       atlasdb_health_url:
         type: str
         default: ""
         description:
           - An optional URL that returns 200 when the service is healthy. The node itself sends the request, and follows
-            a redirect on the same host.
+            a redirect on the same host. Without it, the output says that it is unverified whether the node serves.
       atlasdb_health_login:
         type: dict
         default: {}
@@ -263,7 +264,7 @@ argument_specs:
         type: int
         default: 300
         description:
-          - Seconds to wait until the service serves.
+          - Seconds to wait until the node serves, and then until the service takes its first timestamp.
       atlasdb_restart_seconds:
         type: float
         default: 0

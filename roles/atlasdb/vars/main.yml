@@ -21,6 +21,7 @@ atlasdb_service: >-
     'stop_timeout': atlasdb_stop_timeout,
     'stop_kill': atlasdb_stop_kill,
     'start_timeout': atlasdb_start_timeout,
+    'atlasdb_version': atlasdb_look.config.version | default(atlasdb_version, true) | string,
   } if atlasdb_service_manager != 'kubernetes' else atlasdb_workload }}
 atlasdb_workload: >-
   {{ {

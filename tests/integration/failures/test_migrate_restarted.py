@@ -12,6 +12,7 @@ import shlex
 import pytest
 
 from nodes.test_node_restarts import shell
+from support.faults.failed_starts import slow_down
 from support.fleets.fleet import fleet, lab
 
 __all__ = ["lab"]
@@ -21,7 +22,7 @@ pytestmark = pytest.mark.long("faults")
 
 def slow(node) -> None:
     """The node runs anew, and from now on each of its processes needs 8 s to read its file."""
-    node.script.write_text(node.script.read_text().replace(node.command(), f"{node.command()} --start-seconds 8"))
+    slow_down(node, 8)
     node.stop()
     node.start()
     node.wait_healthy(120)

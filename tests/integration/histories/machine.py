@@ -170,6 +170,9 @@ class Machine(Manager):
     def boot_id(self):
         return "boot"
 
+    def thread_names(self, _pid):
+        return {"java", "GC Thread#0"}
+
     def ticks_at(self, moment):
         return int(moment * 100)
 

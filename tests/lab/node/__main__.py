@@ -9,6 +9,7 @@ import argparse
 import contextlib
 import os
 import signal
+import ssl
 import sys
 import time
 from collections.abc import Callable
@@ -51,6 +52,8 @@ def main(arguments: list[str]) -> int:
     parser.add_argument("--substitute", action="store_true", help="${NAME} from the environment, as Dropwizard does")
     parser.add_argument("--atlasdb-version", default="0.905.0")
     parser.add_argument("--start-seconds", type=float, default=0, help="until it does anything, as a JVM that loads")
+    parser.add_argument("--hang-seconds", type=float, default=0, help="for which it listens, and its requests hang")
+    parser.add_argument("--distrust-timelock", action="store_true", help="no handshake with TimeLock succeeds")
     options = parser.parse_args(arguments)
     # libpq heeds them, and the Java driver does not.
     for name in [name for name in os.environ if name.startswith("PG")]:
@@ -84,7 +87,7 @@ def _run(options: argparse.Namespace) -> None:
         store.create_punch_table()
         timestamps = _create(read, options, store)
         origin = Origin(options.service, read.namespace, options.node, os.getpid(), timestamps.mode)
-        take = _recorded(timestamps, Journal(options.journal, origin))
+        take = _recorded(timestamps, Journal(options.journal, origin), time.monotonic() + options.hang_seconds)
         serve(options.listen, read.port, timestamps, take)
         log("INFO", "com.palantir.atlasdb.factory.TransactionManagers", "Successfully created, and now returning a"
             " transaction manager: this may not be fully initialised.")  # fmt: skip
@@ -113,8 +116,10 @@ def _create(read: configuration.Configuration, options: argparse.Namespace, stor
 
 
 def _connect_to_timelock(read: configuration.Configuration, options: argparse.Namespace) -> TimeLockClient:
-    tls = context_of(read.ssl) if read.ssl else None
-    return TimeLockClient(options.service, read.namespace, [Server(url, tls) for url in read.servers])
+    tls, urls = context_of(read.ssl) if read.ssl else None, read.servers
+    if options.distrust_timelock:
+        tls, urls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT), [url.replace("http:", "https:") for url in urls]
+    return TimeLockClient(options.service, read.namespace, [Server(url, tls) for url in urls])
 
 
 def _sources_of_punches(
@@ -131,8 +136,9 @@ def _sources_of_punches(
     return lambda count: client.fresh(count) if timestamps.waits else take(count), lambda: client.current_time() / 1000
 
 
-def _recorded(timestamps: Timestamps, journal: Journal) -> Callable[[int], tuple[int, int]]:
+def _recorded(timestamps: Timestamps, journal: Journal, ready_at: float) -> Callable[[int], tuple[int, int]]:
     def take(count: int) -> tuple[int, int]:
+        time.sleep(max(0.0, ready_at - time.monotonic()))
         start = time.monotonic_ns()
         try:
             lower, upper = timestamps.fresh(count)

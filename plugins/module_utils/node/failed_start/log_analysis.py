@@ -26,6 +26,9 @@ _STARTING_LINE = re.compile(r"ServerFactory\W+Starting |HikariDataSource\W.* - S
 _JETTY_STARTED = re.compile(r"\bServer\W+Started\b")
 _STARTED_LINE = re.compile(rf"now returning a transaction manager|{_JETTY_STARTED.pattern}")
 _SHUTDOWN_LINE = re.compile(r"\b([Ss]topped|Shutdown (initiated|completed))\b")
+_INITIALIZER_STEP = re.compile(r"\b(Attempting to initialize|Failed to initialize|Initialized) (\S+) on the attempt ")
+"""The messages of AtlasDB's AsyncInitializer, which are all INFO. A JSON log names the part in a parameter."""
+_INITIALIZED_PART = re.compile(r"\bclassName=(\S+)")
 _SURVIVED_SECONDS = 120
 """How long a process must go on logging after an error for that error not to count as the cause of its end."""
 
@@ -34,7 +37,10 @@ def find_cause_entry(entries: list[LogEntry], is_running: bool, is_restarted: bo
     """Return the last logged error that the service has not recovered from, or else the last warning of a failure.
 
     If it ``is_restarted`` over and over, its last start may not have come to the error yet, so the one before counts.
+    What a waiting client fails at comes first, since all else fails because of it.
     """
+    if is_running and (failures := [entry for entry in find_unfinished_initializations(entries) if entry.lines[1:]]):
+        return min(reversed(failures), key=lambda entry: "NotInitializedException" in "".join(entry.lines))
     bounds = [_STARTED_LINE] if is_restarted else [_STARTED_LINE, _STARTING_LINE]
     passed = [
         at
@@ -50,6 +56,20 @@ def find_cause_entry(entries: list[LogEntry], is_running: bool, is_restarted: bo
     ]
     warnings = [entry for entry in recent if entry.level == WARN and any(map(_mentions_error_or_failure, entry.lines))]
     return next(reversed(errors or warnings), None)
+
+
+def find_unfinished_initializations(entries: list[LogEntry]) -> list[LogEntry]:
+    """Return an entry for each part of an AtlasDB client that is not ready yet: its last failure, or its attempt."""
+    unfinished: dict[str, LogEntry] = {}
+    for entry in entries:
+        if step := _INITIALIZER_STEP.search(entry.lines[0]):
+            named = _INITIALIZED_PART.search(entry.lines[0])
+            part = named[1] if named else step[2]
+            if step[1] == "Initialized":
+                unfinished.pop(part, None)
+            elif step[1] == "Failed to initialize" or part not in unfinished:
+                unfinished[part] = entry
+    return list(unfinished.values())
 
 
 def _drop_nonfatal_entries(entries: list[LogEntry]) -> list[LogEntry]:

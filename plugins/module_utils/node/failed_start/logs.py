@@ -25,7 +25,7 @@ _END_CHECKSUM_BYTES = 256
 _MAX_MARKED_LINES = 400
 _MAX_FILES = 3
 _RECENT_SECONDS = 3600
-_TIME_SLACK_SECONDS = 1
+TIME_SLACK_SECONDS = 1
 _IRRELEVANT_FILE_NAME = re.compile(r"\.(gz|zip|xz|zst|hprof|jfr)$|^(gc|requests?|access|metrics?|trace|audit)\b")
 
 
@@ -173,7 +173,7 @@ class NodeLogs:
 
 def _drop_entries_older_than(oldest: float, entries: list[LogEntry]) -> list[LogEntry]:
     """Return the log ``entries`` from the Unix time ``oldest`` on: those after the last entry that is older."""
-    old = [at for at, entry in enumerate(entries) if entry.at is not None and entry.at < oldest - _TIME_SLACK_SECONDS]
+    old = [at for at, entry in enumerate(entries) if entry.at is not None and entry.at < oldest - TIME_SLACK_SECONDS]
     return entries[max(old, default=-1) + 1 :]
 
 

@@ -18,7 +18,6 @@ from urllib.parse import SplitResult, unquote, urljoin, urlsplit, urlunsplit
 from ...snapshot import HealthCheckResult
 
 LOOPBACK = ("localhost", "127.0.0.1", "::1")
-_LEADER_SECONDS = 5
 _NO_URL = "atlasdb_health_url is no URL, or a header is not valid"
 _MOVED = (301, 302, 303, 307, 308)
 _MOST_REDIRECTS = 5
@@ -132,11 +131,11 @@ def _shown(parts: SplitResult) -> str:
     return urlunsplit((parts.scheme, parts.netloc.rpartition("@")[2], parts.path.partition(";")[0], "", ""))
 
 
-def leads(local_server: str) -> bool:
+def leads(local_server: str, timeout: float) -> bool:
     """Whether the node with this ``localServer`` in its leader block says that it leads. No answer counts as no."""
     try:
         parts = urlsplit(f"{local_server.rstrip('/')}/leader/ping")
-        return bool(parts.hostname) and _get(parts, {}, "", len(b"true"), _LEADER_SECONDS) == (200, "", b"true")
+        return bool(parts.hostname) and _get(parts, {}, "", len(b"true"), timeout) == (200, "", b"true")
     except (ValueError, OSError, http.client.HTTPException):
         return False
 

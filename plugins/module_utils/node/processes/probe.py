@@ -301,6 +301,7 @@ class Probe:
             "connected": sorted({found.remote for table in tables for found in table.outgoing() if found.inode in own}),
             "suspended": self.suspended(look),
             "listening_anywhere": any(found.inode in own for table in tables for found in table.listening),
+            "fixed_ports": self.fixed_ports(look) or self._before.get("fixed_ports", []),
             "boot_id": self._processes.boot_id(),
             "likes": self._likes(look, look.state.main & set(look.pids)),
             "child_likes": self._likes(look, set(filter(look.ownership.is_or_started_service, children))),
@@ -314,6 +315,12 @@ class Probe:
             else look.state.published is not None,
             "manager": look.state.facts,
         }
+
+    def fixed_ports(self, look: Look) -> list[int]:
+        """The ports on which the service listens, except those that the kernel may have chosen for this process."""
+        own, ephemeral = self._own(look), self._processes.ephemeral_ports()
+        ports = {found.port for table in self._tables(look) for found in table.listening if found.inode in own}
+        return sorted(port for port in ports if port not in ephemeral)
 
     def health(self, look: Look, is_last: bool = False, was_accepted: bool = False) -> HealthCheckResult | None:
         """The answer of the health URL; None without one. A port that only the service's network has is asked there.

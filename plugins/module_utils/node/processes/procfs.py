@@ -21,6 +21,7 @@ from ..commands import logind
 from ..files import disk
 
 TICKS_PER_SECOND = os.sysconf("SC_CLK_TCK")
+_USUAL_EPHEMERAL_PORTS = (32768, 60999)
 GRAIN_SECONDS = 0.1
 """Process and file times have the resolution of a kernel tick, which is at most a hundredth of a second."""
 _LONGEST_OPTIONS = 1 << 20
@@ -93,6 +94,15 @@ class Processes:
             return os.listdir(os.path.join(self._root, str(pid), "task"))
         except OSError:
             return []
+
+    def thread_names(self, pid: int) -> set[str]:
+        """The names of the process's threads, each cut to 15 characters."""
+        return {self._text(f"{pid}/task/{thread}/comm").rstrip("\n") for thread in self._threads(pid)} - {""}
+
+    def ephemeral_ports(self) -> range:
+        """The ports among which the kernel chooses for a socket that asks for none."""
+        low, high = map(int, self._text("sys/net/ipv4/ip_local_port_range").split() or _USUAL_EPHEMERAL_PORTS)
+        return range(low, high + 1)
 
     def all(self) -> dict[int, Process]:
         """Every live process, by pid."""

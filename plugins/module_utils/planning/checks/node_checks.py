@@ -140,6 +140,9 @@ def _check_node_is_visibly_serving(
     if silent:
         found = f"{node.name} runs, and its processes do not listen on port {', '.join(silent)}."
         return [Refusal("probe-blind", found, _SERVICE_PORTS_ADVICE)]
+    if node.obstacle:
+        found = f"{node.name} runs, and does not serve: {node.obstacle}."
+        return _refuse_not_serving(service, node, found, store_ok, _OBSTACLE_ADVICE)
     if (health := node.probe.get("health")) and health["ok"] is False:
         found = f"{node.name} runs, and is not healthy: {health['detail']}."
         return _refuse_not_serving(
@@ -196,7 +199,7 @@ def _is_starting(service: ServiceFacts, node: Node) -> bool:
     if not node.may_be_starting:
         return False
     closed = set(node.facts["ports"]) - set(node.process.listening_own)
-    return bool(closed) or node.healthy is False or node.name in list_nodes_without_session(service)
+    return bool(closed) or not node.up or node.name in list_nodes_without_session(service)
 
 
 def _refuse_suspended_process(node: Node) -> Refusal:
@@ -230,6 +233,10 @@ _START_ADVICE = "Bring the node into service first. If it does run, correct atla
 _UNHEALTHY_ADVICE = (
     "Bring the node into service first. If it does serve, correct atlasdb_health_url, which must"
     " answer 200. atlasdb_health_login or atlasdb_health_headers give it a login."
+)
+_OBSTACLE_ADVICE = (
+    "Fix what the node's log says. If its configuration has changed since its start, restart it: it reads its file"
+    " only then."
 )
 _UNREADY_PODS_ADVICE = "See that the workload has its replicas, and that all are ready."
 _SERVICE_PORTS_ADVICE = "Set atlasdb_service_ports to the ports on which the service listens, or leave it out."

@@ -329,6 +329,20 @@ def find_past_timestamp_regression(service: ServiceFacts) -> list[Refusal]:
     return [Refusal("timestamps-went-back", _describe_timestamp_regression(*regression))] if regression else []
 
 
+def note_punches_of_waiting_nodes(service: ServiceFacts) -> Findings:
+    """Return a note on the punches that were not counted, if they lie in the period that the checks speak of."""
+    snapshot = service.store.get("punches") or {}
+    aside = snapshot.get("of_waiting")
+    if not aside or snapshot["now"] - aside[-1]["at"] > max(snapshot["hours"] * 60 * _MINUTE_MS, _SLACK_MS):
+        return []
+    found = (
+        "a client has written timestamps of TimeLock into _punch since a rollback, last at"
+        f" {_format_utc(aside[-1]['at'])}. They rise as slowly as those of a node that waits and does not serve, so"
+        " they do not count as going back"
+    )
+    return [build_note(found)]
+
+
 def note_timelock_clock_skew(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
     """Return a note on the TimeLock servers whose clock is more than a minute off the controller's."""
     snapshot = service.store.get("punches") or {}

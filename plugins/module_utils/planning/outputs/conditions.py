@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Classifies the nodes that do not serve normally: starting, restarting, hung, unhealthy or dead."""
+"""Classifies the nodes that do not serve normally: starting, restarting, waiting, hung, unhealthy or dead."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from datetime import datetime, timezone
 from typing import NamedTuple
 
+from ...bound import INVALIDATED
 from ...run import journal
 from ..grouping import group_by_text
 from ..node_state import (
@@ -27,7 +28,7 @@ from ..service_plan import ServicePlan
 from .downtime import format_duration
 
 STARTING, RESTARTED, RESTARTING = "starting", "restarted", "restarting"
-HUNG, UNHEALTHY, DEAD = "hung", "unhealthy", "dead"
+WAITING, HUNG, UNHEALTHY, DEAD = "waiting", "hung", "unhealthy", "dead"
 
 _MAX_CAUSES = 2
 _MAX_CAUSE_LENGTH = 240
@@ -100,6 +101,8 @@ def _classify_node(node: NodeState, was_waited_for: bool, has_prerequisites: boo
         return once if is_recent and node.restarts else None
     if is_recent and has_prerequisites:
         return NodeCondition(STARTING, f"may take {timeout} to start (atlasdb_start_timeout), and has had {age}")
+    if node.obstacle:
+        return NodeCondition(WAITING, f"waits, and does not serve: {node.obstacle}")
     if node.state == NOT_SERVING and not (node.answers or node.pods or is_recent):
         if node.health_timeout:
             limit = f"{node.health_timeout:g} s (atlasdb_health_timeout)"
@@ -114,7 +117,9 @@ def _has_prerequisites_to_serve(service: ServicePlan, node: NodeState) -> bool:
     Without these, waiting does not help.
     """
     lacks_timelock = node.on_timelock and service.timelock == "unusable"
-    return service.store is not None and not (lacks_timelock or node.hold_undone)
+    is_other_source = service.live if node.on_timelock else service.store == INVALIDATED
+    is_shut_out = bool(node.obstacle) and (node.has_newer_file or (is_other_source and not service.own_begun))
+    return service.store is not None and not (lacks_timelock or is_shut_out or node.hold_undone)
 
 
 def _did_last_run_wait_for_start(service: ServicePlan, name: str, node: NodeState) -> bool:

@@ -16,7 +16,16 @@ from ..action_plan import NEW
 from ..checks.node_checks import UNHEALTHY_CODE
 from ..grouping import group_by_text
 from ..next_command import CONFIRMED_DOWN_OPTION, NUMBER_PLACEHOLDER, NextCommandAdvice
-from ..node_state import DOWN as IS_DOWN, NOT_SERVING, PARTLY_SERVING, describe_availability, get_node_states
+from ..node_state import (
+    DOWN as IS_DOWN,
+    NOT_SERVING,
+    PARTLY_SERVING,
+    UNVERIFIED,
+    UNVERIFIED_MEANS,
+    describe_availability,
+    get_node_states,
+    list_unverified_nodes,
+)
 from ..nodes import EMBEDDED_MODES
 from ..resume_abort import ABORT
 from ..service_plan import FleetPlan, ServicePlan, parse_service_plans
@@ -106,7 +115,7 @@ def fleet_status(plan: FleetPlan, command_for: CommandFor = no_command, lacking_
 
     Each service has ``state`` and ``do``; its mode by ``configuration`` and by ``store``; ``timelock``, the counter of
     its namespace or why it is unknown; whether these ``agree``; how many nodes are ``up``, and the
-    ``conditions`` of those that do not simply serve; ``lock``; ``last_run``; the
+    ``conditions`` of those that do not simply serve, and which are ``unverified``; ``lock``; ``last_run``; the
     ``codes`` of its findings, and whether they are ``alarming``; and the keys of its way out, as status_of has them.
     """
     plans, commands = parse_service_plans(plan["services"]), ShownCommands(command_for, lacking_options)
@@ -120,6 +129,7 @@ def fleet_status(plan: FleetPlan, command_for: CommandFor = no_command, lacking_
     for name, service in plans.items():
         lines += [f"{name}: {refusal['msg']}" for refusal in _findings(service, services[name]["do"] == WAIT)]
         lines += [f"{name}: {line}" for line in trouble(service, services[name], commands.command_for)]
+    lines += [f"UP, {UNVERIFIED}: {UNVERIFIED_MEANS}"] if any(now["unverified"] for now in services.values()) else []
     lines += format_note_lines(plans) + commands.remind_of_options()
     unseen = UNSEEN if not services else UNSEEN[:1]
     alarming = [code for code in unseen if code in [refusal["code"] for refusal in plan["refusals"]]]
@@ -134,7 +144,8 @@ def _shown(service: ServicePlan, now: dict) -> dict:
     state += f", {IS_DOWN}" if service.down and describe_availability(nodes) == IS_DOWN else ""
     state += "".join(f", {one}" for one in (STARTING, RESTARTING) if one in conditions)
     pods = ["{}/{} pods".format(*one.pods) for one in nodes.values() if one.pods and one.state == PARTLY_SERVING]
-    return {**now, "state": state, "up": ", ".join(pods) or now["up"], "do": now["command"] or now["do"]}
+    up = (", ".join(pods) or now["up"]) + (f" {UNVERIFIED}" if now["unverified"] else "")
+    return {**now, "state": state, "up": up, "do": now["command"] or now["do"]}
 
 
 _ROLLING_BACK = "on the way back"
@@ -247,6 +258,7 @@ def status_of(service: ServicePlan) -> dict:
         **way_out,
         "nodes": {node: one.state for node, one in get_node_states(service).items()},
         "conditions": conditions,
+        "unverified": list_unverified_nodes(get_node_states(service)),
         "configuration": _configuration(service),
         "store": _store(service),
         "timelock": _counter(service),

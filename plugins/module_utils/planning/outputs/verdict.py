@@ -15,8 +15,16 @@ from ...printable import limit_to, printable
 from ...refusal import Refusal
 from ..action_plan import LEFT_ALONE, MIGRATE, MIGRATED, NEW, NOTHING, REFUSED, RESTORE_NODES, ROLLED_BACK, RUN_ACTIONS
 from ..confirmation import describe_confirmed_down
+from ..grouping import abbreviate_names
 from ..next_command import MIGRATE_FLEET_COMMAND
-from ..node_state import UNKNOWN, describe_availability, get_node_states
+from ..node_state import (
+    UNKNOWN,
+    UNVERIFIED,
+    UNVERIFIED_MEANS,
+    describe_availability,
+    get_node_states,
+    list_unverified_nodes,
+)
 from ..procedure import CHECK_MODE_OUTCOMES, OUTCOMES, ROLLBACK
 from ..resume_abort import ABORT
 from ..service_plan import PlanResult, RunPlan, ServicePlan, parse_service_plans
@@ -389,6 +397,8 @@ def _lines(service: ServicePlan, end: dict, now: ServicePlan | None, command_for
     lines += [f"{name}: {line}" for line in _describe_closed(end, now)]
     if end["in_part"]:
         lines.append(f"{name}: {end['in_part']}. Nodes: {end['nodes']}.")
+    if now and (unverified := list_unverified_nodes(get_node_states(now))):
+        lines.append(f"{name}: {UNVERIFIED}: {abbreviate_names(unverified)}. {UNVERIFIED_MEANS}")
     if end["watched_seconds"] is not None:
         lines.append(
             f"{name}: its nodes were watched for only {end['watched_seconds']} s. status.yml reads them again."

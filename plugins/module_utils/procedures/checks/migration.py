@@ -27,7 +27,7 @@ from ...stores.bound_changes import another_number, require_in_time
 from ...stores.lock import describe
 from ...stores.record import get_stored_lock_and_run_state
 from ...timelock.servers import in_common
-from .rollback import require_answer
+from .rollback import SEE_LOG_OR_WAIT_LONGER, require_answer
 from .start_proofs import Evidence, Start, proved
 
 
@@ -122,14 +122,14 @@ def require_no_failed_hooks(failures: Sequence[str]) -> None:
 
 
 def require_namespace_used(node: str, moved: bool, timelock: Result) -> None:
-    """Refuse unless the TimeLock namespace has issued timestamps since ``node`` began to serve.
+    """Refuse unless the TimeLock namespace has issued timestamps since ``node`` was started.
 
     ``moved`` says whether it has, and ``timelock`` is the result of the check that waited for that.
     """
     if not moved:
         require_answer(timelock, "fresh_timestamp", "timelock-unreachable")
-        found = f"{node} serves, but it takes no timestamps from its namespace on TimeLock."
-        raise Refusal("node-not-on-timelock", found)
+        found = f"{node} was started, but it takes no timestamps from its namespace on TimeLock."
+        raise Refusal("node-not-on-timelock", found, SEE_LOG_OR_WAIT_LONGER)
 
 
 def require_outage_within_limit(plan: ServicePlan, elapsed: float, limit: float) -> None:

@@ -16,6 +16,8 @@ from ...run.operation import Result
 from ...stores.lock import describe
 from ...stores.record import RecordedRunState, get_stored_lock_and_run_state
 
+SEE_LOG_OR_WAIT_LONGER = "Fix what the node's log says. If it only starts slowly, raise atlasdb_start_timeout."
+
 
 def require_answer(result: Result, key: str, code: str) -> None:
     """Raise a Refusal if a look's ``result`` lacks ``key``, with the result's own code or else ``code``."""
@@ -92,5 +94,5 @@ def require_use(node: str, store: Result, set_to: int) -> None:
     """Raise a Refusal if the first ``node`` has taken no block above the bound that the rollback has ``set_to``."""
     require_answer(store, "bound", "kvs-unreachable")
     if store["bound"] is None or int(store["bound"]) <= set_to:
-        found = f"{node} serves, but it takes no timestamps from its store: the bound stays at {store['bound']}."
-        raise Refusal("node-unhealthy", found, "Read the node's log and fix the cause.")
+        found = f"{node} was started, but it takes no timestamps from its store: the bound stays at {store['bound']}."
+        raise Refusal("node-unhealthy", found, SEE_LOG_OR_WAIT_LONGER)

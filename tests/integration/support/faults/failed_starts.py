@@ -48,6 +48,17 @@ def hang(node: Node, flag: Path, text: str = "serversList") -> None:
     _before_start(node, f"if {_has(node, text)}; then {started}; : >{flag}; exit; fi")
 
 
+def cut_off_from_timelock(node: Node) -> None:
+    """Its client cannot talk to TimeLock, and no check before the stop can tell."""
+    node.script.write_text(node.script.read_text().replace(node.command(), f"{node.command()} --distrust-timelock"))
+
+
+def slow_down(node: Node, seconds: float, listens: bool = False) -> None:
+    """Each of its next starts needs so long to its first timestamp. Meanwhile it ``listens``, or does nothing."""
+    slowly = f"{node.command()} --{'hang' if listens else 'start'}-seconds {seconds}"
+    node.script.write_text(node.script.read_text().replace(node.command(), slowly))
+
+
 def break_start(node: Node) -> None:
     """Its start ends with 127, whatever its configuration."""
     _before_start(node, "no-such-java || exit")

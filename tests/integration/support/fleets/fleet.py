@@ -37,6 +37,7 @@ PATIENCE_SECONDS = 300
 LONGEST_RUN_SECONDS = 1200
 TAIL_LINES = 60
 PATCH_LINE = "Configuration management brings the old file back, unless it gets "
+UNVERIFIED = ": unverified: "
 NO_WAITS = {"timelock_steady_seconds": 0, "timelock_store_timeout": 0}
 """Tests of these waits ask for them."""
 
@@ -206,7 +207,7 @@ class Run:
     def verdict(self) -> list[str]:
         """How every service ended."""
         lines = self.said("Say how every service ended")
-        return [line for line in lines if not line.startswith(("The report ", PATCH_LINE))]
+        return [line for line in lines if not line.startswith(("The report ", PATCH_LINE)) and UNVERIFIED not in line]
 
     @property
     def last_screen(self) -> list[str]:
@@ -245,6 +246,9 @@ class Fleet:
 
     `change` gets the inventory as a dictionary before each writing, to say what a test wants said otherwise.
     """
+
+    names_health = True
+    """Whether the inventory has health URLs and ports. In CI it has none, as in the README: see conftest.py."""
 
     def __init__(self, lab: Lab, folder: Path, services: list[Service]):
         self.lab = lab
@@ -298,9 +302,9 @@ class Fleet:
 
     def write(self, change: Callable[[dict], object] = lambda everything: None) -> None:
         """The inventory; `change` gets it as a dictionary, to have a part of it otherwise."""
-        everything = yaml.safe_load(
-            inventory.render(self.lab.layout, self.services, self.lab.settings.timelock_urls, self.lab.cassandra)
-        )["all"]
+        lab = self.lab
+        text = inventory.render(lab.layout, self.services, lab.settings.timelock_urls, lab.cassandra, self.names_health)
+        everything = yaml.safe_load(text)["all"]
         everything["vars"]["timelock_kvs_known_clients"] = self._others()
         # The lab's nodes take a timestamp every few seconds.
         everything["vars"]["timelock_idle_seconds"] = 1
@@ -622,9 +626,10 @@ def fleet(
     managers: tuple[str, ...] = ("sls",),
     stores: tuple[str, ...] = (POSTGRES,),
     rate: float = 10,
+    names_health: bool | None = None,
 ):
     """A fleet of new services under load, with so many `nodes` each, managers and stores given out in turn; ended
-    after the block.
+    after the block. `names_health` is for a test that needs an inventory with or without health URLs and ports.
     """
     settings = []
     for position, count in enumerate(nodes):
@@ -638,6 +643,9 @@ def fleet(
         )  # fmt: skip
     lab.add(settings)
     made = Fleet(lab, folder, [lab.services[service.name] for service in settings])
+    if names_health is not None:
+        made.names_health = names_health
+        made.write()
     try:
         made.load(rate)
         made.await_more_timestamps(3)

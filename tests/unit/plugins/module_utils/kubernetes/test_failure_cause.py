@@ -45,3 +45,28 @@ def test_a_start_and_a_later_reading_name_the_same_cause_first(monkeypatch, ende
     assert started["code"] == "node-unhealthy", started
     assert (started["cause_kind"], started["cause"]) == (read["kind"], read["line"]) == (kind, cause)
     assert started["found"].startswith(f"{cause}. ") and ("more memory" in started["do"]) == (ended is FOR_MEMORY)
+
+
+def test_a_ready_pod_whose_client_waits_does_not_serve_until_it_is_initialized(monkeypatch):
+    cluster, run = Cluster().stand_in(monkeypatch), Run(1)
+    run.stage(), run.stop()
+    logger = "INFO  [2027-01-01 00:00:00,000] com.palantir.async.initializer.AsyncInitializer:"
+    log = [f"{logger} Failed to initialize TimeLockMigrator on the attempt 1", "! java.net.ConnectException: refused"]
+    monkeypatch.setattr(cluster, "read_log", lambda *_arguments: "\n".join(log))
+    started, read = run.start(), run.info()
+    assert (started["code"], started["serves_in_part"]) == ("node-unhealthy", False)
+    assert started["cause"] == read["cause"]["line"] == "java.net.ConnectException: refused"
+    assert read["workload"]["ready"] == 0 and "initializeAsync" in read["health"]["detail"]
+    log.append(f"{logger} Initialized TimeLockMigrator on the attempt 2 in 10401 milliseconds")
+    assert run.start()["proof"] and run.info()["health"]["ok"]
+
+
+@pytest.mark.parametrize(
+    ("probe", "is_probed"), [({"httpGet": {}}, True), ({"exec": {}}, True), ({"tcpSocket": {}}, False), (None, False)]
+)
+def test_only_a_probe_that_asks_the_service_shows_that_it_serves(monkeypatch, probe, is_probed):
+    cluster = Cluster().stand_in(monkeypatch)
+    container = cluster.workload["spec"]["template"]["spec"]["containers"][0]
+    del container["readinessProbe"]
+    container.update({"readinessProbe": probe} if probe else {})
+    assert Run(1).info()["workload"]["is_probed"] == is_probed

@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
+
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.kvs_sessions_info import kvs_sessions_info
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timestamp_info import timestamp_info
@@ -90,3 +92,11 @@ def test_a_call_that_went_wrong_is_no_change_of_the_step(how):
     with pytest.raises(Failed):
         timestamp_invalidate(caller)
     assert (caller.changed, caller.diffs) == (False, [])
+
+
+@pytest.mark.parametrize(("start_timeout", "bound", "waited"), [(300, 2, 30), (20, 1, 20)])
+def test_the_first_timestamp_is_awaited_for_as_long_as_a_start_may_take(clock, start_timeout, bound, waited):
+    caller = Answering(lambda *_call: {"bound": 1 + (clock.now >= 30)})
+    context = SimpleNamespace(kvs={}, start_timeout=start_timeout)
+    store = coordinator.poll_store_until(caller, context, lambda store: store["bound"] != 1)
+    assert (store["bound"], clock.now) == (bound, waited)

@@ -57,6 +57,20 @@ def test_the_outage_ends_with_the_first_node_on_timelock_and_with_most_of_those_
         assert [end["node_times"][node]["seconds"] for node in runs.NODES] == [at - 1 for at in seconds]
 
 
+@pytest.mark.parametrize(
+    ("step", "look", "seconds", "ended"),
+    [
+        ("reverse_start_first", "store", [8], 7),
+        ("reverse_start_first", "store", [8, 9, 38], 38),
+        ("restart_first", "timelock", [8], 7),
+    ],
+)
+def test_the_outage_lasts_until_the_first_timestamp_if_the_run_had_to_wait_for_that(step, look, seconds, ended):
+    starts = [start(node, 6, 7, step=step) for node in runs.NODES]
+    looks = [runs._look(second, step, look) for second in seconds]
+    assert times(all_stop(1, 2), *starts, looks)["outage_seconds"] == ended - 1
+
+
 def test_a_node_that_is_lost_does_not_lengthen_the_outage_of_those_that_have_started_in_the_background():
     lost = call("start", "restart_first", THREE, 5, 50, unreachable=True)
     end = times(all_stop(1, 2), start(ONE, 5, 51, 52, seconds=4), start(TWO, 5, 51, 52, seconds=6), lost)

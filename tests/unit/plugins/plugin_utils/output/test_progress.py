@@ -121,7 +121,7 @@ def test_a_task_without_words_of_its_own_is_named_once_it_takes_long():
 
 
 QUIET = "waits 0 s, at most 60 s more, for TimeLock to be asked by nobody else"
-MOVING = "waits 0 s, at most 45 s more, for a node to take timestamps from TimeLock"
+MOVING = "waits 0 s, at most 60 s more, for a node to take timestamps from TimeLock"
 ANSWER = "waits 0 s, at most 30 s more, for TimeLock to answer"
 
 

@@ -1,0 +1,115 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Each procedure with the README's inventory, which has no health URL and no ports, and nodes that start slowly."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+
+import pytest
+
+from lab import by_hand
+from support.faults import failed_starts
+from support.fleets.fleet import UNVERIFIED, fleet, lab
+
+__all__ = ["lab"]
+
+pytestmark = pytest.mark.long("faults")
+
+SECONDS = 30
+
+
+@contextlib.contextmanager
+def slow_fleet(lab, folder, nodes, listens=False):
+    """A service whose nodes need 30 s to their first timestamp. Meanwhile each ``listens``, or does nothing."""
+    with fleet(lab, folder, nodes, rate=2, names_health=False) as services:
+        services.set(timelock_quiet_seconds=1)
+        for node in services.nodes:
+            failed_starts.slow_down(node, SECONDS, listens)
+        yield services
+
+
+def play(services, playbook, *arguments):
+    """A run that ends well, only once each node listens, and that says what it could not verify."""
+    run = services.play(playbook, *arguments)
+    assert run.ok, run.tail
+    assert None not in services.modes().values(), run.tail
+    assert UNVERIFIED in run.output, run.tail
+    return run
+
+
+def read_end(services):
+    """How the last run has ended, by its report."""
+    (service,) = services.report()[0]["services"].values()
+    return service["end"]
+
+
+@pytest.mark.parametrize("listens", [False, True])
+def test_a_migration_and_a_rollback_wait_for_the_first_timestamp_and_give_the_true_outage(lab, tmp_path, listens):
+    with slow_fleet(lab, tmp_path, 2, listens) as services:
+        play(services, "migrate.yml")
+        services.assert_migrated()
+        play(services, "reverse.yml")
+        assert read_end(services)["outage_seconds"] > SECONDS
+        services.assert_as_before()
+
+
+@pytest.mark.parametrize("listens", [False, True])
+def test_the_automatic_rollback_waits_too(lab, tmp_path, listens):
+    with slow_fleet(lab, tmp_path, 1, listens) as services:
+        failed_starts.fail(services.nodes[0])
+        run = services.play("migrate.yml")
+        assert not run.ok and "Rolling it back has failed" not in run.output, run.tail
+        assert read_end(services)["turned_back"]
+        assert read_end(services)["outage_seconds"] > SECONDS
+        services.assert_as_before()
+
+
+def test_a_rehearsal_the_clients_own_migration_and_a_rename_wait(lab, tmp_path):
+    with slow_fleet(lab, tmp_path, 1) as services:
+        for playbook, *arguments in (
+            ("rehearse.yml",),
+            ("migrate.yml", "-e", "timelock_migration=automated"),
+            ("rename_namespace.yml", "-e", "timelock_rename_to=slow"),
+        ):
+            play(services, playbook, *arguments)
+            assert read_end(services)["outage_seconds"] > SECONDS, playbook
+        services.assert_migrated()
+
+
+def test_abort_and_resume_wait(lab, tmp_path):
+    with slow_fleet(lab, tmp_path, 1) as services:
+        for way_out, check in (("abort.yml", services.assert_as_before), ("resume.yml", services.assert_migrated)):
+            run = services.begin("migrate.yml", breakpoints=("begin-read",))
+            run.wait_at("begin-read")
+            run.kill_with_workers()
+            play(services, way_out)
+            check()
+
+
+def test_a_repair_waits(lab, tmp_path):
+    with slow_fleet(lab, tmp_path, 1) as services:
+        (service,) = services.services
+        service.stop()
+        by_hand.store(lab, service.name).invalidate()
+        play(services, "repair.yml", "-e", f"timelock_confirmed_down={service.nodes[0].name}")
+        services.assert_migrated()
+
+
+def test_a_restart_in_turn_stops_no_node_before_the_last_one_is_back(lab, tmp_path):
+    with slow_fleet(lab, tmp_path, 3) as services:
+        fewer = json.dumps({"timelock_server_urls": lab.settings.timelock_urls[:2]})
+        for playbook, *arguments in (
+            ("rehearse.yml", "-e", "timelock_rehearse_rolling=true"),
+            ("migrate.yml", "-e", "timelock_start_together=true", "-e", fewer),
+            ("server_list.yml",),
+        ):
+            play(services, playbook, *arguments)
+            times = read_end(services)["node_times"].values()
+            assert min(one["seconds"] for one in times) > SECONDS, playbook
+            if playbook != "migrate.yml":
+                turns = sorted((one["stopped_at"], one["serving_at"]) for one in times)
+                assert turns[0][1] < turns[1][0] and turns[1][1] < turns[2][0]
+        services.assert_migrated()

@@ -1,0 +1,123 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""How a node shows that its process runs and does not serve, if the inventory has no health URL and no ports."""
+
+from __future__ import annotations
+
+import dataclasses
+import os
+import time
+from datetime import UTC, datetime
+
+import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node import info, online
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.procfs import Processes
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.waiting import WAITING
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.node.hosts import (
+    CONNECTED,
+    LISTENING,
+    OWN,
+    host,
+    refused,
+)
+
+__all__ = ["host"]
+
+TIMELOCK = ["127.0.0.1:5432"]
+JVM = ("java", "GC Thread#0")
+OLD_JVM = ("java", "java")
+WAITING_JVM = (*JVM, "AsyncInitialize")
+
+# The messages are those that AtlasDB 0.905.0 was seen to log.
+LOGGER = "INFO  [{now}] com.palantir.async.initializer.AsyncInitializer: "
+ATTEMPT = LOGGER + "Attempting to initialize TimeLockMigrator on the attempt 2. The amount of time elapsed since\n"
+FAILURE = LOGGER + (
+    "Failed to initialize TimeLockMigrator on the attempt 1\n"
+    "! javax.net.ssl.SSLHandshakeException: PKIX path building failed\n"
+    "! Causing: com.palantir.common.exception.AtlasDbDependencyException: Could not contact the TimeLock Server.\n"
+)
+CONSEQUENCE = LOGGER + (
+    "Failed to initialize SweepProgressStore on the attempt 1\n"
+    "! com.palantir.exception.NotInitializedException: The object is not yet initialized\n"
+)
+REQUEST = "ERROR [{now}] shop.Orders: Error handling a request\n! java.lang.IllegalStateException: closed\n"
+SUCCESS = LOGGER + "Initialized TimeLockMigrator on the attempt 2 in 10401 milliseconds\n"
+AS_JSON = (
+    '{{"level":"INFO","time":"{now}","message":"{0} {{}} on the attempt {{}}","params":{{"className":"{1}"}}}}\n'
+)
+
+
+def json_line(words: str, part: str) -> str:
+    return AS_JSON.replace("{0}", words).replace("{1}", part)
+
+
+def format_time(seconds: float) -> str:
+    return datetime.fromtimestamp(seconds, UTC).isoformat(timespec="milliseconds")
+
+
+def run(host, threads=JVM, log="", has=(LISTENING, CONNECTED), usual=(), **service):
+    """The node of a process that began just now, and the path of its log."""
+    host.start(OWN, "java", str(host.config), has=has, threads=len(threads), start=Processes().now() + 1)
+    for number, name in enumerate(threads):
+        (host.root / f"{OWN}/task/{OWN + number}/comm").write_text(f"{name}\n")
+    path = host.folder / "orders.log"
+    written, before = time.time() + 2, time.time() - 0.3
+    path.write_text(log.format(now=format_time(written), before=format_time(before)))
+    os.utime(path, (written, written))
+    node = host.node(**{"ports": [], "start_command": "/bin/false", **service})
+    return dataclasses.replace(node, before={"fixed_ports": list(usual)}), str(path)
+
+
+@pytest.mark.parametrize(
+    ("threads", "log", "version", "waits"),
+    [
+        (WAITING_JVM, "", "0.905.0", True),
+        (WAITING_JVM, "", "", True),
+        (JVM, FAILURE, "0.905.0", False),
+        (WAITING_JVM, FAILURE + SUCCESS, "0.70.0", False),
+        (WAITING_JVM, FAILURE, "0.70.0", True),
+        (OLD_JVM, "", "0.905.0", False),
+        (OLD_JVM, ATTEMPT, "0.905.0", True),
+        (OLD_JVM, FAILURE + ATTEMPT + SUCCESS, "0.905.0", False),
+        (OLD_JVM, CONSEQUENCE + FAILURE + SUCCESS, "0.905.0", True),
+        (OLD_JVM, json_line("Failed to initialize", "A") + json_line("Initialized", "B"), "0.905.0", True),
+        (OLD_JVM, json_line("Failed to initialize", "A") + json_line("Initialized", "A"), "0.905.0", False),
+        (OLD_JVM, FAILURE.replace("{now}", "{before}"), "0.905.0", False),
+    ],
+)
+def test_the_threads_say_whether_a_client_waits_or_else_the_log_of_this_process(host, threads, log, version, waits):
+    node, path = run(host, threads, log, atlasdb_version=version)
+    assert info.look(node, [], [], log_path=path)["obstacle"] == (WAITING if waits else None)
+
+
+def test_a_start_fails_if_its_client_waits_and_the_cause_is_what_it_waits_for(host):
+    node, path = run(host, WAITING_JVM, FAILURE + CONSEQUENCE + REQUEST + ATTEMPT)
+    refusal = refused(online.Starting(node, TIMELOCK, path).await_service, None)
+    cause = "javax.net.ssl.SSLHandshakeException: PKIX path building failed"
+    assert refusal.code == "node-unhealthy" and refusal.found.startswith(cause)
+    assert WAITING in refusal.found and path in refusal.found
+    assert info.look(node, [], [], log_path=path)["cause"]["line"] == cause
+
+
+def test_a_hold_remembers_the_ports_that_the_service_has_chosen(host):
+    node, _path = run(host)
+    assert node.probe.describe(node.probe.look(None))["fixed_ports"] == [8080]
+    (host.root / "sys/net/ipv4").mkdir(parents=True)
+    (host.root / "sys/net/ipv4/ip_local_port_range").write_text("8000\t9000\n")
+    assert node.probe.describe(node.probe.look(None))["fixed_ports"] == []
+
+
+def test_a_process_that_lacks_all_its_usual_ports_has_not_started(host):
+    node, path = run(host, has=(CONNECTED,), usual=[8080])
+    assert "does not listen on port 8080" in refused(online.Starting(node, [], path).await_service, None).found
+    young = dataclasses.replace(node, service=dataclasses.replace(node.service, start_timeout=300))
+    assert info.look(young, [], [])["obstacle"] == "it does not listen on port 8080 yet"
+
+
+@pytest.mark.parametrize(("has", "endpoints"), [((LISTENING,), []), ((CONNECTED,), TIMELOCK)])
+def test_a_port_that_the_new_file_has_dropped_is_waited_for_and_fails_no_start(host, has, endpoints):
+    node, path = run(host, has=has, usual=[8080, 8081], start_timeout=0.3)
+    began = time.monotonic()
+    proof, looked_at = online.Starting(node, endpoints, path).await_service(None)
+    assert proof["kind"] == "serving" and looked_at - began > 0.3
