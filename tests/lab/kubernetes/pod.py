@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import json
 import sys
 from dataclasses import dataclass
 from pathlib import Path
@@ -27,6 +28,15 @@ for file in {files}; do
 done
 """
 _WRITE_AT_START = f'printf %s "$$INSTALL_TEXT" >{CONF}/{INSTALL} && exec "$$@"'
+_TAKE_A_SEAT = """\
+while /bin/grep -q '^  leader:' {file}; do
+  for SEAT in {seats}; do
+    exec 9>>{shared}/seat-$$SEAT && /usr/bin/flock -n 9 && export SEAT && exec "$$@"
+  done
+  /bin/sleep 0.5
+done
+exec "$$@"
+"""
 _NOT_ROOT = {"runAsNonRoot": True, "runAsUser": 1001, "runAsGroup": 1001, "seccompProfile": {"type": "RuntimeDefault"}}
 _NO_PRIVILEGES = {"allowPrivilegeEscalation": False, "readOnlyRootFilesystem": True, "capabilities": {"drop": ["ALL"]}}
 _FAIL_AT_FIRST = 'echo >>/tries/count; [ "$(wc -l </tries/count)" -gt {failures} ] && [ ! -e {folder}/"$HOSTNAME" ]'
@@ -169,11 +179,16 @@ class PodTemplate:
         }  # fmt: skip
         words = [word for name, value in options.items() for word in (f"--{name}", str(value))]
         first = ["/bin/sh", "-c", _WRITE_AT_START, "sh"] if self.shape.origin == VARIABLE else []
+        if self.shape.seats:
+            seats, shared = " ".join(map(str, range(self.shape.seats))), self.layout.shared(self.name)
+            first += ["/bin/sh", "-c", _TAKE_A_SEAT.format(file=f"{CONF}/{INSTALL}", seats=seats, shared=shared), "sh"]
         return [programs.INIT, "--", *first, sys.executable, "-m", "lab.node", "--substitute", *words]
 
     def _environment(self) -> list[Manifest]:
         fields = {"POD_NAME": "metadata.name", "POD_IP": "status.podIP"}
         values = {"PYTHONPATH": str(TESTS), "PYTHONPYCACHEPREFIX": self._compiled}
+        if self.shape.seats:
+            values["LEADERS"] = json.dumps([f"http://seat-{n}.{self.name}:{PORT}" for n in range(self.shape.seats)])
         variables = [{"name": name, "valueFrom": {"fieldRef": {"fieldPath": path}}} for name, path in fields.items()]
         variables += [{"name": name, "value": value} for name, value in values.items()]
         if self.shape.password_variable:

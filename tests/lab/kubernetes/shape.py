@@ -65,7 +65,7 @@ class Quota:
 
 @dataclass(frozen=True)
 class Shape:
-    """Several replicas have a leader block, with the pod's name as `${POD_NAME}`; in a Deployment with `${POD_IP}`."""
+    """Several pods have a leader block: a StatefulSet's are named by `${POD_NAME}`, and others by their `seats`."""
 
     kind: str = DEPLOYMENT
     replicas: int = 2
@@ -95,7 +95,7 @@ class Shape:
     hashed_name: bool = False
     """The name of the source ends with a hash of its content, as Kustomize makes it."""
     leader: bool = False
-    """Even a single replica has a leader block."""
+    """Even a single replica has a leader block. That of a Deployment names only itself, as `${POD_IP}`."""
     strategy: str = ""
     """RECREATE for a Deployment, or ON_DELETE for a StatefulSet."""
     pod_policy: str = ""
@@ -127,6 +127,14 @@ class Shape:
     @property
     def has_leader_block(self) -> bool:
         return self.leader or self.pods > 1
+
+    @property
+    def seats(self) -> int:
+        """How many names the leader block has for pods whose own names do not last; one is spare, for a rollout.
+
+        Each pod takes a free one as `${SEAT}` at its start. The list is `${LEADERS}`.
+        """
+        return self.pods + 1 if self.pods > 1 and (self.kind == DEPLOYMENT or self.worker) else 0
 
     @property
     def is_ordered(self) -> bool:

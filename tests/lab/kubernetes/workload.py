@@ -82,7 +82,13 @@ class Workload(Service):
         return {INSTALL: install, RUNTIME: runtime} if self.shape.runtime_file else {INSTALL: f"{install}\n{runtime}"}
 
     def _leader_block(self) -> str:
-        if self.shape.kind == DEPLOYMENT or self.shape.worker:
+        if self.shape.seats:
+            block = templates.LEADER.format(
+                quorum=self.shape.seats // 2 + 1, leaders="${LEADERS}", trust_store=TRUST_STORE,
+                local_server=f"http://seat-${{SEAT}}.{self.name}:{PORT}",
+            )  # fmt: skip
+            return block.replace("leaders:\n", "leaders: ")
+        if self.shape.kind == DEPLOYMENT:
             own = f"http://${{POD_IP}}:{PORT}"
             return templates.leader_block([own], own, TRUST_STORE)
         urls = [f"http://{self.name}-{number}.{self.name}:{PORT}" for number in range(self.shape.replicas)]

@@ -3,14 +3,16 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The leader block: one node of the service leads and issues, the others ask it over HTTP.
 
-Real nodes elect their leader by Paxos among themselves. Here it is whoever holds the lock on a file in the folder
-that the nodes of a service share: the kernel gives it up with the process. So a leader that is paused keeps its
-leadership, where the real one would lose it. It serves only while a quorum of the nodes lives: each votes by a lock on
-a file of its own.
+Real nodes elect their leader by Paxos, among the `leaders` of their own files. Here each of those names is a file in
+the folder that the nodes of a service share, and a node leads if it holds the locks on `quorumSize` of them. So nodes
+whose quorums have no name in common lead at once, as real ones do. A second process with one `localServer` has that
+vote for itself. The kernel gives a lock up with the process: a leader that is paused keeps its leadership, where the
+real one would lose it. It serves only while a quorum of the nodes lives: each shows that by a lock on a further file.
 """
 
 from __future__ import annotations
 
+import contextlib
 import fcntl
 import hashlib
 import http.client
@@ -19,7 +21,8 @@ import os
 import struct
 import threading
 import time
-from collections.abc import Callable
+import uuid
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
 from lab.layout import NO_QUORUM
@@ -67,12 +70,38 @@ class LeaderTimestamps:
         self._leader: Server | None = None
         shared.mkdir(parents=True, exist_ok=True)
         self._quorum_until = 0.0
-        fcntl.fcntl(os.open(_ballot(shared, local_server), os.O_RDWR | os.O_CREAT, 0o666), fcntl.F_OFD_SETLK, _VOTE)
+        self._leaders_promise: Path | None = None
+        with _locked(shared / "campaign.lock"):
+            is_twin = _votes(_ballot(shared, local_server))
+            ballot = os.open(_ballot(shared, local_server), os.O_RDWR | os.O_CREAT, 0o666)
+            fcntl.fcntl(ballot, fcntl.F_OFD_SETLK, _VOTE)
+        own = _ballot(shared, f"{local_server} {uuid.uuid4()}" if is_twin else local_server)
+        self._promises = [ballot.with_suffix(".promise") for ballot in (own, *self._others)]
         threading.Thread(target=self._campaign, daemon=True).start()
 
+    def _collect_promises(self) -> bool:
+        """Take the locks of a quorum, and keep them; or take none, and note one that another node has."""
+        with _locked(self._shared / "campaign.lock"), contextlib.ExitStack() as stack:
+            taken = []
+            for promise in self._promises:
+                try:
+                    stack.enter_context(_locked(promise, fcntl.LOCK_NB))
+                except BlockingIOError:
+                    self._leaders_promise = promise
+                    continue
+                taken.append(promise)
+                if len(taken) == self._quorum:
+                    for one in taken:
+                        one.write_text(self._url)
+                    self._held = stack.pop_all()
+                    return True
+        return False
+
     def _campaign(self) -> None:
-        lock = os.open(self._shared / "leader.lock", os.O_RDWR | os.O_CREAT, 0o644)
-        fcntl.flock(lock, fcntl.LOCK_EX)
+        while not self._collect_promises():
+            assert self._leaders_promise
+            with _locked(self._leaders_promise, fcntl.LOCK_SH):
+                pass
         self._await_quorum()
         self._leading = True
         partial = self._shared / f".leader-{os.getpid()}"
@@ -131,7 +160,8 @@ class LeaderTimestamps:
     def _ask_leader(self, method: str, path: str) -> dict | None:
         """The leader's answer; None if there is none now. Raises AtlasFailure with what the leader failed with."""
         try:
-            url = (self._shared / "leader").read_text()
+            if not (url := self._leaders_promise and self._leaders_promise.read_text()):
+                return None
             if self._leader is None or self._leader.base_url != url:
                 self._leader = Server(url)
             answer = self._leader.ask(method, path, {})
@@ -151,6 +181,14 @@ class LeaderTimestamps:
         if self._delegate is None:
             return "no leader, or a leader that cannot read its bound"
         return self._delegate.health() if self._has_quorum() else "no quorum"
+
+
+@contextlib.contextmanager
+def _locked(path: Path, how: int = 0) -> Iterator[None]:
+    """Hold the lock on `path`: an exclusive one, unless `how` has LOCK_SH."""
+    with path.open("a") as file:
+        fcntl.flock(file, how if how & fcntl.LOCK_SH else how | fcntl.LOCK_EX)
+        yield
 
 
 def _ballot(shared: Path, url: str) -> Path:
