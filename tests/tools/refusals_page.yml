@@ -165,8 +165,9 @@ Where timestamps come from:
     runbook](runbook.md#files-for-timelock-and-an-active-store).
   second-timestamp-service: |
     *Plan, window, status.* The bound rose while no node served, and another client has a session at the store. That
-    client, such as a job with a copy of the old file, may be issuing timestamps. The nodes stay held. Or several
-    embedded pods serve without a leader block.
+    client, such as a job with a copy of the old file, may be issuing timestamps. The nodes stay held. In the
+    status and in a rehearsal also: the service's own embedded nodes or pods have [several
+    elections](runbook.md#several-elections).
   store-reactivated: |
     *Plan, window, status.* Every node is configured for TimeLock, but the store is active. Somebody restored a backup,
     rolled back by hand, or changed only the nodes' configuration.
@@ -469,9 +470,9 @@ The client's own migration, rehearsal, rollback and rename:
     *Plan of `reverse.yml`.* The store is active, and no node is on TimeLock. If a dead migration still holds the nodes,
     `abort.yml` restores them. It also refuses with this code if a node may have been on TimeLock.
   reverse-multi-node: |
-    *Plan of `reverse.yml`.* Since 0.910.0, an AtlasDB client does not start with a leader block of several nodes.
-    Without a leader block, each node or replica would issue its own timestamps. You can roll back with only one node in
-    the group, or one replica.
+    *Plan, window.* A rollback or a restore would start embedded nodes that have [several
+    elections](runbook.md#several-elections), so it is refused, or leaves some of them held. Or the client is 0.910.0 or
+    later, and does not start with a leader block of several nodes. You can roll back with one node, or one replica.
   reverse-unfinished: |
     *Plan of `migrate.yml`, status.* A rollback is unfinished. Do not start a node by hand: TimeLock may have issued
     more timestamps since, and `reverse.yml` first raises the bound above them.

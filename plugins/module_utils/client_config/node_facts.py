@@ -19,6 +19,7 @@ from ..snapshot import (
     ConfigContents,
     ConfigFiles,
     ConfiguredTimelockServers,
+    NodeConfigSummary,
     NodeInfo,
     NodeSnapshot,
     PlannedConfigChange,
@@ -79,7 +80,9 @@ class NodeConfig:
         self._java_options = probe["java_options"]
         self.version = options["atlasdb_version"] or (probe["atlasdb_version"] or {}).get("version") or ""
         self._overrides = options["kvs_overrides"] or {}
-        self.filled = self._filled_from(probe.get("environment") or {})
+        self._environment = probe.get("environment") or {}
+        self._is_template = bool((probe.get("workload") or {}).get("template"))
+        self.filled = self._filled_from(self._environment)
         if self.filled and self.filled.kvs:
             resolved = {key: self.filled.kvs[key] for key in _FROM_ENVIRONMENT if key in self.filled.kvs}
             self._overrides = {**resolved, NAMESPACE: self.filled.namespace, **given_of(self._overrides)}
@@ -88,12 +91,7 @@ class NodeConfig:
         """The configuration as a service with this ``environment`` reads it; None unless that has no problem."""
         if not environment:
             return None
-
-        def value_of(placeholder: str) -> str:
-            return environment.get(placeholder[2:-1].partition(":-")[0], placeholder)
-
-        install, runtime = (text and with_placeholders(text, value_of) for text in (self.install, self.runtime))
-        config = self.read(Transformed(install, runtime, [], "", []))
+        config = self.read(_fill_in(Transformed(self.install, self.runtime, [], "", []), environment))
         return None if config.problems else config
 
     @staticmethod
@@ -131,12 +129,23 @@ class NodeConfig:
             **self._word_of_operator(),
         )
 
-    def former_mode(self) -> str | None:
-        """Return where the timestamps came from by the former file; None if none is kept, or it cannot be read."""
-        try:
-            return self.read(Transformed(self.former.install, None, [], "", [])).mode if self.former else None
-        except Refusal:
-            return None
+    def describe_election(self, config: ClientConfig, planned: Transformed | None = None) -> NodeConfigSummary:
+        """Return ``leaderless`` and ``leader_block`` of the embedded file: the ``planned``, present or former one.
+
+        ``config`` is what the planned files say, or else the present ones.
+        """
+        files = planned or Transformed(self.install, self.runtime, [], "", [])
+        if config.mode == TIMELOCK and self.former:
+            files = Transformed(self.former.install, None, [], "", [])
+            config = self.read(files)
+        block = config.leader_block
+        if block and self._environment:
+            block = self.read(_fill_in(files, self._environment)).leader_block or block
+        if block and self._is_template:
+            # An init container may replace any word, so that each pod has a localServer of its own.
+            leaders = () if block.leaders == (block.local_server,) else block.leaders
+            block = block._replace(local_server="", leaders=leaders)
+        return {"leaderless": config.mode == EMBEDDED, "leader_block": block.as_data() if block else None}
 
     def _where(self) -> dict:
         return {"root": self._options["config_root"], "runtime_root": self._options["runtime_config_root"]}
@@ -217,6 +226,16 @@ class NodeConfig:
         return templated(before, install, self._rendered, runtime, harmless_keys=harmless, **self._about())
 
 
+def _fill_in(files: Transformed, environment: dict[str, str]) -> Transformed:
+    """Return the ``files`` as a service with this ``environment`` reads them."""
+
+    def value_of(placeholder: str) -> str:
+        return environment.get(placeholder[2:-1].partition(":-")[0], placeholder)
+
+    runtime = files.runtime_text and with_placeholders(files.runtime_text, value_of)
+    return Transformed(with_placeholders(files.install_text, value_of), runtime, [], "", [])
+
+
 _CONTENT = ("files", "kept_content_b64", "embedded", "last_change", "environment", "in_pod")
 """The keys of a node module's result that hold the files' text, which no plan needs."""
 
@@ -251,7 +270,6 @@ def describe(probe: NodeInfo, options: dict, rendered: str | None = None) -> Nod
             "from_template": rendered is not None,
             "former": node.former is not None,
             "quorum": config.quorum,
-            "leaderless": (node.former_mode() if config.mode == TIMELOCK else config.mode) == EMBEDDED,
             "local_server": config.local_server,
             "punch_interval": config.punch_interval,
             "runtime_root": config.runtime_root,
@@ -259,6 +277,7 @@ def describe(probe: NodeInfo, options: dict, rendered: str | None = None) -> Nod
             "remarks": config.remarks,
             "differs_in_pod": _compare_with_pod(config, probe, options),
         }
+        look["config"].update(node.describe_election(config))
         look["problems"] += [_name_file(problem, node.names) for problem in config.problems]
         if config.mode != TIMELOCK:
             look["problems"] += _of_tls_files(probe)
@@ -276,6 +295,7 @@ def describe(probe: NodeInfo, options: dict, rendered: str | None = None) -> Nod
             look["planned"] = {"diff": planned.diff_redacted, "changed": bool(files), "files": files}
             if reverse:
                 embedded = node.read(planned)
+                look["config"].update(node.describe_election(embedded, planned))
                 look["config"]["quorum"] = embedded.quorum
                 look["config"]["leaders_back"] = embedded.leader_count if embedded.mode == LEADER else None
         look["config"]["own_digest"] = None if config.problems else node.own_digest(planned)

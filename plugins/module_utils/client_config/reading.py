@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import dataclass, field, replace
 
+from ..election import LeaderBlock
 from ..findings import Finding
 from ..node.files.names import is_hold
 from ..refusal import Refusal
@@ -18,6 +19,7 @@ from .blocks import Block, find_install, find_runtime
 from .documents import Mapping, at, is_placeholder, parse
 from .java_options import apply_java_options, check_java_options
 from .known_keys import INSTALL_KEYS, RUNTIME_KEYS, check_keys_recursively
+from .leader_block import read_leader_block
 from .logins import login_of
 from .namespaces import namespace_of
 from .service_route import read_service_postgres_settings
@@ -77,6 +79,7 @@ class ClientConfig:
     leader_count: int = 0
     quorum: int = 1
     local_server: str | None = field(default=None, repr=False)
+    leader_block: LeaderBlock | None = None
     punch_interval: str | None = None
     remote_timestamp_servers: list = field(default_factory=list)
     problems: list[Finding] = field(default_factory=list)
@@ -176,6 +179,8 @@ def _read(
         runtime = apply_java_options(runtime, found["runtime_root"], options)
         in_file.append(found["runtime_root"])
     found["mode"] = _mode(found, install, runtime, version)
+    if leader := mapping_of(install, "leader", "leader"):
+        found["leader_block"] = read_leader_block(leader, [*java_options, *harmless_keys])
     kvs = mapping_of(install, "keyValueService", "keyValueService")
     if kvs is None:
         raise Refusal("config-invalid", f"The AtlasDB block at {block.pointer} has no keyValueService{at(block.node)}.")

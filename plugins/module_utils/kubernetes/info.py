@@ -63,7 +63,9 @@ def inspect_workload(workload: Workload) -> NodeInfo:
     refusals, autoscalers, shared_with = check_stoppable(workload)
     findings = [*refusals, *([] if "readinessProbe" in workload.container else [_NO_READINESS_PROBE_NOTE])]
     environment = {name: variable.value for name, variable in read_container_environment(workload).items()}
+    embedded = _find_saved_embedded_config(workload, shared_with)
     texts = b"".join(workload.get_file_by_hash(digest) for digest in original)
+    texts += base64.b64decode(embedded["install_b64"] or "") if embedded else b""
     variables = {
         **environment,
         **{name: variable.value for name, variable in read_config_renderer_variables(workload).items()},
@@ -80,7 +82,7 @@ def inspect_workload(workload: Workload) -> NodeInfo:
         "same_file": _build_file_id(workload, workload.install),
         "same_runtime_file": workload.runtime and _build_file_id(workload, workload.runtime),
         "kept_content_b64": _encode_saved_file(workload, hold.sha256 if hold else None),
-        "embedded": _find_saved_embedded_config(workload, shared_with),
+        "embedded": embedded,
         "in_pod": in_pod,
         "environment": {name: value for name, value in variables.items() if f"${{{name}".encode() in texts},
         "hold": cast(HoldMarker, get_known_record_fields(hold)) if hold else None,

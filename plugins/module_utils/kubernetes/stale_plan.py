@@ -36,14 +36,17 @@ def refuse_if_pods_replaced(workload: Workload, planned: Mapping[str, str]) -> N
 
 
 def refuse_if_scaled_up_from_one(workload: Workload, planned: Mapping[str, str]) -> None:
-    """Refuse if a workload with embedded timestamps had one pod when the plan was made, and has more replicas now.
+    """Refuse if a workload that has or is to get an embedded file had one pod at the plan, and has more replicas now.
 
-    The refusal is ``plan-stale``: the plan has required no leader block of it.
+    The refusal is ``plan-stale``: the plan has required no election of it.
     """
     new = _find_unplanned_pods(workload, planned)
-    if len(planned) == 1 and new and workload.replicas > 1 and not workload.is_on_timelock:
+    staged, switch = workload.saved.staged, workload.saved.switch
+    # The pods of a start that has failed may still be coming, and a refusal would keep the service down.
+    goes_back = bool(staged and staged.embedded) and not (switch and not switch.served)
+    if len(planned) == 1 and new and workload.replicas > 1 and (goes_back or not workload.is_on_timelock):
         found = f"{workload.name} had one pod at the plan, and has {workload.replicas} replicas now."
-        raise Refusal("plan-stale", found, "Find what has scaled it. Without a leader block, scale it to 1 at once.")
+        raise Refusal("plan-stale", found, "Find what has scaled it. Without one election, scale it to 1 at once.")
 
 
 def _find_unplanned_pods(workload: Workload, planned: Mapping[str, str]) -> list[str]:

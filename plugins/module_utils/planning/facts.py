@@ -11,13 +11,14 @@ from functools import cached_property
 from typing import Any, Callable, List, Mapping
 
 from ..bound import ACTIVE, INVALIDATED
+from ..election import judge_election
 from ..findings import Finding, build_accepted_risk_note
 from ..node.files import switching
 from ..refusal import Refusal
 from ..snapshot import NodeConfigSummary
 from ..stores.record import NodeTimestampSources, RunLockHolder
 from ..timelock.servers import in_common, places
-from .nodes import TIMELOCK, Node
+from .nodes import HELD, TIMELOCK, Node
 from .procedure import MIGRATION, Procedure, select_procedure
 from .service_record import StoredRunHistory
 from .service_state import (
@@ -262,23 +263,47 @@ class ServiceFacts:
         # The status evaluates a rollback without the leader block that would come back. That needs a majority at least.
         is_read = (
             self.embedded_node_names
-            or self.nodes_without_leader_block
+            or self.has_node_that_leads_alone
             or any("leaders_back" in node.config for node in self.readable_nodes)
         )
         return self.replica_count // 2 + 1 if quorum == 1 and not is_read else quorum
 
+    @property
+    def has_node_that_leads_alone(self) -> bool:
+        """Whether a node has, or has kept, an embedded file with which it asks no other node."""
+        nodes = [node for node in self.readable_nodes if node.own_mode != TIMELOCK or node.config["former"]]
+        return any(node.voter.leads_alone for node in nodes)
+
     @cached_property
-    def nodes_without_leader_block(self) -> list[str]:
-        """The names of the nodes whose embedded file has no leader block. Each is a timestamp service of its own."""
-        return [node.name for node in self.readable_nodes if node.config.get("leaderless")]
+    def embedded_clients(self) -> list[Node]:
+        """The nodes with an embedded file for the store that was read. One that is listed twice counts once.
+
+        The plan refuses such an inventory, and one that mixes two services, for what it is.
+        """
+        distinct: dict[str, Node] = {}
+        for node in self.readable_nodes:
+            identity = node.workload.get("uid") if node.workload else node.probe.get("same_file")
+            if node.own_mode != TIMELOCK and node.config["shared"]["kvs"] == self.config["shared"]["kvs"]:
+                distinct.setdefault(identity or node.name, node)
+        return list(distinct.values())
+
+    @cached_property
+    def split_of_embedded_nodes(self) -> str:
+        """Why one election does not cover the nodes that run embedded, or that anybody may start so; else empty."""
+        voters = [
+            node.voter._replace(
+                processes=node.issuing_processes,
+                spare=0 if node.mode == HELD else max(node.replicas - node.issuing_processes, 0),
+            )
+            for node in self.embedded_clients
+            if self.is_bound_live
+        ]
+        return judge_election(voters).split
 
     @property
-    def risks_embedded_split_brain(self) -> bool:
-        """Whether several nodes could each issue embedded timestamps, since one has no leader election configured.
-
-        That needs a live bound. They must not all run embedded then.
-        """
-        return self.is_bound_live and bool(self.nodes_without_leader_block) and len(self.nodes) > 1
+    def awaited_node_names(self) -> list[str]:
+        """The nodes that are confirmed to be down and are still in the group, so that they may come back."""
+        return [name for name in self.nodes_dropped_from_record if name in self.request.hosts]
 
     @cached_property
     def readable_nodes(self) -> list[Node]:

@@ -102,7 +102,7 @@ def choose_next_command(service: ServiceFacts, plan: ServicePlan, findings: Sequ
     )
     if (
         stopped := _list_down_nodes_blocking_plan(service, refusals) or by_hand
-    ) and not service.risks_embedded_split_brain:
+    ) and not service.split_of_embedded_nodes:
         return NextCommandAdvice(start=stopped)
     fallbacks = _list_fallback_commands(service, preferred, is_stuck=bool(refusals) or service.is_down)
     otherwise = find_first_accepted(

@@ -10,6 +10,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, NamedTuple, TypedDict
 
+from ..election import LeaderBlock, Voter
 from ..findings import NAMED_NODE, Finding
 from ..node.files import switching
 from ..refusal import Refusal
@@ -110,12 +111,14 @@ class Node:
     facts: NodeSnapshot
     process: NodeProcess
     addresses: tuple[str, ...] = ()
+    machine: str = ""
 
     @classmethod
     def of(cls, node: FleetNode) -> Node:
         facts = node["look"] or {}
         process = NodeProcess.of((facts.get("probe") or {}).get("process") or {})
-        return cls(node["name"], facts, process, tuple(node.get("addresses") or ()))
+        machine = "localhost" if node.get("is_local") else node.get("host", "")
+        return cls(node["name"], facts, process, tuple(node.get("addresses") or ()), machine)
 
     @property
     def config(self) -> NodeConfigSummary:
@@ -146,6 +149,23 @@ class Node:
     def replicas(self) -> int:
         """How many processes of the service it stands for."""
         return self.workload.get("replicas", 1)
+
+    @property
+    def issuing_processes(self) -> int:
+        """How many of its processes may be issuing timestamps. A pod that is being deleted does until it has ended."""
+        ready = self.workload.get("ready", 0)
+        return ready and ready + len(self.workload["ending"]) if self.workload else int(self.running)
+
+    @property
+    def voter(self) -> Voter:
+        """Its part in an election, by the embedded file that it has, or would get in a rollback."""
+        config, said = self.config, self.config.get("leader_block")
+        is_plain = "embedded" in (self.mode, self.own_mode) or (self.own_mode == TIMELOCK and not config["former"])
+        has_none = is_plain or config.get("leaderless") or config.get("leaders_back", 0) is None
+        block = None if has_none else LeaderBlock.from_data(said) if said else LeaderBlock()
+        if self.workload:
+            return Voter(self.name, block, self.replicas, shared_file=self.probe.get("same_file") or "")
+        return Voter(self.name, block, machine=self.machine)
 
     @property
     def mode(self) -> str | None:

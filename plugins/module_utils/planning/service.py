@@ -10,6 +10,7 @@ from dataclasses import replace
 from types import ModuleType
 from typing import Iterable, cast
 
+from ..election import judge_election
 from ..findings import Finding
 from ..refusal import Refusal
 from ..stores.record import FenceOldAndNewLogins
@@ -30,13 +31,14 @@ from .action_plan import (
 )
 from .checks import first_start, node_checks, store_checks, timelock_checks, wall_clock_checks
 from .checks.configuration_checks import is_on_another_timelock, list_used_and_wanted_servers
+from .checks.election_checks import find_split_election, list_voters_of_restore
 from .checks.manual_migration import get_requested_repair
 from .checks.reach_checks import check_nodes_reach_timelock
 from .checks.replaced_files import add_pod_details_to_refusals, find_reverted_workloads, note_config_fix_without_outage
 from .checks.second_service import find_second_timestamp_service
 from .checks.templates import check_pods_match_templates
 from .checks.timestamp_source_checks import find_unsafe_drift, note_config_rewritten_at_start
-from .checks.workloads import check_workloads, find_pods_without_leader_block
+from .checks.workloads import check_workloads
 from .confirmation import note_confirmed_down
 from .facts import Findings, OperatorRequest, ServiceFacts
 from .node_state import NodeState
@@ -86,7 +88,7 @@ def plan_service(service: ServiceFacts, inventory_refusals: Iterable[Finding]) -
         notes += node_checks.note_unchecked_task_includes(stopped)
         notes += node_checks.note_inventory_mistakes(stopped) + node_checks.note_settings_lost_on_restart(stopped)
     drifted = find_unsafe_drift(service) + find_second_timestamp_service(service)
-    drifted += find_pods_without_leader_block(service) + wall_clock_checks.find_past_timestamp_regression(service)
+    drifted += find_split_election(service) + wall_clock_checks.find_past_timestamp_regression(service)
     drifted += find_reverted_workloads(service)
     refusals, drifted = add_pod_details_to_refusals(service, refusals), add_pod_details_to_refusals(service, drifted)
     plan = _seen(service)._replace(
@@ -196,6 +198,7 @@ def _with_run(plan: ServicePlan, service: ServiceFacts, course: ActionPlan, todo
     corrected = [node.name for node in first_start.find_nodes_to_reconfigure(service)]
     without_new_file = {*course.left_out, *(set(service.node_names) - set(course.stop) if todo == START else ())}
     in_the_way = other_sessions.find_blocking_sessions(service, course)
+    voters = list_voters_of_restore(service)
     return plan._replace(
         todo=todo,
         nodes_to_stop=list(course.stop),
@@ -218,6 +221,7 @@ def _with_run(plan: ServicePlan, service: ServiceFacts, course: ActionPlan, todo
         absent=list(service.absent),
         nodes_left_out={name: why.result() for name, why in course.left_out.items()},
         only_back=course.only_back,
+        split_voters=[voter.as_data() for voter in voters] if judge_election(voters).split else [],
         quorum=timestamp_sources.get_quorum_to_continue(service),
     )
 

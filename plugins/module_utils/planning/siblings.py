@@ -25,13 +25,6 @@ _UNLISTED_WORKLOAD_ADVICE = (
 )
 _PARTLY_SHARED_FILES_ADVICE = "Give both the same install and runtime files, or each its own, and deploy that."
 _DIFFERING_NEW_FILES_ADVICE = "Set what makes the new file, such as timelock_client_ssl, once for the service's group."
-_ADD_LEADER_BLOCK_ADVICE = (
-    "Give the file a leader block, or take all but one of them out of the cluster and the inventory."
-)
-_KEEP_ONE_WORKLOAD_ADVICE = (
-    "Take all but {name} out of the cluster and the inventory, and name them in timelock_confirmed_down: see 'Back to"
-    " embedded timestamps' in the runbook."
-)
 
 
 def plan_actions_for_shared_configs(
@@ -80,12 +73,12 @@ def check_shared_config_mounts(service: ServiceFacts, action_plan: ActionPlan) -
         refusal
         for node in nodes
         if action_plan.todo in RUN_ACTIONS
-        for refusal in _refuse_unsafe_file_sharing(service, action_plan, node)
+        for refusal in _refuse_unsafe_file_sharing(service, node)
     ]
     return list({refusal.found: refusal for refusal in refusals}.values())
 
 
-def _refuse_unsafe_file_sharing(service: ServiceFacts, action_plan: ActionPlan, node: Node) -> Iterator[Refusal]:
+def _refuse_unsafe_file_sharing(service: ServiceFacts, node: Node) -> Iterator[Refusal]:
     others = _find_workloads_sharing_mount(service, node)
     if foreign_workloads := sorted(
         {*node.workload.get("shared_with", ())} - {other.workload["name"] for other in others}
@@ -105,19 +98,6 @@ def _refuse_unsafe_file_sharing(service: ServiceFacts, action_plan: ActionPlan, 
     if len({other.config.get("own_digest") for other in group} - {None}) > 1 and not service.record.has_unfinished_run:
         found = f"{_join_node_names(group)} have one file, and would get different ones."
         yield Refusal("inventory-vars-disagree", found, _DIFFERING_NEW_FILES_ADVICE)
-    if (
-        len(group) > 1
-        and node.mode == "embedded"
-        and not (service.is_bound_invalidated or service.record.has_unfinished_run)
-    ):
-        found = f"{_join_node_names(group)} have one file, and no leader block: each issues timestamps of its own."
-        yield Refusal("workload-unsupported", found, _ADD_LEADER_BLOCK_ADVICE)
-    # The rollback counts on a node without a former file to stay held. One that shares its file starts with the others.
-    if node.name in service.nodes_without_leader_block and any(
-        other.name in action_plan.left_out for other in group[1:]
-    ):
-        found = f"{_join_node_names(group)} would get one embedded file, which has no leader block."
-        yield Refusal("reverse-multi-node", found, _KEEP_ONE_WORKLOAD_ADVICE.format(name=node.name))
 
 
 def _skip_stop_of_serving_workloads(service: ServiceFacts, action_plan: ActionPlan) -> ActionPlan:

@@ -17,7 +17,7 @@ from .checks.migration import require_node_success_proofs
 from .coordinator import StepModuleCaller, release_service_lock, update_stored_run_state
 from .failure.decision import RESTORE
 from .failure.messages import describe_left
-from .failure.recover import decide
+from .failure.recover import decide, list_restore_results
 from .node_progress import build_node_sources_update, prove_nodes_stopped
 from .results import LockReleaseResult, RecoveryDecision, StepFailure
 from .step_input import StepInput
@@ -45,7 +45,7 @@ def abort_report(caller: StepModuleCaller, inputs: StepInput) -> LockReleaseResu
     """Finish an abort: require that every node is restored, record that nothing is unfinished, and unlock."""
     context = inputs.context
     with caller.attribute_to_step("go_back"):
-        require_node_success_proofs(context.nodes, inputs.put_back)
+        require_node_success_proofs(context.nodes, list_restore_results(inputs))
     if context.procedure.keeps_namespace:
         return release_service_lock(caller, context, {"new_list": None})
     return release_service_lock(caller, context, {"unfinished": False, "outcome": WAS_RESTORED})

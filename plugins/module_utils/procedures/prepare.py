@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import time
 
+from ..findings import ELECTION
 from ..operations.kvs_sessions_info import kvs_sessions_info
 from ..operations.timestamp_info import timestamp_info
 from ..operations.timestamp_trial import timestamp_trial
@@ -193,7 +194,8 @@ def _list_removed_nodes_seen_connected(plan: ServicePlan) -> list[str]:
 def _build_fenced_second_service_entry(context: ServiceContext) -> RecordedRunState:
     """Return the record update that notes, or clears, a second timestamp service locked out by the login fence."""
     plan = context.plan
-    if found := next((finding["found"] for finding in plan.drifted if finding["code"] == SECOND_SERVICE_CODE), None):
+    alarms = [finding for finding in plan.drifted if finding.get("concerns") != ELECTION]
+    if found := next((finding["found"] for finding in alarms if finding["code"] == SECOND_SERVICE_CODE), None):
         return {"fenced_service": found}
     # The plan lets the old login in again only if the operator says that this service has ended.
     lets_in = context.procedure.reactivates_bound or (

@@ -18,7 +18,7 @@ from histories.known import CASES, MIGRATE, ONE, RENAME, RESUME, THREE, TWO, kil
 from histories.search import Draw, replay, shrink
 from histories.simulation import VOUCHING, Simulation
 from histories.watching import edited
-from histories.world import FENCE, OPENS_STORE, OPTIONS, OWN_MIGRATION
+from histories.world import CONFIG, FENCE, OPENS_STORE, OPTIONS, OWN_MIGRATION, Client, Host, parse
 
 REVERSE = Command("reverse.yml")
 
@@ -225,13 +225,58 @@ def test_a_node_that_a_run_left_held_and_that_was_given_the_new_file_is_missed_b
     assert simulation.screen.refused == ("inventory-changed",)
 
 
-def test_a_single_node_that_has_got_a_second_one_on_timelock_is_rolled_back_alone():
-    simulation = Simulation(History((), nodes=1))
+@pytest.mark.parametrize("names_itself", [False, True], ids=["no leader block", "a block that names only itself"])
+def test_a_single_node_that_has_got_a_second_one_on_timelock_is_rolled_back_alone(names_itself):
+    simulation = Simulation(History((), nodes=1, names_itself=names_itself))
     simulation.replay([MIGRATE, Event("add_embedded"), MIGRATE, Command("reverse.yml")])
     assert simulation.screen.refused == ("reverse-multi-node",)
     added = simulation.world.hosts[1].name
     simulation.replay([Event("retire", added), Command(f"reverse.yml -e timelock_confirmed_down={added}")])
     assert serving(simulation) == {ONE: None}
+
+
+def _beside_an_idle_copy():
+    """Return a service of one node that leads itself, and of an idle second one with the same file."""
+    simulation = Simulation(History((), nodes=1, names_itself=True))
+    world = simulation.world
+    copy = Host(TWO, 2)
+    world.hosts.append(copy)
+    world.write(copy, CONFIG, world.hosts[0].content)
+    copy.client = Client(parse(copy.content), 99, world.now - 3600, is_idle=True, punched=world.now + 60)
+    return simulation
+
+
+def test_the_status_raises_an_alarm_for_two_nodes_that_each_lead_themselves():
+    simulation = _beside_an_idle_copy()
+    simulation.type("status.yml")
+    assert "second-timestamp-service: The leader block of orders-1, orders-2 names only one" in simulation.screen.text
+    simulation.type("rehearse.yml")
+    assert simulation.screen.refused == ("second-timestamp-service",)
+
+
+def test_two_nodes_that_each_lead_themselves_are_migrated():
+    simulation = _beside_an_idle_copy()
+    simulation.replay([MIGRATE])
+    assert serving(simulation) == {ONE: "orders", TWO: "orders"}
+
+
+@pytest.mark.parametrize(
+    "entries",
+    [
+        [Command("migrate.yml", (Event("lose_timelock", None, "fast_forward"),)), Event("restore_timelock")],
+        [killed("migrate.yml", "fast_forward"), Command("abort.yml")],
+        [killed("migrate.yml", "read_back"), Command("abort.yml")],
+        [Command("migrate.yml", (Event("break_new_file", None, "read_back"),))],
+    ],
+    ids=["restore", "abort", "abort after the invalidation", "automatic rollback"],
+)
+def test_a_migration_of_two_nodes_that_each_lead_themselves_is_undone_with_one_of_them(entries):
+    simulation = _beside_an_idle_copy()
+    simulation.replay(entries)
+    assert serving(simulation) == {ONE: None}, simulation.screen.text
+    assert f"So {TWO} must stay held" in simulation.screen.text
+    simulation.replay([Event("retire", TWO), Command(f"resume.yml -e timelock_confirmed_down={TWO}")])
+    assert list(serving(simulation)) == [ONE] and not simulation.world.record.document["unfinished"]
 
 
 def test_a_rollback_that_lacks_a_node_starts_no_other_beside_a_second_timestamp_service():
@@ -269,7 +314,8 @@ def test_status_does_not_have_a_second_node_without_a_leader_block_started():
         Event("come_back", ONE), Event("list_again", ONE), Event("give_right_file", ONE), Command("status.yml"),
     ])  # fmt: skip
     assert "Do not start it beside another node" in simulation.screen.text
-    assert not [offer for offer in simulation.screen.offers if not offer.is_a_run]
+    assert "second-timestamp-service" in simulation.screen.text
+    assert [offer.command for offer in simulation.screen.offers] == ["status.yml"]
 
 
 def test_abort_finishes_a_rename_of_which_a_failover_and_a_lost_node_hide_how_far_it_came():

@@ -135,7 +135,7 @@ def _parsing_once():
         given = [getattr(argument, "install_text", argument) for argument in arguments]
         return node.install, node.former, repr((node._options, given, named))
 
-    names = ("read", "former_mode", "transformed", "anew", "own_digest")
+    names = ("read", "transformed", "anew", "own_digest")
     return [(node_facts.NodeConfig, name, _remembering(getattr(node_facts.NodeConfig, name), key_of)) for name in names]
 
 

@@ -90,7 +90,7 @@ def start_from_outside(world, host, run, is_idle=False):
         return
     if namespace and _is_unknown(host) and not (_serves_on(world, namespace, run) or world.is_rolled_back):
         return
-    is_further_leader = configuration and not (namespace or configuration.has_leader) and host.number > world.size
+    is_further_leader = configuration and not namespace and configuration.quorum == 1 and host.number > world.size
     if not (is_further_leader and _is_unknown(host)):
         world.start(host, is_idle)
 
@@ -216,7 +216,7 @@ def lose_ssh(_world, host, _run):
 )
 def isolate(_world, host, _run):
     host.has_network = False
-    if host.client and host.client.configuration.has_leader:
+    if host.client and host.client.configuration.quorum > 1:
         host.client.last_of_block = None
 
 

@@ -38,6 +38,8 @@ class History(NamedTuple):
     entries: tuple[Event | Command, ...]
     nodes: int = 3
     options: tuple[str, ...] = ()
+    names_itself: bool = False
+    """Whether a single node has a leader block, which names only that node."""
 
     def shorter(self):
         """Yield each history that lacks one thing of this one."""

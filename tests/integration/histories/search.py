@@ -70,7 +70,8 @@ class Draw:
         self._random = chance = random.Random(seed)
         self._faults = [name for name in FAULTS if FAULTS[name].weight and (chance.random() < 0.6 or name == "kill")]
         options = tuple(option for option in OPTIONS if chance.random() < _CHANCES.get(option, 0.15))
-        self.simulation = Simulation(History((), 1 if chance.random() < 0.1 else 3, options))
+        nodes = 1 if chance.random() < 0.1 else 3
+        self.simulation = Simulation(History((), nodes, options, names_itself=nodes == 1 and seed % 2 == 1))
 
     def judge(self):
         """Return the Finding of this history; None if nothing goes wrong."""

@@ -35,8 +35,9 @@ class Simulation:
     """A world, with the ``history`` that it has had so far, and the ``story`` of that in sentences."""
 
     def __init__(self, history):
-        self.world, self.history = World(history.nodes, history.options), history._replace(entries=())
-        shape = "three nodes" if history.nodes == 3 else "one node"
+        self.world = World(history.nodes, history.options, history.names_itself)
+        self.history = history._replace(entries=())
+        shape = "three nodes" if history.nodes == 3 else "one node" + " with a leader block" * history.names_itself
         self.story = [f"The service has {', and '.join([shape, *history.options])}."]
         self.screen, self._typed, self._is_as_shown = Screen(), None, False
 
@@ -243,7 +244,7 @@ class Simulation:
         text, told = self.screen.text, len(self.story)
         if "Stop that client now" in text:
             self._stop_unread_clients()
-        if re.search("Keep one node|only one embedded node", text):
+        if re.search("Keep one node|no election for a second node|Do not start a node that stays held", text):
             for host in (host for host in self.world.listed if host.number > self.world.size):
                 self.happen(Event("retire", host.name))
         if "kvs-identity" in text:

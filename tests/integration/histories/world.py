@@ -54,6 +54,12 @@ _LEADER = """\
     leaders: ["http://127.0.1.1:8080", "http://127.0.1.2:8080", "http://127.0.1.3:8080"]
     localServer: http://127.0.1.{}:8080
 """
+_LONE_LEADER = """\
+  leader:
+    quorumSize: 1
+    leaders: ["http://localhost:8080"]
+    localServer: http://localhost:8080
+"""
 
 
 class Violation(BaseException):
@@ -73,6 +79,7 @@ class Configuration(NamedTuple):
     namespace: str | None
     has_leader: bool
     login: str
+    quorum: int = 1
 
 
 @functools.lru_cache(maxsize=1024)
@@ -83,7 +90,7 @@ def parse(content):
     block = yaml.load(content, yaml.CSafeLoader)["atlasdb"]
     namespace = block["timelock"].get("client", block["namespace"]) if "timelock" in block else None
     login = block["keyValueService"]["connection"]["dbLogin"]
-    return Configuration(namespace, "leader" in block, login)
+    return Configuration(namespace, "leader" in block, login, block.get("leader", {}).get("quorumSize", 1))
 
 
 @dataclass(eq=False)
@@ -140,7 +147,8 @@ class Host:
 class World:
     """One service with embedded timestamps, and all that it depends on."""
 
-    def __init__(self, nodes, options):
+    def __init__(self, nodes, options, names_itself=False):
+        self.leader_block = _LEADER if nodes > 1 else _LONE_LEADER if names_itself else ""
         self.now, self.size, self.runs, self.pids = 1_800_000_000.0, nodes, 0, 100
         self.store, self.bound, self.record, self.punches = OPEN, 10_000, None, []
         self.store_answers = self.timelock_answers = self.old_login_works = True
@@ -170,7 +178,7 @@ class World:
             text = re.sub(r"(?m)^  timelock:\n(    .*\n)*", "", self.chart[namespace].decode()).replace(
                 NEW_LOGIN, OLD_LOGIN
             )
-        return (text + (_LEADER.format(host.number) if self.size > 1 and host is not self.stray else "")).encode()
+        return (text + ("" if host is self.stray else self.leader_block.format(host.number))).encode()
 
     def host(self, name):
         return next((host for host in self.hosts if host.name == name), None)
@@ -242,9 +250,9 @@ class World:
     def _timestamp_service(self, client, connected):
         """Return the client whose block serves the embedded ``client``, after an election if need be; or None."""
         voters = [client]
-        if client.configuration.has_leader:
-            voters = [host.client for host in connected if host.client.configuration.has_leader]
-            if len(voters) < 2:
+        if client.configuration.quorum > 1:
+            voters = [host.client for host in connected if host.client.configuration.quorum > 1]
+            if len(voters) < client.configuration.quorum:
                 client.last_of_block = None
                 return None
         leader = next((voter for voter in voters if voter.last_of_block is not None), None)

@@ -104,9 +104,8 @@ GUARDS = {
         "kubernetes/switching.py", "held.replicas == 1",
         f"{WORKLOAD}::test_a_single_replica_gets_no_second_pod_beside_a_lost_one",
     ),
-    "several_replicas_roll_back_only_to_a_leader_block": Guard(
-        "planning/checks/workloads.py", "goes_back and node.replicas > 1",
-        f"{PLAN}/checks/test_workloads.py::test_several_replicas_roll_back_only_to_a_leader_block",
+    "no_autoscaler_adds_a_pod_outside_the_election": Guard(
+        "planning/checks/election_checks.py", "judge_election(raised).split", f"{PLAN}/checks/test_election_checks.py",
     ),
     "the_invalidation_compares_the_bound": Guard(
         "stores/postgres/store.py", "number != expected_bound",
@@ -334,9 +333,13 @@ GUARDS = {
     "the_number_for_a_lost_timelock_is_above_all_that_is_known": Guard(
         "planning/procedures/rollback.py", "above and not service.is_bound_live", f"{PLAN}/procedures/test_rollback.py",
     ),
-    "several_embedded_nodes_have_a_leader_block": Guard(
-        "planning/procedures/rollback.py", "not service.nodes_without_leader_block",
-        f"{PLAN}/procedures/test_rollback.py", "True",
+    "a_rollback_starts_only_nodes_that_one_election_covers": Guard(
+        "planning/checks/election_checks.py", "if reason := judge_election(voters).split",
+        f"{PLAN}/checks/test_election_checks.py", "if False",
+    ),
+    "a_restore_starts_only_nodes_that_one_election_covers": Guard(
+        "procedures/failure/decision.py", "find_nodes_outside_election(inputs).items()",
+        f"{PLAN}/checks/test_election_checks.py", "()",
     ),
     "a_node_that_a_run_has_left_behind_may_have_joined_the_others": Guard(
         "planning/timestamp_sources.py", "service.recorded_timestamp_sources[name] in (HELD, EMBEDDED)",

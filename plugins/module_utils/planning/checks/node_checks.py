@@ -216,8 +216,8 @@ def _refuse_not_serving(service: ServiceFacts, node: Node, found: str, store_ok:
         return []
     if not store_ok:
         return [Refusal(UNHEALTHY_CODE, found, _DO_NOT_START_YET_ADVICE)]
-    if service.risks_embedded_split_brain and not node.running:
-        return [Refusal(UNHEALTHY_CODE, found, _NO_LEADER_BLOCK_ADVICE)]
+    if service.split_of_embedded_nodes and not node.running:
+        return [Refusal(UNHEALTHY_CODE, found, _OUTSIDE_ELECTION_ADVICE)]
     old, do = (
         node.mode in EMBEDDED_MODES and service.is_bound_invalidated,
         _UNREADY_PODS_ADVICE if node.workload else do,
@@ -240,9 +240,9 @@ _OBSTACLE_ADVICE = (
 )
 _UNREADY_PODS_ADVICE = "See that the workload has its replicas, and that all are ready."
 _SERVICE_PORTS_ADVICE = "Set atlasdb_service_ports to the ports on which the service listens, or leave it out."
-_NO_LEADER_BLOCK_ADVICE = (
-    "Do not start it beside another node: without a leader block each issues timestamps of its own. Keep one node in"
-    " the service's group, or migrate with those that are down in timelock_confirmed_down."
+_OUTSIDE_ELECTION_ADVICE = (
+    "Do not start it beside another node: without one election each issues timestamps of its own. Keep one node in"
+    " the service's group until the service is on TimeLock."
 )
 _DO_NOT_START_YET_ADVICE = (
     "Do not start it yet. Fix the other refusals first: with a wrong store it could issue old timestamps again."

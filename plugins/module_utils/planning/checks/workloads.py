@@ -26,8 +26,6 @@ _AWAIT_DELETION_ADVICE = (
     "Wait until it has. If its machine is lost, a migration needs a fence (atlasdb_kvs_new_login). Or see that its"
     " processes are gone, and say so in timelock_accept_unproven."
 )
-_SCALE_TO_ONE_ADVICE = "Scale it to 1, and keep any autoscaler from raising that."
-_SCALE_LATER_ADVICE = "It is held with these replicas. Take it to TimeLock, and scale it to 1 before any rollback."
 _FENCE_ADVICE = "Put up a fence (atlasdb_kvs_new_login)"
 
 
@@ -39,8 +37,6 @@ def check_workloads(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
         _check_no_rollout,
         _check_no_sidecar_proxy,
         _check_no_lost_pods,
-        _check_leader_block,
-        _check_autoscalers,
         _note_rollout_surge,
         _note_ordered_start,
     )
@@ -137,73 +133,10 @@ def _check_no_lost_pods(service: ServiceFacts, node: Node) -> Iterator[Finding]:
         yield service.request.refuse_unless_accepted(Refusal("proof-missing", found, do))
 
 
-def _check_leader_block(service: ServiceFacts, node: Node) -> Iterator[Refusal]:
-    """Refuse several replicas that run, or would run, with embedded timestamps and without a leader block.
-
-    A workload may have grown on TimeLock, and any run may have to restore it.
-    """
-    if (
-        node.replicas > 1
-        and node.mode == "embedded"
-        and not (service.is_bound_invalidated or service.record.has_unfinished_run)
-    ):
-        found = f"{node.name} has {node.replicas} replicas, and no leader block: each issues timestamps of its own."
-        yield Refusal(_UNSUPPORTED_CODE, found, _SCALE_TO_ONE_ADVICE)
-        return
-    goes_back = service.request.procedure.reactivates_bound or service.request.puts_back
-    if goes_back and node.replicas > 1 and _may_start_without_leader_block(service, node):
-        found = f"{node.name} has {node.replicas} replicas, and its embedded configuration has no leader block."
-        yield Refusal("reverse-multi-node", found, _SCALE_LATER_ADVICE if node.hold else _SCALE_TO_ONE_ADVICE)
-
-
-def _may_start_without_leader_block(service: ServiceFacts, node: Node) -> bool:
-    """Return whether the run may start the workload on embedded timestamps with no leader election configured."""
-    is_embedded = node.own_mode == "embedded"
-    if not service.request.procedure.reactivates_bound:
-        return is_embedded and not service.is_bound_invalidated
-    # The status weighs a rollback without the file that it would bring, so the saved original has to tell.
-    config = node.config
-    has_no_leaders = config["leaders_back"] is None if "leaders_back" in config else config.get("leaderless")
-    return not service.request.puts_back and bool(is_embedded or has_no_leaders)
-
-
-def _check_autoscalers(service: ServiceFacts, node: Node) -> Iterator[Refusal]:
-    """Refuse a workload that may start embedded with no leader election, if an autoscaler can add a second pod.
-
-    The load of a starting JVM is enough to set it off.
-    """
-    for name, limit in node.workload.get("autoscalers", {}).items():
-        if limit > 1 and _may_start_without_leader_block(service, node):
-            found = f"{name} may raise {node.name} to {limit} replicas, and its embedded file has no leader block."
-            yield Refusal(_UNSUPPORTED_CODE, found, "Set its maxReplicas to 1 for as long as the service is embedded.")
-
-
-def find_pods_without_leader_block(service: ServiceFacts) -> list[Refusal]:
-    """Return an alarm for each workload of which several embedded pods serve without a leader block.
-
-    A pod that is being deleted is not ready, and issues timestamps until it has ended.
-    """
-    serving = [
-        node
-        for node in service.readable_nodes
-        if service.is_bound_live and node.mode == "embedded" and node.workload.get("ready")
-    ]
-    counts = {node.name: node.workload["ready"] + len(node.workload["ending"]) for node in serving}
-    return [
-        Refusal(
-            "second-timestamp-service",
-            f"{count} pods of {name} serve without a leader block: their timestamps go back.",
-            _SCALE_TO_ONE_ADVICE,
-        )
-        for name, count in counts.items()
-        if count > 1
-    ]
-
-
 def _note_rollout_surge(service: ServiceFacts, node: Node) -> Iterator[Finding]:
     """Yield a note if a rollout would start a second pod beside the only one, which embedded timestamps forbid.
 
-    With several replicas there is a leader block, under which one more pod does no harm.
+    Several replicas need an election that covers them: see election_checks.py.
     """
     may_be_embedded = (
         service.request.procedure.changes_bound and node.name not in service.workloads_with_reverted_config

@@ -11,6 +11,7 @@ from ..action_plan import LEFT_ALONE, MIGRATE, NOTHING, ActionPlan
 from ..checks import (
     client_migration,
     configuration_checks,
+    election_checks,
     fence,
     first_start,
     manual_migration,
@@ -37,6 +38,7 @@ CHECKS = (
     configuration_checks.check_node_configs_agree,
     configuration_checks.note_harmless_config_keys,
     configuration_checks.check_inventory_has_all_leaders,
+    election_checks.check_restore_has_one_election,
     configuration_checks.check_same_timelock,
     configuration_checks.check_namespace_matches_record,
     first_start.check_regenerated_configs,

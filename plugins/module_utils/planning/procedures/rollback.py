@@ -16,6 +16,7 @@ from ...refusal import Refusal
 from ..action_plan import NOTHING, ROLL_BACK, ROLLED_BACK, ActionPlan
 from ..checks import (
     configuration_checks,
+    election_checks,
     fence,
     manual_migration,
     node_checks,
@@ -27,15 +28,14 @@ from ..checks import (
     unlisted_nodes,
     wall_clock_checks,
 )
+from ..checks.first_start import has_served_on_timelock
 from ..checks.numbers import issued
 from ..checks.timelock_checks import find_proven_highest_timestamp
-from ..facts import ServiceFacts
+from ..facts import Findings, ServiceFacts
 from ..nodes import HELD, TIMELOCK
 from ..service_plan import ServicePlan
 from ..service_state import ServiceState
 from ..sessions import visibility as session_visibility
-from ..starts import EMBEDDED
-from ..timestamp_sources import find_node_timestamp_sources
 
 AWAY = (
     "timelock-unreachable", "timelock-no-leader", "timelock-many-leaders", "timelock-stuck", "timelock-client-limit",
@@ -59,32 +59,23 @@ def plan_actions(service: ServiceFacts) -> ActionPlan:
     resuming, lost = service.record.has_unfinished_run, service.request.rolls_back_without_timelock
     # The start of these nodes on TimeLock may hang. The probes saw them before the unfinished run stopped them.
     seen = service.record.document.get("sessions_seen", []) if resuming else []
+    stop = tuple(service.node_names if all_stop else held)
     return ActionPlan(
         todo=NOTHING if is_back(service) else ROLL_BACK,
-        stop=tuple(service.node_names if all_stop else held),
+        stop=stop,
         watched=()
         if service.is_bound_live
         else tuple(name for name in service.timelock_node_names if name not in seen),
         changes_store=not is_back(service),
         held=resuming or lost,
         down=resuming or lost,
-        left_out=_to_stay_held(service),
+        left_out={**_to_stay_held(service), **_outside_election(service, stop)},
     )
-
-
-def _awaited(service: ServiceFacts) -> list[str]:
-    """Return the nodes that are confirmed to be down and are still in the group, so that they may come back."""
-    return [name for name in service.nodes_dropped_from_record if name in service.request.hosts]
 
 
 def _count_nodes(service: ServiceFacts) -> int:
     """Return how many nodes may come to run with an embedded file, in the inventory or not."""
-    unlisted = [
-        side
-        for name, side in find_node_timestamp_sources(service).items()
-        if name not in (*service.node_names, *service.absent)
-    ]
-    return service.replica_count + len(_awaited(service)) + unlisted.count(EMBEDDED)
+    return service.replica_count + len(service.awaited_node_names) + len(election_checks.list_unlisted(service))
 
 
 def _without_former_file(service: ServiceFacts) -> list[str]:
@@ -98,24 +89,26 @@ def _to_stay_held(service: ServiceFacts) -> dict[str, Refusal]:
     lacking = _without_former_file(service)
     if not service.is_bound_live and len(service.nodes) - len(lacking) < service.quorum:
         return {}
-    do = _TAKE_IT_OUT if service.nodes_without_leader_block else _GIVE_IT_ONE
+    do = _TAKE_IT_OUT if service.has_node_that_leads_alone else _GIVE_IT_ONE
     return {name: Refusal("config-missing", _NO_COPY.format(name), do) for name in lacking}
 
 
-def check_one_timestamp_service(service: ServiceFacts, course: ActionPlan) -> list[Refusal]:
-    """Refuse to give several nodes their embedded files if one of those has no leader block."""
-    count = _count_nodes(service) - len(_without_former_file(service))
-    if (
-        course.todo != ROLL_BACK
-        or not service.nodes_without_leader_block
-        or count <= max(node.replicas for node in service.nodes)
-    ):
+def _outside_election(service: ServiceFacts, stop: tuple[str, ...]) -> dict[str, Refusal]:
+    """Return the nodes that stay held so that one election covers the others, if a refusal would keep all down."""
+    has_begun = service.state is ServiceState.ROLLING_BACK
+    if not (has_begun or (service.record.has_unfinished_run and not has_served_on_timelock(service))):
+        return {}
+    voters = election_checks.list_voters_of_rollback(service, _without_former_file(service))
+    left_out = election_checks.find_nodes_outside_election(service, voters, stop)
+    return left_out if any(voter.name in stop and voter.name not in left_out for voter in voters) else {}
+
+
+def check_one_election(service: ServiceFacts, course: ActionPlan) -> Findings:
+    """Refuse to give nodes their embedded files unless one election covers all that may then run."""
+    if course.todo != ROLL_BACK or course.only_back or service.request.puts_back:
         return []
-    found = (
-        f"The embedded file of {', '.join(service.nodes_without_leader_block)} has no leader block, so each of the"
-        f" {count} nodes of {service.name} would issue timestamps of its own."
-    )
-    return [Refusal("reverse-multi-node", found, _KEEP_ONE)]
+    voters = election_checks.list_voters_of_rollback(service, {*course.left_out, *_without_former_file(service)})
+    return election_checks.check_rollback_has_one_election(service, voters)
 
 
 def is_back(service: ServiceFacts) -> bool:
@@ -193,7 +186,7 @@ def _old_configuration(service: ServiceFacts, course: ActionPlan) -> list:
     """Findings on whether the nodes will elect a leader."""
     count, needed = service.replica_count, service.quorum
     found: list = []
-    awaited = _awaited(service)
+    awaited = service.awaited_node_names
     if awaited and count < max(needed, (count + len(awaited)) // 2 + 1):
         said = f"Without {', '.join(awaited)}, too few nodes of {service.name} are left to elect a leader."
         found.append(Refusal("node-unreachable", said))
@@ -321,11 +314,7 @@ _GIVE_IT_ONE = (
     " to embedded timestamps' in the runbook."
 )
 _TAKE_IT_OUT = (
-    "It stays held: the service has no leader block, and so only one embedded node. Take it out of the service's group."
-)
-_KEEP_ONE = (
-    "Keep one node. Stop the others for good, take them out of the service's group, and name them in"
-    " timelock_confirmed_down: see 'Back to embedded timestamps' in the runbook."
+    "It stays held: the other embedded file has no election for a second node. Take it out of the service's group."
 )
 _COPY_ONE = (
     "Stop it, give it an embedded file like the one that another node has kept, and do not start it: see 'Back to"
@@ -354,7 +343,7 @@ CHECKS = (
     record_checks.check_service_not_locked,
     manual_migration.check_manual_migration,
     timestamp_source,
-    check_one_timestamp_service,
+    check_one_election,
     timelock,
     fence.lets_the_old_login_in,
 )

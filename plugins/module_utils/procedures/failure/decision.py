@@ -13,6 +13,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ...bound import ACTIVE, INVALIDATED
+from ...election import Voter, choose_one_election
+from ...planning.checks.election_checks import refuse_start_outside_election
+from ...planning.node_state import DOWN, get_node_states
 from ...planning.nodes import HELD
 from ...planning.procedure import MIGRATION, Procedure, get_procedure
 from ...planning.procedures.rollback import AWAY
@@ -172,7 +175,29 @@ def choose_nodes_to_restore(inputs: StepInput) -> StartDecision:
         elif context.procedure.leaves_namespace and node in (plan.embedded or ()):
             is_held = plan.modes[node] == HELD or (stop and stop.get("code") != "hook-failed")
             nodes[node] = NodeStartFacts(fault=f"The file that {node} had is not for TimeLock." if is_held else None)
+    for node, why in find_nodes_outside_election(inputs).items():
+        nodes[node] = nodes[node]._replace(fault=why["found"])
     return decide_nodes_to_start(context.original_source, nodes)
+
+
+def find_nodes_outside_election(inputs: StepInput) -> dict[str, Result]:
+    """Return the nodes that a restore leaves held, so that one election covers the others, each with the reason.
+
+    A node that is not proved stopped counts as running. One that the run has not touched is as it was.
+    """
+    plan, stops = inputs.plan, inputs.key_results_by_node(inputs.offline)
+    voters, states = [Voter.from_data(data) for data in plan.split_voters], get_node_states(plan)
+    if not voters:
+        return {}
+    present, sources = [node for node in stops if node not in plan.absent], compute_node_sources(inputs)
+    stopped = [node for node in present if sources[node] == HELD or states[node].state == DOWN]
+    touched = [node for node in present if was_task_sent(stops[node]) and stops[node].get("code") != "hook-failed"]
+    left_out = choose_one_election(voters, [voter.name for voter in voters if voter.name not in stopped])
+    return {
+        node: refuse_start_outside_election(node, reason).result()
+        for node, reason in left_out.items()
+        if node in touched or node in stopped
+    }
 
 
 def _may_start_on_original_source(inputs: StepInput, lost: Sequence[str]) -> bool:

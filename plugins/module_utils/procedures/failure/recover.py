@@ -54,6 +54,7 @@ from .decision import (
     RESTORE,
     UNTOUCHED,
     choose_recovery,
+    find_nodes_outside_election,
 )
 
 
@@ -134,7 +135,7 @@ def record_recovery(caller: StepModuleCaller, inputs: StepInput) -> RecoveryOutc
     """Record and describe the state in which a failed service is left; release its lock if it is as before."""
     context, decision = inputs.context, inputs.decision
     state = OLD_LOGIN_DISABLED if decision.way == RESTORE and inputs.let_in.failed else decision.way
-    outcome = messages.describe_left(state, context.nodes, inputs.offline, _list_restore_results(inputs))
+    outcome = messages.describe_left(state, context.nodes, inputs.offline, list_restore_results(inputs))
     outcome.turns_back, outcome.nodes_down = decision.turns_back, _describe_down_nodes(inputs, state)
     try:
         if context.procedure.keeps_namespace:
@@ -167,16 +168,18 @@ def record_recovery(caller: StepModuleCaller, inputs: StepInput) -> RecoveryOutc
     return outcome
 
 
-def _list_restore_results(inputs: StepInput) -> list[Result]:
-    absent = {node: inputs.plan.nodes_left_out[node] for node in inputs.plan.absent}
-    return [absent.get(node, result) for node, result in inputs.key_results_by_node(inputs.put_back).items()]
+def list_restore_results(inputs: StepInput) -> list[Result]:
+    """Return each node's result of its restore, or the reason why it had none."""
+    held = {node: inputs.plan.nodes_left_out[node] for node in inputs.plan.absent}
+    held.update(find_nodes_outside_election(inputs))
+    return [held.get(node, result) for node, result in inputs.key_results_by_node(inputs.put_back).items()]
 
 
 def _describe_down_nodes(inputs: StepInput, state: str) -> dict[str, str]:
     """Return, for each node that the run has not brought back into service, its failure or why it had to wait."""
     if state != RESTORE and any(map(was_task_sent, (*inputs.configured, *inputs.online))):
         return choose_nodes_to_start(inputs).waiting
-    results = _list_restore_results(inputs) if state == RESTORE else fill_in_earlier_failures(inputs, inputs.offline)
+    results = list_restore_results(inputs) if state == RESTORE else fill_in_earlier_failures(inputs, inputs.offline)
     failures = {
         node: check_node_result(node, result)
         for node, result in zip(inputs.context.nodes, results)

@@ -131,3 +131,14 @@ def test_a_lone_embedded_pod_that_has_got_a_second_one_since_the_plan_is_not_res
     planned = Run(1).info()["process"]["pids"]
     cluster.deploy(OLD, replicas=2)
     assert Run(1).stop(planned=planned).get("code") == "plan-stale" and cluster.files == OLD
+
+
+def test_a_lone_pod_on_timelock_that_has_got_a_second_one_since_the_plan_is_not_rolled_back(monkeypatch):
+    cluster = Cluster(replicas=1).stand_in(monkeypatch)
+    Run(1).migrate()
+    back = Run(2)
+    planned = back.info()["process"]["pids"]
+    back.stage(OLD, embedded=True, from_timelock=True)
+    cluster.deploy(NEW, replicas=2)
+    refusal = back.stop(planned=planned)
+    assert "had one pod at the plan" in refusal["msg"] and cluster.files == NEW

@@ -1,0 +1,160 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Asks the rule in election.py about the embedded nodes that run now, and about those that a run may start."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Sequence
+
+from ...election import LeaderBlock, Voter, choose_one_election, judge_election
+from ...findings import ELECTION, build_note, build_unchecked_note
+from ...refusal import Refusal
+from ..action_plan import MIGRATE, ActionPlan
+from ..facts import Findings, ServiceFacts
+from ..nodes import HELD, Node
+from ..service_state import ServiceState
+from ..starts import EMBEDDED
+from ..timestamp_sources import find_node_timestamp_sources, find_sources_of_removed_nodes
+from .second_service import SECOND_SERVICE_CODE
+
+_ROLLBACK_CODE, _WORKLOAD_CODE = "reverse-multi-node", "workload-unsupported"
+_SEE_RUNBOOK = "see 'Several elections' in the runbook."
+_STOP_ADVICE = (
+    "Stop all nodes but one now, and keep them down and out of the service's group until the service is on TimeLock:"
+    f" {_SEE_RUNBOOK}"
+)
+_KEEP_ONE_ADVICE = (
+    "Keep one node. Stop the others for good, take them out of the service's group, and name them in"
+    f" timelock_confirmed_down: {_SEE_RUNBOOK}"
+)
+_STAYS_HELD_ADVICE = (
+    "Do not start a node that stays held, or release its hold. Take it out of the service's group, and name it in"
+    f" timelock_confirmed_down: {_SEE_RUNBOOK}"
+)
+
+
+def refuse_start_outside_election(name: str, reason: str) -> Refusal:
+    """Return why the node ``name`` stays held while other nodes start on embedded timestamps."""
+    return Refusal(_ROLLBACK_CODE, f"{reason} So {name} must stay held.", _STAYS_HELD_ADVICE)
+
+
+def find_split_election(service: ServiceFacts) -> list[Refusal]:
+    """Return an alarm if nodes that have their embedded files can lead at once, now or as soon as one starts."""
+    if not (reason := service.split_of_embedded_nodes):
+        return []
+    found = f"{reason} Timestamps go back whenever two of them run."
+    return [Refusal(SECOND_SERVICE_CODE, found, _advise_scaling(service.embedded_clients) or _STOP_ADVICE, ELECTION)]
+
+
+def list_voters_of_restore(service: ServiceFacts) -> list[Voter]:
+    """Return the nodes that may run if a migration or a rehearsal is undone. Those that have served come first."""
+    is_too_late = service.is_bound_invalidated or service.state is ServiceState.ROLLING_BACK
+    if is_too_late or not service.request.procedure.starts_embedded:
+        return []
+    nodes = sorted(service.embedded_clients, key=lambda node: not (node.running or node.hold.get("was_running")))
+    sources = find_node_timestamp_sources(service)
+    unread = [name for name in (*service.absent, *find_sources_of_removed_nodes(service)) if sources.get(name) != HELD]
+    return [node.voter for node in nodes] + _list_unread_voters(unread)
+
+
+def list_voters_of_rollback(service: ServiceFacts, left_out: Collection[str]) -> list[Voter]:
+    """Return the nodes that may run after a rollback that does not start those ``left_out``.
+
+    One of these starts all the same if it shares its file with another.
+    """
+    voters = [node.voter for node in service.readable_nodes]
+    files = {voter.shared_file for voter in voters if voter.name not in left_out} - {""}
+    unread = [*service.absent, *service.awaited_node_names * (not service.is_bound_live), *list_unlisted(service)]
+    started = [voter for voter in voters if voter.name not in left_out or voter.shared_file in files]
+    return started + _list_unread_voters(unread)
+
+
+def list_unlisted(service: ServiceFacts) -> list[str]:
+    """Return the nodes that have left the inventory, and may run with an embedded file according to the record."""
+    listed = (*service.node_names, *service.absent)
+    sources = find_node_timestamp_sources(service)
+    return [name for name, source in sources.items() if source == EMBEDDED and name not in listed]
+
+
+def _list_unread_voters(names: Iterable[str]) -> list[Voter]:
+    return [Voter(name, LeaderBlock()) for name in names]
+
+
+def find_nodes_outside_election(
+    service: ServiceFacts, voters: Sequence[Voter], stop: Collection[str]
+) -> dict[str, Refusal]:
+    """Return which of the nodes to ``stop`` stay held, so that one election covers the rest of the ``voters``."""
+    left_out = choose_one_election(voters, [voter.name for voter in voters if voter.name not in stop])
+    held = [name for name in service.node_names if name in left_out and name in stop]
+    return {name: refuse_start_outside_election(name, left_out[name]) for name in held}
+
+
+def check_rollback_has_one_election(service: ServiceFacts, voters: Sequence[Voter]) -> Findings:
+    """Refuse a rollback after which one election would not cover the ``voters``."""
+    if reason := judge_election(voters).split:
+        nodes = [node for node in service.readable_nodes if node.name in [voter.name for voter in voters]]
+        return [Refusal(_ROLLBACK_CODE, reason, _advise_scaling(nodes) or _KEEP_ONE_ADVICE)]
+    return _check_autoscalers(service, voters) + _note_doubt(voters)
+
+
+def check_restore_has_one_election(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
+    """Refuse a run that is to start embedded nodes which one election does not cover.
+
+    A migration starts them only if it fails, and an abort has nothing better to do. Both leave some nodes held then.
+    """
+    voters = list_voters_of_restore(service) if action_plan.todo == MIGRATE else []
+    request, reason = service.request, judge_election(voters).split
+    if not reason:
+        return _check_autoscalers(service, voters) + _note_doubt(voters)
+    nodes = service.embedded_clients
+    scale, left_out = _advise_scaling(nodes), find_nodes_outside_election(service, voters, action_plan.stop)
+    starts_none = all(name in left_out for name in action_plan.stop)
+    if request.puts_back or action_plan.only_back:
+        if starts_none:
+            return [Refusal(_ROLLBACK_CODE, reason, scale or _STAYS_HELD_ADVICE)]
+        return [build_note(f"{why.found} {why.do.rstrip('.')}") for why in left_out.values()]
+    has_workload = any(node.workload for node in nodes)
+    if request.rehearsal or (starts_none and has_workload and not service.record.has_unfinished_run):
+        code = _WORKLOAD_CODE if has_workload else SECOND_SERVICE_CODE
+        return [Refusal(code, reason, scale or _STOP_ADVICE, ELECTION)]
+    held = f" If the migration fails, {', '.join(left_out)} stays held." if left_out else ""
+    return [build_note(f"{reason}{held} Timestamps may have gone back already: {_SEE_RUNBOOK.rstrip('.')}")]
+
+
+def _advise_scaling(nodes: Sequence[Node]) -> str | None:
+    """Return how to be left with fewer pods, if the ``nodes`` are workloads or one of them has too many."""
+    for node in nodes:
+        voter = node.voter._replace(processes=max(node.replicas, node.issuing_processes))
+        if node.workload and judge_election([voter]).split:
+            size = voter.block.size if voter.block and voter.block.shuts_out_strangers else 1
+            if node.hold:
+                return f"It is held with its replicas. Take it to TimeLock, and scale it to {size} before a rollback."
+            return f"Scale {node.name} to {size}, and keep any autoscaler from raising that."
+    if len(nodes) > 1 and all(node.workload for node in nodes):
+        return f"Take all but {nodes[0].name} out of the cluster and the inventory: {_SEE_RUNBOOK}"
+    return None
+
+
+def _check_autoscalers(service: ServiceFacts, voters: Sequence[Voter]) -> Findings:
+    """Refuse to start a workload to which an autoscaler can add a pod outside the election.
+
+    The load of a starting JVM is enough to set it off.
+    """
+    findings: Findings = []
+    for node in service.readable_nodes:
+        for scaler, limit in node.workload.get("autoscalers", {}).items():
+            spare = max(limit - node.replicas, 0)
+            raised = [voter._replace(spare=spare) if voter.name == node.name else voter for voter in voters]
+            if reason := judge_election(raised).split:
+                do = f"Set its maxReplicas to {max(node.replicas, 1)} for as long as the service is embedded."
+                found = f"{scaler} may raise {node.name} to {limit} replicas. {reason}"
+                findings.append(Refusal(_WORKLOAD_CODE, found, do))
+    return findings
+
+
+def _note_doubt(voters: Sequence[Voter]) -> Findings:
+    """Return a note if the blocks that were read leave a doubt. The plan names a node that was not read elsewhere."""
+    doubt = judge_election([voter for voter in voters if voter.block != LeaderBlock()]).doubt.rstrip(".")
+    return [build_unchecked_note(f"whether one election covers all embedded nodes. {doubt}")] if doubt else []
