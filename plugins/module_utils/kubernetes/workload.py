@@ -19,7 +19,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
 from ..node.failed_start.entries import parse_log
-from ..node.failed_start.log_analysis import find_unfinished_initializations
+from ..node.failed_start.log_analysis import INITIALIZER_STEP, find_unfinished_initializations
 from ..node.files.disk import sha256
 from ..node.files.epoch import Run, is_new_run
 from ..node.files.names import is_hold
@@ -38,6 +38,8 @@ _WRONG_NAME_ADVICE = "Correct atlasdb_service_unit, atlasdb_kubernetes_namespace
 _REDEPLOY_ADVICE = (
     "Deploy it again. If it is gone for good, see docs/kubernetes.md for how its pods lose their finalizers."
 )
+_LOG_OF_ONE_ATTEMPT = ("--since=90s", "--tail=-1", "--limit-bytes=10000000")
+"""A waiting client may need a minute for one attempt, and logs thousands of lines meanwhile."""
 _MIN_POLL_SECONDS, _MAX_POLL_SECONDS, _POLL_BACKOFF_RATIO = 0.2, 2.0, 0.05
 
 
@@ -340,7 +342,8 @@ class Workload:
         self.waiting_uids = set()
         for pod in self.ready_pods:
             with contextlib.suppress(Refusal):
-                if find_unfinished_initializations(parse_log(self.kubectl.read_log(pod.name, self.container["name"]))):
+                lines = self.kubectl.read_log(pod.name, self.container["name"], *_LOG_OF_ONE_ATTEMPT).splitlines()
+                if find_unfinished_initializations(parse_log("\n".join(filter(INITIALIZER_STEP.search, lines)))):
                     self.waiting_uids.add(pod.uid)
         self.served_for = self.served_for if self.ready_pods else 0.0
 

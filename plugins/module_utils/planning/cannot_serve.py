@@ -42,9 +42,11 @@ def _find_obstacle(service: ServiceFacts, node: Node) -> str | None:
         return None
     if service.is_bound_invalidated and _began_after_invalidation(service, node):
         return "it has started with an embedded file, and the invalidated store gives it no timestamp"
-    voters = sum(other.replicas for other in service.nodes if other.running or not other.process.seen)
+    # A node that was not read, or that the inventory lacks, may be running.
+    down = sum(other.replicas for other in service.nodes if other.process.seen and not other.running)
+    voters = max(service.replica_count, node.config["shared"]["leader_count"] or 0) - down
     quorum = node.config.get("quorum") or 1
-    if voters + len(service.absent) < quorum:
+    if voters < quorum:
         return f"it has no leader: only {voters} of the {quorum} nodes that an election needs are running"
     return None
 

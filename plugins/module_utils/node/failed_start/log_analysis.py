@@ -26,9 +26,11 @@ _STARTING_LINE = re.compile(r"ServerFactory\W+Starting |HikariDataSource\W.* - S
 _JETTY_STARTED = re.compile(r"\bServer\W+Started\b")
 _STARTED_LINE = re.compile(rf"now returning a transaction manager|{_JETTY_STARTED.pattern}")
 _SHUTDOWN_LINE = re.compile(r"\b([Ss]topped|Shutdown (initiated|completed))\b")
-_INITIALIZER_STEP = re.compile(r"\b(Attempting to initialize|Failed to initialize|Initialized) (\S+) on the attempt ")
+INITIALIZER_STEP = re.compile(r"\b(Attempting to initialize|Failed to initialize|Initialized) (\S+) on the attempt ")
 """The messages of AtlasDB's AsyncInitializer, which are all INFO. A JSON log names the part in a parameter."""
 _INITIALIZED_PART = re.compile(r"\bclassName=(\S+)")
+_RETRIED_CALL = re.compile(r"Retrying call after failure")
+"""The INFO message with which a client repeats a call to TimeLock. It fills the log for a minute before any other."""
 _SURVIVED_SECONDS = 120
 """How long a process must go on logging after an error for that error not to count as the cause of its end."""
 
@@ -39,8 +41,9 @@ def find_cause_entry(entries: list[LogEntry], is_running: bool, is_restarted: bo
     If it ``is_restarted`` over and over, its last start may not have come to the error yet, so the one before counts.
     What a waiting client fails at comes first, since all else fails because of it.
     """
-    if is_running and (failures := [entry for entry in find_unfinished_initializations(entries) if entry.lines[1:]]):
-        return min(reversed(failures), key=lambda entry: "NotInitializedException" in "".join(entry.lines))
+    failures = [entry for entry in find_unfinished_initializations(entries) if entry.lines[1:]] if is_running else []
+    if first_hand := [entry for entry in failures if not _is_consequence(entry)]:
+        return first_hand[-1]
     bounds = [_STARTED_LINE] if is_restarted else [_STARTED_LINE, _STARTING_LINE]
     passed = [
         at
@@ -55,14 +58,22 @@ def find_cause_entry(entries: list[LogEntry], is_running: bool, is_restarted: bo
         if entry.level == ERROR or (not entry.level and any(map(_mentions_error, entry.lines)))
     ]
     warnings = [entry for entry in recent if entry.level == WARN and any(map(_mentions_error_or_failure, entry.lines))]
-    return next(reversed(errors or warnings), None)
+    cause = next(reversed(errors or warnings or failures), None)
+    if is_running and (cause is None or _is_consequence(cause)):
+        return next((entry for entry in reversed(recent) if _RETRIED_CALL.search(entry.lines[0])), cause)
+    return cause
+
+
+def _is_consequence(entry: LogEntry) -> bool:
+    """Return whether the ``entry`` only says that something else is not ready."""
+    return any("NotInitializedException" in line for line in entry.lines)
 
 
 def find_unfinished_initializations(entries: list[LogEntry]) -> list[LogEntry]:
     """Return an entry for each part of an AtlasDB client that is not ready yet: its last failure, or its attempt."""
     unfinished: dict[str, LogEntry] = {}
     for entry in entries:
-        if step := _INITIALIZER_STEP.search(entry.lines[0]):
+        if step := INITIALIZER_STEP.search(entry.lines[0]):
             named = _INITIALIZED_PART.search(entry.lines[0])
             part = named[1] if named else step[2]
             if step[1] == "Initialized":

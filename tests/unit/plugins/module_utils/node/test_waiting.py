@@ -41,6 +41,11 @@ CONSEQUENCE = LOGGER + (
     "Failed to initialize SweepProgressStore on the attempt 1\n"
     "! com.palantir.exception.NotInitializedException: The object is not yet initialized\n"
 )
+RETRY = (
+    "INFO  [{now}] com.palantir.dialogue.core.RetryingChannel: Retrying call after failure 1/13 backoff: 8\n"
+    "! javax.net.ssl.SSLHandshakeException: PKIX path building failed\n"
+)
+NOT_READY = "ERROR [{now}] shop.Orders: No order\n! com.palantir.exception.NotInitializedException: not yet\n"
 REQUEST = "ERROR [{now}] shop.Orders: Error handling a request\n! java.lang.IllegalStateException: closed\n"
 SUCCESS = LOGGER + "Initialized TimeLockMigrator on the attempt 2 in 10401 milliseconds\n"
 AS_JSON = (
@@ -91,8 +96,11 @@ def test_the_threads_say_whether_a_client_waits_or_else_the_log_of_this_process(
     assert info.look(node, [], [], log_path=path)["obstacle"] == (WAITING if waits else None)
 
 
-def test_a_start_fails_if_its_client_waits_and_the_cause_is_what_it_waits_for(host):
-    node, path = run(host, WAITING_JVM, FAILURE + CONSEQUENCE + REQUEST + ATTEMPT)
+@pytest.mark.parametrize(
+    "log", [FAILURE + CONSEQUENCE + REQUEST + ATTEMPT, ATTEMPT + RETRY, RETRY + CONSEQUENCE + NOT_READY], ids=range(3)
+)
+def test_a_start_fails_if_its_client_waits_and_the_cause_is_what_it_waits_for(host, log):
+    node, path = run(host, WAITING_JVM, log)
     refusal = refused(online.Starting(node, TIMELOCK, path).await_service, None)
     cause = "javax.net.ssl.SSLHandshakeException: PKIX path building failed"
     assert refusal.code == "node-unhealthy" and refusal.found.startswith(cause)

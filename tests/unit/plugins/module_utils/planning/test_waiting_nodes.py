@@ -134,11 +134,13 @@ def test_the_punches_of_waiting_nodes_hide_no_regression_of_the_others():
     assert WENT_BACK in now["codes"]
 
 
-@pytest.mark.parametrize(("others", "up"), [("leader", "2/3"), ("leader down", "0/3")])
-def test_a_node_behind_a_leader_block_serves_only_with_a_quorum(others, up):
-    nodes = unchecked("leader", others, "leader down")
+@pytest.mark.parametrize(
+    ("others", "up"), [(["leader", "leader down"], "2/3"), (["leader down"] * 2, "0/3"), (["leader down"], "1/2")]
+)
+def test_a_node_behind_a_leader_block_of_three_serves_unless_two_are_seen_to_be_down(others, up):
+    nodes = unchecked("leader", *others)
     for node in nodes:
-        node["look"]["config"]["quorum"] = 2
+        node["look"]["config"]["quorum"], node["look"]["config"]["shared"]["leader_count"] = 2, 3
     assert status(nodes, fleets.store())[0]["up"] == up
 
 
