@@ -4,7 +4,7 @@ STORE := postgres
 MANAGER :=
 ENTER := source tests/tools/environment.sh
 
-.PHONY: help setup demo test test-all test-long newest races histories mutants chaos hidden bench benchback benchside benchplan benchkubernetes lint sanity units integration molecule docs picture model release-data build clean
+.PHONY: help setup demo test test-all test-long test-real newest races histories mutants chaos hidden bench benchback benchside benchplan benchkubernetes lint sanity units integration molecule docs picture model release-data build clean
 
 help: ## what there is
 	@sed -n 's/^\([a-z-]*\):.* ## /\1\t/p' $(MAKEFILE_LIST) | expand -t 17
@@ -23,6 +23,12 @@ test-all: test ## that, and then every other check, and each feature's story: wh
 
 test-long: ## what repeats those stories: more faults, kills, stores and hosts; PART=kills runs one part
 	@$(ENTER) all && PYTHONPATH=tests/tools python -m checks $(or $(PART:%=long-%),long)
+
+test-real: ## the main stories with the real TimeLock and AtlasDB client: TIMELOCK_JARS and CLIENT_JARS are folders
+	@compgen -G "$$TIMELOCK_JARS/*.jar" >/dev/null && compgen -G "$$CLIENT_JARS/*.jar" >/dev/null || { \
+		echo "usage: make test-real TIMELOCK_JARS=FOLDER CLIENT_JARS=FOLDER    (needs a JDK 17 and Maven)"; \
+		echo "The folders hold the jars of TimeLock's server and of AtlasDB's client: see docs/development.md."; exit 2; }
+	@$(ENTER) test && PYTHONPATH=tests/tools python -m checks real
 
 newest: ## documentation, sanity, units and the stories of `make test`, with the newest ansible-core on Python 3.13
 	@tests/tools/newest.sh documentation sanity units stories

@@ -38,6 +38,9 @@ class NoLab(Exception):
 class Lab:
     """A lab that exists in a folder. `up` makes one, `attach` finds one; several processes may have the same."""
 
+    timelock_class: type = Cluster
+    node_class = Node
+
     def __init__(self, layout: Layout, settings: Settings, timelock: Cluster):
         self.layout = layout
         self.settings = settings
@@ -45,7 +48,7 @@ class Lab:
         self.cassandra = clusters.attach(Path(settings.temporary), settings.cassandra)
         self.timelock = timelock
         self.services = {
-            service.name: Service(layout, settings.lab_id, service) for service in settings.services
+            service.name: Service(layout, settings.lab_id, service, self.node_class) for service in settings.services
         }  # fmt: skip
 
     @classmethod
@@ -76,7 +79,7 @@ class Lab:
             try:
                 _make_public_folder(Path(settings.temporary))
                 host_python.write(layout.host_python)
-                return cls._make(layout, settings, Cluster(layout.timelock, **timelock), services)
+                return cls._make(layout, settings, cls.timelock_class(layout.timelock, **timelock), services)
             except BaseException:
                 _take_down(layout)
                 raise
@@ -109,7 +112,7 @@ class Lab:
             if service.store != POSTGRES:
                 _give_addresses(number, service)
         self.settings.services += services
-        added = [Service(self.layout, self.settings.lab_id, service) for service in services]
+        added = [Service(self.layout, self.settings.lab_id, service, self.node_class) for service in services]
         self.services |= {service.name: service for service in added}
         for service in added:
             service.write(self.make_database(service.settings), self._make_old_keyspace(service.settings))

@@ -49,6 +49,7 @@ class ServiceSettings:
     schema_by: str = ""
     runtime_store: str = ""
     sessions: int = 0
+    initialize_async: bool = False
 
 
 @dataclass

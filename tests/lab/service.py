@@ -64,6 +64,8 @@ class Node:
             node=self.name, port=self.port, service=self.service.name, root=self.root, leader=leader,
             key_value_service=key_value_service,
         )  # fmt: skip
+        if self.service.initialize_async:
+            install = install.replace("initializeAsync: false", "initializeAsync: true")
         runtime = templates.RUNTIME.format(root=self.runtime_root) + runtime
         if self.runtime_path is None:
             install += "\n" + runtime
@@ -212,11 +214,11 @@ def _python_path() -> str:
 class Service:
     """All nodes of one service."""
 
-    def __init__(self, layout: Layout, lab_id: str, settings: ServiceSettings):
+    def __init__(self, layout: Layout, lab_id: str, settings: ServiceSettings, node_class: type[Node] = Node):
         self._layout = layout
         self.settings = settings
         self.name = settings.name
-        self.nodes = [Node(layout, lab_id, settings, node) for node in settings.nodes]
+        self.nodes = [node_class(layout, lab_id, settings, node) for node in settings.nodes]
 
     def write(self, key_value_service: str, runtime: str = "") -> None:
         self._layout.shared(self.name).mkdir(parents=True)

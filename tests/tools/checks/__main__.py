@@ -86,6 +86,7 @@ FLEETS = [
     # It begins at once, and outlasts the other lanes, which use one core each and leave it idle at times.
     then("integration", suites.integration),
     *map(long, PARTS),
+    Check("real", suites.real, frozenset({"real"})),
 ]
 LANES = (FILES, STORES, FLEETS)
 

@@ -97,6 +97,11 @@ def long(part: str, log: Log) -> None:
     _pytest(log, f"long-{part}", [INTEGRATION], 4, f"--long={part}", *singly)
 
 
+def real(log: Log) -> None:
+    """The main stories with the real TimeLock and the real client, from the caller's jars."""
+    _pytest(log, "real", ["tests/real"], 1, *TELL, show=told)
+
+
 def told(line: str) -> str | None:
     """What a story says of itself."""
     found = TOLD.match(line)

@@ -18,7 +18,7 @@ from checks.outcome import Failed, Log, Skipped
 RELEASED = "3d1c49399c7cea871742e4240b575c58585ed703"
 """The commit of release 0.1.0."""
 
-TESTS = ("tests/integration/", "tests/unit/")
+TESTS = ("tests/integration/", "tests/real/", "tests/unit/")
 ERROR = re.compile(r"(?P<file>[^:]+)[:\d]*: error: .*?(?:  \[(?P<code>[a-z-]+)\])?$")
 OF_KEYS = ("typeddict-item", "typeddict-unknown-key")
 OF_A_PLAN = re.compile(r'"ServicePlan"( of "[^"]*")? has no attribute|Unexpected keyword argument .* "ServicePlan"')

@@ -1,0 +1,19 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The caller's two folders of jars, and how Java is started on them."""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+
+SERVER, CLIENT = "TIMELOCK_JARS", "CLIENT_JARS"
+"""The variables that name the folders."""
+
+FRUGAL = ("-Xmx384m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData")
+"""Half a dozen JVMs share the machine."""
+
+
+def folder(name: str) -> Path:
+    return Path(os.environ[name]).expanduser().resolve()

@@ -1,0 +1,69 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A node whose process is RealNode.java on the real client. Its folder and start script are those of any node."""
+
+from __future__ import annotations
+
+import functools
+import shlex
+import shutil
+import subprocess
+from pathlib import Path
+
+from lab.layout import Layout, NodeSettings, ServiceSettings, write_whole
+from lab.real import jars
+from lab.service import Node
+
+TRUST_STORE = "var/security/timelock.pem"
+"""Each node has its own for TimeLock."""
+
+DROPWIZARD = """\
+server:
+  applicationConnectors: [{{type: http, bindHost: 127.0.0.1, port: {port}}}]
+  adminConnectors: [{{type: http, bindHost: 127.0.0.1, port: 0}}]
+  requestLog: {{appenders: []}}
+"""
+
+
+class RealNode(Node):
+    """Its manager is `sls`, so the collection reads the client's version from the names of the jars."""
+
+    def __init__(self, layout: Layout, lab_id: str, service: ServiceSettings, settings: NodeSettings):
+        super().__init__(layout, lab_id, service, settings)
+        self._classes = layout.folder / "classes"
+
+    def write(self, key_value_service: str, service_urls: list[str], trust_store: Path, runtime: str = "") -> None:
+        super().write(key_value_service, service_urls, trust_store, runtime)
+        _compile(self._classes)
+        library = self.unit / "service/lib"
+        shutil.rmtree(library)
+        library.symlink_to(jars.folder(jars.CLIENT))
+        (self.unit / TRUST_STORE).parent.mkdir()
+        self.trust(trust_store.read_bytes())
+        _own_server, root, atlasdb = self.config_path.read_text().partition(f"\n{self.root}:")
+        write_whole(self.config_path, DROPWIZARD.format(port=self.port) + root + atlasdb, 0o600)
+
+    def trust(self, authority: bytes) -> None:
+        """From its next start on it trusts only this authority, in PEM, for TimeLock."""
+        (self.unit / TRUST_STORE).write_bytes(authority)
+
+    def start_slowly(self, seconds: int) -> None:
+        """Each later start waits so long before it creates the client, as a service that has more to load."""
+        (self.unit / "var/start-seconds").write_text(str(seconds))
+
+    def command(self, config_path: Path | None = None) -> str:
+        facts = {"service": self.service.name, "node": self.name, "shared": self._shared, "journal": self._journal}
+        return shlex.join([
+            "java", *jars.FRUGAL, *(f"-Dlab.{name}={value}" for name, value in facts.items()),
+            "-cp", f"{self._classes}:service/lib/*", "lab.node.RealNode",
+            "server", str(config_path or self.config_path),
+        ])  # fmt: skip
+
+
+@functools.cache
+def _compile(classes: Path) -> None:
+    """Raises CalledProcessError if the client's jars lack what the service uses."""
+    source = Path(__file__).with_name("RealNode.java")
+    class_path = f"{jars.folder(jars.CLIENT)}/*"
+    subprocess.run(["javac", "-proc:none", "-cp", class_path, "-d", classes, source], check=True)

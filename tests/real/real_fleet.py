@@ -1,0 +1,66 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Services of real nodes as one story's fleet, with an inventory that says no more than the README's."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Any
+
+from lab import processes
+from lab.lab import Lab
+from lab.layout import POSTGRES, NodeSettings, ServiceSettings
+from lab.real.node import TRUST_STORE
+from support.fleets.fleet import Fleet, Run, of_services
+
+CASSANDRA = "cassandra-palantir"
+RATE = 20
+NEEDED = ("ansible_connection", "ansible_python_interpreter", "timelock_protocol", "timelock_ca_path")
+NEEDED_OF_A_NODE = ("atlasdb_config_path", "atlasdb_service_unit")
+
+
+class RealFleet(Fleet):
+    """No health URL, no ports, and every wait as long as it is by default."""
+
+    def write(self, change: Callable[[dict[str, Any]], object] = lambda everything: None) -> None:
+        def reduce(everything: dict[str, Any]) -> None:
+            everything["vars"] = {name: everything["vars"][name] for name in NEEDED}
+            services = everything["children"]["atlasdb_services"]
+            services["vars"] = {"timelock_client_ssl": {"trustStorePath": TRUST_STORE, "trustStoreType": "PEM"}}
+            for group in services["children"].values():
+                hosts = group["hosts"].items()
+                group["hosts"] = {host: {name: its[name] for name in NEEDED_OF_A_NODE} for host, its in hosts}
+            change(everything)
+
+        super().write(reduce)
+
+    def succeed(self, playbook: str, *arguments: str) -> Run:
+        run = self.play(playbook, *arguments)
+        assert run.ok, run.tail
+        return run
+
+
+def service(
+    name: str, nodes: int = 1, store: str = POSTGRES, leader: bool = False, initialize_async: bool = False
+) -> ServiceSettings:
+    members = [NodeSettings(f"{name}-{number}", 0) for number in range(1, nodes + 1)]
+    return ServiceSettings(name, leader=leader, nodes=members, store=store, initialize_async=initialize_async)
+
+
+@contextlib.contextmanager
+def real_fleet(lab: Lab, folder: Path, *settings: ServiceSettings) -> Iterator[RealFleet]:
+    """New services under load, ended after the block.
+
+    At most one may be on Cassandra, where the connections of all real nodes come from one address.
+    """
+    try:
+        lab.add(list(settings))
+        made = RealFleet(lab, folder, [lab.services[one.name] for one in settings])
+        made.load(RATE)
+        made.await_more_timestamps()
+        yield made
+    finally:
+        processes.end(of_services(lab, [lab.services[one.name] for one in settings if one.name in lab.services]), 2)
