@@ -14,6 +14,9 @@ bugfixes:
   - >-
     rehearse, server_list, abort - without ports and a health URL, a node counted as started as soon as it had a
     process, so a restart in turn could stop all nodes. A start now waits for the ports that the node had before.
+  - >-
+    plan, migrate - without ``atlasdb_service_ports``, a service was migrated although others took their timestamps from
+    it. The ports on which its nodes listen now count.
 minor_changes:
   - status - the JSON has the key ``unverified``, and the condition ``waiting``.
   - node_info - returns ``obstacle``.

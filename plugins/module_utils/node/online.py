@@ -374,7 +374,7 @@ class Starting:
         if closed:
             kind = kinds.PORT_TAKEN if set(closed) & set(seen["listening"]) else kinds.NOT_SERVING
             return proof, _Missing(f"it does not listen on port {', '.join(map(str, closed))}", _MAY_BE_SLOW, kind=kind)
-        if awaited := self._list_awaited_ports(look, is_last):
+        if awaited := self._list_awaited_ports(look, seen, is_last):
             what = f"it does not listen on port {', '.join(map(str, awaited))}, as it did before"
             return proof, _Missing(what, f"{_MAY_BE_SLOW} If its ports have changed, set atlasdb_service_ports.")
         proof["health"] = answer
@@ -384,15 +384,18 @@ class Starting:
         if answer is not None and not answer["ok"]:
             return proof, _Missing(answer["detail"], _MAY_BE_SLOW, kind=kinds.classify_health_failure(answer).kind)
         if self._endpoints:
-            addresses = resolve_hosts_as_service(self._node, look, self._endpoints)
-            proof["timelock"] = sorted({socket["remote"] for socket in seen["sockets"]} & addresses)
+            proof["timelock"] = self._list_connected_servers(look, seen)
             if not proof["timelock"]:
                 what = f"it holds no connection to any of {', '.join(self._endpoints)}"
                 do = "Fix what the node's log and configuration show, on the node or in the inventory."
                 return proof, _Missing(what, do, "node-not-on-timelock")
         return proof, None
 
-    def _list_awaited_ports(self, look: Look, is_last: bool) -> list[int]:
+    def _list_connected_servers(self, look: Look, seen: ProcessSnapshot) -> list[str]:
+        addresses = resolve_hosts_as_service(self._node, look, self._endpoints) if self._endpoints else set()
+        return sorted({socket["remote"] for socket in seen["sockets"]} & addresses)
+
+    def _list_awaited_ports(self, look: Look, seen: ProcessSnapshot, is_last: bool) -> list[int]:
         """Return the usual ports that the service does not have yet. It opens them when its AtlasDB client is made.
 
         A new file may drop a port, such as that of the leader block. So at the end of the wait any one of them will do,
@@ -400,7 +403,7 @@ class Starting:
         """
         usual = self._node.usual_ports
         awaited = sorted(set(usual) - set(self._node.probe.fixed_ports(look))) if usual else []
-        return [] if is_last and (self._endpoints or awaited != usual) else awaited
+        return [] if is_last and (awaited != usual or self._list_connected_servers(look, seen)) else awaited
 
     def _keep_sight(self, look: Look) -> None:
         """Remember a service that was down at its hold, and so has not been seen before."""

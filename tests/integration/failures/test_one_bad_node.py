@@ -71,7 +71,7 @@ def with_own_disk(lab, folder, position: int):
 
 
 def test_a_stranger_on_the_first_nodes_port_lives_and_is_named_and_the_next_node_is_the_first(lab, tmp_path):
-    with fleet(lab, tmp_path, 3, rate=2) as services, contextlib.ExitStack() as undone:
+    with fleet(lab, tmp_path, 3, rate=2, names_health=True) as services, contextlib.ExitStack() as undone:
         bad = services.nodes[0]
         with services.paused("begin-restart_first") as run:
             stranger = undone.enter_context(failed_starts.listener(bad.port))

@@ -141,7 +141,7 @@ def test_a_fresh_timestamp_is_taken_of_namespaces_that_are_there_and_of_no_other
     assert asked == {service.name for service in story.migrated}
     for service in story.migrated:
         row = _rows(story.fresh)[service.name]
-        assert (row["AGREE"], row["UP"]) == ("yes", "1/1")
+        assert (row["AGREE"], row["UP"]) == ("yes", "1/1 unverified")
         assert int(row["TIMELOCK"]) > story.fleet.store(service)[1]
     assert _rows(story.fresh)[story.embedded.name]["TIMELOCK"] == "no namespace"
 

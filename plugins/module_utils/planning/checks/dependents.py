@@ -146,7 +146,8 @@ def _endpoints(urls: list) -> set:
 
 def _serves(node: FleetNode, host: str, port: int, resolve: Callable) -> bool:
     """Whether ``node`` is at ``host`` and ``port``. A loopback address may lead to any node through a local proxy."""
-    if port not in ((node["look"] or {}).get("ports") or []):
+    look = node["look"] or {}
+    if port not in (look.get("ports") or (look.get("probe") or {}).get("process", {}).get("fixed_ports", [])):
         return False
     if host in (node["name"], node["host"]):
         return True

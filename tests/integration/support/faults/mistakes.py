@@ -102,7 +102,7 @@ class Mistakes:
     @_mistake("probe-blind", manager="command")
     def a_pid_file_with_a_typo(self, service: Service) -> str:
         (node,) = service.nodes
-        self._set(node, atlasdb_pid_file=f"{node.pid_file}x")
+        self._set(node, atlasdb_pid_file=f"{node.pid_file}x", atlasdb_service_ports=[node.port])
         return node.name
 
     @_mistake("probe-blind", manager="command")

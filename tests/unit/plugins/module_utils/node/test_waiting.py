@@ -116,9 +116,11 @@ def test_a_hold_remembers_the_ports_that_the_service_has_chosen(host):
     assert node.probe.describe(node.probe.look(None))["fixed_ports"] == []
 
 
-def test_a_process_that_lacks_all_its_usual_ports_has_not_started(host):
-    node, path = run(host, has=(CONNECTED,), usual=[8080])
-    assert "does not listen on port 8080" in refused(online.Starting(node, [], path).await_service, None).found
+@pytest.mark.parametrize("endpoints", [[], TIMELOCK])
+def test_a_process_that_lacks_all_its_usual_ports_has_not_started(host, endpoints):
+    node, path = run(host, has=(), usual=[8080])
+    refusal = refused(online.Starting(node, endpoints, path).await_service, None)
+    assert refusal.code == "node-unhealthy" and "does not listen on port 8080" in refusal.found
     young = dataclasses.replace(node, service=dataclasses.replace(node.service, start_timeout=300))
     assert info.look(young, [], [])["obstacle"] == "it does not listen on port 8080 yet"
 
