@@ -108,6 +108,6 @@ def host(tmp_path, monkeypatch):
     monkeypatch.setattr(offline, "os", SimpleNamespace(kill=lambda *sent: made.signals.append(sent)))
     monkeypatch.setattr(offline, "_KILLED_SECONDS", 0)
     monkeypatch.setattr(offline, "_PORT_SECONDS", 0)
-    monkeypatch.setattr(online, "_END_SECONDS", 0)
+    monkeypatch.setattr(online, "_patience", lambda _node: 0)
     made.names(OWN)
     return made
