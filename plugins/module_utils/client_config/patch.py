@@ -9,21 +9,30 @@ from __future__ import annotations
 import contextlib
 import difflib
 import io
+import re
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import NamedTuple
 
 from ..masking import MASK
+from .hunks import ADDED, KEPT, REMOVED, Row, build_diffs, indent_of
 from .redaction import mask
+
+_WITHOUT_FREE_TEXT = re.compile(r"\s*(#.*|---|type: \w+|[\w.-]+:( +(true|false|\d{1,5}|\{\}))?)?\s*")
+_VALUE = re.compile(r"(\s*(?:[\w.-]+: +)?)[^\r\n]*")
 
 
 class FileChange(NamedTuple):
-    """A file's ``name`` in the patch, a ``title`` that says where it is, and its content ``before`` and ``after``."""
+    """A file's ``name`` in the patch, a ``title`` that says where it is, and its content ``before`` and ``after``.
+
+    In a file that ``is_secret``, any text may be a secret, whatever its key.
+    """
 
     name: str
     title: str
     before: bytes
     after: bytes
+    is_secret: bool = False
 
 
 def write_patch(path: str, changes: Sequence[FileChange]) -> None:
@@ -37,15 +46,17 @@ def write_patch(path: str, changes: Sequence[FileChange]) -> None:
         if patch := _build_patch(changes):
             file.touch(0o600)
             try:
-                file.write_bytes(patch.encode())
+                file.write_bytes(patch.encode(errors="surrogateescape"))
             except OSError:
                 file.unlink()  # A part of a patch would apply, and give a wrong file.
 
 
 def _build_patch(changes: Sequence[FileChange]) -> str:
-    """Return a unified diff of the ``changes`` without secrets. It has only the changed lines."""
+    """Return a unified diff of the ``changes`` without secrets."""
     changed = [change for change in changes if change.before != change.after]
     lines = [line for change in changed for line in _diff_file(change)]
+    if lines:
+        lines.insert(0, "# A line that is removed and added again only holds the change in its place.\n")
     if any(MASK in line for line in lines):
         lines.insert(0, f"# Write the real value in the place of each {MASK}\n")
     if len(changed) > 1:
@@ -55,15 +66,40 @@ def _build_patch(changes: Sequence[FileChange]) -> str:
 
 def _diff_file(change: FileChange) -> Iterator[str]:
     """Yield the lines of one file's diff. The real lines are compared, so a changed secret is a change too."""
-    before, after = (_split_lines(content.decode(errors="replace")) for content in (change.before, change.after))
+    before, after = (_split_lines(text.decode(errors="surrogateescape")) for text in (change.before, change.after))
     shown_before, shown_after = _mask_lines(before), _mask_lines(after)
+    matcher = difflib.SequenceMatcher(None, _with_parent_keys(before), _with_parent_keys(after))
+    rows: list[Row] = []
+    for kind, start, end, new_start, new_end in matcher.get_opcodes():
+        old = zip(before[start:end], shown_before[start:end])
+        if kind == "equal":
+            rows += [Row(KEPT, line, _mask_free_text(shown) if change.is_secret else shown) for line, shown in old]
+        else:
+            rows += [Row(REMOVED, *pair) for pair in old]
+            rows += [Row(ADDED, *pair) for pair in zip(after[new_start:new_end], shown_after[new_start:new_end])]
     name = f"{change.name}\t" if " " in change.name else change.name
-    yield from (f"# {change.title}\n", f"--- a/{name}\n", f"+++ b/{name}\n")
-    for kind, start, end, new_start, new_end in difflib.SequenceMatcher(None, before, after).get_opcodes():
-        if kind != "equal":
-            yield f"@@ -{_format_range(start, end)} +{_format_range(new_start, new_end)} @@\n"
-            yield from (f"-{line}" for line in shown_before[start:end])
-            yield from (f"+{line}" for line in shown_after[new_start:new_end])
+    yield f"# {change.title}\n"
+    for diff in build_diffs(rows):
+        yield from (f"--- a/{name}\n", f"+++ b/{name}\n", *diff)
+
+
+def _with_parent_keys(lines: list[str]) -> list[tuple[str, ...]]:
+    """Return each line after the keys that it stands under. Under other keys, the same text is another line."""
+    parents: list[tuple[int, str]] = []
+    placed: list[tuple[str, ...]] = []
+    for line in lines:
+        indent = indent_of(line)
+        if indent is None:
+            placed.append((line,))
+            continue
+        parents = [parent for parent in parents if parent[0] < indent]
+        placed.append((*(key for _indent, key in parents), line))
+        parents.append((indent, line.partition(":")[0]))
+    return placed
+
+
+def _mask_free_text(line: str) -> str:
+    return line if _WITHOUT_FREE_TEXT.fullmatch(line) else _VALUE.sub(rf"\g<1>{MASK}", line, count=1)
 
 
 def _split_lines(text: str) -> list[str]:
@@ -86,8 +122,3 @@ def _mask_lines(lines: list[str]) -> list[str]:
         else:
             shown += [MASK + line[len(line.rstrip("\r\n")) :] for line in lines[start:end]]
     return shown
-
-
-def _format_range(start: int, end: int) -> str:
-    """Return a slice of lines as a hunk's header has it. An empty one is named by the line before it."""
-    return f"{start + (end > start)},{end - start}"

@@ -18,8 +18,9 @@ def list_chart_changes(workload: Workload) -> list[FileChange]:
     switch = workload.saved.switch
     if not switch or any(sibling.name < workload.name for sibling in workload.siblings):
         return []
+    read = workload.get_file_by_hash
     return [
-        FileChange(key.key, str(key), workload.get_file_by_hash(deployed), workload.get_file_by_hash(new))
+        FileChange(key.key, str(key), read(deployed), read(new), key.is_secret)
         for key, deployed, new in zip(workload.config_keys, switch.deployed, switch.new)
         if deployed != new
     ]

@@ -6,8 +6,8 @@
 
 from __future__ import annotations
 
-import base64
 import os
+from base64 import b64decode
 from collections.abc import Callable, Sequence
 
 from ..client_config.patch import FileChange, write_patch
@@ -50,7 +50,7 @@ def _list_file_changes(change: LastConfigChange) -> list[FileChange]:
     paths = [os.path.join(os.sep, file["path"]) for file in change["files"]]
     common = os.path.commonpath([os.path.dirname(path) for path in paths] or [os.sep])
     return [
-        FileChange(os.path.relpath(path, common), path, *map(base64.b64decode, (file["before_b64"], file["after_b64"])))
+        FileChange(os.path.relpath(path, common), path, b64decode(file["before_b64"]), b64decode(file["after_b64"]))
         for path, file in zip(paths, change["files"])
     ]
 
