@@ -242,6 +242,7 @@ class Database:
             session.execute("CREATE SCHEMA public AUTHORIZATION pg_database_owner")
             session.execute("GRANT USAGE ON SCHEMA public TO PUBLIC")
             session.execute("GRANT EXECUTE ON FUNCTION pg_control_system() TO PUBLIC")
+            session.execute("GRANT USAGE ON LANGUAGE plpgsql TO PUBLIC")
 
 
 def _rows(session: psycopg.Connection, statements: tuple) -> list:

@@ -120,6 +120,20 @@ def back(orders: Publisher, store) -> None:
     store.note(guard, {"outcome": "reversed"}, release=True)
 
 
+def test_a_subscriber_follows_the_bound_through_a_second_rollback(orders, opened):
+    orders.run("CREATE PUBLICATION feed FOR TABLE news, _timestamp")
+    orders.subscribe()
+    store = opened(orders.kvs)
+    forward(store)
+    orders.follow(refusals(store)[0].do)
+    for bound in (2 * BOUND, 4 * BOUND):
+        store.restore(bound, None, guarded=True)
+        orders.run(f"UPDATE _timestamp SET last_allocated = {bound + BOUND}")
+        store.invalidate(bound + BOUND, None)
+    orders.assert_subscribers_go_on()
+    assert orders.bounds() == [5 * BOUND]
+
+
 def test_no_record_is_made_that_would_stop_a_subscriber(orders, opened):
     orders.run("CREATE PUBLICATION feed FOR ALL TABLES")
     name, store = orders.subscribe(), opened(orders.kvs)

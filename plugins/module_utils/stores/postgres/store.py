@@ -39,6 +39,7 @@ from ..record import HandoverRecord, RecordedRunState, RunLockHolder
 from ..session_names import SessionVisibility, StoreSession, describe_sessions
 from . import (
     login as postgres_login,
+    mirror as postgres_mirror,
     preflight as postgres_preflight,
     publications as postgres_publications,
     punch as postgres_punch,
@@ -205,6 +206,8 @@ class PostgresStore(Store):
                 raise another_number(number, expected_bound)
             if state.state == INVALIDATED:
                 return False
+            if state.guarded:
+                postgres_mirror.remove(cursor, place, self._table)
             postgres_table.invalidate(cursor, place, self._table, state.guarded)
             return True
 
@@ -226,6 +229,7 @@ class PostgresStore(Store):
             postgres_table.write(cursor, place, self._table, wanted, state.empty_table)
             if guarded and not state.guarded:
                 postgres_table.guard(cursor, place, self._table)
+                postgres_mirror.add(cursor, place, self._table)
             return True
 
         return self._effect(guard, decide, lambda state: is_restored(state, wanted, guarded) and state.bound == wanted)
@@ -234,6 +238,7 @@ class PostgresStore(Store):
         def decide(cursor, place, state: StoreState) -> bool:
             require_openable(state)
             if state.guarded:
+                postgres_mirror.remove(cursor, place, self._table)
                 postgres_table.open_up(cursor, place, self._table)
             return state.guarded
 
@@ -292,6 +297,7 @@ class PostgresStore(Store):
             record = postgres_record.take_lock(cursor, key, holder, service, take_over, above, planned, claim)
             # A node that is put back begins with a new block of timestamps.
             postgres_publications.ensure_replica_identity(cursor, place.oid)
+            postgres_mirror.add_if_closed(cursor, place, self._table)
             return record
 
         return self._repeatable(work)

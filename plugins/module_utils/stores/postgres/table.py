@@ -18,6 +18,7 @@ from decimal import Decimal
 from ...bound import ABSENT, ACTIVE, AMBIGUOUS, INVALIDATED, MAX_LONG, StoreState, out_of_range, with_number
 from ...refusal import Refusal
 from .search_path import resolve_search_path
+from .withheld import query_rows_if_allowed
 
 try:
     from psycopg import sql
@@ -26,6 +27,9 @@ except ImportError:
 
 LIVE = "last_allocated"
 LEGACY = "legacy_last_allocated"
+MIRROR_TRIGGER = "closed_by_a_rollback_drop_no_column_read_its_comment"
+CLOSED_COMMENT = "atlasdb.timelock: a rollback has closed this store."
+"""The trigger of a closed table, and how the comment on its second column begins: see mirror.py. Since 0.7.0."""
 _PREFIX = re.compile(r"^([A-Za-z_][A-Za-z0-9_$]*)?\Z")
 
 
@@ -137,14 +141,37 @@ def state(cursor, place: Place, name: str) -> StoreState:
     cursor.execute(sql.SQL("LOCK TABLE {} IN ACCESS SHARE MODE").format(_identifier(place, name)))
     cursor.execute(sql.SQL("SELECT * FROM {} LIMIT 3").format(_identifier(place, name)))
     columns = [column.name for column in cursor.description]
-    return classify(f"{place.schema}.{name}", columns, cursor.fetchall())
+    rows = cursor.fetchall()
+    is_marked = LIVE in columns and LEGACY in columns and _is_marked_as_closed(cursor, place, name)
+    return classify(f"{place.schema}.{name}", columns, rows, is_marked)
 
 
-def classify(table: str, columns: list, rows: list) -> StoreState:
-    """The state of a table with ``columns`` and (its first) ``rows``, values as psycopg gives them."""
+def _is_marked_as_closed(cursor, place: Place, name: str) -> bool:
+    """Whether the table has the trigger or the comment of a closed one. A dump may leave out either."""
+    table = _identifier(place, name).as_string(cursor)
+    cursor.execute(
+        "SELECT col_description(attrelid, attnum) LIKE %s FROM pg_attribute WHERE attrelid = %s::regclass"
+        " AND attname = %s",
+        (f"{CLOSED_COMMENT}%", table, LEGACY),
+    )
+    return cursor.fetchone() == (True,) or has_mirror_trigger(cursor, place)
+
+
+def has_mirror_trigger(cursor, place: Place) -> bool:
+    """Whether the table is seen to have the trigger that copies the bound of a closed one."""
+    query = "SELECT FROM pg_trigger WHERE tgrelid = %s::oid AND tgname = %s"
+    return bool(query_rows_if_allowed(cursor, query, (place.oid, MIRROR_TRIGGER)))
+
+
+def classify(table: str, columns: list, rows: list, is_marked: bool = False) -> StoreState:
+    """The state of a table with ``columns`` and (its first) ``rows``, values as psycopg gives them.
+
+    The second column of a closed table is empty, or has a copy of the bound if the table ``is_marked`` as closed. That
+    copy is older than the bound if the trigger was disabled.
+    """
     kept = [column for column in (LIVE, LEGACY) if column in columns]
     if len(kept) == 2:
-        return _both(table, columns, rows)
+        return _both(table, columns, rows, is_marked)
     if not kept:
         names = ", ".join(columns) or "no column"
         return _ambiguous(
@@ -171,11 +198,12 @@ def classify(table: str, columns: list, rows: list) -> StoreState:
     return with_number(ACTIVE if live else INVALIDATED, int(value))
 
 
-def _both(table: str, columns: list, rows: list) -> StoreState:
+def _both(table: str, columns: list, rows: list, is_marked: bool) -> StoreState:
     """The state with both columns. AtlasDB's migration refuses it; its embedded service reads only the live column."""
     if len(rows) == 1:
         live, legacy = (rows[0][columns.index(name)] for name in (LIVE, LEGACY))
-        if legacy is None and _is_whole(live) and not out_of_range(int(live)):
+        is_bound = _is_whole(live) and not out_of_range(int(live))
+        if is_bound and (legacy is None or (is_marked and _is_whole(legacy) and legacy <= live)):
             return StoreState(ACTIVE, bound=int(live), guarded=True)
     return _ambiguous("bound-ambiguous", f"{table} has both columns, {LIVE} and {LEGACY}.")
 

@@ -86,6 +86,8 @@ def test_a_second_column_without_a_value_guards_a_live_bound_and_any_other_is_am
     assert guarded([LIVE, LEGACY], (None, 7)) is None
     assert guarded([LIVE, LEGACY], (7, None), (7, None)) is None
     assert guarded([LIVE, LEGACY]) is None
+    marked = [classify("t", [LIVE, LEGACY], [(7, copy)], is_marked=True).guarded for copy in (None, 5, 7, 8, "7")]
+    assert marked == [True, True, True, False, False]
 
 
 @PATIENT
