@@ -17,10 +17,6 @@ SERVING, NOT_SERVING, DOWN, UNKNOWN = "serving", "not serving", "down", "unknown
 PARTLY_SERVING = "serving in part"
 """The state of a workload of which some pods serve, and others do not."""
 UNVERIFIED = "unverified"
-UNVERIFIED_MEANS = (
-    "Such a node runs, and shows no fault. Only atlasdb_health_url, or a readinessProbe that asks the service, can show"
-    " that it serves."
-)
 
 PROCESS_AGE_TOLERANCE_SECONDS = 1.0
 """The uncertainty, in seconds, with which the age of a process is known."""
@@ -139,11 +135,6 @@ def describe_nodes(states: Mapping[str, NodeState], overrides: Mapping[str, str]
     """
     texts = {**{node: state.description for node, state in states.items()}, **(overrides or {})}
     return "; ".join(f"{nodes}: {text}" for text, nodes in group_by_text(texts))
-
-
-def list_unverified_nodes(states: Mapping[str, NodeState]) -> list[str]:
-    """Return the nodes that count as serving, although no health check has shown that."""
-    return [node for node, state in states.items() if state.serves and state.is_unverified]
 
 
 def describe_availability(states: Mapping[str, NodeState]) -> str | None:

@@ -12,7 +12,7 @@ from types import SimpleNamespace
 import pytest
 import yaml
 
-from support.fleets.fleet import PATCH_LINE, fleet, lab
+from support.fleets.fleet import PATCH_LINE, UNVERIFIED, fleet, lab
 
 __all__ = ["lab"]
 
@@ -51,7 +51,8 @@ def test_no_task_has_a_name_that_alarms(story):
 
 
 def test_the_verdict_is_below_the_recap(story):
-    verdict, patches, report = story.output.rpartition("PLAY RECAP")[2].splitlines()[-3:]
+    verdict, unverified, patches, report = story.output.rpartition("PLAY RECAP")[2].splitlines()[-4:]
+    assert unverified.startswith(UNVERIFIED + ", ".join(node.name for node in story.fleet.nodes))
     assert patches.startswith(PATCH_LINE) and patches.endswith(".patch and 2 more beside it")
     assert verdict.startswith(f"{story.name}: migrated, TS ") and report.startswith("The report of this run: ")
 

@@ -85,7 +85,8 @@ HISTORIES = {
 def test_lab_and_simulator_agree_after_each_entry_of_a_history(lab, tmp_path, name):
     history = HISTORIES[name]
     stages = simulate(history)
-    with fleet(lab, tmp_path, history.nodes, rate=2) as services:
+    # The simulator's inventory has a health URL.
+    with fleet(lab, tmp_path, history.nodes, rate=2, names_health=True) as services:
         replay = Replay(services, history)
         for stage in stages:
             answer = replay.follow(stage)

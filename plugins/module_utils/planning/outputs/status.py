@@ -14,17 +14,15 @@ from ...printable import printable
 from ...stores.record import FlatHandoverRecord
 from ..action_plan import NEW
 from ..checks.node_checks import UNHEALTHY_CODE
-from ..grouping import group_by_text
+from ..grouping import abbreviate_names, group_by_text
 from ..next_command import CONFIRMED_DOWN_OPTION, NUMBER_PLACEHOLDER, NextCommandAdvice
 from ..node_state import (
     DOWN as IS_DOWN,
     NOT_SERVING,
     PARTLY_SERVING,
     UNVERIFIED,
-    UNVERIFIED_MEANS,
     describe_availability,
     get_node_states,
-    list_unverified_nodes,
 )
 from ..nodes import EMBEDDED_MODES
 from ..resume_abort import ABORT
@@ -129,12 +127,18 @@ def fleet_status(plan: FleetPlan, command_for: CommandFor = no_command, lacking_
     for name, service in plans.items():
         lines += [f"{name}: {refusal['msg']}" for refusal in _findings(service, services[name]["do"] == WAIT)]
         lines += [f"{name}: {line}" for line in trouble(service, services[name], commands.command_for)]
-    lines += [f"UP, {UNVERIFIED}: {UNVERIFIED_MEANS}"] if any(now["unverified"] for now in services.values()) else []
-    lines += format_note_lines(plans) + commands.remind_of_options()
+    lines += describe_unverified(services) + format_note_lines(plans) + commands.remind_of_options()
     unseen = UNSEEN if not services else UNSEEN[:1]
     alarming = [code for code in unseen if code in [refusal["code"] for refusal in plan["refusals"]]]
     alarming += [name for name in services if services[name]["alarming"]]
     return {"lines": [printable(line) for line in lines], "services": services, "alarming": alarming}
+
+
+def describe_unverified(statuses: Mapping[str, Mapping[str, Any]]) -> list[str]:
+    """Return one line on all nodes that count as serving without a health check, from each service's status."""
+    nodes = [node for status in statuses.values() for node in status["unverified"]]
+    reason = "Only atlasdb_health_url, or a readinessProbe that asks the service, can show that."
+    return [f"It is {UNVERIFIED} that these running nodes serve: {abbreviate_names(nodes)}. {reason}"] if nodes else []
 
 
 def _shown(service: ServicePlan, now: dict) -> dict:
@@ -258,7 +262,7 @@ def status_of(service: ServicePlan) -> dict:
         **way_out,
         "nodes": {node: one.state for node, one in get_node_states(service).items()},
         "conditions": conditions,
-        "unverified": list_unverified_nodes(get_node_states(service)),
+        "unverified": [node for node, one in get_node_states(service).items() if one.serves and one.is_unverified],
         "configuration": _configuration(service),
         "store": _store(service),
         "timelock": _counter(service),

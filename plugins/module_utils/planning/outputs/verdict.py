@@ -15,16 +15,8 @@ from ...printable import limit_to, printable
 from ...refusal import Refusal
 from ..action_plan import LEFT_ALONE, MIGRATE, MIGRATED, NEW, NOTHING, REFUSED, RESTORE_NODES, ROLLED_BACK, RUN_ACTIONS
 from ..confirmation import describe_confirmed_down
-from ..grouping import abbreviate_names
 from ..next_command import MIGRATE_FLEET_COMMAND
-from ..node_state import (
-    UNKNOWN,
-    UNVERIFIED,
-    UNVERIFIED_MEANS,
-    describe_availability,
-    get_node_states,
-    list_unverified_nodes,
-)
+from ..node_state import UNKNOWN, describe_availability, get_node_states
 from ..procedure import CHECK_MODE_OUTCOMES, OUTCOMES, ROLLBACK
 from ..resume_abort import ABORT
 from ..service_plan import PlanResult, RunPlan, ServicePlan, parse_service_plans
@@ -41,7 +33,7 @@ from .failed_services import (
     list_commands_after_interruption,
 )
 from .partial_outcome import describe_partial_success, explain_nodes_not_serving
-from .status import STATUS, CommandFor, ShownCommands, no_command, status_of, trouble
+from .status import STATUS, CommandFor, ShownCommands, describe_unverified, no_command, status_of, trouble
 from .steadiness import check_stayed_up, get_uptime_if_too_short
 
 NOT_BEGUN = "not begun"
@@ -135,6 +127,7 @@ def verdict(
         lines += _lines(service, ends[name], now, commands.command_for)
         if end["outcome"] not in _GOOD:
             failed.append(_failed(plan, service, ends[name], voices[name], now, terminal.playbook))
+    lines += describe_unverified({name: end["now"] for name, end in ends.items() if end["now"]})
     for one in failed:
         ends[one.service].update(build_report_commands(one.instructions, terminal.command_for))
     return {
@@ -397,8 +390,6 @@ def _lines(service: ServicePlan, end: dict, now: ServicePlan | None, command_for
     lines += [f"{name}: {line}" for line in _describe_closed(end, now)]
     if end["in_part"]:
         lines.append(f"{name}: {end['in_part']}. Nodes: {end['nodes']}.")
-    if now and (unverified := list_unverified_nodes(get_node_states(now))):
-        lines.append(f"{name}: {UNVERIFIED}: {abbreviate_names(unverified)}. {UNVERIFIED_MEANS}")
     if end["watched_seconds"] is not None:
         lines.append(
             f"{name}: its nodes were watched for only {end['watched_seconds']} s. status.yml reads them again."

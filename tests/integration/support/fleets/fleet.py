@@ -37,7 +37,7 @@ PATIENCE_SECONDS = 300
 LONGEST_RUN_SECONDS = 1200
 TAIL_LINES = 60
 PATCH_LINE = "Configuration management brings the old file back, unless it gets "
-UNVERIFIED = ": unverified: "
+UNVERIFIED = "It is unverified that these running nodes serve: "
 NO_WAITS = {"timelock_steady_seconds": 0, "timelock_store_timeout": 0}
 """Tests of these waits ask for them."""
 
@@ -207,7 +207,7 @@ class Run:
     def verdict(self) -> list[str]:
         """How every service ended."""
         lines = self.said("Say how every service ended")
-        return [line for line in lines if not line.startswith(("The report ", PATCH_LINE)) and UNVERIFIED not in line]
+        return [line for line in lines if not line.startswith(("The report ", PATCH_LINE, UNVERIFIED))]
 
     @property
     def last_screen(self) -> list[str]:
