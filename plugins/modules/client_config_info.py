@@ -146,6 +146,12 @@ config:
           O(reverse), the planned leader block is used. The value is 1 without a leader block, and 0 if placeholders
           hide it.
       type: int
+    leader_block:
+      description:
+        - The C(local_server), C(leaders) and C(quorum) of the node's embedded file, or of the one that a rollback would
+          give it; null without a leader block. A value that is not known is empty, or 0.
+      type: dict
+      version_added: 1.0.0
     local_server:
       description: The C(localServer) of the leader block. Null without one, or if it has a placeholder.
       type: str
