@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import contextlib
+import json
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
@@ -14,25 +15,24 @@ from lab import processes
 from lab.lab import Lab
 from lab.layout import POSTGRES, NodeSettings, ServiceSettings
 from lab.real.node import TRUST_STORE
+from lab.service import Service
 from support.fleets.fleet import Fleet, Run, of_services
 
 CASSANDRA = "cassandra-palantir"
 RATE = 20
 NEEDED = ("ansible_connection", "ansible_python_interpreter", "timelock_protocol", "timelock_ca_path")
-NEEDED_OF_A_NODE = ("atlasdb_config_path", "atlasdb_service_unit")
 
 
 class RealFleet(Fleet):
     """No health URL, no ports, and every wait as long as it is by default."""
+
+    names_health = False
 
     def write(self, change: Callable[[dict[str, Any]], object] = lambda everything: None) -> None:
         def reduce(everything: dict[str, Any]) -> None:
             everything["vars"] = {name: everything["vars"][name] for name in NEEDED}
             services = everything["children"]["atlasdb_services"]
             services["vars"] = {"timelock_client_ssl": {"trustStorePath": TRUST_STORE, "trustStoreType": "PEM"}}
-            for group in services["children"].values():
-                hosts = group["hosts"].items()
-                group["hosts"] = {host: {name: its[name] for name in NEEDED_OF_A_NODE} for host, its in hosts}
             change(everything)
 
         super().write(reduce)
@@ -41,6 +41,18 @@ class RealFleet(Fleet):
         run = self.play(playbook, *arguments)
         assert run.ok, run.tail
         return run
+
+    def only(self, *services: Service) -> RealFleet:
+        return RealFleet(self.lab, self.inventory.with_name("part"), list(services))
+
+    def end_of(self, service: Service) -> dict[str, Any]:
+        """How the service has ended, by the report of the last run."""
+        return self.report()[0]["services"][service.name]["end"]
+
+    def status_of(self, service: Service, *arguments: str) -> tuple[Run, dict[str, Any]]:
+        file = self.inventory.with_name("status.json")
+        run = self.play("status.yml", "--limit", service.name, "-e", f"timelock_status_file={file}", *arguments)
+        return run, json.loads(file.read_text())["services"][service.name]["status"]
 
 
 def service(

@@ -6,13 +6,20 @@
 from __future__ import annotations
 
 import logging
+import re
 
 from real_fleet import real_fleet, service
 
+from lab.journal import read_file
+from lab.layout import write_whole
+from lab.timelock import certificates
 from support.databases import fence_logins
 from support.faults.kills import kill_at
+from support.fleets.fleet import wait_for
 
 TELL = logging.getLogger("story").info
+
+SLOW_SECONDS = 30
 
 
 def test_killed_runs_are_aborted_and_resumed_behind_a_fence_and_the_namespace_is_renamed(lab, tmp_path):
@@ -34,3 +41,58 @@ def test_killed_runs_are_aborted_and_resumed_behind_a_fence_and_the_namespace_is
         services.succeed("rename_namespace.yml", "-e", "timelock_rename_to=invoices")
         services.assert_migrated()
         assert ["bills", "invoices"] in [report.namespaces for report in lab.check()]
+
+
+def test_nodes_that_do_not_trust_timelock_are_not_said_to_serve_and_their_logs_give_the_cause(lab, tmp_path):
+    settings = (
+        service("dying"),
+        service("waiting", initialize_async=True),
+        service("halved", 2, leader=True, initialize_async=True),
+    )
+    with real_fleet(lab, tmp_path, *settings) as services:
+        dying, waiting, halved = services.services
+        # A node that waits is given up only after this time.
+        services.set(timelock_waves=[3], atlasdb_start_timeout=120)
+        dying.nodes[0].start_slowly(SLOW_SECONDS)
+
+        TELL("trust stores are replaced in the window: an only node dies, one waits, and the second of two waits")
+        with services.paused("end-invalidate") as run:
+            for one in services.services:
+                one.nodes[-1].trust(certificates.make()["ca.pem"])
+        assert not run.ok, run.tail
+        for one in services.services:
+            assert re.search("PKIX|certification path|trust anchors", str(services.end_of(one)["failure"])), run.tail
+        assert services.end_of(halved)["serving"] == [halved.nodes[0].name], run.tail
+        for one in (dying, waiting):
+            assert services.end_of(one)["turned_back"], run.tail
+        assert "Rolling it back has failed" not in run.output, run.tail
+        services.only(dying, waiting).assert_as_before()
+
+        TELL("the second node trusts TimeLock again, and the run is resumed")
+        halved.nodes[-1].trust(lab.layout.trust_store.read_bytes())
+        services.succeed("resume.yml", "--limit", halved.name)
+        services.only(halved).assert_migrated()
+
+
+def test_two_nodes_that_each_lead_themselves_are_an_alarm_and_are_not_rolled_back(lab, tmp_path):
+    with real_fleet(lab, tmp_path, service("twins", 2, leader=True)) as services:
+        (twins,) = services.services
+        TELL("two nodes each lead themselves: the checker finds timestamps that go back, and the status alarms")
+        for node, other in (twins.nodes, twins.nodes[::-1]):
+            node.kill()
+            text = node.config_path.read_text().replace("quorumSize: 2", "quorumSize: 1")
+            write_whole(node.config_path, re.sub(rf"(?m)^ *- .*:{other.port}\n", "", text), 0o600)
+        twins.start()
+        wait_for(lambda: any(report.regressions for report in lab.check() if report.service == twins.name), "harm")
+        run, status = services.status_of(twins)
+        assert not run.ok and "second-timestamp-service" in status["codes"], run.tail
+
+        TELL("they are migrated, and their rollback is refused before the stop")
+        services.migrate()
+        # From here on the checker judges only what the two have taken from TimeLock.
+        for path in (lab.layout.journal / twins.name).iterdir():
+            if read_file(path).origin.mode != "timelock":
+                path.unlink()
+        run = services.play("reverse.yml")
+        assert any(": reverse-multi-node: " in reason for reason in run.reasons), run.tail
+        services.assert_migrated()

@@ -18,6 +18,9 @@ from lab.service import Node
 TRUST_STORE = "var/security/timelock.pem"
 """Each node has its own for TimeLock."""
 
+FOR_FEIGN = "--add-opens=java.base/java.lang.invoke=ALL-UNNAMED"
+"""Nodes with a leader block ask each other through Feign, which needs this on Java 17."""
+
 DROPWIZARD = """\
 server:
   applicationConnectors: [{{type: http, bindHost: 127.0.0.1, port: {port}}}]
@@ -55,7 +58,7 @@ class RealNode(Node):
     def command(self, config_path: Path | None = None) -> str:
         facts = {"service": self.service.name, "node": self.name, "shared": self._shared, "journal": self._journal}
         return shlex.join([
-            "java", *jars.FRUGAL, *(f"-Dlab.{name}={value}" for name, value in facts.items()),
+            "java", *jars.FRUGAL, FOR_FEIGN, *(f"-Dlab.{name}={value}" for name, value in facts.items()),
             "-cp", f"{self._classes}:service/lib/*", "lab.node.RealNode",
             "server", str(config_path or self.config_path),
         ])  # fmt: skip
