@@ -455,7 +455,7 @@ class NodeConfigSummary(TypedDict, total=False):
     from_template: bool  # Whether the planned file is the fleet's template. [0.4.0]
     local_server: str | None  # The ``localServer`` of the leader block. [0.4.0]
     leaderless: bool  # Whether its embedded file, the present or the former one, has no leader block. [0.6.0]
-    leader_block: dict[str, Any] | None  # The fields of election.LeaderBlock, of that file. [0.7.0]
+    leader_block: dict[str, Any] | None  # The fields of election.LeaderBlock, of that file. [1.0.0]
     differs_in_pod: list[str]  # The settings in which the file in a pod differs from its template. [0.6.0]
 
 

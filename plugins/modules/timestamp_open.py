@@ -25,7 +25,7 @@ options:
         Raise it if the service sets C(punchIntervalMillis). With too low a value, a waiting client can be missed.
     type: float
     default: 90.0
-    version_added: 0.7.0
+    version_added: 1.0.0
 extends_documentation_fragment:
   - atlasdb.timelock.kvs
   - atlasdb.timelock.proofs

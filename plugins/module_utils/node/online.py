@@ -46,6 +46,8 @@ _END_SHARE = 4
 _END_SECONDS = 60
 # Polling has a cost, so the pause grows to a tenth of the time waited so far.
 _POLL_SHARE = 0.1
+# A node without a health URL can only be looked at again. It gets this multiple of a look's duration in between.
+_REST_SHARE = 3
 # A service counts as dead if it has no process for this long after its start command has ended.
 _GONE_SECONDS = 5.0
 # A service whose process was replaced this often during one start is restarted by something else.
@@ -348,8 +350,10 @@ class Starting:
             if look.running and not has_strays and is_wanted(self._node.install, self._epoch):
                 self._conclude(command, None, look, outcome)
                 raise Refusal("operator-lock-lost", f"A later run wants {self._node.service.name}, which is starting.")
-            _pause(began)
             # A look reads every process of the host, and so slows the service's start. A health check is cheap.
+            if well:
+                time.sleep(min(_REST_SHARE * (time.monotonic() - looked_at), _LOOK_SECONDS))
+            _pause(began)
             while answer and not answer["ok"] and time.monotonic() < looked_at + _LOOK_SECONDS:
                 answer = self._health(look)
                 if not answer["ok"]:

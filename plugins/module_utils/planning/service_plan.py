@@ -230,7 +230,7 @@ class ServicePlan(NamedTuple):
     quorum: int = 1
     """0.5.0: How many nodes it takes for the run to go on."""
     split_voters: Sequence[Mapping[str, Any]] = ()
-    """0.7.0: The nodes that a restore would start, as election.Voter, if one election does not cover them all."""
+    """1.0.0: The nodes that a restore would start, as election.Voter, if one election does not cover them all."""
 
     @classmethod
     def from_result(cls, plan: Mapping[str, Any] | None) -> ServicePlan:

@@ -29,7 +29,7 @@ LIVE = "last_allocated"
 LEGACY = "legacy_last_allocated"
 MIRROR_TRIGGER = "closed_by_a_rollback_drop_no_column_read_its_comment"
 CLOSED_COMMENT = "atlasdb.timelock: a rollback has closed this store."
-"""The trigger of a closed table, and how the comment on its second column begins: see mirror.py. Since 0.7.0."""
+"""The trigger of a closed table, and how the comment on its second column begins: see mirror.py. Since 1.0.0."""
 _PREFIX = re.compile(r"^([A-Za-z_][A-Za-z0-9_$]*)?\Z")
 
 
