@@ -8,10 +8,11 @@ from __future__ import annotations
 import logging
 import re
 
-from real_fleet import real_fleet, service
+import pytest
+from real_fleet import CASSANDRA, real_fleet, service
 
 from lab.journal import read_file
-from lab.layout import write_whole
+from lab.layout import POSTGRES, write_whole
 from lab.timelock import certificates
 from support.databases import fence_logins
 from support.faults.kills import kill_at
@@ -20,6 +21,67 @@ from support.fleets.fleet import wait_for
 TELL = logging.getLogger("story").info
 
 SLOW_SECONDS = 30
+PAIRS = {
+    "three nodes on PostgreSQL and one on Cassandra": (
+        service("orders", 3, POSTGRES, leader=True),
+        service("users", 1, CASSANDRA),
+    ),
+    "three nodes on Cassandra and one on PostgreSQL, with initializeAsync": (
+        service("stock", 3, CASSANDRA, leader=True, initialize_async=True),
+        service("carts", 1, POSTGRES, initialize_async=True),
+    ),
+}
+"""Each store with and without a leader block, and each of these with and without initializeAsync."""
+
+
+@pytest.mark.parametrize("pair", PAIRS)
+def test_services_are_migrated_rolled_back_and_migrated_again(lab, tmp_path, pair):
+    with real_fleet(lab, tmp_path, *PAIRS[pair]) as services:
+        services.set(timelock_waves=[2])
+        elected, single = services.services
+        TELL(f"the migration of {pair}")
+        services.migrate()
+        services.assert_migrated()
+        for_timelock = elected.nodes[-1].config_path.read_text()
+
+        TELL(f"the rollback, in which the single node needs {SLOW_SECONDS} s more to its first timestamp")
+        single.nodes[0].start_slowly(SLOW_SECONDS)
+        services.succeed("reverse.yml")
+        assert services.end_of(single)["outage_seconds"] > SLOW_SECONDS
+        services.await_more_timestamps()
+        services.assert_as_before()
+        single.nodes[0].start_slowly(0)
+
+        _let_a_node_wait_on_the_closed_store(services, elected, for_timelock)
+
+        TELL("the migration from the closed stores")
+        services.migrate()
+        services.assert_migrated()
+
+
+def _let_a_node_wait_on_the_closed_store(services, elected, for_timelock):
+    TELL("a node starts with its file for TimeLock and initializeAsync: it waits, and the store is not opened")
+    node = elected.nodes[-1]
+    embedded = node.config_path.read_text()
+    node.stop()
+    write_whole(node.config_path, for_timelock.replace("Async: false", "Async: true"), 0o600)
+    node.start()
+    wait_for(lambda: "Failed to initialize TimeLockMigrator" in node.log(), f"{node.name} does not wait")
+    opening = services.open_store(elected)
+    assert not opening.ok and "kvs-client-waiting" in opening.codes, opening.tail
+
+    TELL("the status says that it waits, and takes its rows in _punch for no regression")
+    run, status = services.status_of(elected)
+    assert (status["up"], status["conditions"]) == ("2/3", {node.name: "waiting"}), run.tail
+    assert status["codes"] == ["config-mixed-active"], run.tail
+
+    TELL("it is restarted with its embedded file, and no alarm is left")
+    node.stop()
+    write_whole(node.config_path, embedded, 0o600)
+    node.start()
+    services.await_more_timestamps()
+    run, status = services.status_of(elected, "-e", "timelock_history_hours=1")
+    assert run.ok and status["up"] == "3/3", run.tail
 
 
 def test_killed_runs_are_aborted_and_resumed_behind_a_fence_and_the_namespace_is_renamed(lab, tmp_path):
