@@ -135,9 +135,13 @@ def _find_obstacle(
         return None
     if is_client_waiting(node, seen, log_path, is_healthy, version):
         return WAITING
-    if process["listening_anywhere"] or began < time.time() - node.service.start_timeout:
+    if process["listening_anywhere"] or not node.usual_ports:
         return None
-    return f"it does not listen on port {', '.join(map(str, node.usual_ports))} yet" if node.usual_ports else None
+    # A service that has served with its file, and is past its start, may have given up its ports.
+    change = (switching.read_record(node.install) or {}).get("change")
+    if began < time.time() - node.service.start_timeout and (not change or change["served"]):
+        return None
+    return f"it does not listen on port {', '.join(map(str, node.usual_ports))}, as it did before"
 
 
 def _course(

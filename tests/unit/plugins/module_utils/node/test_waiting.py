@@ -122,7 +122,15 @@ def test_a_process_that_lacks_all_its_usual_ports_has_not_started(host, endpoint
     refusal = refused(online.Starting(node, endpoints, path).await_service, None)
     assert refusal.code == "node-unhealthy" and "does not listen on port 8080" in refusal.found
     young = dataclasses.replace(node, service=dataclasses.replace(node.service, start_timeout=300))
-    assert info.look(young, [], [])["obstacle"] == "it does not listen on port 8080 yet"
+    assert info.look(young, [], [])["obstacle"] == "it does not listen on port 8080, as it did before"
+
+
+@pytest.mark.parametrize("served", [False, True])
+def test_an_old_process_without_ports_serves_only_if_a_run_has_seen_it_serve_with_its_file(host, monkeypatch, served):
+    node, _path = run(host, has=(CONNECTED,), usual=[8080], start_timeout=-5)
+    monkeypatch.setattr(info.switching, "read_record", lambda _install: {"change": {"served": served}})
+    look = node.probe.look(None)
+    assert (info._find_obstacle(node, look, node.probe.describe(look), False, "", "") is None) == served
 
 
 @pytest.mark.parametrize(("has", "endpoints"), [((LISTENING,), []), ((CONNECTED,), TIMELOCK)])
