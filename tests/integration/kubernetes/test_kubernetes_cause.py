@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The cause of a pod that does not serve, from its log. This cluster limits no memory, so OOMKilled is left to a unit."""
+"""The cause of a pod that does not serve. This cluster limits no memory, so OOMKilled is left to a unit."""
 
 from __future__ import annotations
 
