@@ -6,7 +6,9 @@
 from __future__ import annotations
 
 import contextlib
+import itertools
 import json
+import socket
 
 import pytest
 
@@ -98,18 +100,28 @@ def test_a_repair_waits(lab, tmp_path):
         services.assert_migrated()
 
 
-def test_a_restart_in_turn_stops_no_node_before_the_last_one_is_back(lab, tmp_path):
+def assert_restarted_in_turn(services):
+    """No node was stopped before the last one was back."""
+    times = read_end(services)["node_times"].values()
+    assert min(one["seconds"] for one in times) > SECONDS
+    turns = sorted((one["stopped_at"], one["serving_at"]) for one in times)
+    assert len(turns) == len(services.nodes)
+    assert all(back < stopped for (_, back), (stopped, _) in itertools.pairwise(turns))
+
+
+def test_a_rolling_rehearsal_waits_for_each_node(lab, tmp_path):
     with slow_fleet(lab, tmp_path, 3) as services:
-        fewer = json.dumps({"timelock_server_urls": lab.settings.timelock_urls[:2]})
-        for playbook, *arguments in (
-            ("rehearse.yml", "-e", "timelock_rehearse_rolling=true"),
-            ("migrate.yml", "-e", "timelock_start_together=true", "-e", fewer),
-            ("server_list.yml",),
-        ):
-            play(services, playbook, *arguments)
-            times = read_end(services)["node_times"].values()
-            assert min(one["seconds"] for one in times) > SECONDS, playbook
-            if playbook != "migrate.yml":
-                turns = sorted((one["stopped_at"], one["serving_at"]) for one in times)
-                assert turns[0][1] < turns[1][0] and turns[1][1] < turns[2][0]
+        play(services, "rehearse.yml", "-e", "timelock_rehearse_rolling=true")
+        assert_restarted_in_turn(services)
+        services.assert_as_before()
+
+
+def test_a_new_list_of_servers_waits_for_each_node(lab, tmp_path):
+    with slow_fleet(lab, tmp_path, 2) as services, socket.socket() as silent:
+        silent.bind(("127.0.0.1", 0))
+        servers = [*lab.settings.timelock_urls, f"http://127.0.0.1:{silent.getsockname()[1]}"]
+        first = {"timelock_server_urls": servers, "timelock_start_together": True}
+        play(services, "migrate.yml", "-e", json.dumps(first))
+        play(services, "server_list.yml")
+        assert_restarted_in_turn(services)
         services.assert_migrated()
