@@ -14,6 +14,8 @@ from __future__ import annotations
 
 import fcntl
 import hashlib
+import os
+import re
 import shutil
 import subprocess
 import sys
@@ -22,12 +24,15 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 BUILD = ROOT / ".build"
 CONSTRAINTS = "tests/constraints.txt"
+LAB = "tests/requirements-lab.txt"
 STAGES = {
-    "demo": ["requirements.txt", "tests/requirements-lab.txt"],
+    "demo": ["requirements.txt", LAB],
     "test": ["tests/requirements.txt"],
     "all": ["tests/requirements-all.txt"],
 }
 """What is installed, each stage on top of those before it."""
+
+OF_PIP = {"index-url": "UV_INDEX_URL", "extra-index-url": "UV_EXTRA_INDEX_URL", "cert": "SSL_CERT_FILE"}
 
 UNFINISHED = "unfinished-"
 CANNOT = 75
@@ -47,7 +52,8 @@ def environment_key() -> str:
 def run(command: list[str], log: Path, lock: int) -> bool:
     """Run it with its output in the log. It keeps the lock, so that it cannot outlive a killed parent unnoticed."""
     with log.open("ab") as output:
-        return subprocess.run(command, stdout=output, stderr=output, pass_fds=[lock], check=False).returncode == 0
+        done = subprocess.run(command, cwd=ROOT, stdout=output, stderr=output, pass_fds=[lock], check=False)
+    return done.returncode == 0
 
 
 def create(environment: Path, log: Path, lock: int) -> None:
@@ -60,19 +66,30 @@ def create(environment: Path, log: Path, lock: int) -> None:
     (environment / "created").touch()
 
 
+def read_index_settings(python: str) -> dict[str, str]:
+    """Return the variables that lead uv to the index that the user has set for pip."""
+    listed = subprocess.run([python, "-m", "pip", "config", "list"], capture_output=True, text=True, check=False).stdout
+    # pip lists its variables first, and they count before its files.
+    settings = dict(reversed(re.findall(r"^\S+\.([\w-]+)='(.*)'$", listed, re.MULTILINE)))
+    return {OF_PIP[name]: value.replace("\\n", " ").strip() for name, value in settings.items() if name in OF_PIP}
+
+
 def install(stage: str, environment: Path, log: Path, lock: int) -> None:
+    """pip installs only uv, which needs a tenth of its time for the rest."""
     say(f"Installing what {' and '.join(STAGES[stage])} name")
     unfinished = environment / f"{UNFINISHED}{stage}"
     unfinished.touch()
-    command = [str(environment / "bin/python"), "-m", "pip", "install", "--disable-pip-version-check", "--no-input"]
-    # environment.sh has what Python compiles kept elsewhere, as it is needed.
-    command += ["--no-compile"]
-    command += ["--constraint", str(ROOT / CONSTRAINTS)]
-    for name in STAGES[stage]:
-        command += ["--requirement", str(ROOT / name)]
-    if not run(command, log, lock):
+    python = str(environment / "bin/python")
+    os.environ.update(read_index_settings(python) | dict(os.environ))
+    commands = []
+    if not (environment / "bin/uv").exists():
+        commands.append([python, "-m", "pip", "install", "--no-input", f"--constraint={LAB}", "uv"])
+    # The checks change installed files, so these must be no links into uv's cache.
+    commands.append([python, "-m", "uv", "pip", "install", "--python", python, "--link-mode=copy"])
+    commands[-1] += [f"--constraint={CONSTRAINTS}", *(f"--requirement={name}" for name in STAGES[stage])]
+    if not all(run(command, log, lock) for command in commands):
         say("".join(log.read_text(errors="replace").splitlines(keepends=True)[-20:]))
-        sys.exit(f"pip failed; its whole output is in {log}")
+        sys.exit(f"The installation has failed; its whole output is in {log}")
     unfinished.rename(environment / f"installed-{stage}")
 
 
