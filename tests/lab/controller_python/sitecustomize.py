@@ -1,13 +1,14 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A run of ansible-playbook in a third less of a processor's time. Python imports this file by itself, by its name.
+"""A run of ansible-playbook in less of a processor's time. Python imports this file by itself, by its name.
 
 Ansible forks a process for each task and host, and each of them compiles its templates, loads the same plugins, and has
 Python's garbage collector write to memory that it shares with its parent. Here what templates and collections compile
 to is kept, and so is what modules are packed to; plugins are loaded before the forks, and the collector leaves alone
 what was there before. Ansible looks a thousand times a second whether a task has ended: here it does so less often.
-And some tasks get no process: see fewer_workers.py.
+With ansible-core 2.19 some tasks get no process (fewer_workers.py), and runs and modules import next to nothing
+(fork_server.py, forked_modules.py).
 """
 
 from __future__ import annotations
@@ -152,6 +153,8 @@ def _fork_less(strategies):
     """Later versions hand a task to its worker in other ways."""
     if __version__.startswith("2.19."):
         importlib.import_module("fewer_workers").use_in(strategies)
+        local = importlib.import_module("ansible.plugins.loader").connection_loader.get("local", class_only=True)
+        importlib.import_module("forked_modules").use_in(local)
 
 
 THEN = {
@@ -165,3 +168,5 @@ if FOLDER and __version__.startswith(TRIED):
     gc.disable()
     os.register_at_fork(before=gc.freeze)
     sys.meta_path.insert(0, _WhenImported(THEN))
+    if requests := os.environ.pop("LAB_FORK_SERVER", None):
+        importlib.import_module("fork_server").serve(int(requests))

@@ -28,6 +28,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import
 from lab import by_hand, controller_python, inventory, playbooks, processes
 from lab.cassandra import distribution
 from lab.checker import check_folder
+from lab.controller_python import forked_runs
 from lab.lab import Lab
 from lab.layout import DEFAULT_VERSION, POSTGRES, NodeSettings, ServiceSettings
 from lab.postgres import Postgres
@@ -105,10 +106,7 @@ class Run:
             **controller_python.environment(),
         ) | settings  # fmt: skip
         with open(folder / "output", "wb") as output:
-            self.process = subprocess.Popen(
-                command, cwd=playbooks.ROOT, env=environment, start_new_session=True,
-                stdin=subprocess.DEVNULL, stdout=output, stderr=subprocess.STDOUT,
-            )  # fmt: skip
+            self.process = forked_runs.start(command, environment, output)
 
     def wait_at(self, moment: str) -> None:
         """Until the run waits there. Raises AssertionError with its output if it ends before."""
