@@ -4,7 +4,7 @@ STORE := postgres
 MANAGER :=
 ENTER := source tests/tools/environment.sh
 
-.PHONY: help setup demo test test-all test-long test-real newest races histories mutants chaos hidden bench benchback benchside benchplan benchkubernetes lint sanity units integration molecule docs picture model release-data build clean
+.PHONY: help setup demo test test-all test-long test-real newest races histories mutants chaos hidden bench benchback benchside benchplan benchkubernetes lint sanity units properties integration molecule docs durations picture model release-data build clean
 
 help: ## what there is
 	@sed -n 's/^\([a-z-]*\):.* ## /\1\t/p' $(MAKEFILE_LIST) | expand -t 17
@@ -15,7 +15,7 @@ setup: ## an environment in which the playbooks run from this checkout
 demo: ## migrate two services, one through a killed run, in a fleet made for it (STORE=cassandra, STORE=mixed, MANAGER=kubernetes)
 	@$(ENTER) demo && PYTHONPATH=tests python -m lab demo --store $(STORE) $(MANAGER:%=--manager %)
 
-test: ## whether the product works, in five minutes: style, units, and what a user would ask for
+test: ## whether the product works, in four minutes: style, units, and what a user would ask for
 	@$(ENTER) test && PYTHONPATH=tests/tools python -m checks test
 
 test-all: test ## that, and then every other check, and each feature's story: what CI runs
@@ -74,14 +74,19 @@ sanity: ## ansible-test sanity, of what ships
 
 units: ## pytest without servers and without a network
 
+properties: ## the units that draw their cases, with all draws
+
 integration: ## pytest against real parts
 
 molecule: ## the collection's playbooks by molecule
 
 docs: ## the documentation site, in .build/docs/html
 
-lint sanity units integration molecule docs:
+lint sanity units properties integration molecule docs:
 	@$(ENTER) all && PYTHONPATH=tests/tools python -m checks $@
+
+durations: ## keep how long each test took in its last run here, in tests/durations.json, and show the dearest files
+	@$(ENTER) demo && PYTHONPATH=tests/tools python -m checks.durations
 
 picture: demo ## the README's picture, of the demo's report; needs chromium
 	@$(ENTER) demo && python tests/tools/report_picture.py

@@ -1,23 +1,51 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""For all tests: the examples of properties, the order of tests, and which skips CI accepts."""
+"""For all tests: their seed, their order and durations, and which skips CI accepts."""
 
 from __future__ import annotations
 
+import json
 import os
 import random
+from collections import Counter
 from collections.abc import Generator
+from pathlib import Path
 
 import pytest
 from hypothesis import settings
 
-# As on a build server, wherever they run: the same examples each time, without a time limit.
+SEED = os.environ.setdefault("FIRST_SEED", "0")
+"""What drawn tests begin with. tools/environment.sh derives it from the commit."""
+
+# Neither has a time limit. The few examples are always the same, since the tests of guards rely on them.
 settings.register_profile("few", settings.get_profile("ci"), max_examples=10)
-settings.load_profile("ci")
+settings.register_profile("drawn", settings.get_profile("ci"), derandomize=False)
+settings.load_profile("drawn")
 
 EXCUSES = ("not permitted: ", "does not apply: ")
 """How the reason of a skip begins that no installation would mend. In CI, a test with any other reason fails."""
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption("--durations-to", type=Path, help="write the seconds of each test to this file, as JSON")
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_configure(config: pytest.Config) -> None:
+    config.option.hypothesis_seed = config.option.hypothesis_seed or SEED
+
+
+def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
+    if terminalreporter.stats.keys() & {"failed", "error"}:
+        terminalreporter.write_line(f"To draw the same cases again, set FIRST_SEED={SEED}.")
+    if path := config.getoption("durations_to"):
+        seconds: Counter[str] = Counter()
+        for reports in terminalreporter.stats.values():
+            for report in reports:
+                if isinstance(report, pytest.TestReport):
+                    seconds[report.nodeid] += report.duration
+        path.write_text(json.dumps(seconds))
 
 
 # Before pytest groups tests by their fixtures' parameters: a later shuffle starts a server for nearly every test.

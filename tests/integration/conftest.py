@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import math
 import shutil
 import signal
 import sys
@@ -18,86 +19,12 @@ import pytest
 from psycopg import sql
 
 from lab.postgres import Postgres
+from tools.checks import durations
 from tools.checks.parts import PARTS
 
 # What the tests share lies in support/, and pytest imports a file without its folder.
 sys.path.insert(0, str(Path(__file__).parent))
 pytest.register_assert_rewrite("support.fleets.fleet", "support.databases.store_contract", "support.fleets.workloads")
-
-LONGEST_FIRST = (
-    "test_migrate_window",
-    "test_timelock_servers",
-    "test_via_on_hosts",
-    "test_end_to_end_on_hosts",
-    "test_kubernetes_story",
-    "test_start_on_hosts",
-    "test_left_by_the_release",
-    "test_as_released",
-    "test_migrate_killed",
-    "test_reverse",
-    "test_migrate_fence",
-    "test_failed_start",
-    "test_endings",
-    "test_server_list",
-    "test_drawn_faults",
-    "test_migrate_cassandra_cluster",
-    "test_fence_cassandra",
-    "test_cassandra_store",
-    "test_cassandra_cluster",
-    "test_failures_on_hosts",
-    "test_timelock_servers_sls",
-    "test_partitions_on_hosts",
-    "test_rehearsal",
-    "test_migrate",
-    "test_rename",
-    "test_kubernetes_draws",
-    "test_migrate_refusals",
-    "test_migrate_timelock_refusals",
-    "test_repair",
-    "test_automated",
-    "test_migrate_replaced_cassandra",
-    "test_migrate_fence_cassandra",
-    "test_migrate_cassandra_refusals",
-    "test_migrate_mixed",
-    "test_hold_on_hosts",
-    "test_node_gone_for_good",
-    "test_restored_backup",
-    "test_manager_contract",
-    "test_migrate_moved_tables",
-    "test_node_modules",
-    "test_migrate_two_operators",
-    "test_migrate_unfinished_refusals",
-    "test_migrate_at_rest",
-    "test_migrate_plan_file",
-    "test_status",
-    "test_hooks",
-    "test_side_by_side",
-    "test_option_pairs",
-    "test_managers_on_hosts",
-    "test_jobs_in_containers",
-    "test_awx_workflow",
-    "test_chaos",
-    "test_migrate_losses",
-    "test_steps",
-    "test_own_playbooks",
-    "test_interrupted",
-    "test_resume_and_abort",
-    "test_replayed_histories",
-    "test_one_bad_node",
-    "test_before_the_outage",
-    "test_timelock_clock",
-    "test_timelock_servers_plan",
-    "test_wide_service",
-    "test_lab_node_cassandra",
-    "test_lab_node",
-    "test_lab_cassandra",
-    "test_checker_catches_wrong_migrations",
-    "test_guards",
-)
-"""Files are run side by side: one that takes minutes and comes last would leave the other processes with nothing.
-
-Those of Kubernetes stand apart, since one would wait for the other's cluster to end.
-"""
 
 ALL = "all"
 
@@ -142,8 +69,9 @@ def pytest_collection_modifyitems(config, items):
     wanted = set(PARTS) if config.getoption("long") == ALL else {config.getoption("long")}
     config.hook.pytest_deselected(items=[item for item in items if _part(item) not in wanted])
     items[:] = [item for item in items if _part(item) in wanted]
-    order = {name: position for position, name in enumerate(LONGEST_FIRST)}
-    items.sort(key=lambda item: order.get(item.path.stem, len(order)))
+    # Files run side by side: a dear one that came last would leave the other processes with nothing to do.
+    seconds = durations.read_by_file(f"long-{part}" if (part := config.getoption("long")) else "integration")
+    items.sort(key=lambda item: -seconds.get(item.nodeid.partition("::")[0], math.inf))
 
 
 def pytest_terminal_summary(terminalreporter):

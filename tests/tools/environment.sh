@@ -16,6 +16,12 @@ done < <(compgen -v ANSIBLE_; compgen -v MOLECULE_)
 unset name PYTHONHOME PYTHONPATH PYTHONDONTWRITEBYTECODE PYTHONUNBUFFERED
 export PYTHONPYCACHEPREFIX="$root/.build/pycache"
 
+# Drawn tests try other cases at each commit that changes code, and the same ones in each run of it.
+if [[ -z ${FIRST_SEED:-} ]]; then
+    FIRST_SEED=$(git -C "$root" ls-tree HEAD playbooks plugins roles tests 2>/dev/null | cksum)
+    export FIRST_SEED=$((${FIRST_SEED%% *} % 1000000))
+fi
+
 export LC_ALL=C.UTF-8
 export PATH="$environment/bin:$PATH"
 export ANSIBLE_CONFIG="$root/tests/ansible.cfg"

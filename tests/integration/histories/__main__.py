@@ -42,7 +42,8 @@ def main():
                 found[finding.kind][seed] = finding
         shortest = [min(by_seed.values(), key=lambda finding: len(finding.story)) for by_seed in found.values()]
         for by_seed, finding in zip(found.values(), pool.imap(shrink, shortest), strict=True):
-            print(f"{len(by_seed)} histories, such as those of the seeds {list(by_seed)[:8]}:\n{finding.story}\n")
+            print(f"{len(by_seed)} histories, such as those of the seeds {list(by_seed)[:8]}:\n{finding.story}")
+            print(f"To repeat one: make histories COUNT=1 FROM={next(iter(by_seed))}\n")
     failed = sum(map(len, found.values()))
     print(f"{options.count} histories with {runs} runs in {time.monotonic() - began:.0f} s; {failed} went wrong")
     return bool(failed)

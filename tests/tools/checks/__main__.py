@@ -43,7 +43,7 @@ PRINTING = Lock()
 
 
 def first(name: str, body: Callable[[Log], None], *groups: str) -> Check:
-    """A check of `make test`, which ends within five minutes."""
+    """A check of `make test`, which ends within four minutes."""
     return Check(name, body, frozenset({name, "test", *groups}))
 
 
@@ -143,16 +143,7 @@ def summarise(outcomes: list[Outcome]) -> None:
     print(", ".join(f"{count} {result}" for result, count in counts.items()))
 
 
-def announce(lanes: list[list[Check]]) -> None:
-    """How long each of the long checks is known to take."""
-    names = {each.name for lane in lanes for each in lane}
-    for name, part in PARTS.items():
-        if f"long-{name}" in names:
-            print(f"PART={name:10} up to {part.minutes:3} min on two cores: {part.about}")
-
-
 def main(names: list[str]) -> int:
-    announce(chosen(names))
     # Beside the integration tests, a lane that gives way would get next to nothing, and run alone after them.
     nice = 0 if REST in names else NICE
     with ThreadPoolExecutor() as lanes:

@@ -12,9 +12,9 @@ import sys
 from collections.abc import Callable
 
 from checkout import BUILD, ROOT
-from checks import fleets
+from checks import durations, fleets
 from checks.outcome import Log
-from checks.parts import PARTS
+from checks.parts import DEALT_SINGLY
 
 INTEGRATION = "tests/integration"
 
@@ -46,6 +46,8 @@ CONTROLS = "test_checker_catches_wrong_migrations"
 `make test-all`.
 """
 
+HISTORIES = 500
+
 FEW = "--hypothesis-profile=few"
 TELL = ("-o", "log_cli=true", "--log-cli-level=INFO")
 TOLD = re.compile(r"^INFO +story:\S+ (.*)")
@@ -62,9 +64,10 @@ def properties(log: Log) -> None:
 
 
 def histories(log: Log) -> None:
-    """Two thousand histories of several runs, in the simulator."""
+    """Histories of several runs, in the simulator."""
     path = f"{os.environ['ANSIBLE_COLLECTIONS_PATH']}:{ROOT / INTEGRATION}"
-    log.run(sys.executable, "-m", "histories", "--count=2000", "--jobs=1", env={**os.environ, "PYTHONPATH": path})
+    options = [f"--count={HISTORIES}", f"--from={int(os.environ['FIRST_SEED']) * HISTORIES}", "--jobs=1"]
+    log.run(sys.executable, "-m", "histories", *options, env={**os.environ, "PYTHONPATH": path})
 
 
 def store(log: Log) -> None:
@@ -93,7 +96,7 @@ def integration(log: Log) -> None:
 
 def long(part: str, log: Log) -> None:
     """The integration tests that are marked as of this part, which all other checks leave out."""
-    singly = ["--dist=load"] if PARTS[part].is_dealt_singly else []
+    singly = ["--dist=load"] if part in DEALT_SINGLY else []
     _pytest(log, f"long-{part}", [INTEGRATION], 4, f"--long={part}", *singly)
 
 
@@ -111,7 +114,8 @@ def told(line: str) -> str | None:
 def _pytest(
     log: Log, suite: str, tests: list[str], processes: int, *more: str, show: Callable[[str], str | None] | None = None
 ) -> None:
-    options = ["-rfEs", "--durations=15", "-q"]
+    durations.MEASURED.mkdir(exist_ok=True)
+    options = ["-rfEs", "-q", f"--durations-to={durations.MEASURED / suite}.json"]
     # The tests of a file share a fleet, so they stay together.
     options += [f"--numprocesses={processes}", "--dist=loadfile", "--no-loadscope-reorder"] if processes > 1 else []
     path = f"{os.environ['ANSIBLE_COLLECTIONS_PATH']}:{ROOT / 'tests'}"
