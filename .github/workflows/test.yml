@@ -21,31 +21,27 @@ concurrency:
 
 jobs:
   test:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 30
-    steps:
-      - uses: actions/checkout@v6
-        with:
-          # The type check needs the commit of release 0.1.0 to tell new files from old ones.
-          fetch-depth: 0
-          persist-credentials: false
+    name: make test, ${{ matrix.core }} ansible-core
+    strategy:
+      fail-fast: false
+      matrix:
+        # The Python decides the ansible-core: see tests/requirements-lab.txt.
+        include:
+          - {core: oldest, python: "3.11"}
+          - {core: newest, python: "3.13"}
+    uses: ./.github/workflows/make.yml
+    with:
+      arguments: test
+      python: ${{ matrix.python }}
+      minutes: 15
 
-      - uses: actions/setup-python@v6
-        with:
-          # This Python gets the oldest supported ansible-core.
-          python-version: "3.11"
-
-      - name: Run the tests
-        run: make test
-
-      - name: Keep the logs
-        # A job that runs out of time counts as cancelled.
-        if: failure() || cancelled()
-        uses: actions/upload-artifact@v6
-        with:
-          name: logs
-          path: |
-            .build/logs/
-            .build/python-*.log
-          include-hidden-files: true
-          retention-days: 14
+  rest:
+    name: make ${{ matrix.arguments }}
+    strategy:
+      fail-fast: false
+      matrix:
+        arguments: [lint, sanity, properties histories, molecule, integration]
+    uses: ./.github/workflows/make.yml
+    with:
+      arguments: ${{ matrix.arguments }}
+      minutes: 45

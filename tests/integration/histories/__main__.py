@@ -28,8 +28,9 @@ def judge(seed):
 
 def main():
     parser = argparse.ArgumentParser(prog="python -m histories", description=__doc__)
-    parser.add_argument("--count", type=int, default=2000, help="how many histories")
-    parser.add_argument("--from", dest="first", type=int, default=0, help="the first seed")
+    parser.add_argument("--count", type=int, default=500, help="how many histories")
+    of_commit = int(os.environ.get("FIRST_SEED", "0")) * 1000
+    parser.add_argument("--from", dest="first", type=int, default=of_commit, help="the first seed")
     parser.add_argument("--jobs", type=int, default=os.cpu_count(), help="how many processes")
     options = parser.parse_args()
     began, runs, found = time.monotonic(), 0, collections.defaultdict(dict)
@@ -45,7 +46,8 @@ def main():
             print(f"{len(by_seed)} histories, such as those of the seeds {list(by_seed)[:8]}:\n{finding.story}")
             print(f"To repeat one: make histories COUNT=1 FROM={next(iter(by_seed))}\n")
     failed = sum(map(len, found.values()))
-    print(f"{options.count} histories with {runs} runs in {time.monotonic() - began:.0f} s; {failed} went wrong")
+    searched = f"{options.count} histories from the seed {options.first}, with {runs} runs"
+    print(f"{searched}, in {time.monotonic() - began:.0f} s; {failed} went wrong")
     return bool(failed)
 
 

@@ -11,6 +11,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+import yaml
+
 from tools.checks.parts import PARTS
 
 FOLDER = Path(__file__).parents[1]
@@ -46,3 +48,18 @@ def test_every_test_is_run_by_ci_or_by_one_part_of_the_long_command_and_no_part_
     run = [test for tests in chosen.values() for test in tests]
     assert len(run) == len(set(run)) == len(written)
     assert [command for command in ("ci", *PARTS) if not chosen[command]] == []
+
+
+def test_the_github_workflows_run_every_check_of_ci_and_every_long_part(monkeypatch):
+    monkeypatch.syspath_prepend(FOLDER.parent / "tools")
+    from checks.__main__ import LANES, chosen
+
+    def read_matrix(workflow, job):
+        jobs = yaml.safe_load((FOLDER.parents[1] / ".github/workflows" / workflow).read_text())["jobs"]
+        (values,) = jobs[job]["strategy"]["matrix"].values()
+        return " ".join(values).split()
+
+    targets = ["test", *read_matrix("test.yml", "rest"), *(f"long-{part}" for part in read_matrix("long.yml", "part"))]
+
+    run = {check.name for lane in chosen(targets) for check in lane}
+    assert {check.name for lane in LANES for check in lane} - run == {"real"}

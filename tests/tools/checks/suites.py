@@ -46,8 +46,6 @@ CONTROLS = "test_checker_catches_wrong_migrations"
 `make test-all`.
 """
 
-HISTORIES = 500
-
 FEW = "--hypothesis-profile=few"
 TELL = ("-o", "log_cli=true", "--log-cli-level=INFO")
 TOLD = re.compile(r"^INFO +story:\S+ (.*)")
@@ -66,8 +64,7 @@ def properties(log: Log) -> None:
 def histories(log: Log) -> None:
     """Histories of several runs, in the simulator."""
     path = f"{os.environ['ANSIBLE_COLLECTIONS_PATH']}:{ROOT / INTEGRATION}"
-    options = [f"--count={HISTORIES}", f"--from={int(os.environ['FIRST_SEED']) * HISTORIES}", "--jobs=1"]
-    log.run(sys.executable, "-m", "histories", *options, env={**os.environ, "PYTHONPATH": path})
+    log.run(sys.executable, "-m", "histories", "--jobs=1", env={**os.environ, "PYTHONPATH": path})
 
 
 def store(log: Log) -> None:
