@@ -45,7 +45,8 @@ LONG = 600
 """Seconds to wait for the end of sessions: no run may wait for those that stay, of nodes that serve already."""
 
 
-def test_every_task_that_has_an_effect_is_one_of_a_step_at_which_runs_are_killed():
+def test_every_task_that_has_an_effect_is_one_of_a_step_at_which_runs_are_killed(monkeypatch):
+    monkeypatch.setenv("ALL_KILLS", "1")
     steps = [*STEPS_OF_ALL_WAYS, kills.PUT_BACK]
     known = list(kills.effects(steps))
     assert {effect.module for effect in known} == set(EFFECTS)

@@ -8,6 +8,8 @@ from __future__ import annotations
 import functools
 import importlib
 import itertools
+import os
+import random
 import re
 import time
 from collections.abc import Callable, Mapping
@@ -34,6 +36,9 @@ PUT_BACK = "put_back"
 
 NO_QUORUM = ("timelock-unreachable", "timelock-no-leader")
 FENCE = "kvs_login"
+ALWAYS_KILLED_AT = ("timestamp_", "timelock_fast_forward", "node_online", FENCE)
+"""How the modules' names begin that change who may issue which timestamps."""
+
 YOUNG_SECONDS = 10
 """For how long proofs count as young where twice that is their whole time."""
 
@@ -218,11 +223,19 @@ def effects_from_the_fence_on(steps: list[str]) -> list[Effect]:
     return list(itertools.dropwhile(lambda effect: effect.module != FENCE, usual_effects(steps, fence=True)))
 
 
+def some_of(every: list[Effect]) -> list[Effect]:
+    """Those of ALWAYS_KILLED_AT, the last, and two others that follow from FIRST_SEED; with ALL_KILLS=1, all."""
+    others = [effect for effect in every[:-1] if not effect.module.startswith(ALWAYS_KILLED_AT)]
+    random.Random(f"{os.environ['FIRST_SEED']} {every}").shuffle(others)
+    return [effect for effect in every if os.environ.get("ALL_KILLS") or effect not in others[2:]]
+
+
 def moments_of(steps: list[str]) -> list[str]:
-    """After each usual effect, which is before the next too, and at the end of a step that has none."""
-    found = []
+    """After some of the usual effects, which is before the next too, and at the end of a step that has none."""
+    found, chosen = [], some_of(usual_effects(steps))
     for step in steps:
-        found += [effect.moment("after") for effect in usual_effects([step])] or [f"end-{step}"]
+        found += [effect.moment("after") for effect in chosen if effect.step == step]
+        found += [] if usual_effects([step]) else [f"end-{step}"]
     return found
 
 
