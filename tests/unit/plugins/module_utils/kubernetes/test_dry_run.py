@@ -11,6 +11,7 @@ import json
 from types import SimpleNamespace
 
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes import workload
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.kubectl import (
     Kubectl,
     RetryableRefusal,
@@ -193,3 +194,16 @@ def test_an_api_server_that_is_not_reached_has_rejected_nothing():
     answer = SimpleNamespace(status=1, words="Unable to connect to the server: i/o timeout", output="")
     with pytest.raises(RetryableRefusal, match="node-unreachable"):
         Kubectl("", "", True, lambda *_call: answer).dry_run(WriteRequest("delete", ("pod/a",)))
+
+
+def test_the_writes_are_asked_about_also_if_only_the_keys_of_a_config_map_show_the_template(monkeypatch):
+    cluster = Admitting(1, rule=no_deadline).stand_in(monkeypatch)
+    cluster.settle()
+    spec = cluster.workload["spec"]["template"]["spec"]
+    mounts = [{"name": name, "mountPath": f"/{name}"} for name in ("config", "templates")]
+    spec["initContainers"] = [{"name": "render", "command": ["/init.sh"], "volumeMounts": mounts}]
+    spec["volumes"] = [{"name": "config", "emptyDir": {}}, {"name": "templates", "configMap": {"name": "orders"}}]
+    # The copy on which the writes are recorded has a runner of its own, which reaches no cluster.
+    monkeypatch.setattr(workload, "Kubectl", lambda *given: Kubectl(*given) if given[-1] else cluster(*given))
+    (objection,) = ask(Run(1))
+    assert objection["is_grave"] and "exceeded quota" in objection["found"]

@@ -9,6 +9,7 @@ import dataclasses
 import os
 import time
 from datetime import UTC, datetime
+from types import SimpleNamespace
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import info, online
@@ -139,3 +140,13 @@ def test_a_port_that_the_new_file_has_dropped_is_waited_for_and_fails_no_start(h
     began = time.monotonic()
     proof, looked_at = online.Starting(node, endpoints, path).await_service(None)
     assert proof["kind"] == "serving" and looked_at - began > 0.3
+
+
+def test_a_starting_node_has_most_of_the_time_to_itself_although_each_look_is_slow(host, monkeypatch):
+    node, path = run(host, has=(), usual=[8080], start_timeout=10)
+    look, looks, rests = type(node.probe).look, [], []
+    clock = SimpleNamespace(monotonic=lambda: sum(looks + rests), sleep=rests.append, time=time.time)
+    monkeypatch.setattr(online, "time", clock)
+    monkeypatch.setattr(type(node.probe), "look", lambda *arguments: looks.append(0.3) or look(*arguments))
+    assert refused(online.Starting(node, [], path).await_service, None).code == "node-unhealthy"
+    assert sum(rests) > 2 * sum(looks)

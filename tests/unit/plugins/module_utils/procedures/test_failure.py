@@ -175,3 +175,14 @@ def test_a_failed_rename_is_over_only_if_every_node_has_the_new_name(code, start
     changes = written["changes"]
     expected = ("released", False, "shop") if is_over else ("noted", True, None)
     assert (written["state"], changes["unfinished"], changes.get("namespace")) == expected
+
+
+@pytest.mark.parametrize(
+    ("store", "way"),
+    [(LIVE, "second_service"), ({"state": "invalidated", "code": None, "backup": 10}, "forward")],
+)
+def test_a_timestamp_service_behind_the_fence_keeps_the_nodes_held_only_while_the_store_is_active(store, way):
+    record = {**LIVE["record"], "fenced_service": "A client is connected from 10.0.0.9."}
+    given = {"known": MIGRATING, "failure": FAILED, "lock": {"epoch": 2}, "read": READ, "started": [{}, {}]}
+    seen, _asked = taken("decide", given, timestamp_info={**store, "record": record})
+    assert seen["way"] == way

@@ -6,8 +6,12 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
+
 import pytest
+from ansible.errors import AnsibleActionFail
 from ansible.plugins.loader import become_loader
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions import reconnecting
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.become import BecomeObserver
 
 PROMPT = "[sudo via ansible, key=a] password:"
@@ -44,3 +48,19 @@ def test_a_wrong_password_is_named_whatever_stood_before_the_prompt(greeting):
     watch = watch_sudo(greeting, "hunter22")
     watch.record_output(greeting + b"Sorry, try again.\n")
     assert watch.diagnose_failure().what == 'has not accepted the password: "Sorry, try again."'
+
+
+def test_a_password_that_has_not_worked_is_named_and_no_later_task_sends_it_again(monkeypatch, tmp_path):
+    monkeypatch.setattr(reconnecting.constants, "DEFAULT_LOCAL_TMP", str(tmp_path))
+    sudo, sent = become_loader.get("sudo"), []
+    sudo.set_options(direct={"become_pass": "hunter22"})
+    sudo.prompt, sudo.success = PROMPT, "BECOME-SUCCESS-a"
+
+    def call(_command):
+        sent.append(sudo.check_password_prompt(PROMPT.encode()))
+        return 1, b"", b"Words that nobody knows\n"
+
+    for _task in range(2):
+        with pytest.raises(AnsibleActionFail, match="sudo has not accepted the password"):
+            reconnecting._call_with_retries(call, SimpleNamespace(become=sudo), "node", 3, True, f"echo {sudo.success}")
+    assert sent == [True]
