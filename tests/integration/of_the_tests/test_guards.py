@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -38,7 +39,10 @@ TRIAL = "tests/integration/nodes/test_hold_trial.py"
 
 
 class Guard(NamedTuple):
-    """A part of a condition in a file of the domain, what it is instead where nobody looks, and the test that fails."""
+    """A part of a condition in a file of the domain, what it is instead where nobody looks, and the test that fails.
+
+    ``test`` may be a file whose tests take milliseconds: they are run until one fails.
+    """
 
     file: str
     condition: str
@@ -137,7 +141,9 @@ GUARDS = {
         "planning/checks/numbers.py", "numbers and number < on_record", f"{UNITS}/planning/test_fleet_plan.py"
     ),
     "a_host_is_a_node_of_one_service": Guard(
-        "planning/checks/inventory.py", 'node["service"] and len(named) > 1', f"{UNITS}/planning/test_fleet_plan.py"
+        "planning/checks/inventory.py", 'node["service"] and len(named) > 1',
+        f"{UNITS}/planning/test_fleet_plan.py"
+        "::test_a_service_is_not_moved_without_a_node_that_the_inventory_gives_to_another_one_as_well",
     ),
     "a_witness_above_the_bound_speaks_against_it": Guard(
         "planning/checks/numbers.py", "wrong = witness_above(number, witnesses, fresh if on_timelock else None)",
@@ -279,7 +285,10 @@ GUARDS = {
     ),
     "nothing_is_killed_unless_that_is_allowed": Guard("node/offline.py", "service.stop_kill", OWNERSHIP, "True"),
     # The plan
-    "a_service_must_see_the_hold": Guard("node/processes/probe.py", " or self._unread(look)", OWNERSHIP, ""),
+    "a_service_must_see_the_hold": Guard(
+        "node/processes/probe.py", " or self._unread(look)",
+        f"{OWNERSHIP}::test_a_service_that_reads_a_hard_link_is_not_held", "",
+    ),
     "a_file_that_is_mounted_by_itself_is_held_only_if_the_mount_ends": Guard(
         "node/files/config_in_use.py", "if read and (keeper", OWNERSHIP, "if False and (keeper",
     ),
@@ -328,10 +337,14 @@ GUARDS = {
         f"{PLAN}/procedures/test_rollback.py", "",
     ),
     "a_timelock_that_answers_is_not_lost": Guard(
-        "planning/procedures/rollback.py", "service.fresh_timestamp is not None", f"{PLAN}/procedures/test_rollback.py",
+        "planning/procedures/rollback.py", "service.fresh_timestamp is not None",
+        f"{PLAN}/procedures/test_rollback.py"
+        "::test_a_timelock_that_gives_out_timestamps_is_not_lost_whatever_its_operator_says",
     ),
     "the_number_for_a_lost_timelock_is_above_all_that_is_known": Guard(
-        "planning/procedures/rollback.py", "above and not service.is_bound_live", f"{PLAN}/procedures/test_rollback.py",
+        "planning/procedures/rollback.py", "above and not service.is_bound_live",
+        f"{PLAN}/procedures/test_rollback.py"
+        "::test_a_timelock_that_is_lost_is_replaced_by_a_number_above_everything_known",
     ),
     "a_rollback_starts_only_nodes_that_one_election_covers": Guard(
         "planning/checks/election_checks.py", "if reason := judge_election(voters).split",
@@ -356,35 +369,47 @@ GUARDS = {
     ),
     "but_those_that_serve_after_its_read_back": Guard(
         "planning/procedures/rename.py", "if may_start_on_target_source(service)",
-        f"{PLAN}/test_timestamp_sources.py", "if True",
+        f"{PLAN}/test_timestamp_sources.py"
+        "::test_a_rename_leaves_nodes_serving_only_if_none_can_have_used_the_old_namespace_since", "if True",
     ),
     "a_repair_takes_no_node_for_gone_without_a_word": Guard(
         "planning/checks/manual_migration.py", "if not names:", f"{PLAN}/checks/test_manual_migration.py", "if True:",
     ),
     "a_repair_needs_a_timelock_that_nobody_has_used": Guard(
-        "planning/checks/numbers.py", 'reached <= int(source["number"])', f"{PLAN}/checks/test_manual_migration.py",
+        "planning/checks/numbers.py", 'reached <= int(source["number"])',
+        f"{PLAN}/checks/test_manual_migration.py"
+        "::test_a_repair_is_refused_where_clients_know_timestamps_above_store_and_timelock",
     ),
     "a_repair_of_the_backup_holds_every_node": Guard(
         "planning/procedures/migrate.py", "if misplaced or ", f"{PLAN}/checks/test_manual_migration.py", "if ",
     ),
-    "a_node_that_is_down_was_seen_running": Guard("planning/checks/node_checks.py", "node.was_seen and ", NEXT, ""),
+    "a_node_that_is_down_was_seen_running": Guard(
+        "planning/checks/node_checks.py", "node.was_seen and ",
+        f"{NEXT}::test_a_node_that_does_not_serve_is_no_obstacle_if_its_process_and_session_were_seen", "",
+    ),
     "a_node_that_is_down_was_seen_at_the_store": Guard(
-        "planning/checks/node_checks.py", " and node.name in seen", NEXT, "",
+        "planning/checks/node_checks.py", " and node.name in seen",
+        f"{NEXT}::test_a_node_that_does_not_serve_is_no_obstacle_if_its_process_and_session_were_seen", "",
     ),
     "a_node_that_serves_shows_its_session_now": Guard(
-        "planning/sessions/visibility.py", "service.record.has_unfinished_run or node.is_down", NEXT, "True",
+        "planning/sessions/visibility.py", "service.record.has_unfinished_run or node.is_down",
+        f"{NEXT}::test_what_a_finished_run_saw_does_not_stand_in_for_the_session_of_a_node_that_serves", "True",
     ),
     "only_a_namespace_that_was_opened_is_left_again": Guard(
-        "planning/facts.py", " and self.is_rename_target_fast_forwarded", NEXT, "",
+        "planning/facts.py", " and self.is_rename_target_fast_forwarded",
+        f"{NEXT}::test_no_namespace_is_left_that_may_be_below_the_other_one", "",
     ),
     "a_rename_back_is_not_undone_before_it_has_ended": Guard(
-        "planning/facts.py", ' and (self.absent_node_blocks_undo or not document.get("renames_back"))', NEXT, "",
+        "planning/facts.py", ' and (self.absent_node_blocks_undo or not document.get("renames_back"))',
+        f"{NEXT}::test_no_namespace_is_left_that_may_be_below_the_other_one", "",
     ),
     "a_rename_back_goes_above_the_new_namespace": Guard(
-        "planning/procedures/rename.py", "if service.requests_undo_of_rename\n", NEXT, "if False\n",
+        "planning/procedures/rename.py", "if service.requests_undo_of_rename\n",
+        f"{NEXT}::test_the_plan_accepts_each_command_that_is_named_unless_something_is_to_be_fixed_first", "if False\n",
     ),
     "a_rollback_does_without_timelock_by_itself_only_if_no_node_was_on_it": Guard(
-        "planning/procedures/rollback.py", " or find_proven_highest_timestamp(service) is None", NEXT, "",
+        "planning/procedures/rollback.py", " or find_proven_highest_timestamp(service) is None",
+        f"{NEXT}::test_an_automatic_rollback_does_without_a_timelock_that_is_away_if_no_node_was_on_it", "",
     ),
     "no_node_is_started_by_hand_beside_another_refusal": Guard(
         "planning/next_command.py", '{refusal["code"] for refusal in refusals} != {UNHEALTHY_CODE}',
@@ -402,10 +427,13 @@ GUARDS = {
         "node/offline.py", "    require_held(node, marker)", SWITCHING, "    pass",
     ),
     "the_processes_of_before_must_be_gone": Guard(
-        "node/processes/probe.py", "self._remembered(remembered, everything) | self._alike", OWNERSHIP, "self._alike",
+        "node/processes/probe.py", "self._remembered(remembered, everything) | self._alike",
+        f"{OWNERSHIP}::test_a_process_is_gone_by_its_number_and_its_start_and_no_other_like_it_may_be_there",
+        "self._alike",
     ),
     "no_process_like_them_may_be_there": Guard(
-        "node/processes/probe.py", ' | self._alike(remembered["likes"], everything)', OWNERSHIP, "",
+        "node/processes/probe.py", ' | self._alike(remembered["likes"], everything)',
+        f"{OWNERSHIP}::test_a_process_is_gone_by_its_number_and_its_start_and_no_other_like_it_may_be_there", "",
     ),
     "nobody_may_listen_on_the_ports": Guard("node/offline.py", "set(look.listening) - ", SWITCHING, "set() - "),
     "no_process_of_the_host_may_be_connected_to_the_store": Guard(
@@ -435,19 +463,36 @@ GUARDS = {
         "node/files/switching.py", 'about["source_sha256"] != marker["sha256"]', SWITCHING,
     ),
     "a_file_that_is_there_already_is_the_one_that_the_plan_has_read": Guard(
-        "node/online.py", "_require_as_looked_at(node, looked_at)", SWITCHING, "pass",
+        "node/online.py", "_require_as_looked_at(node, looked_at)",
+        f"{SWITCHING}"
+        "::test_a_file_that_was_put_there_by_hand_must_be_the_one_that_the_plan_read_and_older_than_its_process",
+        "pass",
     ),
     "no_process_older_than_its_file_is_taken_for_the_new_one": Guard(
-        "node/online.py", "if old := self._older(look):", SWITCHING, "if old := []:",
+        "node/online.py", "if old := self._older(look):",
+        f"{SWITCHING}"
+        "::test_a_file_that_was_put_there_by_hand_must_be_the_one_that_the_plan_read_and_older_than_its_process",
+        "if old := []:",
     ),
     "a_node_serves_with_a_process_younger_than_its_file": Guard(
-        "node/online.py", "if self._older(look):", SWITCHING, "if False:",
+        "node/online.py", "if self._older(look):", f"{SWITCHING}::test_that_a_node_has_started_proves_nothing",
+        "if False:",
     ),
-    "a_node_serves_on_its_ports": Guard("node/online.py", "if closed:", SWITCHING, "if False:"),
-    "a_node_serves_in_health": Guard("node/online.py", 'answer is not None and not answer["ok"]', SWITCHING),
-    "a_node_serves_with_a_connection_to_timelock": Guard("node/online.py", 'not proof["timelock"]', SWITCHING),
+    "a_node_serves_on_its_ports": Guard(
+        "node/online.py", "if closed:", f"{SWITCHING}::test_that_a_node_has_started_proves_nothing", "if False:",
+    ),
+    "a_node_serves_in_health": Guard(
+        "node/online.py", 'answer is not None and not answer["ok"]',
+        f"{SWITCHING}::test_a_node_whose_health_check_fails_does_not_serve",
+    ),
+    "a_node_serves_with_a_connection_to_timelock": Guard(
+        "node/online.py", 'not proof["timelock"]', f"{SWITCHING}::test_that_a_node_has_started_proves_nothing",
+    ),
     "a_node_that_may_be_on_timelock_is_not_put_back": Guard(
-        "node/online.py", "if switched if not kept", SWITCHING, "if False if not kept",
+        "node/online.py", "if switched if not kept",
+        f"{SWITCHING}"
+        "::test_a_node_is_proved_configured_only_with_the_file_that_was_switched_in_and_is_not_put_back_then",
+        "if False if not kept",
     ),
     # Sessions and the fence
     "a_session_of_another_is_refused": Guard(
@@ -471,7 +516,8 @@ GUARDS = {
         "stores/clients/poolers.py", "is_from_host and ", f"{PLAN}/sessions/test_route.py", "",
     ),
     "a_pooler_that_no_node_uses_is_asked": Guard(
-        "planning/sessions/spare_poolers.py", "self._consoles or self._ports", f"{PLAN}/sessions/test_route.py"
+        "planning/sessions/spare_poolers.py", "self._consoles or self._ports",
+        f"{PLAN}/sessions/test_route.py::test_a_forgotten_node_behind_a_pooler_that_no_node_uses_is_found",
     ),
     "a_proof_of_the_sessions_is_of_this_database": Guard(
         "proofs.py", '            later_identity(proof.get("kvs_identity") or {}, identity)', f"{UNITS}/test_proofs.py",
@@ -499,17 +545,22 @@ GUARDS = {
     ),
     # The effects
     "a_fast_forward_is_read_back": Guard(
-        "timelock/cluster.py", "if fresh <= timestamp:", f"{UNITS}/timelock/test_operations.py", "if False:",
+        "timelock/cluster.py", "if fresh <= timestamp:",
+        f"{UNITS}/timelock/test_operations.py::test_a_fast_forward_that_was_agreed_to_and_not_done_is_noticed",
+        "if False:",
     ),
     "fresh_timestamps_rise": Guard(
         "timelock/client.py", "before is not None and number <= before",
-        f"{UNITS}/timelock/test_operations.py",
+        f"{UNITS}/timelock/test_operations.py::test_timestamps_that_do_not_increase_are_noticed_whatever_they_are",
     ),
     "a_quiet_namespace_has_kept_its_leader": Guard(
-        "timelock/cluster.py", 'earlier["leader"] != later["leader"]', f"{UNITS}/timelock/test_timelock_info.py",
+        "timelock/cluster.py", 'earlier["leader"] != later["leader"]',
+        f"{UNITS}/timelock/test_timelock_info.py::test_a_namespace_that_moved_or_whose_leader_changed_was_not_quiet",
     ),
     "a_namespace_must_move_by_more_than_the_runs_own_calls": Guard(
-        "timelock/cluster.py", 'first["fresh_timestamp"] > own_requests', f"{UNITS}/timelock/test_timelock_info.py",
+        "timelock/cluster.py", 'first["fresh_timestamp"] > own_requests',
+        f"{UNITS}/timelock/test_timelock_info.py"
+        "::test_a_namespace_moves_when_somebody_else_takes_a_timestamp_and_not_by_our_own",
         'first["fresh_timestamp"] > 0',
     ),
     "no_client_has_written_down_a_timestamp_while_all_is_quiet": Guard(
@@ -584,24 +635,29 @@ GUARDS = {
     "a_punch_from_an_earlier_block_is_watched_again": Guard(
         "stores/waiting_clients.py", "punch.timestamp < bound - BLOCK", WAITING,
     ),
-    "no_store_is_opened_beside_a_silent_client": Guard("stores/waiting_clients.py", "not clients.are_proved", WAITING),
+    "no_store_is_opened_beside_a_silent_client": Guard(
+        "stores/waiting_clients.py", "not clients.are_proved",
+        f"{WAITING}::test_a_client_that_may_run_and_writes_no_punch_keeps_the_store_closed",
+    ),
     "no_bound_is_moved_under_nodes_that_may_run": Guard(
         "stores/bound_changes.py", "guarded and state.state == ACTIVE",
         f"{EFFECTS}::test_a_rollback_does_not_move_a_bound_that_embedded_nodes_may_use",
     ),
     # The steps
     "no_lock_is_taken_for_a_refused_plan": Guard(
-        "procedures/prepare.py", "require_plan_not_refused(inputs.plan)", STEPS, "pass",
+        "procedures/prepare.py", "require_plan_not_refused(inputs.plan)",
+        f"{STEPS}::test_no_lock_is_taken_for_a_plan_that_is_refused_or_that_another_run_has_overtaken", "pass",
     ),
     "no_other_way_has_begun_since_the_plan": Guard(
         "procedures/prepare.py", "require_same_procedure(inputs.lock.document, context.direction)",
-        STEPS, "pass",
+        f"{STEPS}::test_no_migration_begins_on_a_rollback_that_has_not_ended", "pass",
     ),
     "no_node_starts_beside_one_on_another_side": Guard(
         "planning/starts.py", "node.source not in (HELD, self.source)", f"{PLAN}/test_starts.py",
     ),
     "an_absent_node_is_accounted_for": Guard(
-        "procedures/node_progress.py", "plan.only_back or node not in plan.accounted_for", STEPS,
+        "procedures/node_progress.py", "plan.only_back or node not in plan.accounted_for",
+        f"{STEPS}::test_a_migration_goes_on_without_a_node_only_if_the_record_accounts_for_it",
     ),
     "a_node_that_may_have_served_at_the_goal_is_not_held_on_record": Guard(
         "procedures/node_progress.py", "in _list_nodes_with_target_config(context)",
@@ -627,16 +683,19 @@ GUARDS = {
     ),
     "an_absent_node_is_on_the_same_cluster": Guard(
         "planning/timestamp_sources.py", "not service.uses_recorded_timelock_cluster",
-        f"{PLAN}/test_timestamp_sources.py", "False",
+        f"{PLAN}/test_timestamp_sources.py"
+        "::test_no_node_is_started_on_another_cluster_than_the_one_that_a_lost_node_was_given", "False",
     ),
     "an_absent_node_is_checked_as_far_as_it_was_read": Guard(
-        "planning/service.py", "len(unread) == len(present.absent)", f"{PLAN}/test_timestamp_sources.py", "True",
+        "planning/service.py", "len(unread) == len(present.absent)",
+        f"{PLAN}/test_timestamp_sources.py::test_a_fault_of_a_node_hides_nothing_that_its_files_show", "True",
     ),
     "the_next_node_to_try_has_its_side_on_record": Guard(
         "procedures/node_progress.py", ", *inputs.first_start.next", f"{UNITS}/procedures/test_node_progress.py", "",
     ),
     "a_way_out_holds_only_for_what_it_was_chosen_for": Guard(
-        "planning/fleet.py", 'plan.choice != settings["choices"].get(service.name)', f"{PLAN}/test_resume_abort.py",
+        "planning/fleet.py", 'plan.choice != settings["choices"].get(service.name)',
+        f"{PLAN}/test_resume_abort.py::test_a_choice_does_not_hold_once_the_service_has_changed",
     ),
     "no_abort_puts_back_beside_a_node_that_may_be_on_timelock": Guard(
         "planning/procedures/restore.py", "service.record.client_may_self_migrate or is_switched",
@@ -644,7 +703,7 @@ GUARDS = {
     ),
     "no_abort_puts_back_a_rollback_that_has_changed_a_file": Guard(
         "planning/resume_abort.py", "service.is_bound_live or service.embedded_node_names or ",
-        f"{PLAN}/test_resume_abort.py", "",
+        f"{PLAN}/test_resume_abort.py::test_each_state_has_its_way_on_and_its_way_back", "",
     ),
     "the_sides_on_record_are_current": Guard(
         "planning/facts.py", 'entry.get("epoch") == self.record.epoch or is_untouched',
@@ -654,7 +713,10 @@ GUARDS = {
         "planning/facts.py", 'entry.get("timeline") != (self.store.get("identity") or {}).get("timeline")',
         f"{PLAN}/test_timestamp_sources.py",
     ),
-    "the_sides_at_the_lock_are_as_planned": Guard("stores/lock.py", 'document.get("sides") != claim.planned', STEPS),
+    "the_sides_at_the_lock_are_as_planned": Guard(
+        "stores/lock.py", 'document.get("sides") != claim.planned',
+        f"{STEPS}::test_nor_if_the_run_that_has_it_has_let_nodes_start_since_the_plan",
+    ),
     "a_dropped_node_on_another_side_is_in_the_way": Guard(
         "planning/checks/unlisted_nodes.py", "if elsewhere:", f"{PLAN}/test_nodes_on_record.py", "if False:",
     ),
@@ -670,98 +732,140 @@ GUARDS = {
         "planning/confirmation.py", "node.running or node.serves_unseen", f"{PLAN}/test_confirmation.py",
     ),
     "a_session_may_be_of_the_old_namespace": Guard(
-        "procedures/coordinator.py", "_may_sessions_use_old_namespace(caller, inputs.context)", STEPS,
+        "procedures/coordinator.py", "_may_sessions_use_old_namespace(caller, inputs.context)",
+        f"{STEPS}::test_a_session_stops_a_rename_without_a_node_while_nobody_uses_the_new_namespace",
     ),
     "no_node_is_put_back_beside_a_second_service": Guard(
-        "procedures/failure/recover.py", "check_second_timestamp_service(caller, inputs, store)", STEPS,
+        "procedures/failure/recover.py", "check_second_timestamp_service(caller, inputs, store)",
+        f"{STEPS}::test_no_node_is_put_back_beside_a_client_that_has_taken_a_block_and_stays",
     ),
     "leave_to_start_is_on_record": Guard(
-        "procedures/migrate.py", ", **build_update_to_target_source(inputs, is_open=True)", STEPS, "",
+        "procedures/migrate.py", ", **build_update_to_target_source(inputs, is_open=True)",
+        f"{STEPS}::test_the_record_says_where_nodes_may_live_before_any_is_named_to_start", "",
     ),
     "leave_to_go_back_is_on_record": Guard(
-        "procedures/failure/recover.py", "inputs.bound.ts or inputs.idle.nodes or ", STEPS, "False and ",
+        "procedures/failure/recover.py", "inputs.bound.ts or inputs.idle.nodes or ",
+        f"{STEPS}::test_no_node_is_put_back_while_the_record_says_that_it_is_held", "False and ",
     ),
     "a_node_that_stays_held_is_proved_gone": Guard(
-        "procedures/rollback.py", "not set(stopped) <= set(starting)", STEPS,
+        "procedures/rollback.py", "not set(stopped) <= set(starting)",
+        f"{STEPS}::test_it_wants_the_proofs_of_that_node_all_the_same",
     ),
-    "the_intent_is_on_record": Guard("procedures/prepare.py", "**_build_run_intent_to_store(context), ", STEPS, ""),
-    "a_rehearsal_asks_timelock_nothing": Guard("procedures/prepare.py", "if plan.rehearsal:", STEPS, "if False:"),
+    "the_intent_is_on_record": Guard(
+        "procedures/prepare.py", "**_build_run_intent_to_store(context), ",
+        f"{STEPS}::test_the_intent_is_on_record_before_timelock_hears_of_the_namespace", "",
+    ),
+    "a_rehearsal_asks_timelock_nothing": Guard(
+        "procedures/prepare.py", "if plan.rehearsal:",
+        f"{STEPS}::test_a_rehearsal_asks_timelock_nothing_and_claims_no_namespace", "if False:",
+    ),
     "every_node_is_proved_gone": Guard(
         "procedures/node_progress.py",
         "require_task_success_proofs(inputs, exclude_dropped_nodes(inputs, plan.nodes_to_stop), inputs.offline)",
-        STEPS, "[]",
+        f"{STEPS}::test_no_step_follows_a_task_that_has_failed_on_a_node", "[]",
     ),
     "ts_is_read_when_nobody_uses_the_store": Guard(
-        "procedures/migrate.py", "bound.proofs = prove_service_offline(caller, inputs)", STEPS, "pass",
+        "procedures/migrate.py", "bound.proofs = prove_service_offline(caller, inputs)",
+        f"{STEPS}::test_a_session_of_another_client_is_found", "pass",
     ),
-    "ts_is_on_record": Guard("procedures/migrate.py", '"numbers": {"bound": bound.ts}, ', STEPS, ""),
+    "ts_is_on_record": Guard(
+        "procedures/migrate.py", '"numbers": {"bound": bound.ts}, ',
+        f"{STEPS}::test_ts_is_on_record_unless_a_client_has_written_down_more", "",
+    ),
     "the_sessions_are_checked_again_before_the_invalidation": Guard(
         "procedures/migrate.py", "(proofs=prove_service_offline(caller, inputs))",
-        STEPS, "(proofs=inputs.bound.proofs)",
+        f"{STEPS}::test_a_session_of_another_client_is_found", "(proofs=inputs.bound.proofs)",
     ),
     "the_read_back_checks_the_sessions": Guard(
-        "procedures/migrate.py", "result.proofs = prove_no_other_sessions(caller, inputs)", STEPS,
-        "result.proofs = list(inputs.bound.proofs)",
+        "procedures/migrate.py", "result.proofs = prove_no_other_sessions(caller, inputs)",
+        f"{STEPS}::test_a_session_of_another_client_is_found", "result.proofs = list(inputs.bound.proofs)",
     ),
     "the_store_that_is_read_back_is_the_same_one": Guard(
-        "procedures/checks/migration.py", 'later_identity(expected["identity"], store["identity"])', STEPS, "pass",
+        "procedures/checks/migration.py", 'later_identity(expected["identity"], store["identity"])',
+        f"{STEPS}::test_another_table_than_the_one_that_the_run_began_with_is_refused", "pass",
     ),
     "the_first_node_takes_timestamps_before_the_others_start": Guard(
-        "procedures/migrate.py", 'checks.require_namespace_used(serving[0], fresh["moved"], fresh)', STEPS, "pass",
+        "procedures/migrate.py", 'checks.require_namespace_used(serving[0], fresh["moved"], fresh)',
+        f"{STEPS}::test_a_run_goes_no_further_unless_its_first_nodes_take_timestamps", "pass",
     ),
     "a_client_that_migrates_itself_needs_the_proofs_of_an_invalidation": Guard(
-        "procedures/automated.py", "prove_service_offline(caller, inputs)", STEPS, "inputs.bound.proofs",
+        "procedures/automated.py", "prove_service_offline(caller, inputs)",
+        f"{STEPS}::test_a_session_of_another_client_is_found", "inputs.bound.proofs",
     ),
     "a_client_that_migrates_itself_is_on_record_first": Guard(
-        "procedures/automated.py", '{"own_migration": True}', STEPS, "{}",
+        "procedures/automated.py", '{"own_migration": True}',
+        f"{STEPS}::test_a_migration_keeps_a_store_closed_until_no_node_can_be_put_back", "{}",
     ),
     "a_namespace_is_left_when_nobody_has_a_session": Guard(
-        "procedures/leave_namespace.py", "stop_proofs + prove_no_other_sessions(caller, inputs)", STEPS, "stop_proofs",
+        "procedures/leave_namespace.py", "stop_proofs + prove_no_other_sessions(caller, inputs)",
+        f"{STEPS}::test_a_session_of_another_client_is_found", "stop_proofs",
     ),
     "the_quiet_period_passes": Guard(
-        "procedures/leave_namespace.py", "quiet_seconds=context.outage_context.quiet_wait", STEPS, "quiet_seconds=0",
+        "procedures/leave_namespace.py", "quiet_seconds=context.outage_context.quiet_wait",
+        f"{STEPS}::test_the_whole_quiet_period_passes_before_any_node_is_configured", "quiet_seconds=0",
     ),
     "the_last_timestamp_follows_the_one_before_without_a_gap": Guard(
-        "procedures/leave_namespace.py", "quiet_since=idle.left, ", STEPS, "",
+        "procedures/leave_namespace.py", "quiet_since=idle.left, ",
+        f"{STEPS}::test_a_timestamp_that_somebody_takes_of_the_namespace_that_is_left_is_found", "",
     ),
     "an_idle_client_is_found_by_what_it_writes_down": Guard(
-        "procedures/leave_namespace.py", "timestamp_info(caller, kvs=context.kvs, written_before=idle.written)", STEPS,
-        "pass",
+        "procedures/leave_namespace.py", "timestamp_info(caller, kvs=context.kvs, written_before=idle.written)",
+        f"{STEPS}::test_an_idle_client_that_the_store_may_not_show_is_found_by_what_it_writes_down", "pass",
     ),
     "a_bound_is_made_live_far_above_timelock": Guard(
-        "procedures/checks/rollback.py", 'fresh + parse_number(margin, "margin")', STEPS, "fresh",
+        "procedures/checks/rollback.py", 'fresh + parse_number(margin, "margin")',
+        f"{STEPS}::test_a_live_bound_is_guarded_until_all_serve_and_is_raised_once_if_timelock_comes_near", "fresh",
     ),
     "a_live_bound_is_guarded_until_all_nodes_serve": Guard(
-        "procedures/rollback.py", "guarded=True", STEPS, "guarded=False",
+        "procedures/rollback.py", "guarded=True",
+        f"{STEPS}::test_a_live_bound_is_guarded_until_all_serve_and_is_raised_once_if_timelock_comes_near",
+        "guarded=False",
     ),
-    "a_rollback_leaves_the_store_closed": Guard("procedures/rollback.py", "not context.reverse_opens_store", STEPS),
-    "a_raise_leaves_the_store_closed": Guard("stores/cassandra/store.py", "guarded or state.guarded", STEPS, "guarded"),
+    "a_rollback_leaves_the_store_closed": Guard(
+        "procedures/rollback.py", "not context.reverse_opens_store",
+        f"{STEPS}::test_a_rollback_opens_the_store_only_if_that_is_wanted",
+    ),
+    "a_raise_leaves_the_store_closed": Guard(
+        "stores/cassandra/store.py", "guarded or state.guarded",
+        f"{STEPS}::test_a_rehearsal_and_a_put_back_after_a_lost_answer_leave_a_store_closed", "guarded",
+    ),
     "a_closed_store_is_opened_for_a_client_only_at_ts": Guard(
-        "operations/timestamp_open.py", "number != expected", STEPS,
+        "operations/timestamp_open.py", "number != expected",
+        f"{STEPS}::test_a_store_is_opened_for_a_client_only_with_the_proofs_of_an_invalidation",
     ),
     "a_bound_is_raised_if_timelock_has_come_near": Guard(
-        "procedures/rollback.py", "if raise_to is not None:", STEPS, "if False:",
+        "procedures/rollback.py", "if raise_to is not None:",
+        f"{STEPS}::test_a_live_bound_is_guarded_until_all_serve_and_is_raised_once_if_timelock_comes_near", "if False:",
     ),
     "the_nodes_take_a_block_before_the_store_is_opened": Guard(
-        "procedures/rollback.py", "if not inputs.plan.live:", STEPS, "if False:",
+        "procedures/rollback.py", "if not inputs.plan.live:",
+        f"{STEPS}::test_a_run_goes_no_further_unless_its_first_nodes_take_timestamps", "if False:",
     ),
     "the_last_timestamp_of_a_namespace_is_above_all_that_is_known": Guard(
-        "procedures/checks/start_proofs.py", 'require_above_known(plan, last, "timelock-behind-backup")', STEPS, "pass",
+        "procedures/checks/start_proofs.py", 'require_above_known(plan, last, "timelock-behind-backup")',
+        f"{STEPS}::test_the_last_timestamp_of_a_namespace_must_be_above_all_that_clients_have_written_down", "pass",
     ),
     "the_old_namespace_is_still_quiet_after_a_rename": Guard(
-        "procedures/checks/start_proofs.py", "require_namespace_idle(earlier, later)", STEPS, "pass",
+        "procedures/checks/start_proofs.py", "require_namespace_idle(earlier, later)",
+        f"{STEPS}::test_a_timestamp_that_somebody_takes_of_the_namespace_that_is_left_is_found", "pass",
     ),
     "another_list_leads_to_the_same_leader": Guard(
-        "procedures/rolling.py", "require_same_timelock_cluster(node, used, fresh)", STEPS, "pass",
+        "procedures/rolling.py", "require_same_timelock_cluster(node, used, fresh)",
+        f"{STEPS}::test_another_list_must_have_a_server_that_the_nodes_use", "pass",
     ),
     "a_lost_invalidation_is_made_to_fail_before_nodes_are_put_back": Guard(
-        "procedures/failure/recover.py", "raised = _raise_timestamp_bound(caller, inputs)", STEPS, "pass",
+        "procedures/failure/recover.py", "raised = _raise_timestamp_bound(caller, inputs)",
+        f"{STEPS}::test_nodes_are_put_back_after_a_lost_invalidation_only_on_a_bound_that_it_cannot_match", "pass",
     ),
     "the_raise_after_a_lost_invalidation_takes_none_back": Guard(
-        "procedures/failure/recover.py", "raise_only=True", STEPS, "raise_only=False",
+        "procedures/failure/recover.py", "raise_only=True",
+        f"{STEPS}::test_an_invalidation_that_overtakes_the_raise_is_not_undone_and_the_nodes_stay_held",
+        "raise_only=False",
     ),
     "no_rollback_begins_by_itself_once_a_node_has_served": Guard(
-        "procedures/failure/decision.py", "else plan.has_served", STEPS, "else False",
+        "procedures/failure/decision.py", "else plan.has_served",
+        f"{STEPS}::test_a_run_rolls_back_by_itself_only_after_a_first_start_of_a_service_that_has_never_served",
+        "else False",
     ),
     "a_failed_rename_is_over_only_when_every_node_is_switched": Guard(
         "procedures/failure/recover.py", " and _has_rename_switched_all_nodes(inputs)",
@@ -780,7 +884,7 @@ GUARDS = {
     "a_client_that_did_not_migrate_is_invalidated_for": Guard(
         "procedures/failure/recover.py",
         "invalidate(caller, replace(inputs, context=context, forwarded=FastForwardResult.from_registered(fresh)))",
-        STEPS, "None",
+        f"{STEPS}::test_the_run_invalidates_in_the_place_of_a_client_that_has_not_and_gives_its_lock_back", "None",
     ),
     "no_node_is_put_back_once_another_may_be_on_timelock": Guard(
         "procedures/failure/decision.py", "if _may_any_node_use_timelock(plan, starts)",
@@ -806,6 +910,8 @@ def test_each_guard_is_in_the_code_and_names_a_test_that_make_test_runs(monkeypa
     for name, guard in GUARDS.items():
         assert (ROOT / "plugins/module_utils" / guard.file).read_text().count(guard.condition) == 1, name
         assert any(selects(one, guard.test) for one in run), name
+        file, *inner = guard.test.split("::")
+        assert not inner or inner[0] in re.findall(r"(?m)^(?:def|class) (\w+)", (ROOT / file).read_text()), name
 
 
 @pytest.fixture(scope="module")

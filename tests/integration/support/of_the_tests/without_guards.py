@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import ast
 import contextlib
+import functools
 import importlib
 import inspect
 import json
@@ -19,6 +20,7 @@ from pathlib import Path
 from types import CodeType, FunctionType, ModuleType
 
 import pytest
+from hypothesis import Phase, settings
 
 GUARDS_FILE, NOTICED_FILE = "guards.json", "noticed.json"
 
@@ -87,14 +89,21 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--guards", type=Path)
 
 
+def pytest_collection() -> None:
+    """Any failing example will do: the search for the smallest one takes seconds."""
+    settings.register_profile("unshrunk", settings(), phases=(Phase.explicit, Phase.generate))
+    settings.load_profile("unshrunk")
+
+
 def pytest_runtestloop(session: pytest.Session) -> bool:
     """Notes for each guard the first test that fails without it, and passes with it; None if there is none."""
     folder, runner, noticed = session.config.getoption("guards"), Runner(session), {}
+    fails_with_guards = functools.cache(runner.fails)
     for name, (file, condition, test, instead) in json.loads((folder / GUARDS_FILE).read_text()).items():
         module = module_of(file)
         items = [item for item in session.items if selects(test, f"tests/{item.nodeid}")]
         with rewritten(module, Path(module.__file__).read_text().replace(condition, instead)):
             failing = next(filter(runner.fails, items), None)
-        noticed[name] = failing.nodeid if failing and not runner.fails(failing) else None
+        noticed[name] = failing.nodeid if failing and not fails_with_guards(failing) else None
     (folder / NOTICED_FILE).write_text(json.dumps(noticed))
     return True
