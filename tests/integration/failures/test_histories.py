@@ -411,6 +411,92 @@ def test_printed_commands_bring_the_nodes_up_after(name):
     assert not finding, finding.story
 
 
+def meeting(text, step, *faults):
+    """Return the command ``text``, whose run meets the ``faults`` at that ``step``. Each is "FAULT" or "FAULT HOST"."""
+    return Command(text, tuple(Event(*words.split())._replace(step=step) for words in faults))
+
+
+def as_told(history):
+    """Return the simulation of a ``history``, each entry of which must be possible."""
+    simulation = Simulation(history)
+    simulation.replay(history.entries)
+    assert simulation.history == history
+    return simulation
+
+
+TOGETHER, NO_ROLLBACK = "starts all together", "no rollback after a failed start"
+ONE_BAD_NODE = {
+    "the first has a full disk": (ONE, [meeting("migrate.yml", "restart_first", f"fill_disk {ONE}")]),
+    "so has the one to migrate itself": (
+        ONE, [meeting("migrate.yml", "own_migration", f"fill_disk {ONE}")], OWN_MIGRATION
+    ),
+    "the first is lost": (ONE, [meeting("migrate.yml", "restart_first", f"lose_ssh {ONE}")]),
+    "the first does not start": (ONE, [Event("break_start", ONE), MIGRATE]),
+    "the second does not start": (TWO, [Event("break_start", TWO), MIGRATE]),
+    "nor after a client has migrated itself": (TWO, [Event("break_start", TWO), MIGRATE], OWN_MIGRATION),
+    "one of those that start together does not": (ONE, [Event("break_start", ONE), MIGRATE], TOGETHER),
+    "a full disk in a rollback": (TWO, [MIGRATE, meeting("reverse.yml", "reverse_configure", f"fill_disk {TWO}")]),
+    "no file to roll back to": (TWO, [MIGRATE, Event("rebuild", TWO), REVERSE]),
+    "lost before an automatic rollback": (
+        THREE, [meeting("migrate.yml", "read_back", f"lose_ssh {THREE}", "break_new_file")]
+    ),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize("name", ONE_BAD_NODE)
+def test_a_bad_node_costs_that_node_and_the_printed_command_starts_it_alone(name):
+    bad, entries, *options = ONE_BAD_NODE[name]
+    simulation = as_told(History(tuple(entries), options=tuple(options)))
+    screen, others = simulation.screen, {host: host.client for host in simulation.world.hosts if host.name != bad}
+    assert screen.text.startswith("orders is up on 2 of 3 nodes.") and bad not in serving(simulation), screen.text
+    remedies = ["give_embedded_file"] if "config-missing" in screen.text else ["repair", "come_back"]
+    simulation.replay([*(Event(remedy, bad) for remedy in remedies), Command(screen.offers[0].command)])
+    assert len(serving(simulation)) == 3 and {host: host.client for host in others} == others, simulation.screen.text
+
+
+_NO_START = Event("break_new_file", None, "read_back")
+ENDINGS = {
+    "orders is up. It is not migrated.\n  Cause (timelock-unreachable)": (
+        meeting("migrate.yml", "fast_forward", "lose_timelock"),
+    ),
+    "orders-3: down, and kept from starting.\n  Cause (kvs-unreachable)": (
+        meeting("migrate.yml", "invalidate", "lose_store"),
+    ),
+    f"{TWO}: configuration rewritten by somebody else, and started": (
+        meeting("migrate.yml", "read_back", f"deploy_embedded {TWO}"),
+    ),
+    "orders is down. It is not rehearsed.": (
+        meeting("rehearse.yml", "start_as_before", *(f"break_start {node}" for node in (ONE, TWO, THREE))),
+    ),
+    f"Not serving: {THREE}: Two nodes have failed in the same way": (_FAILED_START, NO_ROLLBACK),
+    "orders is up. It is not migrated: the run has rolled it back.": (_FAILED_START, TOGETHER),
+    "the run has rolled it back.\n  Cause (node-unhealthy)": (
+        Command("migrate.yml", (_NO_START, Event("reboot", ONE, "reverse_restore", 2))),
+    ),
+    "SSLHandshakeException\n  Cause (kvs-unreachable): Rolling it back has failed too": (
+        Command("migrate.yml", (_NO_START, Event("lose_store", None, "reverse_restore"))),
+    ),
+}
+
+
+@pytest.mark.parametrize("words", ENDINGS, ids=lambda words: " ".join(words.split()))
+def test_printed_commands_bring_the_nodes_up_after_a_run_that_ends_with(words):
+    command, *options = ENDINGS[words]
+    simulation = as_told(History((command,), options=tuple(options)))
+    assert words in simulation.screen.text
+    simulation.recover()
+
+
+def test_once_a_node_may_have_been_on_a_timelock_that_is_gone_run_and_status_name_both_ways_out():
+    simulation = after(meeting("migrate.yml", "restart_first", "lose_timelock", "break_new_file"))
+    when_back, when_lost = commands = [offer.command for offer in simulation.screen.offers]
+    assert "Nothing can check it" in simulation.screen.text and "resume.yml" in when_back and "abort.yml" in when_lost
+    simulation.replay([Event("destroy_timelock"), Command("status.yml")])
+    assert [offer.command for offer in simulation.screen.offers] == commands
+    simulation.type(when_lost)
+    assert serving(simulation) == dict.fromkeys((ONE, TWO, THREE))
+
+
 def test_a_seed_always_gives_the_same_history_and_that_can_be_replayed():
     for seed in range(5):
         first, second = Draw(seed, {}), Draw(seed, {})
