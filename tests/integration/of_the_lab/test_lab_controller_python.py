@@ -14,6 +14,7 @@ import pytest
 from ansible.release import __version__
 
 from lab import controller_python, playbooks
+from support.fleets.fleet import Run
 
 PLAYBOOK = """\
 - hosts: all
@@ -39,6 +40,18 @@ KEEP = """\
     kept: "{{ inventory_hostname }}"
 - ansible.builtin.set_fact:
     process: "process {{ lookup('pipe', 'echo $PPID') }}"
+"""
+CALLS = """\
+- hosts: all
+  gather_facts: false
+  vars: {ansible_connection: local, ansible_pipelining: true, ansible_python_interpreter: "{{ playbook_dir }}/python"}
+  tasks:
+    - atlasdb.timelock.kvs_sockets_info: {unknown: option}
+      ignore_errors: true
+    - atlasdb.timelock.node_info:
+        path: "{{ playbook_dir }}/absent.yml"
+        service_name: orders
+        service: {manager: sls, unit: "{{ playbook_dir }}"}
 """
 
 
@@ -74,3 +87,20 @@ def test_a_task_without_a_worker_ends_for_each_host_as_it_does_with_one(tmp_path
 
     assert quicker[0] == usual[0]
     assert (usual[1], quicker[1]) == (2, 1)
+
+
+@pytest.mark.skipif(not __version__.startswith("2.19."), reason="does not apply: no run is forked")
+def test_a_forked_run_with_forked_modules_ends_as_a_usual_one_does(tmp_path):
+    (tmp_path / "play.yml").write_text(CALLS)
+    (tmp_path / "lab.json").touch()
+    (tmp_path / "python").write_text(f'#!/bin/sh\necho >>"$LAB_RUN/pythons"\nexec {sys.executable} "$@"\n')
+    (tmp_path / "python").chmod(0o755)
+    command = playbooks.command("one,", tmp_path / "play.yml")
+
+    usual = Run(tmp_path / "usual", command, (), {"PYTHONPATH": ""}).wait()
+    forked = Run(tmp_path / "forked", command, (), {}).wait()
+
+    assert (forked.process.returncode, forked.codes, forked.said()) == (2, usual.codes, usual.said())
+    assert usual.process.returncode == 2 and usual.codes and len(usual.said()) == 2, usual.tail
+    assert [(run.folder / "pythons").exists() for run in (usual, forked)] == [True, False]
+    assert not isinstance(forked.process, subprocess.Popen)
