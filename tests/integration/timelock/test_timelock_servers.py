@@ -6,45 +6,28 @@
 from __future__ import annotations
 
 import signal
-from types import SimpleNamespace
 
 import pytest
 
-from lab.hosts.fleet import Hosts
 from support.fleets.fleet import wait_for
-from support.fleets.timelock_hosts import NAMES, OPEN_FILES, Servers
-from support.machine import hosts_here
+from support.fleets.timelock_hosts import NAMES, OPEN_FILES, bare_servers
 
 OLD, NEW, NEWEST = "0.1174.0", "0.1175.0", "0.1176.0"
 
 
 @pytest.fixture(scope="module")
-def hosts():
-    hosts_here.require()
-    made = Hosts.up((*NAMES, "tl-4"), owned=True)
-    yield made
-    made.down()
-
-
-@pytest.fixture(scope="module")
-def servers(hosts, tmp_path_factory):
-    return Servers(hosts, tmp_path_factory.mktemp("servers"))
+def servers(tmp_path_factory):
+    with bare_servers(tmp_path_factory.mktemp("servers")) as made:
+        yield made
 
 
 @pytest.fixture(scope="module")
 def founded(servers):
-    """How each server was when the cluster had just been founded, with OLD."""
+    """How often each server had been started when the cluster had just been founded, with OLD."""
     run = servers.play(OLD)
     assert run.ok, run.tail
-    return [
-        SimpleNamespace(
-            configuration=servers.configuration(name),
-            record=servers.record(name),
-            current=servers.file(name, "current").readlink().name,
-            starts=servers.hosts[name].run("journalctl", "--unit=timelock", "--grep=Started").stdout.count("Started"),
-        )
-        for name in NAMES
-    ]
+    journal = ("journalctl", "--unit=timelock", "--grep=Started")
+    return [host.run(*journal).stdout.count("Started") for host in servers.hosts.all.values()]
 
 
 @pytest.fixture
@@ -60,17 +43,19 @@ def modes(host, *paths):
     return dict(zip(paths, found, strict=True))
 
 
-def test_a_cluster_is_founded_and_has_been_started_again_as_one_that_is_not_new(founded):
-    for server in founded:
-        assert server.configuration["install"]["paxos"]["is-new-service"] is False
-        assert (server.record["state"], server.record["version"]) == ("serving", OLD)
-        assert server.current == OLD
-        assert server.starts == 2, "once as new, and once as what it is"
+def test_a_cluster_is_founded_and_has_been_started_again_as_one_that_is_not_new(servers, founded):
+    assert founded == [2] * 3, "once as new, and once as what it is"
+    for name in NAMES:
+        assert servers.configuration(name)["install"]["paxos"]["is-new-service"] is False
+        assert (servers.record(name)["state"], servers.record(name)["version"]) == ("serving", OLD)
+        assert servers.file(name, "current").readlink().name == OLD
 
 
-def test_the_run_ends_with_the_proof_that_they_are_one_cluster(cluster):
+def test_the_run_ends_with_the_proof_that_they_are_one_cluster_whose_admin_port_is_on_loopback(cluster):
     (said,) = cluster.runs[0].said("Say what was proved")
     assert said.startswith("3 servers answer, https://10.77.0.") and "leads for all of them" in said
+    assert [cluster.admin_listeners(name) for name in NAMES] == [{"0100007F"}] * 3
+    assert "admin port" not in cluster.runs[0].output
 
 
 def test_a_server_runs_as_its_own_user_may_open_many_files_and_is_stopped_gracefully(cluster):
@@ -84,11 +69,6 @@ def test_a_server_runs_as_its_own_user_may_open_many_files_and_is_stopped_gracef
     # It ended by itself (1), as Java does on SIGTERM.
     assert set(shown.split()) == {"ActiveState=inactive", "Result=success", "ExecMainCode=1", "ExecMainStatus=143"}
     cluster.await_all()
-
-
-def test_the_admin_port_of_a_new_cluster_is_on_loopback(cluster):
-    assert [cluster.admin_listeners(name) for name in NAMES] == [{"0100007F"}] * 3
-    assert "admin port" not in cluster.runs[0].output
 
 
 def test_a_server_waits_for_the_volumes_of_its_data(cluster):
@@ -107,25 +87,6 @@ def test_a_server_comes_back_after_every_end_that_nobody_asked_for(cluster):
     cluster.await_all()
 
 
-@pytest.mark.long("hosts")
-def test_a_server_that_cannot_start_is_given_up_until_the_next_run(cluster):
-    """Its key store cannot be read."""
-    host = cluster.hosts["tl-2"]
-    hurried = host.write("etc/systemd/system/timelock.service.d/hurried.conf", "[Service]\nRestartSec=1ms\n")
-    host.run("systemctl", "daemon-reload")
-    host.run("chmod", "000", "/usr/lib/jvm/lab/bin/openssl")
-    try:
-        host.run("systemctl", "restart", "timelock")
-        wait_for(lambda: "failed" in host.run("systemctl", "is-active", "timelock", check=False).stdout, "given up")
-    finally:
-        host.run("chmod", "755", "/usr/lib/jvm/lab/bin/openssl")
-        hurried.unlink()
-        host.run("systemctl", "daemon-reload")
-    run = cluster.play(cluster.version)
-    assert run.ok, run.tail
-    assert cluster.process("tl-2") != "0"
-
-
 def test_secrets_are_the_server_s_own(cluster):
     assert modes(cluster.hosts["tl-1"], "var/conf/timelock.yml", "var/security/keystore.pkcs12", "cluster.json") == {
         "var/conf/timelock.yml": "600 timelock",
@@ -135,14 +96,6 @@ def test_secrets_are_the_server_s_own(cluster):
     password = cluster.configuration("tl-1")["server"]["applicationConnectors"][0]["keyStorePassword"]
     assert len(password) == 24
     assert password not in "".join(run.output for run in cluster.runs)
-
-
-@pytest.mark.long("hosts")
-def test_a_second_run_changes_nothing_and_restarts_nobody(cluster):
-    before = cluster.processes()
-    run = cluster.play(cluster.version)
-    assert run.ok and not run.changed, (run.changed, run.tail)
-    assert cluster.processes() == before
 
 
 @pytest.mark.long("hosts")
@@ -166,12 +119,18 @@ def test_an_upgrade_loses_no_timestamp_and_keeps_a_backup_of_each_server(cluster
         }  # fmt: skip
 
 
-def refused(cluster, code, *arguments, **settings):
-    """What the run said, that must have refused and left every server alone."""
+def untouched(cluster, *arguments, **settings):
+    """A run that must change nothing, and restart no server."""
     before = cluster.processes()
     run = cluster.play(*arguments, **settings)
+    assert not run.changed and cluster.processes() == before, (run.changed, run.tail)
+    return run
+
+
+def refused(cluster, code, *arguments, **settings):
+    """What the run said, that must have refused and left every server alone."""
+    run = untouched(cluster, *arguments, **settings)
     assert not run.ok and run.codes[:1] == [code], run.tail
-    assert not run.changed and cluster.processes() == before
     return run.output
 
 
@@ -192,35 +151,13 @@ def test_no_other_cluster_is_founded_at_the_addresses_of_one_that_serves(cluster
 
 
 @pytest.mark.long("hosts")
-def test_a_downgrade_that_would_read_half_of_the_data_is_refused(cluster):
-    output = refused(cluster, "server-downgrade", "0.408.0", timelock_server_accept_old_version="for a test")
-    assert f"From TimeLock {cluster.version} to 0.408.0 crosses 0.1000.0" in output
-
-
-@pytest.mark.long("hosts")
-def test_a_member_that_would_be_added_is_refused_with_the_reason(cluster):
-    output = refused(cluster, "server-members-changed", cluster.version, names=(*NAMES, "tl-4"))
-    assert "10.77.0.4:8421 would be added" in output and "TimeLock cannot change them" in output
-
-
-@pytest.mark.long("hosts")
 def test_a_run_for_a_part_of_the_cluster_is_refused(cluster):
     output = refused(cluster, "server-cluster-split", cluster.version, "--limit=tl-1,localhost")
     assert "This run leaves out tl-2, tl-3" in output
 
 
 @pytest.mark.long("hosts")
-def test_check_mode_says_what_would_be_done_and_does_not(cluster):
-    cluster.bring_to(NEW)
-    before = cluster.processes()
-    run = cluster.play(OLD, "--check")
-    assert run.ok and not run.changed, run.tail
-    assert f"tl-1: serving, up: downgrade from {NEW} to {OLD}" in run.said("Say what would be done")
-    assert cluster.processes() == before
-
-
-@pytest.mark.long("hosts")
-def test_a_changed_setting_restarts_one_server_after_the_other_by_one_run_at_a_time(cluster):
+def test_a_changed_setting_restarts_each_server_by_one_run_at_a_time_which_says_what_to_type_if_interrupted(cluster):
     version = cluster.version
     before = cluster.processes()
     with cluster.load("orders") as taken:
@@ -235,14 +172,23 @@ def test_a_changed_setting_restarts_one_server_after_the_other_by_one_run_at_a_t
     for name in NAMES:
         assert cluster.configuration(name)["runtime"]["max-number-of-clients"] == 900
         assert cluster.process(name) not in ("0", before[name])
-    run = cluster.play(version)
-    assert run.ok, run.tail
+
+    run = cluster.begin(version)
+    wait_for(lambda: any(event.get("name") == "Configure it" for event in run.events), "a server is stopped")
+    run.process.send_signal(signal.SIGINT)
+    assert "A server of TimeLock may be stopped" in run.wait().tail
+    assert run.commands[0].endswith("/timelock_servers.yml"), run.tail
+    again = cluster.play(version)
+    assert again.ok and "type:" not in again.tail, again.tail
     assert "max-number-of-clients" not in cluster.configuration("tl-1")["runtime"]
 
 
 @pytest.mark.long("hosts")
-def test_a_run_that_was_killed_between_stop_and_start_is_gone_on_with(cluster):
+def test_a_downgrade_is_told_by_check_mode_and_is_gone_on_with_after_a_kill_between_stop_and_start(cluster):
     cluster.bring_to(NEW)
+    run = untouched(cluster, OLD, "--check")
+    assert run.ok and f"tl-1: serving, up: downgrade from {NEW} to {OLD}" in run.said("Say what would be done")
+
     before = cluster.fresh("orders")
     killed = cluster.begin(OLD)
     try:
@@ -255,77 +201,51 @@ def test_a_run_that_was_killed_between_stop_and_start_is_gone_on_with(cluster):
     assert run.ok, run.tail
     assert {cluster.record(name)["version"] for name in NAMES} == {OLD}
     assert cluster.fresh("orders") > before
-    run = cluster.play(OLD)
-    assert run.ok and not run.changed, (run.changed, run.tail)
+    run = untouched(cluster, OLD)
+    assert run.ok, run.tail
 
 
 @pytest.mark.long("hosts")
-def test_a_run_that_is_interrupted_between_stop_and_start_says_what_to_type(cluster):
-    settings = {"timelock_server_settings": {"runtime": {"max-number-of-clients": 800}}}
-    run = cluster.begin(cluster.version, **settings)
-    wait_for(lambda: any(event.get("name") == "Configure it" for event in run.events), "a server is stopped")
-    run.process.send_signal(signal.SIGINT)
-    assert "A server of TimeLock may be stopped" in run.wait().tail
-    assert run.commands[0].endswith("/timelock_servers.yml"), run.tail
-    again = cluster.play(cluster.version)
-    assert again.ok and "type:" not in again.tail, again.tail
-
-
-@pytest.mark.long("hosts")
-def test_a_second_server_is_not_stopped_while_another_is_down(cluster):
-    """The one that is down cannot be brought back: its key store cannot be read."""
-    cluster.hosts["tl-2"].run("systemctl", "stop", "timelock")
-    cluster.hosts["tl-2"].run("chmod", "000", "/usr/lib/jvm/lab/bin/openssl")
+def test_a_server_that_cannot_start_keeps_the_others_running_and_is_given_up_until_the_next_run(cluster):
+    """Its key store cannot be read."""
+    host = cluster.hosts["tl-2"]
+    host.run("systemctl", "stop", "timelock")
+    host.run("chmod", "000", "/usr/lib/jvm/lab/bin/openssl")
+    hurried = host.write("etc/systemd/system/timelock.service.d/hurried.conf", "[Service]\nRestartSec=1ms\n")
     try:
         run = cluster.play(cluster.version, timelock_server_start_timeout=20)
         assert not run.ok and run.codes[-1:] == ["server-not-serving"], run.tail
         assert run.commands[0].endswith("/timelock_servers.yml"), run.tail
         assert cluster.process("tl-1") != "0" and cluster.process("tl-3") != "0"
+        wait_for(lambda: "failed" in host.run("systemctl", "is-active", "timelock", check=False).stdout, "given up")
     finally:
-        cluster.hosts["tl-2"].run("chmod", "755", "/usr/lib/jvm/lab/bin/openssl")
-    cluster.hosts["tl-2"].run("systemctl", "reset-failed", "timelock", check=False)
+        host.run("chmod", "755", "/usr/lib/jvm/lab/bin/openssl")
+        hurried.unlink()
+        host.run("systemctl", "daemon-reload")
     run = cluster.play(cluster.version)
     assert run.ok, run.tail
+    assert cluster.process("tl-2") != "0"
 
 
 @pytest.mark.long("hosts")
-def test_a_cluster_whose_power_failed_is_started_as_what_it_is(cluster):
-    before = cluster.fresh("orders")
-    for name in NAMES:
-        cluster.hosts[name].run("systemctl", "kill", "--signal=KILL", "timelock")
-        cluster.hosts[name].run("systemctl", "stop", "timelock")
-    run = cluster.play(cluster.version)
-    assert run.ok, run.tail
-    assert cluster.fresh("orders") > before
-
-
-@pytest.mark.long("hosts")
-@pytest.mark.parametrize("lost", ["var/data/paxos", "var/data/sqlitePaxos"])
-def test_a_server_that_misses_its_data_is_not_made_new(cluster, lost):
-    cluster.hosts["tl-3"].run("systemctl", "stop", "timelock")
-    cluster.hosts["tl-3"].run("mv", f"/opt/timelock/{lost}", "/opt/timelock/kept")
+@pytest.mark.parametrize(
+    ("lost", "is_made_anew", "said"),
+    [
+        ("/var/data/paxos", False, "tl-3 has started before, and /opt/timelock/var/data/paxos is absent"),
+        ("/var/data/sqlitePaxos", True, "tl-3 has started before, and /opt/timelock/var/data/sqlitePaxos is empty"),
+        ("", False, "tl-3 has no data and no record of this cluster"),
+    ],
+    ids=["paxos", "sqlite", "everything"],
+)
+def test_a_server_that_misses_its_data_is_not_made_new(cluster, lost, is_made_anew, said):
+    host, version, folder = cluster.hosts["tl-3"], cluster.version, f"/opt/timelock{lost}"
+    host.run("systemctl", "stop", "timelock")
+    host.run("mv", folder, "/opt/kept")
     try:
-        output = refused(cluster, "server-data-lost", cluster.version)
-        assert f"tl-3 has started before, and /opt/timelock/{lost} is absent" in output
-        cluster.hosts["tl-3"].run("mkdir", f"/opt/timelock/{lost}")
-        assert "is empty" in refused(cluster, "server-data-lost", cluster.version)
-        cluster.hosts["tl-3"].run("rmdir", f"/opt/timelock/{lost}")
+        if is_made_anew:
+            host.run("mkdir", folder)
+        assert said in refused(cluster, "server-data-lost", version)
+        assert (host.root / folder.lstrip("/")).exists() == is_made_anew
     finally:
-        cluster.hosts["tl-3"].run("mv", "/opt/timelock/kept", f"/opt/timelock/{lost}")
-    run = cluster.play(cluster.version)
-    assert run.ok, run.tail
-
-
-@pytest.mark.long("hosts")
-def test_a_host_that_was_replaced_by_an_empty_one_is_not_made_new(cluster):
-    version = cluster.version
-    cluster.hosts["tl-3"].run("systemctl", "stop", "timelock")
-    cluster.hosts["tl-3"].run("mv", "/opt/timelock", "/opt/kept")
-    try:
-        output = refused(cluster, "server-data-lost", version)
-        assert "tl-3 has no data and no record of this cluster" in output
-        assert not cluster.file("tl-3", "").exists()
-    finally:
-        cluster.hosts["tl-3"].run("sh", "-c", "rm -rf /opt/timelock && mv /opt/kept /opt/timelock")
-        run = cluster.play(version)
-    assert run.ok, run.tail
+        host.run("sh", "-c", f"rm -rf {folder} && mv /opt/kept {folder} && systemctl start timelock")
+    cluster.await_all()

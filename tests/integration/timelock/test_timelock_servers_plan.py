@@ -35,13 +35,14 @@ def look(folder, number=3, **variables) -> Run:
     return run
 
 
-def test_check_mode_says_what_would_be_done(tmp_path):
-    run = look(tmp_path)
+def test_check_mode_says_what_would_be_done_and_that_nobody_verifies_the_servers(tmp_path):
+    run = look(tmp_path, timelock_validate_certs=False)
     assert run.ok, run.tail
     said = run.said("Say what would be done")
     for name in NAMES:
         assert f"{name}: nothing, down: install TimeLock 0.1175.0, start as new" in said
     assert any("a private authority that was made for a lab" in line for line in said)
+    assert any("Nobody verifies the certificates of the servers" in line for line in said)
 
 
 def test_servers_that_were_configured_and_have_lost_everything_else_are_not_founded_anew(tmp_path, tmp_path_factory):
@@ -70,11 +71,6 @@ def test_a_server_that_cannot_be_reached_is_named_and_no_other_one(tmp_path):
 def test_two_servers_are_no_cluster(tmp_path):
     run = look(tmp_path, number=2)
     assert not run.ok and run.codes == ["server-config-invalid"], run.tail
-
-
-def test_that_nobody_verifies_the_servers_is_said_before_anything_is_done(tmp_path):
-    said = look(tmp_path, timelock_validate_certs=False).said("Say what would be done")
-    assert any("Nobody verifies the certificates of the servers" in line for line in said)
 
 
 def test_what_a_unit_or_a_command_would_take_for_more_than_a_name_is_refused(tmp_path):

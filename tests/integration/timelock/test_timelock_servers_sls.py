@@ -4,22 +4,16 @@
 """A cluster without units, by init.sh alone, from the oldest shape of the configuration to the newest. The servers
 fetch their packages from the web, and know each other by IPv6, spelt in capitals, where there is any. All of their data
 lie outside of the installation, in a folder that is not theirs alone, and with one of them on another disk, by a link.
-
-It is one story, told once; the tests are what must be true of it.
 """
 
 from __future__ import annotations
 
 from pathlib import Path
-from types import SimpleNamespace
 
 import pytest
 
-from lab.hosts import network
-from lab.hosts.fleet import Hosts
 from support.fleets.fleet import Run
-from support.fleets.timelock_hosts import NAMES, OPEN_FILES, Servers
-from support.machine import hosts_here
+from support.fleets.timelock_hosts import NAMES, OPEN_FILES, Servers, bare_servers
 
 pytestmark = pytest.mark.long("hosts")
 
@@ -30,55 +24,19 @@ BACKUPS = "/srv/shared"
 DISK = "/srv/disk"
 
 
-@pytest.fixture(scope="module")
-def story(tmp_path_factory):
-    hosts_here.require()
-    hosts = Hosts.up(NAMES, owned=True)
-    try:
-        for host in hosts.all.values():
-            host.run("install", "--directory", "--mode=1777", str(Path(DATA).parent))
-        hosts["tl-3"].run("useradd", "--shell=/bin/sh", "--home-dir=/var/empty", "timelock")
-        names = NAMES if network.HAS_IPV6 else ()
-        addresses = {name: network.host_ipv6(hosts[name].number).upper() for name in names}
-        yield _told(Servers(hosts, tmp_path_factory.mktemp("servers"), addresses))
-    finally:
-        hosts.down()
-
-
-def _told(servers: Servers) -> SimpleNamespace:
-    told = SimpleNamespace(servers=servers, runs={}, configurations={}, fresh=[])
-    with servers.web() as url:
-        told.runs[OLD] = _play(servers, url, OLD)
-        told.configurations[OLD] = servers.configuration("tl-1")
-        told.fresh.append(servers.fresh("orders"))
-        _move_to_another_disk(servers, "tl-1")
-        with servers.load("orders") as told.taken:
-            told.runs[NEW] = _play(servers, url, NEW)
-        told.configurations[NEW] = servers.configuration("tl-1")
-        told.fresh.append(servers.fresh("orders"))
-        told.runs["again"] = _play(servers, url, NEW)
-        told.limits = servers.open_files("tl-2")
-        for host in servers.hosts.all.values():
-            host.power_off()
-            host.boot()
-            host.wait_booted()
-        told.after_boot = servers.processes()
-        told.runs["booted"] = _play(servers, url, NEW)
-        told.fresh.append(servers.fresh("orders"))
-        told.up = servers.processes()
-        told.runs["deaf"] = _play_with_a_server_that_does_not_stop(servers, url)
-        told.after_deaf, told.holder_after_deaf = servers.processes(), servers.lock()["holder"]
-        told.runs["heard"] = _play(servers, url, NEW)
-        told.fresh.append(servers.fresh("orders"))
-    return told
-
-
 def _play(servers: Servers, url: str, version: str, **more: object) -> Run:
     return servers.play(
         version, timelock_server_manager="sls", timelock_server_accept_old_version="for a test",
         timelock_server_distribution=f"{url}/{servers.path(version).name}", timelock_server_data_directory=DATA,
         timelock_server_sqlite_directory=SQLITE, timelock_server_backup_directory=BACKUPS, **more,
     )  # fmt: skip
+
+
+def _succeed(servers: Servers, url: str, version: str) -> Run:
+    run = _play(servers, url, version)
+    assert run.ok, run.tail
+    assert servers.configuration("tl-1")["install"]["paxos"]["is-new-service"] is False
+    return run
 
 
 def _play_with_a_server_that_does_not_stop(servers: Servers, url: str) -> Run:
@@ -106,72 +64,57 @@ def _move_to_another_disk(servers: Servers, name: str) -> None:
     servers.await_all()
 
 
-@pytest.mark.parametrize("name", [*VERSIONS, "again", "booted", "heard"])
-def test_every_run_succeeds(story, name):
-    assert story.runs[name].ok, story.runs[name].tail
+def _assert_upgraded_with_backups(servers: Servers) -> None:
+    for name, host in servers.hosts.all.items():
+        assert {folder.name for folder in servers.file(name, "versions").iterdir()} == {*VERSIONS}
+        assert servers.file(name, "current").readlink().name == NEW
+        assert [path.name for path in servers.file(name, "var/data").iterdir()] == ["tmp"], "only Java's own files"
+        (backup,) = (host.root / BACKUPS.lstrip("/")).glob("*.tar.gz")
+        assert backup.name.startswith(f"{OLD}-before-{NEW}-")
+        assert (backup.stat().st_mode & 0o777, backup.stat().st_uid) == (0o600, 0), "others may read its folder"
+        packed = host.run("tar", "--list", "--file", f"{BACKUPS}/{backup.name}").stdout
+        assert "srv/shared/paxos/./leaderPaxos/acceptor/-1\n" in packed
+        assert "srv/shared/sqlite/timelock/./sqliteData.db\n" in packed
+    assert (servers.hosts["tl-1"].root / DATA.lstrip("/")).is_symlink()
 
 
-def test_the_configuration_has_the_shape_of_each_version(story):
-    assert "cluster" in story.configurations[OLD]["install"]
-    assert "cluster-config-not-live-reloaded" in story.configurations[NEW]["runtime"]
-    for version in VERSIONS:
-        assert story.configurations[version]["install"]["paxos"]["is-new-service"] is False
+def test_a_cluster_without_units_loses_no_timestamp_to_an_upgrade_a_boot_or_a_server_that_does_not_stop(tmp_path):
+    with bare_servers(tmp_path, by_ipv6=True) as servers, servers.web() as url:
+        hosts, shared = servers.hosts.all.values(), str(Path(DATA).parent)
+        for host in hosts:
+            host.run("install", "--directory", "--mode=1777", shared)
+        servers.hosts["tl-3"].run("useradd", "--shell=/bin/sh", "--home-dir=/var/empty", "timelock")
 
+        _succeed(servers, url, OLD)
+        assert "cluster" in servers.configuration("tl-1")["install"]
+        seen = [servers.fresh("orders")]
 
-def test_every_version_lies_beside_the_others_and_the_last_one_runs(story):
-    for name in NAMES:
-        folders = story.servers.file(name, "versions").iterdir()
-        assert {folder.name for folder in folders} == {*VERSIONS}
-        assert story.servers.file(name, "current").readlink().name == NEW
+        _move_to_another_disk(servers, "tl-1")
+        with servers.load("orders") as taken:
+            _succeed(servers, url, NEW)
+        assert taken and "cluster-config-not-live-reloaded" in servers.configuration("tl-1")["runtime"]
+        seen += [*taken, servers.fresh("orders")]
+        assert not _succeed(servers, url, NEW).changed
+        assert servers.open_files("tl-2") == [OPEN_FILES] * 2
 
+        for host in hosts:
+            host.power_off()
+            host.boot()
+            host.wait_booted()
+        assert set(servers.processes().values()) == {"0"}, "nothing but a run starts a server"
+        _succeed(servers, url, NEW)
+        seen.append(servers.fresh("orders"))
+        up = servers.processes()
+        assert "0" not in up.values()
 
-def test_the_upgrade_lost_no_timestamp(story):
-    assert story.taken
-    seen = [story.fresh[0], *story.taken, *story.fresh[1:]]
-    assert seen == sorted(set(seen))
+        run = _play_with_a_server_that_does_not_stop(servers, url)
+        assert not run.ok and all(servers.process(name) == up[name] for name in NAMES[1:]), run.tail
+        assert servers.lock()["holder"] is None, "others may work on the cluster"
+        _succeed(servers, url, NEW)
+        seen.append(servers.fresh("orders"))
 
-
-def test_a_second_run_changes_nothing(story):
-    assert not story.runs["again"].changed
-
-
-def test_a_server_without_a_unit_may_open_as_many_files(story):
-    assert story.limits == [OPEN_FILES] * 2
-
-
-def test_nothing_but_a_run_starts_it_after_a_boot_and_then_as_what_it_is(story):
-    assert set(story.after_boot.values()) == {"0"}
-    assert "0" not in story.up.values()
-
-
-def test_a_server_that_does_not_stop_ends_the_run_before_another_is_touched(story):
-    assert not story.runs["deaf"].ok, story.runs["deaf"].tail
-    assert [story.after_deaf[name] for name in NAMES[1:]] == [story.up[name] for name in NAMES[1:]]
-    assert story.holder_after_deaf is None, "others may work on the cluster"
-
-
-def test_nothing_but_java_s_temporary_files_lies_in_the_installation_s_own_data_folder(story):
-    for name in NAMES:
-        assert [path.name for path in story.servers.file(name, "var/data").iterdir()] == ["tmp"]
-
-
-def test_the_backup_of_a_data_directory_that_is_a_link_has_the_data(story):
-    host = story.servers.hosts["tl-1"]
-    (backup,) = (host.root / BACKUPS.lstrip("/")).glob(f"{OLD}-before-{NEW}-*.tar.gz")
-    packed = host.run("tar", "--list", "--file", f"{BACKUPS}/{backup.name}").stdout
-    assert "srv/shared/paxos/./leaderPaxos/acceptor/-1\n" in packed
-    assert "srv/shared/sqlite/timelock/./sqliteData.db\n" in packed
-    assert (host.root / DATA.lstrip("/")).is_symlink()
-
-
-def test_backups_in_a_folder_that_others_read_are_root_s_alone(story):
-    for host in story.servers.hosts.all.values():
-        found = [path.stat() for path in (host.root / BACKUPS.lstrip("/")).glob("*.tar.gz")]
-        assert len(found) == 1 and {(stat.st_mode & 0o777, stat.st_uid) for stat in found} == {(0o600, 0)}
-
-
-def test_neither_a_folder_nor_a_user_that_was_there_is_changed(story):
-    for host in story.servers.hosts.all.values():
-        assert host.run("stat", "--format=%a %U", str(Path(DATA).parent)).stdout == "1777 root\n"
-    there = story.servers.hosts["tl-3"].run("getent", "passwd", "timelock").stdout
-    assert there.endswith(":/var/empty:/bin/sh\n")
+        assert seen == sorted(set(seen))
+        _assert_upgraded_with_backups(servers)
+        # Neither a folder nor a user that was there is changed.
+        assert {host.run("stat", "--format=%a %U", shared).stdout for host in hosts} == {"1777 root\n"}
+        assert servers.hosts["tl-3"].run("getent", "passwd", "timelock").stdout.endswith(":/var/empty:/bin/sh\n")

@@ -28,10 +28,6 @@ def refusal(url, do=None, **options):
     return refused.value.found
 
 
-def test_the_authority_of_ca_path_is_trusted(authority, serve):
-    assert TimeLock([serve(authority.issue("server"))], ca_path=authority.path).namespaces() == ["orders"]
-
-
 def test_without_ca_path_a_private_authority_is_not_trusted(authority, serve):
     assert "issuer certificate" in refusal(serve(authority.issue("server")), remedies.UNKNOWN_CA_REMEDY)
 

@@ -25,6 +25,7 @@ from lab.hosts.fleet import Hosts
 from lab.hosts.timelock import JAVA
 from lab.timelock import package
 from support.fleets.fleet import Run, wait_for
+from support.machine import hosts_here
 
 ROOT = "opt/timelock"
 VERSIONS = ("0.408.0", "0.1174.0", "0.1175.0", "0.1176.0")
@@ -41,9 +42,9 @@ class _Quiet(SimpleHTTPRequestHandler):
 class Servers:
     """Three hosts that become, or are, a TimeLock cluster; `addresses`: its servers' own, in IPv6."""
 
-    def __init__(self, hosts: Hosts, folder: Path, addresses: dict[str, str] | None = None):
+    def __init__(self, hosts: Hosts, folder: Path, addresses: dict[str, str]):
         self.hosts = hosts
-        self._addresses = addresses or {}
+        self._addresses = addresses
         self.runs: list[Run] = []
         self._folder = folder
         self._checksums = {version: package.write_package(self.path(version), version) for version in VERSIONS}
@@ -68,8 +69,8 @@ class Servers:
     def path(self, version: str) -> Path:
         return self._folder / f"timelock-server-{version}.sls.tgz"
 
-    def begin(self, version: str, *arguments: str, names: tuple[str, ...] = NAMES, **variables: object) -> Run:
-        """Start the playbook for the hosts of these names."""
+    def begin(self, version: str, *arguments: str, **variables: object) -> Run:
+        """Start the playbook."""
         everything = {
             **self.hosts.connection(),
             "timelock_server_version": version,
@@ -80,7 +81,7 @@ class Servers:
             "timelock_server_open_files": OPEN_FILES,
             **variables,
         }
-        group = {"hosts": {name: {"ansible_host": self.hosts[name].address} for name in names}}
+        group = {"hosts": self.hosts.addresses()}
         for name, address in self._addresses.items():
             group["hosts"][name]["timelock_server_address"] = address
         inventory = self._folder / "inventory.yml"
@@ -180,3 +181,15 @@ class Servers:
         finally:
             ended.set()
             taker.join(60)
+
+
+@contextlib.contextmanager
+def bare_servers(folder: Path, by_ipv6: bool = False) -> Iterator[Servers]:
+    """Booted hosts without TimeLock. `by_ipv6`: they know each other by that, spelt in capitals, where there is any."""
+    hosts_here.require()
+    hosts = Hosts.up(NAMES, owned=True)
+    try:
+        names = NAMES if by_ipv6 and network.HAS_IPV6 else ()
+        yield Servers(hosts, folder, {name: network.host_ipv6(hosts[name].number).upper() for name in names})
+    finally:
+        hosts.down()
