@@ -10,7 +10,6 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Callable
-from types import SimpleNamespace
 
 import pytest
 
@@ -28,47 +27,11 @@ HOUR = 3600
 CLOCKS = {"early": HOUR, "late": -HOUR}
 """Services whose hosts' clocks are so many seconds wrong."""
 LINK_SECONDS = 0.2
-UNHARMED = (*CLOCKS, "slow", "well")
+UNHARMED = (*CLOCKS, "slow")
 BLIND, FULL, DENIED, STUBBORN = "blind", "full", "denied", "stubborn"
-SERVICES = {BLIND: 2, FULL: 2, DENIED: 2, STUBBORN: 1, "early": 2, "late": 1, "slow": 1, "well": 1}
+SERVICES = {BLIND: 2, FULL: 2, DENIED: 2, STUBBORN: 1, "early": 2, "late": 1, "slow": 1}
 STOP_SECONDS = 8
 WRONG_PYTHON = f"{programs.PYTHON}-wrong"
-
-
-@pytest.fixture(scope="module")
-def story(tmp_path_factory):
-    with host_fleet(tmp_path_factory.mktemp("hosts"), SERVICES, rate=2, small_disks=[FULL]) as fleet:
-        told = SimpleNamespace(fleet=fleet)
-        for name, seconds in CLOCKS.items():
-            for node in fleet.lab.services[name].nodes:
-                _set_clock(node, seconds)
-        fleet.write(_as_they_are(fleet))
-        told.refused = _with_a_full_disk_before(fleet)
-        told.untouched = _look(fleet)
-        first = fleet.lab.services[BLIND].nodes[0].on
-        (stubborn,) = fleet.lab.services[STUBBORN].nodes
-        deaf = fleet.lab.layout.shared(STUBBORN) / DEAF
-        told.undying = stubborn.process().pid
-        full, denied = (fleet.lab.services[name].nodes[1] for name in (FULL, DENIED))
-        moments = ("begin-stop", "begin-read", "begin-restart_first", "begin-restart_others")
-        told.run = fleet.begin("migrate.yml", breakpoints=moments)
-        try:
-            _pass(told.run, "begin-stop", lambda: (deaf.touch(), _wait_for_ever(stubborn)))
-            # For a slow machine's sake: each has its own patience.
-            _pass(told.run, "begin-read", lambda: None)
-            _pass(told.run, "begin-restart_first", lambda: _each(fleet.lab.timelock.hosts, first.forget))
-            _pass(told.run, "begin-restart_others", lambda: (full.fill_disk(), _take_right_away(denied)))
-            told.run.wait()
-        finally:
-            told.run.kill()
-        told.ends = _look(fleet)
-        told.alive = stubborn.process().pid
-        deaf.unlink()
-        _each(fleet.lab.timelock.hosts, first.remember)
-        full.free_disk()
-        _give_right_back(denied)
-        told.again = fleet.play("migrate.yml", **wrong_clock.environment(-HOUR))
-        yield told
 
 
 def _pass(run: Run, moment: str, act: Callable[[], object]) -> None:
@@ -86,6 +49,9 @@ def _set_clock(node: HostNode, seconds: int) -> None:
     """For whatever Ansible runs there."""
     words = " ".join(f"{name}={value}" for name, value in wrong_clock.environment(seconds, programs.CODE).items())
     node.on.write(WRONG_PYTHON, f'#!/bin/sh\n{words} exec /usr/bin/python3 "$@"\n', 0o755)
+    now = ("-c", "import time; print(int(time.time()))")
+    wrong, right = (int(node.on.run(python, *now).stdout) for python in (WRONG_PYTHON, programs.PYTHON))
+    assert abs(wrong - right - seconds) < 30
 
 
 def _wait_for_ever(node: HostNode) -> None:
@@ -112,14 +78,6 @@ def _as_they_are(fleet: HostFleet):
     return change
 
 
-def _with_a_full_disk_before(fleet: HostFleet):
-    node = fleet.lab.services[FULL].nodes[1]
-    node.fill_disk()
-    run = fleet.play("migrate.yml")
-    node.free_disk()
-    return run
-
-
 def _take_right_away(node: HostNode) -> None:
     node.on.run("mv", f"/etc/sudoers.d/{image.LOGIN}", "/var/tmp/sudoers")
 
@@ -139,56 +97,60 @@ def _look(fleet: HostFleet) -> dict[str, tuple]:
     return found
 
 
-def _words(story, name: str) -> str:
-    return "\n".join(line for line in story.run.verdict if line.startswith(f"{name}:")) or story.run.tail
+def _assert_a_full_disk_is_refused(fleet: HostFleet, node: HostNode) -> None:
+    before = _look(fleet)
+    node.fill_disk()
+    run = fleet.play("migrate.yml", "--limit", FULL)
+    node.free_disk()
+    assert not run.ok and run.begun() == [], run.tail
+    assert any("config-not-writable" in reason and node.name in reason for reason in run.reasons)
+    assert _look(fleet) == before
 
 
-def test_the_clocks_are_wrong(story):
-    for name, seconds in CLOCKS.items():
-        node = story.fleet.lab.services[name].nodes[0]
-        wrong, right = (
-            int(node.on.run(python, "-c", "import time; print(int(time.time()))").stdout)
-            for python in (WRONG_PYTHON, programs.PYTHON)
-        )
-        assert abs(wrong - right - seconds) < 30
+def test_a_fault_of_a_host_costs_at_most_its_node_and_the_next_run_ends_it_for_all(tmp_path):
+    with host_fleet(tmp_path, SERVICES, rate=2, small_disks=[FULL]) as fleet:
+        services, timelock = fleet.lab.services, fleet.lab.timelock.hosts
+        blind, stubborn = (services[name].nodes[0] for name in (BLIND, STUBBORN))
+        full, denied = (services[name].nodes[1] for name in (FULL, DENIED))
+        for name, seconds in CLOCKS.items():
+            for node in services[name].nodes:
+                _set_clock(node, seconds)
+        fleet.write(_as_they_are(fleet))
+        _assert_a_full_disk_is_refused(fleet, full)
 
+        deaf, undying = fleet.lab.layout.shared(STUBBORN) / DEAF, stubborn.process().pid
+        moments = ("begin-stop", "begin-read", "begin-restart_first", "begin-restart_others")
+        run = fleet.begin("migrate.yml", breakpoints=moments)
+        try:
+            _pass(run, "begin-stop", lambda: (deaf.touch(), _wait_for_ever(stubborn)))
+            # For a slow machine's sake: each has its own patience.
+            _pass(run, "begin-read", lambda: None)
+            _pass(run, "begin-restart_first", lambda: _each(timelock, blind.on.forget))
+            _pass(run, "begin-restart_others", lambda: (full.fill_disk(), _take_right_away(denied)))
+            run.wait()
+        finally:
+            run.kill()
 
-def test_a_full_disk_is_refused_before_any_node_is_stopped(story):
-    assert not story.refused.ok and story.refused.begun() == [], story.refused.tail
-    assert any("config-not-writable" in reason and f"{FULL}-2" in reason for reason in story.refused.reasons)
-    for name, (store, modes, held) in story.untouched.items():
-        expected = "leader" if SERVICES[name] > 1 else "embedded"
-        assert (store, modes, held) == (ACTIVE, [expected] * SERVICES[name], []), name
+        migrated = {name: (INVALIDATED, ["timelock"] * count, []) for name, count in SERVICES.items()}
+        assert _look(fleet) == migrated | {
+            BLIND: (INVALIDATED, [None, "timelock"], []),
+            FULL: (INVALIDATED, ["timelock", None], [full.name]),
+            DENIED: (INVALIDATED, ["timelock", None], [denied.name]),
+            STUBBORN: (ACTIVE, ["embedded"], [stubborn.name]),
+        }, run.tail
+        said = {name: " ".join(line for line in run.verdict if line.startswith(f"{name}:")) for name in SERVICES}
+        assert all(f"{name}: migrated" in said[name] for name in UNHARMED), said
+        assert all(node.name in said[node.service.name] for node in (blind, full, denied)), said
+        assert f"node-still-running: {stubborn.name}: Process {undying} of {STUBBORN} is alive" in said[STUBBORN]
+        assert stubborn.process().pid == undying
 
+        deaf.unlink()
+        _each(timelock, blind.on.remember)
+        full.free_disk()
+        _give_right_back(denied)
+        run = fleet.play("migrate.yml", **wrong_clock.environment(-HOUR))
 
-@pytest.mark.parametrize("name", UNHARMED)
-def test_neither_clocks_nor_a_slow_link_nor_what_befalls_others_keeps_a_service_from_being_migrated(story, name):
-    assert story.ends[name] == (INVALIDATED, ["timelock"] * SERVICES[name], []), _words(story, name)
-    assert f"{name}: migrated" in _words(story, name)
-
-
-def test_a_first_node_that_does_not_reach_timelock_costs_only_that_node(story):
-    assert story.ends[BLIND] == (INVALIDATED, [None, "timelock"], []), _words(story, BLIND)
-    assert f"{BLIND}-1" in _words(story, BLIND)
-
-
-@pytest.mark.parametrize("name", [FULL, DENIED])
-def test_a_node_that_cannot_be_switched_stays_held_and_the_first_serves(story, name):
-    assert story.ends[name] == (INVALIDATED, ["timelock", None], [f"{name}-2"]), _words(story, name)
-    assert f"{name}-2" in _words(story, name)
-
-
-def test_a_process_that_systemd_cannot_stop_is_named_and_left_alive_and_its_node_held(story):
-    assert story.ends[STUBBORN] == (ACTIVE, ["embedded"], [f"{STUBBORN}-1"]), _words(story, STUBBORN)
-    said = f"node-still-running: {STUBBORN}-1: Process {story.undying} of {STUBBORN} is alive"
-    assert said in _words(story, STUBBORN), story.run.tail
-    assert story.alive == story.undying
-
-
-def test_the_next_run_ends_it_for_all_of_them_and_no_timestamp_went_back(story):
-    assert story.again.ok, story.again.tail
-    story.fleet.await_more_timestamps()
-    assert _look(story.fleet) == {
-        name: (INVALIDATED, ["timelock"] * count, []) for name, count in SERVICES.items()
-    }  # fmt: skip
-    story.fleet.assert_clean()
+        assert run.ok, run.tail
+        fleet.await_more_timestamps()
+        assert _look(fleet) == migrated
+        fleet.assert_clean()

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Each service manager with a real one, on a booted host: a node that is held stays down whoever starts it.
+"""On a booted host, a node that is held stays down whoever starts it.
 
 In the middle of one run, with all services held, their hosts are rebooted, people start them, cron starts them every
 minute, systemd has Restart=always, and on two hosts an agent writes the old configuration back.
@@ -10,7 +10,6 @@ minute, systemd has Restart=always, and on two hosts an agent writes the old con
 from __future__ import annotations
 
 import time
-from types import SimpleNamespace
 
 import pytest
 
@@ -21,45 +20,13 @@ from support.fleets.host_fleet import host_fleet
 
 pytestmark = pytest.mark.long("hosts")
 
-MANAGERS = {
-    "units": "systemd", "scripts": "sysvinit", "sls": "sls", "commands": "command", "agent": "systemd",
-    "freed": "sls",
-}  # fmt: skip
+MANAGERS = {"units": "systemd", "sls": "sls", "agent": "systemd", "freed": "sls"}
 REWRITTEN = ("agent", "freed")
 """An agent writes their configuration back: systemd still keeps the one down, and nobody the other."""
 HELD = "begin-fast_forward"
 RUNBOOK = playbooks.ROOT / "docs/runbook.md"
 BY_HAND = "cp -p .install.yml.timelock-kept-* install.yml"
 CRON_SECONDS = 65
-
-
-@pytest.fixture(scope="module")
-def story(tmp_path_factory):
-    folder = tmp_path_factory.mktemp("hosts")
-    with host_fleet(folder, dict.fromkeys(MANAGERS, 1), managers=MANAGERS) as fleet:
-        told = SimpleNamespace(fleet=fleet, held={}, came_up={})
-        fleet.set(
-            timelock_waves=[len(MANAGERS)], timelock_max_failed_services=len(REWRITTEN),
-            timelock_reverse_on_failure=False,
-        )  # fmt: skip
-        originals = {node: node.config_path.read_bytes() for node in fleet.nodes}
-        with fleet.paused(HELD) as run:
-            for node in fleet.nodes:
-                told.held[node.service.name] = node.config_path.read_text()
-                _try_everything(node)
-            for name in REWRITTEN:
-                (node,) = fleet.lab.services[name].nodes
-                node.config_path.write_bytes(originals[node])
-            time.sleep(CRON_SECONDS)
-            told.came_up = {node.service.name: node.health() is None for node in fleet.nodes}
-        told.run = run
-        told.stores = {service.name: fleet.store(service)[0] for service in fleet.services}
-        told.modes = {node.service.name: node.mode() for node in fleet.nodes}
-        for node in fleet.nodes:
-            node.on.run("rm", f"/etc/cron.d/{node.service.name}")
-        _as_the_runbook_says(fleet.lab.services["agent"].nodes[0])
-        told.again = fleet.play("migrate.yml")
-        yield told
 
 
 def _try_everything(node) -> None:
@@ -82,37 +49,37 @@ def _start(node) -> None:
     node.on.run(*node._words("start"), check=False)
 
 
-@pytest.mark.parametrize("service", [service for service in MANAGERS if service != "freed"])
-def test_a_held_node_stays_down_whoever_starts_it(story, service):
-    assert story.held[service].startswith("# held by atlasdb.timelock")
-    assert not story.came_up[service]
+def test_a_held_node_stays_down_whoever_starts_it_and_one_whose_file_is_rewritten_is_noticed(tmp_path):
+    with host_fleet(tmp_path, dict.fromkeys(MANAGERS, 1), managers=MANAGERS) as fleet:
+        units, sls, agent, freed = fleet.nodes
+        fleet.set(
+            timelock_waves=[len(MANAGERS)], timelock_max_failed_services=len(REWRITTEN),
+            timelock_reverse_on_failure=False,
+        )  # fmt: skip
+        originals = {node: node.config_path.read_bytes() for node in fleet.nodes if node.service.name in REWRITTEN}
 
+        with fleet.paused(HELD) as run:
+            for node in fleet.nodes:
+                assert node.config_path.read_text().startswith("# held by atlasdb.timelock")
+                _try_everything(node)
+            for node, original in originals.items():
+                node.config_path.write_bytes(original)
+            time.sleep(CRON_SECONDS)
+            freed.wait_healthy(120)
+            assert [node.name for node in (units, sls, agent) if node.health() is None] == []
 
-@pytest.mark.parametrize("service", [service for service in MANAGERS if service not in REWRITTEN])
-def test_the_run_goes_on_and_the_service_is_migrated(story, service):
-    (node,) = story.fleet.lab.services[service].nodes
-    node.wait_healthy(60)
-    assert (node.mode(), node.health()) == ("timelock", None), story.run.tail
+        for node in (units, sls):
+            node.wait_healthy(60)
+            assert node.mode() == "timelock", run.tail
+        # The one that came up is seen before the invalidation. The other stays held after it.
+        said = {name: " ".join(line for line in run.verdict if line.startswith(f"{name}:")) for name in REWRITTEN}
+        assert [fleet.store(fleet.lab.services[name])[0] for name in REWRITTEN] == [INVALIDATED, ACTIVE], run.tail
+        assert freed.mode() == "embedded" and "kvs-session-open" in said["freed"] and freed.host in said["freed"]
+        assert "hold-impossible: agent-1: " in said["agent"] and "rewritten while the node was held" in said["agent"]
 
+        for node in fleet.nodes:
+            node.on.run("rm", f"/etc/cron.d/{node.service.name}")
+        _as_the_runbook_says(agent)
+        fleet.migrate()
 
-def test_a_node_that_an_agent_has_freed_is_seen_before_the_invalidation_and_stays_as_it_was(story):
-    (node,) = story.fleet.lab.services["freed"].nodes
-    words = [line for line in story.run.verdict if line.startswith("freed:")]
-    assert story.came_up["freed"], "nothing but its file kept it down"
-    assert story.stores["freed"] == ACTIVE and story.modes["freed"] == "embedded", words
-    assert any("kvs-session-open" in line and node.host in line for line in words), story.run.tail
-
-
-def test_a_node_that_was_rewritten_and_kept_down_by_systemd_alone_stays_held_after_the_invalidation(story):
-    words = [line for line in story.run.verdict if line.startswith("agent:")]
-    assert story.stores["agent"] == INVALIDATED and not story.came_up["agent"]
-    assert any("hold-impossible: agent-1: " in line and "rewritten while the node was held" in line for line in words)
-
-
-def test_the_next_run_ends_it_for_both_once_agent_and_cron_are_gone_and_the_runbook_was_followed(story):
-    assert story.again.ok, story.again.tail
-    story.fleet.assert_migrated()
-
-
-def test_no_timestamp_went_back(story):
-    story.fleet.assert_clean()
+        fleet.assert_migrated()

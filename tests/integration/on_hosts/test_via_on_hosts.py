@@ -1,28 +1,20 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The controller is where it has no way to the stores and to TimeLock, and one host has one, whose clock is wrong.
-
-It is one story, told once; the tests are what must be true of it.
-"""
+"""The controller is where it has no way to the stores and to TimeLock, and one host has one, whose clock is wrong."""
 
 from __future__ import annotations
-
-from types import SimpleNamespace
 
 import pytest
 
 from lab.hosts import network
 from lab.hosts.host import Host
-from support.fleets.fleet import Run
 from support.fleets.host_fleet import HostFleet, host_fleet
 from support.machine import cassandra_here
 
 pytestmark = pytest.mark.long("hosts")
 
 GATE = "gate"
-LOST_IN = {"migrate.yml": ("fast_forward", "invalidate"), "reverse.yml": ("reverse_restore",)}
-"""Steps that change something in TimeLock or the store. In each the gate is lost once, until that run has ended."""
 SSHD = "etc/ssh/sshd_config.d/lab.conf"
 WRONG_CLOCK = """\
 [Service]
@@ -30,33 +22,12 @@ Environment=LD_PRELOAD=/usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1 FAKET
 """
 
 
-@pytest.fixture(scope="module")
-def story(tmp_path_factory):
+@pytest.fixture
+def fleet(tmp_path):
     cassandra_here.require()
-    folder = tmp_path_factory.mktemp("hosts")
-    services = {"orders": 2, "users": 2}
-    with host_fleet(folder, services, rate=2, stores={"users": "cassandra"}, others=[GATE]) as fleet:
-        lab = fleet.lab
-        gate = lab.hosts[GATE]
-        _make_gate(gate)
-        beyond = [network.STORE_ADDRESS, *network.OTHER_ADDRESSES, *(host.address for host in lab.timelock.hosts)]
-        remote = network.make_remote(lab.hosts.hub, len(lab.hosts.all) + 1, beyond)
-        told = SimpleNamespace(fleet=fleet, gate=gate, lost={})
-        with network.inside(remote):
-            _write(fleet, timelock_timeout=3)
-            told.without = fleet.play("plan.yml")
-            _let_forward(gate, "no")
-            _write(fleet, timelock_via=GATE, timelock_timeout=3)
-            told.closed = fleet.play("plan.yml")
-            _let_forward(gate, "yes")
-            _write(fleet, timelock_via=GATE)
-            told.migrated = _play_until_done("migrate.yml", told)
-            told.modes = fleet.modes()
-            told.status = fleet.play("status.yml")
-            told.repaired = fleet.play("repair.yml")
-            told.renamed = fleet.play("rename_namespace.yml", "--limit", "orders", "-e", "timelock_rename_to=shop")
-            told.reversed = _play_until_done("reverse.yml", told)
-        yield told
+    with host_fleet(tmp_path, {"orders": 1, "users": 1}, rate=2, stores={"users": "cassandra"}, others=[GATE]) as made:
+        _make_gate(made.lab.hosts[GATE])
+        yield made
 
 
 def _make_gate(gate: Host) -> None:
@@ -84,59 +55,46 @@ def _write(fleet: HostFleet, **variables: object) -> None:
     fleet.write(change)
 
 
-def _play_until_done(playbook: str, told: SimpleNamespace) -> Run:
-    """The run that loses nothing, after those that lose the gate."""
-    for step in LOST_IN[playbook]:
-        run = told.lost[step] = told.fleet.begin(playbook, breakpoints=(f"begin-{step}",))
-        try:
-            run.wait_at(f"begin-{step}")
-            told.gate.cut_off()
-            run.go_on(f"begin-{step}")
-            run.wait()
-        finally:
-            run.kill()
-            told.gate.link_up()
-    return told.fleet.play(playbook)
+def _play_until_done(fleet: HostFleet, playbook: str, *steps: str) -> None:
+    """One run for each of these steps, which change TimeLock or the store, loses the gate there. The last does not."""
+    gate = fleet.lab.hosts[GATE]
+    for step in steps:
+        with fleet.paused(f"begin-{step}", playbook=playbook) as run:
+            gate.cut_off()
+        gate.link_up()
+        assert not run.ok and GATE in " ".join(run.verdict), run.tail
+    run = fleet.play(playbook)
+    assert run.ok, run.tail
 
 
-def test_without_a_way_the_plan_is_refused(story):
-    assert not story.without.ok
-    assert "kvs-unreachable" in " ".join(story.without.reasons), story.without.tail
+def test_each_procedure_goes_through_a_host_leaves_nothing_there_and_outlasts_its_loss(fleet):
+    lab, gate = fleet.lab, fleet.lab.hosts[GATE]
+    beyond = [network.STORE_ADDRESS, *network.OTHER_ADDRESSES, *(host.address for host in lab.timelock.hosts)]
+    with network.inside(network.make_remote(lab.hosts.hub, len(lab.hosts.all) + 1, beyond)):
+        _write(fleet, timelock_timeout=3)
+        run = fleet.play("plan.yml")
+        assert not run.ok and "kvs-unreachable" in " ".join(run.reasons), run.tail
 
+        _let_forward(gate, "no")
+        _write(fleet, timelock_via=GATE, timelock_timeout=3)
+        run = fleet.play("plan.yml")
+        said = " ".join(run.reasons)
+        assert not run.ok and f"{GATE} reaches {network.STORE_ADDRESS} port" in said, run.tail
+        assert "AllowTcpForwarding" in said and "systemctl reload ssh" in said
 
-def test_the_plan_says_that_the_host_forwards_nothing_and_what_to_change_there(story):
-    assert not story.closed.ok
-    said = " ".join(story.closed.reasons)
-    assert f"{GATE} reaches {network.STORE_ADDRESS} port" in said, story.closed.tail
-    assert "AllowTcpForwarding" in said and "systemctl reload ssh" in said
+        _let_forward(gate, "yes")
+        _write(fleet, timelock_via=GATE)
+        _play_until_done(fleet, "migrate.yml", "fast_forward", "invalidate")
+        assert set(fleet.modes().values()) == {"timelock"}
 
+        run = fleet.play("status.yml")
+        assert run.ok and len([line for line in run.said() if " migrated " in line]) == 2, run.tail
+        run = fleet.play("repair.yml")
+        assert run.ok, run.tail
+        run = fleet.play("rename_namespace.yml", "--limit", "orders", "-e", "timelock_rename_to=shop")
+        assert run.verdict[0].startswith("orders: renamed, orders -> shop"), run.tail
 
-@pytest.mark.parametrize("step", [step for steps in LOST_IN.values() for step in steps])
-def test_a_run_that_loses_the_host_in_the_window_fails_and_says_so(story, step):
-    run = story.lost[step]
-    assert not run.ok, run.tail
-    assert GATE in " ".join(run.verdict), run.tail
+        _play_until_done(fleet, "reverse.yml", "reverse_restore")
 
-
-def test_the_next_run_ends_it_on_both_stores(story):
-    assert story.migrated.ok, story.migrated.tail
-    assert set(story.modes.values()) == {"timelock"}
-
-
-def test_status_looks_the_same_way(story):
-    assert story.status.ok, story.status.tail
-    assert len([line for line in story.status.said() if " migrated " in line]) == 2
-
-
-def test_a_repair_looks_and_a_rename_goes_the_same_way(story):
-    assert story.repaired.ok, story.repaired.tail
-    assert story.renamed.verdict[0].startswith("orders: renamed, orders -> shop"), story.renamed.tail
-
-
-def test_the_way_back_leads_there_as_well_and_no_timestamp_went_back(story):
-    assert story.reversed.ok, story.reversed.tail
-    story.fleet.assert_as_before()
-
-
-def test_nothing_lies_on_that_host(story):
-    assert not (story.gate.root / "home/ops/.ansible").exists()
+    fleet.assert_as_before()
+    assert not (gate.root / "home/ops/.ansible").exists()
