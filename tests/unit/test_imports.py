@@ -14,8 +14,8 @@ from importlib.util import resolve_name
 from pathlib import Path
 
 import pytest
+from ansible_collections.atlasdb.timelock.tests.unit.sources import PLUGINS, ROOT, parse_nodes
 
-ROOT = Path(__file__).parents[2]
 COLLECTION = "ansible_collections.atlasdb.timelock"
 
 
@@ -24,7 +24,7 @@ def name_of(path: Path) -> str:
 
 
 def imported_by(path: Path) -> Iterator[str]:
-    for node in ast.walk(ast.parse(path.read_bytes())):
+    for node in parse_nodes(path):
         if isinstance(node, ast.Import):
             yield from (alias.name for alias in node.names)
         elif isinstance(node, ast.ImportFrom):
@@ -33,7 +33,7 @@ def imported_by(path: Path) -> Iterator[str]:
 
 
 def test_imports_go_in_no_circle() -> None:
-    imports = {name_of(path): set(imported_by(path)) for path in (ROOT / "plugins").rglob("*.py")}
+    imports = {name_of(path): set(imported_by(path)) for path in PLUGINS}
     try:
         TopologicalSorter(imports).prepare()
     except CycleError as error:
@@ -62,8 +62,8 @@ CLASSES_NAMED_BY_ANSIBLE = {"ActionModule", "CallbackModule", "FilterModule", "M
 
 def test_no_two_classes_share_a_name() -> None:
     files_by_name = defaultdict(list)
-    for path in (ROOT / "plugins").rglob("*.py"):
-        for node in ast.walk(ast.parse(path.read_bytes())):
+    for path in PLUGINS:
+        for node in parse_nodes(path):
             if isinstance(node, ast.ClassDef) and node.name not in CLASSES_NAMED_BY_ANSIBLE:
                 files_by_name[node.name.lstrip("_")].append(str(path.relative_to(ROOT)))
     assert {name: files for name, files in files_by_name.items() if len(files) > 1} == {}

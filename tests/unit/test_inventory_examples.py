@@ -10,9 +10,9 @@ import re
 from pathlib import Path
 
 import pytest
-import yaml
 from ansible.inventory.manager import InventoryManager
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
+from ansible.module_utils.common.yaml import yaml_load
 from ansible.parsing.dataloader import DataLoader
 from ansible.template import Templar
 from ansible.vars.manager import VariableManager
@@ -29,7 +29,7 @@ SECRETS = {f"vault_{name}_password": "secret" for name in ("orders", "orders_2",
 
 def options(role):
     """What the role says of its variables, without their defaults, which are its own templates."""
-    specs = yaml.safe_load((ROOT / f"roles/{role}/meta/argument_specs.yml").read_text(encoding="utf-8"))
+    specs = yaml_load((ROOT / f"roles/{role}/meta/argument_specs.yml").read_text(encoding="utf-8"))
     (entry,) = specs["argument_specs"].values()
     return {
         name: {key: value for key, value in spec.items() if key in {"type", "elements", "choices", "required"}}
@@ -70,12 +70,19 @@ def test_there_is_an_example_for_each_case():
     ]  # fmt: skip
 
 
-def test_every_node_has_variables_that_the_roles_know_and_take(inventory):
-    hosts = inventory[0].get_hosts("atlasdb_services")
-    assert hosts
-    for host in hosts:
-        result = ArgumentSpecValidator({**NODE, **RUN}).validate(variables(inventory, host))
-        assert result.error_messages == []
+def test_every_example_gives_each_node_its_service_timelock_and_only_variables_that_the_roles_take(inventory):
+    made = inventory[0]
+    services = {group.name for group in made.groups["atlasdb_services"].child_groups}
+    assert set(made.groups) <= ALLOWED_GROUPS | services, "only groups that mean something hold hosts"
+    nodes = {host: variables(inventory, host) for host in made.get_hosts("atlasdb_services")}
+    assert nodes
+    for name in services:
+        assert {nodes[host]["atlasdb_service_name"] for host in made.get_hosts(name)} == {name}
+    for given in nodes.values():
+        assert ArgumentSpecValidator({**NODE, **RUN}).validate(given).error_messages == []
+        assert made.groups.get("timelock_servers") or given.get("timelock_server_urls")
+        assert given["timelock_client_ssl"]["trustStorePath"]
+        assert given.get("atlasdb_stop_timeout", 120) >= 120, "the last node of an election needs that time to stop"
 
 
 @pytest.mark.parametrize("inventory", ["README"], indirect=True)
@@ -102,26 +109,5 @@ def test_the_first_table_has_every_required_variable_and_none_that_the_roles_lac
 
 def test_each_manager_is_explained_and_the_example_has_all_that_commands_need():
     assert sorted(first_column("Service managers")) == sorted(NODE["atlasdb_service_manager"]["choices"])
-    example = yaml.safe_load(EXAMPLES["Service managers"])["orders"]["vars"]
+    example = yaml_load(EXAMPLES["Service managers"])["orders"]["vars"]
     assert {"atlasdb_start_command", "atlasdb_stop_command", "atlasdb_pid_file"} <= example.keys()
-
-
-def test_every_example_names_timelock(inventory):
-    made = inventory[0]
-    for host in made.get_hosts("atlasdb_services"):
-        assert made.groups.get("timelock_servers") or variables(inventory, host).get("timelock_server_urls")
-        assert variables(inventory, host)["timelock_client_ssl"]["trustStorePath"]
-
-
-def test_only_groups_that_mean_something_hold_hosts(inventory):
-    made = inventory[0]
-    services = {group.name for group in made.groups["atlasdb_services"].child_groups}
-    assert set(made.groups) == (ALLOWED_GROUPS & set(made.groups)) | services
-    for name in services:
-        names = {variables(inventory, host)["atlasdb_service_name"] for host in made.get_hosts(name)}
-        assert names == {name}
-
-
-def test_every_example_leaves_the_last_node_of_an_election_time_to_stop(inventory):
-    for host in inventory[0].get_hosts("atlasdb_services"):
-        assert variables(inventory, host).get("atlasdb_stop_timeout", 120) >= 120

@@ -8,12 +8,11 @@ from __future__ import annotations
 
 import ast
 import re
-from collections.abc import Iterator
-from pathlib import Path
+from collections.abc import Iterable, Iterator
 
 import pytest
+from ansible_collections.atlasdb.timelock.tests.unit.sources import PLUGINS, ROOT, parse_nodes
 
-ROOT = Path(__file__).resolve().parents[2]
 MESSAGES = {"found", "do", "msg", "note", "outcome", "left", "description", "otherwise", "fallback", "source"}
 """The variables, fields and keys that hold our sentences and commands."""
 LOOKS_INTO = {"startswith", "endswith", "partition", "rpartition", "split", "removeprefix", "removesuffix"}
@@ -63,9 +62,9 @@ def find_sentences(trees: list[ast.Module]) -> set[str]:
     return {name_of(node.targets[0]) for node in assignments if count_words(node.value) > 4}
 
 
-def find_decisions(tree: ast.Module, sentences: set[str]) -> Iterator[str]:
+def find_decisions(nodes: Iterable[ast.AST], sentences: set[str]) -> Iterator[str]:
     """Yield each expression that looks into a message, or compares something with a sentence."""
-    for node in ast.walk(tree):
+    for node in nodes:
         match node:
             case ast.Call(func=ast.Attribute(value=text, attr=method)) if method in LOOKS_INTO:
                 decides = name_of(text) in MESSAGES
@@ -84,12 +83,11 @@ def find_decisions(tree: ast.Module, sentences: set[str]) -> Iterator[str]:
 
 
 def test_no_plugin_decides_by_the_wording_of_a_message():
-    trees = {path: ast.parse(path.read_text(encoding="utf-8")) for path in ROOT.glob("plugins/**/*.py")}
-    sentences = find_sentences(list(trees.values()))
+    sentences = find_sentences([parse_nodes(path)[0] for path in PLUGINS])
     found = {
         str(path.relative_to(ROOT / "plugins")): decisions
-        for path, tree in trees.items()
-        if path.name != "old_texts.py" and (decisions := sorted(find_decisions(tree, sentences)))
+        for path in PLUGINS
+        if path.name != "old_texts.py" and (decisions := sorted(find_decisions(parse_nodes(path), sentences)))
     }
     assert found == ALLOWED, "Decide by a finding's code, kind or concerns, or by a field of its own."
 
@@ -114,7 +112,7 @@ def test_no_task_decides_by_the_wording_of_a_message():
 )
 def test_each_way_to_read_a_message_is_noticed(expression):
     tree = ast.parse(f"CLOSED_PORT_REMEDY = 'Nothing listens there. Start it now.'\n{expression}")
-    assert list(find_decisions(tree, find_sentences([tree]))) == [expression]
+    assert list(find_decisions(ast.walk(tree), find_sentences([tree]))) == [expression]
 
 
 @pytest.mark.parametrize("condition", ["result.msg is search('lock')", "'lock' in result.found"])

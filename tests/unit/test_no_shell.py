@@ -7,15 +7,13 @@
 from __future__ import annotations
 
 import ast
-from pathlib import Path
 
-import yaml
+from ansible.module_utils.common.yaml import yaml_load
+from ansible_collections.atlasdb.timelock.tests.unit.sources import PLUGINS, ROOT, parse_nodes
 
-ROOT = Path(__file__).parents[2]
 TASK_FILES = sorted(
     path for folder in ("roles/*/tasks/**", "roles/*/handlers", "playbooks") for path in ROOT.glob(f"{folder}/*.yml")
 )
-PLUGINS = sorted((ROOT / "plugins").rglob("*.py"))
 OF_A_SHELL = ("shell", "raw", "script", "expect")
 FORBIDDEN_CALLS = (
     "system", "popen", "getoutput", "getstatusoutput", "run_command", "_low_level_execute_command", "eval", "exec",
@@ -36,7 +34,7 @@ def tasks_of(value):
 def test_tasks_run_programs_by_their_arguments():
     wrong = []
     for path in TASK_FILES:
-        for task in tasks_of(yaml.safe_load(path.read_text(encoding="utf-8"))):
+        for task in tasks_of(yaml_load(path.read_text(encoding="utf-8"))):
             command = task.get("ansible.builtin.command", {"argv": []})
             by_words = not isinstance(command, dict) or "argv" not in command
             if by_words or {f"ansible.builtin.{name}" for name in OF_A_SHELL} & {*map(str, task)}:
@@ -47,8 +45,7 @@ def test_tasks_run_programs_by_their_arguments():
 def test_plugins_run_programs_by_their_arguments():
     wrong = []
     for path in PLUGINS:
-        tree = ast.parse(path.read_text(encoding="utf-8"))
-        for call in (node for node in ast.walk(tree) if isinstance(node, ast.Call)):
+        for call in (node for node in parse_nodes(path) if isinstance(node, ast.Call)):
             name = getattr(call.func, "attr", getattr(call.func, "id", ""))
             by_a_shell = [keyword for keyword in call.keywords if keyword.arg in ("shell", "use_unsafe_shell")]
             if name in FORBIDDEN_CALLS or by_a_shell:

@@ -17,7 +17,7 @@ import runpy
 from pathlib import Path
 
 import pytest
-import yaml
+from ansible.module_utils.common.yaml import yaml_load
 
 ROOT = Path(__file__).parents[2]
 
@@ -96,13 +96,13 @@ def _constants(path: Path) -> dict:
 
 def _module(path: Path, documents: dict) -> dict:
     texts = _constants(path)
-    told = yaml.safe_load(texts["DOCUMENTATION"])
+    told = yaml_load(texts["DOCUMENTATION"])
     options = dict(told.get("options") or {})
     extended = told.get("extends_documentation_fragment") or []
     for name in [extended] if isinstance(extended, str) else extended:
         fragment, part = f"{name.removeprefix('atlasdb.timelock.')}.documentation".split(".")[:2]
-        options |= yaml.safe_load(documents[fragment][part.upper()]).get("options") or {}
-    returned = yaml.safe_load(texts.get("RETURN") or "{}") or {}
+        options |= yaml_load(documents[fragment][part.upper()]).get("options") or {}
+    returned = yaml_load(texts.get("RETURN") or "{}") or {}
     return {"options": _options(options), "returns": sorted(returned)}
 
 
@@ -119,7 +119,7 @@ def _options(options: dict) -> dict:
 
 
 def _role(path: Path) -> dict:
-    specs = yaml.safe_load((path / "meta/argument_specs.yml").read_text(encoding="utf-8"))["argument_specs"]
+    specs = yaml_load((path / "meta/argument_specs.yml").read_text(encoding="utf-8"))["argument_specs"]
     entries = [line.split("|")[1] for line in (path / "README.md").read_text().splitlines() if line.startswith("| `")]
     names = sorted(name for entry in entries for name in entry.replace("`", "").replace(" ", "").split(","))
     files = [name for name in names if (path / f"tasks/{name}.yml").is_file()]
@@ -157,7 +157,7 @@ def test_what_the_release_offered_is_there(version, kind):
 
 def test_every_release_of_the_changelog_has_its_test_data():
     """The tests find the data by their names, so a file that is gone would only take its tests along."""
-    versions = set(yaml.safe_load((ROOT / "changelogs/changelog.yaml").read_text(encoding="utf-8"))["releases"])
+    versions = set(yaml_load((ROOT / "changelogs/changelog.yaml").read_text(encoding="utf-8"))["releases"])
     folder = ROOT / "tests/integration/releases"
     assert set(RELEASED) == versions
     assert {path.stem.removeprefix("left-by-") for path in folder.glob("left-by-*.json")} == versions

@@ -6,12 +6,11 @@
 
 from __future__ import annotations
 
-import ast
 import re
-from collections.abc import Iterator
 from pathlib import Path
 
-ROOT = Path(__file__).parents[2]
+from ansible_collections.atlasdb.timelock.tests.unit.sources import ROOT, find_texts
+
 RETIRED = {
     r"way back": "rollback",
     r"by way of": "through",
@@ -25,17 +24,11 @@ VALUES = re.compile(r"^(on the )?way back$|V\(way back\)")
 """Values in JSON and in modules' results keep their spelling."""
 
 
-def texts_of(path: Path) -> Iterator[str]:
+def texts_of(path: Path) -> list[str]:
     """A file's texts, without its comments and docstrings."""
-    source = path.read_text(encoding="utf-8")
-    if path.suffix != ".py":
-        yield re.sub(r"(?m)^\s*#.*", "", source)
-        return
-    nodes = list(ast.walk(ast.parse(source)))
-    docstrings = {node.value for node in nodes if isinstance(node, ast.Expr)}
-    for node in nodes:
-        if isinstance(node, ast.Constant) and isinstance(node.value, str) and node not in docstrings:
-            yield node.value
+    if path.suffix == ".py":
+        return find_texts(path)
+    return [re.sub(r"(?m)^\s*#.*", "", path.read_text(encoding="utf-8"))]
 
 
 def test_no_message_task_or_reference_has_a_retired_word():

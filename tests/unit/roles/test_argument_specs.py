@@ -9,7 +9,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-import yaml
+from ansible.module_utils.common.yaml import yaml_load
 from ansible.parsing.dataloader import DataLoader
 from ansible.template import Templar, trust_as_template
 from ansible_collections.atlasdb.timelock.plugins.doc_fragments.node import ModuleDocFragment
@@ -19,13 +19,13 @@ ROLES = Path(__file__).parents[3] / "roles"
 
 
 def documented(role):
-    specs = yaml.safe_load((ROLES / role / "meta/argument_specs.yml").read_text(encoding="utf-8"))["argument_specs"]
+    specs = yaml_load((ROLES / role / "meta/argument_specs.yml").read_text(encoding="utf-8"))["argument_specs"]
     (entry,) = specs.values()
     return entry["options"]
 
 
 def defaults(role):
-    return yaml.safe_load((ROLES / role / "defaults/main.yml").read_text(encoding="utf-8"))
+    return yaml_load((ROLES / role / "defaults/main.yml").read_text(encoding="utf-8"))
 
 
 @pytest.mark.parametrize("role", ["atlasdb", "timelock", "timelock_server", "timelock_workflow"])
@@ -37,13 +37,14 @@ def test_every_variable_is_documented_with_its_default(role):
 @pytest.mark.parametrize("role", ["atlasdb", "timelock", "timelock_server", "timelock_workflow"])
 def test_a_default_is_of_the_type_that_is_documented(role):
     types = {"str": str, "path": str, "int": int, "float": (int, float), "bool": bool, "list": list, "dict": dict}
+    options = documented(role)
     for name, value in defaults(role).items():
         if not (isinstance(value, str) and "{{" in value):
-            assert isinstance(value, types[documented(role)[name]["type"]]), name
+            assert isinstance(value, types[options[name]["type"]]), name
 
 
 def test_the_documented_service_managers_are_those_that_there_are():
-    of_modules = yaml.safe_load(ModuleDocFragment.DOCUMENTATION)["options"]["service"]["suboptions"]["manager"]
+    of_modules = yaml_load(ModuleDocFragment.DOCUMENTATION)["options"]["service"]["suboptions"]["manager"]
     assert documented("atlasdb")["atlasdb_service_manager"]["choices"] == [*MANAGERS, "kubernetes"]
     assert of_modules["choices"] == [*MANAGERS]
 
@@ -52,4 +53,4 @@ def test_one_option_for_java_need_not_be_a_list():
     text = (ROLES / "timelock_server/templates/launcher-custom.yml.j2").read_text(encoding="utf-8")
     for said in ("-Xmx2g", ["-Xmx2g"]):
         rendered = Templar(DataLoader(), {"timelock_server_jvm_options": said}).template(trust_as_template(text))
-        assert yaml.safe_load(rendered)["jvmOpts"] == ["-Xmx2g"]
+        assert yaml_load(rendered)["jvmOpts"] == ["-Xmx2g"]

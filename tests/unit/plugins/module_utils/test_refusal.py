@@ -6,21 +6,15 @@
 
 from __future__ import annotations
 
-import ast
 import re
 from pathlib import Path
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import CODES, Refusal
+from ansible_collections.atlasdb.timelock.tests.unit.sources import ROOT, find_texts
 
 LISTS = "test_refusals_leave_the_world_alone.py"
 """Names codes, and makes no mistake."""
-REAL = [
-    path.read_text(encoding="utf-8")
-    for path in (Path(__file__).parents[3] / "integration").rglob("*.py")
-    if path.name != LISTS
-]
-"""The tests against real parts."""
 
 
 def test_a_refusal_says_what_was_found_and_what_to_do():
@@ -52,12 +46,12 @@ def test_every_code_has_a_time_and_a_sentence(code):
 
 
 # Those of the servers' own role are refused by a plan of units, before any service has to do with it.
-@pytest.mark.parametrize("code", sorted(code for code in CODES if not code.startswith("server-")))
-def test_every_code_is_met_by_a_test_against_real_parts(code):
-    assert any(re.search(rf"(?<![a-z-]){code}(?![a-z-])", text) for text in REAL)
+def test_every_code_is_met_by_a_test_against_real_parts():
+    paths = [path for path in (ROOT / "tests/integration").rglob("*.py") if path.name != LISTS]
+    words = {word for path in paths for word in re.findall(r"[a-z-]+", path.read_text(encoding="utf-8"))}
+    assert [code for code in CODES if not code.startswith("server-") and code not in words] == []
 
 
-ROOT = Path(__file__).parents[4]
 NAMES_A_RUN = re.compile(
     rf"\b({'|'.join(path.stem for path in ROOT.glob('playbooks/*.yml'))})\.yml"
     r"|\b([Rr]un|[Pp]lan) (the playbook |it )?again"
@@ -75,10 +69,7 @@ NO_ADVICE = (
 
 def sentences_in(path: Path) -> list[str]:
     """The texts of several words in a source file, but for its docstrings and commands."""
-    nodes = list(ast.walk(ast.parse(path.read_text(encoding="utf-8"))))
-    docstrings = {node.value for node in nodes if isinstance(node, ast.Expr)}
-    texts = [node.value for node in nodes if isinstance(node, ast.Constant) and node not in docstrings]
-    return [text for text in texts if isinstance(text, str) and re.search(r"\w\W? \w", text)]
+    return [text for text in find_texts(path) if re.search(r"\w\W? \w", text)]
 
 
 def test_no_advice_names_a_playbook_since_only_the_planner_knows_which_one_is_accepted():

@@ -8,40 +8,18 @@ from __future__ import annotations
 
 import ast
 import re
-from pathlib import Path
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import CODES
 from ansible_collections.atlasdb.timelock.tests.tools import refusals_page
+from ansible_collections.atlasdb.timelock.tests.unit.sources import PLUGINS, ROOT, find_texts, parse_nodes
 
-ROOT = Path(__file__).parents[4]
 TABLE = ROOT / "plugins/module_utils/refusal.py"
 
 
-def raised():
-    """Every code that stands as a string of its own in a plugin."""
-    words = set()
-    for path in (ROOT / "plugins").rglob("*.py"):
-        if path != TABLE:
-            tree = ast.parse(path.read_text(encoding="utf-8"))
-            words |= {node.value for node in ast.walk(tree) if isinstance(node, ast.Constant) and node.value in CODES}
-    return words
-
-
-def explained():
+def test_every_code_that_a_plugin_names_is_explained_once_and_no_other():
+    raised = {text for path in PLUGINS if path != TABLE for text in find_texts(path) if text in CODES}
     page = (ROOT / "docs/refusals.md").read_text(encoding="utf-8")
-    return re.findall(r'^(?:### `|\| <a id=")([a-z-]+)', page, re.MULTILINE)
-
-
-def test_every_code_that_can_be_seen_is_explained():
-    assert raised() - set(explained()) == set()
-
-
-def test_no_code_is_explained_that_cannot_be_seen():
-    assert set(explained()) - raised() == set()
-
-
-def test_no_code_is_explained_twice():
-    assert len(explained()) == len(set(explained()))
+    assert sorted(re.findall(r'^(?:### `|\| <a id=")([a-z-]+)', page, re.MULTILINE)) == sorted(raised)
 
 
 def test_the_page_is_what_its_sources_give():
@@ -52,8 +30,8 @@ def test_the_page_is_what_its_sources_give():
 def test_every_section_that_a_message_names_is_in_the_runbook():
     texts = [
         node.value
-        for path in (ROOT / "plugins").rglob("*.py")
-        for node in ast.walk(ast.parse(path.read_text(encoding="utf-8")))
+        for path in PLUGINS
+        for node in parse_nodes(path)
         if isinstance(node, ast.Constant) and isinstance(node.value, str)
     ]
     named = {section for text in texts for section in refusals_page.IN_RUNBOOK.findall(text)}

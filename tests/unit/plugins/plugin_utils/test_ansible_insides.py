@@ -32,8 +32,8 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.ansible_insides.n
 )
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output import call_secrets
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.supported_core import is_ansible_core_at_least
+from ansible_collections.atlasdb.timelock.tests.unit.sources import ROOT, parse_nodes
 
-ROOT = Path(__file__).parents[4]
 INSIDES = ROOT / "plugins/plugin_utils/ansible_insides"
 HIDING = ROOT / "tests/integration/ansible_runs/moved_names"
 FEATURES = {title: value for title, value in vars(features).items() if isinstance(value, FeatureApiRequirements)}
@@ -150,7 +150,7 @@ def test_a_password_of_become_is_not_sent_again_if_nothing_can_tell_that_it_was_
 
 def _find_private_attributes(path: Path) -> set[str]:
     """Return the private attributes that a file reads of other objects."""
-    attributes = [node for node in ast.walk(ast.parse(path.read_text())) if isinstance(node, ast.Attribute)]
+    attributes = [node for node in parse_nodes(path) if isinstance(node, ast.Attribute)]
     return {
         node.attr
         for node in attributes
@@ -159,10 +159,14 @@ def _find_private_attributes(path: Path) -> set[str]:
     }
 
 
+def _is_for_types_only(node: ast.stmt) -> bool:
+    return isinstance(node, ast.If) and ast.unparse(node.test).startswith("TYPE_CHECKING")
+
+
 def _find_private_imports(path: Path) -> set[str]:
     """Return what a file imports of Ansible's insides when it runs."""
     tree = ast.parse(path.read_text())
-    tree.body = [node for node in tree.body if not ast.unparse(node).startswith("if TYPE_CHECKING")]
+    tree.body = [node for node in tree.body if not _is_for_types_only(node)]
     imports = [node for node in ast.walk(tree) if isinstance(node, ast.ImportFrom)]
     names = {f"{node.module}.{alias.name}" for node in imports for alias in node.names}
     return set(filter(re.compile(r"ansible\.(.*\b_(?!_)|cli|executor|playbook|plugins\.strategy)").match, names))

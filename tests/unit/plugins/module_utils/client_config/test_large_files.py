@@ -68,7 +68,7 @@ def lines_run(work: Callable[[str], None], text: str) -> int:
     """How many lines of Python ``work`` runs, those of libraries included."""
     count = 0
 
-    def trace(*_event: object) -> Callable:
+    def trace(_frame: object, _event: str, _value: object) -> Callable:
         nonlocal count
         count += 1
         return trace

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import functools
 import subprocess
 import tempfile
 from pathlib import Path
@@ -13,7 +14,7 @@ import pytest
 import yaml
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.patch import FileChange, write_patch
 from ansible_collections.atlasdb.timelock.plugins.module_utils.masking import MASK
-from hypothesis import given, settings, strategies as st
+from hypothesis import given, strategies as st
 
 OLD, NEW = "a: 1\nleader:\n  quorumSize: 2\nz: 1\n", "a: 1\nz: 1\ntimelock: {}\n"
 SEVERAL_LINES = "password: |\n  hunter22\n  hunter23\n"
@@ -37,6 +38,7 @@ def patch_of(tmp_path, old, new, is_secret=False):
     return (tmp_path / "patch").read_bytes().decode()
 
 
+@functools.cache
 def results(old, patch):
     """The file that each program makes of ``old``, or None where it fails. No terminal answers its questions."""
     made = []
@@ -136,7 +138,6 @@ def edited(entries, random):
     return entries
 
 
-@settings(deadline=None)
 @given(blocks(), blocks(), st.randoms(use_true_random=False))
 def test_a_patch_gives_the_right_file_or_fails_whatever_the_copy_and_however_often(tmp_path_factory, one, two, random):
     entries = [("server:", BOTH, [("port: 1", BOTH, []), *one]), ("atlasdb:", BOTH, [("type: x", BOTH, []), *two])]

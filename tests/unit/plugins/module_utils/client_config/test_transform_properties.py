@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 import re
+import string
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.documents import parse
@@ -29,13 +30,12 @@ SETTINGS = hypothesis.settings(
 RUNTIME = "the-runtime"
 """A key that KEYS never is."""
 
-KEYS = strategies.from_regex(r"[a-z][a-zA-Z]{0,8}", fullmatch=True).filter(
-    lambda key: key not in OURS and not key.lower().startswith(("atlas", "runtime", "keyvalue"))
-)
+WORDS = strategies.text(string.ascii_letters, min_size=1, max_size=9).map(lambda word: word[0].lower() + word[1:])
+KEYS = WORDS.filter(lambda key: key not in OURS and not key.lower().startswith(("atlas", "runtime", "keyvalue")))
 TEXTS = strategies.text(
     strategies.characters(
-        min_codepoint=32, max_codepoint=0x1F600, exclude_categories=("Cs", "Cc", "Cn", "Zl", "Zp")
-    ).filter(lambda letter: letter not in "\ufeff\ufffe\uffff"),
+        max_codepoint=0x1F600, exclude_categories=("Cs", "Cc", "Cn", "Zl", "Zp"), exclude_characters="\ufeff"
+    ),
     max_size=12,
 )
 PLAINS = strategies.sampled_from(

@@ -7,9 +7,9 @@
 from __future__ import annotations
 
 import base64
-import copy
 import itertools
 import json
+import pickle
 import time
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes import offline, online, workload
@@ -33,6 +33,11 @@ ROLLING = {"type": "RollingUpdate", "rollingUpdate": {"maxSurge": "25%", "maxUna
 
 class Killed(BaseException):
     pass
+
+
+def copy_of(found):
+    """As copy.deepcopy, on which a run would spend much of its time."""
+    return pickle.loads(pickle.dumps(found))
 
 
 def merged(found, patch):
@@ -85,7 +90,7 @@ class Cluster:
         self._add("ConfigMap", "orders", data=dict(OLD))
         ways = {"strategy": ROLLING} if kind == "Deployment" else {"podManagementPolicy": "OrderedReady"}
         self.deployed = {"replicas": replicas, "selector": {}, "template": {"spec": SPEC}, **ways, **more}
-        self.workload = self._add(kind, "orders", spec=copy.deepcopy(self.deployed), status={"observedGeneration": 1})
+        self.workload = self._add(kind, "orders", spec=copy_of(self.deployed), status={"observedGeneration": 1})
         self.settle()
 
     def stand_in(self, monkeypatch):
@@ -138,7 +143,7 @@ class Cluster:
     def deploy(self, files, replicas, replace=False):
         self.write_file(files)
         if replace:
-            self.workload["spec"] = copy.deepcopy(self.deployed)
+            self.workload["spec"] = copy_of(self.deployed)
         self.workload["spec"]["replicas"] = replicas
         self.workload["metadata"]["resourceVersion"] += 1
         self.settle()
@@ -184,9 +189,9 @@ class Cluster:
         return there and _delete(there[max(there)])
 
     def _make(self, number, owner):
-        template = copy.deepcopy(self.workload["spec"]["template"])
+        template = copy_of(self.workload["spec"]["template"])
         pod = self._add(
-            "Pod", f"orders-{number}", spec=copy.deepcopy(template["spec"]), template=template, made=self.now
+            "Pod", f"orders-{number}", spec=copy_of(template["spec"]), template=template, made=self.now
         )
         pod["metadata"].update(
             labels={"pod-template-hash": "1"}, ownerReferences=[owner], uid=f"{number}@{self.writes}"
@@ -220,10 +225,10 @@ class Cluster:
 
     def get(self, names):
         self.settle()
-        return {name: copy.deepcopy(self.objects[name]) for name in names if name in self.objects}
+        return {name: copy_of(self.objects[name]) for name in names if name in self.objects}
 
     def list_objects(self, kinds, *_selectors):
-        return copy.deepcopy(self.pods) if kinds == "pods" else []
+        return copy_of(self.pods) if kinds == "pods" else []
 
     def read_log(self, *_arguments):
         return ""
@@ -237,7 +242,7 @@ class Cluster:
 
     def create(self, new):
         self._write()
-        return copy.deepcopy(self._add(new["kind"], new["metadata"]["name"], data=new["data"]))
+        return copy_of(self._add(new["kind"], new["metadata"]["name"], data=new["data"]))
 
     def patch(self, found, patch):
         self._write()
@@ -249,7 +254,7 @@ class Cluster:
         if now["kind"] == "ConfigMap":
             for seconds, answer in self.answers:
                 self.later(seconds, answer)
-        return copy.deepcopy(now)
+        return copy_of(now)
 
     def patch_objects(self, names, patch):
         self._write()

@@ -6,7 +6,6 @@
 
 from __future__ import annotations
 
-import copy
 import itertools
 
 import pytest
@@ -18,6 +17,7 @@ from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.kubern
     Cluster,
     Killed,
     Run,
+    copy_of,
 )
 
 ORDERS = list(itertools.permutations(("deployment/orders", "deployment/worker")))
@@ -29,7 +29,7 @@ class Shared(Cluster):
     def __init__(self):
         self.all, self.jobs = [], []
         super().__init__()
-        spec = {**copy.deepcopy(self.deployed), "replicas": 1}
+        spec = {**copy_of(self.deployed), "replicas": 1}
         self.all = [self.workload, self._add("Deployment", "worker", spec=spec, status={"observedGeneration": 1})]
         self.settle()
 
@@ -64,7 +64,7 @@ class Shared(Cluster):
 
     def list_objects(self, kinds, *selectors):
         found = [*self.all * ("deployments" in kinds), *self.jobs * ("jobs" in kinds)]
-        return super().list_objects(kinds, *selectors) + copy.deepcopy(found)
+        return super().list_objects(kinds, *selectors) + copy_of(found)
 
 
 @pytest.fixture
@@ -161,7 +161,7 @@ def test_the_call_for_one_ends_the_others_pods_before_it_switches(cluster, order
     run.each("stage"), run.each("stop")
     cluster.write_file(OLD)
     for one in cluster.all:
-        one["spec"] = copy.deepcopy(cluster.deployed)
+        one["spec"] = copy_of(cluster.deployed)
     cluster.settle()
     assert cluster.running == [OLD] * 4
 

@@ -10,7 +10,7 @@ from itertools import groupby
 from pathlib import Path
 
 import pytest
-import yaml
+from ansible.module_utils.common.yaml import yaml_load
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.procedure import (
     PROCEDURES,
     RESTORATION,
@@ -61,7 +61,7 @@ def test_a_service_takes_the_way_of_its_plan(plan, repair, way):
 
 
 def tasks(name):
-    return yaml.safe_load((TASKS / name).read_text(encoding="utf-8"))
+    return yaml_load((TASKS / name).read_text(encoding="utf-8"))
 
 
 def entries(way):

@@ -11,7 +11,6 @@ import multiprocessing
 import os
 import signal
 import subprocess
-import sys
 import time
 
 import pytest
@@ -32,7 +31,7 @@ PATIENCE_SECONDS = 30
 @pytest.fixture
 def ended():
     """The holder of a process that has ended."""
-    with subprocess.Popen([sys.executable, "-c", "input()"], stdin=subprocess.PIPE) as process:
+    with subprocess.Popen(["cat"], stdin=subprocess.PIPE) as process:
         holder = holder_of("one", process.pid)
         assert not holder_gone(holder)
     return holder
@@ -59,7 +58,7 @@ def test_a_run_in_another_container_lives_while_its_life_sign_is_locked(ended, t
 
 
 def test_a_suspended_run_is_called_so_with_the_way_to_wake_it(ended):
-    with subprocess.Popen([sys.executable, "-c", "import sys; sys.stdin.read()"], stdin=subprocess.PIPE) as process:
+    with subprocess.Popen(["cat"], stdin=subprocess.PIPE) as process:
         holder = holder_of("one", process.pid)
         assert refuse_suspended(holder, "Held.") is None
         process.send_signal(signal.SIGSTOP)

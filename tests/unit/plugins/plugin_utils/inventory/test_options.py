@@ -9,8 +9,8 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-import yaml
 from ansible.errors import AnsibleError, AnsibleValueOmittedError
+from ansible.module_utils.common.yaml import yaml_load
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inventory import option_kinds
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inventory.options import (
@@ -27,7 +27,7 @@ NAMES = set(option_kinds.KINDS_BY_OPTION)
 
 def documented():
     for role in ("atlasdb", "timelock"):
-        specs = yaml.safe_load((ROLES / role / "meta/argument_specs.yml").read_text(encoding="utf-8"))
+        specs = yaml_load((ROLES / role / "meta/argument_specs.yml").read_text(encoding="utf-8"))
         for entry in specs["argument_specs"].values():
             yield from entry["options"].items()
 
@@ -246,7 +246,7 @@ def test_a_version_of_which_yaml_makes_another_one_is_warned_of(written):
         return version_warnings([VariableOrigin("the group orders", None, (), 0, {"atlasdb_version": version})])
 
     assert warnings(written) == []
-    (warning,) = warnings(yaml.safe_load(written))
+    (warning,) = warnings(yaml_load(written))
     assert "the group orders" in warning and "all three parts" in warning
 
 

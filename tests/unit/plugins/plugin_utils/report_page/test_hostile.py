@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import functools
 import json
 from html.parser import HTMLParser
 
@@ -16,13 +17,14 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.report_page impor
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.report_page.page import page
 from ansible_collections.atlasdb.timelock.tests.unit.hostile import NAMES
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.report import runs
-from hypothesis import given, settings, strategies as st
+from hypothesis import given, strategies as st
 
 OURS = ("time", "effect", "look", "came", "step", "kind", "state", "todo", "outcome", "source", "run_id", "taken")
 """Keys whose words are the collection's own."""
 NAMED = ("services", "modes", "diffs", "digests", "proofs", "up")
 """Dictionaries whose keys are names."""
 FAILURE = {"step": "stop", "code": "node-still-running", "msg": "It runs."}
+ENDS = {"migrated": {}, "failed": {"outcome": "failed", "failure": FAILURE, "left": "put back"}}
 
 
 class Tags(HTMLParser):
@@ -85,17 +87,21 @@ def folder(tmp_path_factory):
         yield tmp_path_factory.mktemp("reports")
 
 
-@given(NAMES, st.sampled_from([{}, {"outcome": "failed", "failure": FAILURE, "left": "put back"}]))
-@settings(deadline=None)
-def test_a_page_has_the_same_elements_whatever_the_run_was_told_and_says_it_all(folder, word, end):
-    told = report(folder, word, **end)
+@functools.cache
+def plain_page(folder, outcome):
+    return Tags(page(report(folder, "x", **ENDS[outcome])))
+
+
+@given(NAMES, st.sampled_from(list(ENDS)))
+def test_a_page_has_the_same_elements_whatever_the_run_was_told_and_says_it_all(folder, word, outcome):
+    told = report(folder, word, **ENDS[outcome])
     text = page(told)
-    made, plain = Tags(text), Tags(page(report(folder, "x", **end)))
+    made, plain = Tags(text), plain_page(folder, outcome)
     # A change of a file has an element for each of its lines.
     assert [tag for tag in made.tags if tag[0] != "span"] == [tag for tag in plain.tags if tag[0] != "span"]
     assert made.values == plain.values
     assert {f"orders{word}", f"alice@ops-1{word}"} <= {*made.words}
-    assert f"It runs.{word}" in made.words or not end
+    assert f"It runs.{word}" in made.words or outcome == "migrated"
     assert json.loads(json.dumps(told)) == told
     write(str(folder / "page.html"), text)
     assert "</html>" in (folder / "page.html").read_text(encoding="utf-8")

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import functools
 import json
 import os
 import time
@@ -106,6 +107,7 @@ LAYOUTS = ("dropwizard", "logback", "level first", "dropwizard json", "palantir"
 HOUR = 3600
 
 
+@functools.cache
 def written(layout: str, entry: tuple, at: float, zone: int = 0) -> str:
     level, logger, message, thrown = entry
     day, clock = time.strftime("%Y-%m-%d %H:%M:%S", time.gmtime(at + zone * HOUR)).split()

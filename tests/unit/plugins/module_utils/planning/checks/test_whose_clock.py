@@ -73,9 +73,10 @@ def codes(plan: dict) -> list:
 @pytest.mark.parametrize(("nodes", "timelock"), CLOCKS)
 def test_a_step_of_the_clock_at_the_handover_is_no_fall(nodes, timelock):
     for ago in (0, 1, 8, 19, 40, 200):
+        store = moved(ago, nodes, timelock)
         for hours in (0, 1, 6):
             for told in (timelock, None) if abs(timelock) < DAY else (timelock,):
-                assert codes(planned(moved(ago, nodes, timelock), (nodes,), told, ago, hours)) == [], (ago, hours, told)
+                assert codes(planned(store, (nodes,), told, ago, hours)) == [], (ago, hours, told)
 
 
 def test_nor_is_it_one_after_the_clock_was_set_right():
