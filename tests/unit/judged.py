@@ -12,6 +12,12 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.handov
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import Caller
 
+SERVER = {
+    "type": "postgres", "system_identifier": "7", "timeline": 1, "database": "orders", "database_oid": 5,
+    "schema": "public", "table": "_timestamp", "position": 100,
+}  # fmt: skip
+"""The identity of the store."""
+
 
 def judged(that, options):
     """What handover_check returns for these options and its defaults, besides `changed`."""

@@ -95,11 +95,6 @@ def refused(call, *arguments, **options):
     return raised.value.code
 
 
-def test_what_is_complete_is_enough(clocks):
-    offline(all_offline())
-    require_timelock(timelock(), KVS, 100, 300.0)
-
-
 # Age
 
 

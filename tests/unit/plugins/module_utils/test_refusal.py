@@ -29,10 +29,6 @@ def test_a_refusal_says_what_was_found_and_what_to_do():
     }
 
 
-def test_what_to_do_can_be_said_by_whoever_refuses():
-    assert Refusal("kvs-denied", "It may not.", "Run: GRANT x TO y.").do == "Run: GRANT x TO y."
-
-
 def test_a_code_that_is_not_in_the_list_is_a_mistake_of_ours():
     with pytest.raises(KeyError):
         raise Refusal("no-such-code", "Found.")

@@ -10,3 +10,8 @@ from __future__ import annotations
 def pairs(config) -> list[tuple[str, str]]:
     """Return the code and the finding of each problem of a ClientConfig."""
     return [(problem.code, problem.found) for problem in config.problems]
+
+
+def codes(config) -> list[str]:
+    """Return the code of each problem of a ClientConfig."""
+    return [problem.code for problem in config.problems]

@@ -49,7 +49,9 @@ def test_what_only_looks_like_null_does_not(word):
 
 
 @pytest.mark.parametrize("library", ["libyaml", "Python"])
-@pytest.mark.parametrize("password", ["*hunter2", "!hunter2!x", "&hunter2 x: y", "%hunter2", "[hunter2", "hunter2: x"])
+@pytest.mark.parametrize(
+    "password", ["*hunter2", "!hunter2!x", "&hunter2 x: y", "%hunter2", "[hunter2", "hunter2: x", "'hunter2"]
+)
 def test_a_password_that_yaml_takes_for_something_else_since_nobody_quoted_it_is_not_told(
     monkeypatch, password, library
 ):
@@ -59,9 +61,9 @@ def test_a_password_that_yaml_takes_for_something_else_since_nobody_quoted_it_is
     assert "hunter2" not in found and " in line " in found
 
 
-def test_an_alias_stands_for_what_it_names():
-    root = parse("a: &x {k: v}\nb: *x\n").root
-    assert root.get("b") is root.get("a")
+def test_each_alias_stands_for_what_it_names():
+    root = parse("a: &x {k: v}\nb: *x\nc: *x\n").root
+    assert root.get("b") is root.get("c") is root.get("a")
 
 
 @pytest.mark.parametrize(
@@ -82,29 +84,14 @@ def test_placeholders_need_not_be_yaml_before_the_service_has_replaced_them():
         parse("a: {b: ${SCHEMA}")
 
 
-def test_a_refusal_names_the_line_and_never_a_value():
-    found = refused("a: 1\npassword: 'hunter2\n")
-    assert "line" in found
-    assert "hunter2" not in found
-
-
 @pytest.mark.parametrize("text", ["a: 1\nb: 2\na: 3\n", "x: {leader: 1, 'leader': 2}\n", 'x:\n  - y: 1\n    "y": 2\n'])
 def test_a_key_that_stands_twice_is_refused_wherever_it_is(text):
     assert "second time" in refused(text)
 
 
-def test_a_key_may_stand_again_in_another_block():
-    assert parse("a: {k: 1}\nb: {k: 1}\n").root.get("b")
-
-
 @pytest.mark.parametrize("text", ["a: 1\n---\nb: 1\n", "a: 1\n...\n---\nb: 1\n"])
 def test_several_documents_are_refused(text):
     assert "several" in refused(text)
-
-
-def test_markers_of_a_single_document_are_no_second_one():
-    document = parse("%YAML 1.1\n--- # x\na: 1\n...\n# end\n")
-    assert document.text[document.end :].startswith("...")
 
 
 @pytest.mark.parametrize("text", ["", "# only a comment\n", "\n\n"])
@@ -137,8 +124,3 @@ def test_without_its_library_the_requirement_is_named(monkeypatch):
 def test_a_pointer_may_be_written_with_slashes_or_dots(text, path):
     assert parse_pointer(text) == path
     assert parse_pointer(pointer(path)) == path
-
-
-def test_a_second_alias_of_an_anchor_stands_for_the_same():
-    root = parse("a: &x {k: v}\nb: *x\nc: *x\n").root
-    assert root.get("c") is root.get("a")

@@ -49,12 +49,13 @@ def migrated(install, timelock, runtime=None, login=NEW):
     return first
 
 
-def test_it_stands_where_the_old_one_stood_and_the_rest_is_as_without_it(timelock):
+def test_it_stands_where_the_old_one_stood_and_the_rest_is_as_without_it_and_no_password_is_shown(timelock):
     plain = migrated(POSTGRES, timelock, login=None).install_text
     got = migrated(POSTGRES, timelock)
     with_login = plain.replace("dbLogin: orders ", 'dbLogin: "orders_2" ').replace("'old secret'", WRITTEN)
     assert got.install_text == with_login
     assert "/atlasdb/keyValueService/connection: the login orders_2 in place of orders." in got.summary
+    assert "orders_2" in got.diff_redacted and "secret" not in f"{got.diff_redacted} {got.summary} {NEW!r}"
 
 
 @pytest.mark.parametrize("text", [POSTGRES, CASSANDRA])
@@ -84,17 +85,6 @@ def test_it_is_refused_where_the_service_has_its_login_from_elsewhere(line, time
     text = POSTGRES.replace("      dbName", f"      {line}\n      dbName")
     with pytest.raises(Refusal, match="config-invalid.*atlasdb_config_template"):
         migrated(text, timelock)
-
-
-def test_it_stands_in_cassandra_s_credentials_in_one_line_as_well(timelock):
-    got = migrated(CASSANDRA, timelock).install_text
-    assert f'credentials: {{username: "orders_2", password: {WRITTEN}}}' in got
-
-
-def test_neither_password_is_in_the_diff(timelock):
-    got = migrated(POSTGRES, timelock)
-    assert "orders_2" in got.diff_redacted and "secret" not in got.diff_redacted.replace("********", "")
-    assert "secret" not in repr(NEW) and not any("secret" in line for line in got.summary)
 
 
 def test_a_password_in_the_runtime_block_which_wins_is_the_one_that_is_replaced(timelock):

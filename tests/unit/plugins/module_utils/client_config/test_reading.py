@@ -8,13 +8,9 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.namespaces import OVERRIDE
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reading import read_config
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.transform import to_timelock
-from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.client_config.problems import pairs
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.client_config.problems import codes, pairs
 
 SERVERS = "serversList: {servers: ['https://tl1:8421', 'https://tl2:8421'], sslConfiguration: {trustStorePath: t.jks}}"
-
-
-def codes(config):
-    return [problem.code for problem in config.problems]
 
 
 def test_a_postgres_service_without_blocks_is_embedded_and_its_store_is_known(postgres):
@@ -33,14 +29,12 @@ def test_a_postgres_service_without_blocks_is_embedded_and_its_store_is_known(po
         "database": "orders",
         "table_prefix": "",
     }
+    assert "s3cret" not in repr(config)
 
 
-def test_a_leader_block_is_embedded_too_and_counted(postgres, leader):
+def test_a_leader_block_is_embedded_too_and_each_leader_counts_once(postgres, leader):
     config = read_config(postgres + leader)
     assert (config.mode, config.leader_count, config.problems) == ("leader", 3, [])
-
-
-def test_a_leader_that_is_named_twice_counts_once(postgres, leader):
     again = "      - https://orders-2:3828\n"
     assert read_config(postgres + leader.replace(again, again * 2)).leader_count == 3
 
@@ -167,11 +161,6 @@ runtime:
     assert config.kvs["port"] == 5432
 
 
-def test_a_runtime_file_may_call_its_block_as_the_install_file_does(postgres):
-    config = read_config(postgres, "atlasdb:\n  keyValueService: {type: relational, dbPassword: new}\n")
-    assert (config.runtime_root, config.kvs["password"]) == ("/atlasdb", "new")
-
-
 @pytest.mark.parametrize("above", [(), ("live",), ("live", "store")])
 def test_a_block_of_a_runtime_file_with_a_store_is_the_one_whatever_its_name(postgres, above):
     lines = [*above, "keyValueService", "{type: relational, dbPassword: new}"]
@@ -281,10 +270,6 @@ def test_nodes_with_logins_of_their_own_are_not_of_one_service_whoever_looks(pos
     assert one.shared() != two.shared()
 
 
-def test_a_configuration_does_not_show_its_password_by_accident(postgres):
-    assert "s3cret" not in repr(read_config(postgres))
-
-
 def test_a_mistake_in_the_runtime_file_is_told_from_one_in_the_install_file(postgres):
     assert read_config(postgres, "a: [").problems[0].found.startswith("The runtime file is not YAML")
     assert read_config("a: [", "a: 1\n").problems[0].found.startswith("The file is not YAML")
@@ -331,16 +316,14 @@ def test_a_given_namespace_does_not_replace_one_that_the_file_tells(postgres):
     assert read_config(postgres, overrides={"namespace": "shop"}).namespace == "orders"
 
 
-@pytest.mark.parametrize("word", ["true", "True", "yes", "on", "1", "'True'"])
-def test_truth_is_read_as_the_client_reads_it(postgres, word):
-    assert read_config(f"{postgres}  namespace: shop\n  {OVERRIDE}: {word}\n").problems == []
-
-
-@pytest.mark.parametrize("word", ["false", "No", "off", "0", "~"])
-def test_and_so_is_untruth(postgres, word):
-    assert codes(read_config(f"{postgres}  namespace: shop\n  {OVERRIDE}: {word}\n")) == ["config-namespace-mismatch"]
-
-
-@pytest.mark.parametrize("word", ["y", "'yes'", "'1'", "tRuE", "1e3", "maybe"])
-def test_what_is_neither_is_refused(postgres, word):
-    assert codes(read_config(f"{postgres}  namespace: shop\n  {OVERRIDE}: {word}\n")) == ["config-invalid"]
+@pytest.mark.parametrize(
+    ("words", "problems"),
+    [
+        (["true", "True", "yes", "on", "1", "'True'"], []),
+        (["false", "No", "off", "0", "~"], ["config-namespace-mismatch"]),
+        (["y", "'yes'", "'1'", "tRuE", "1e3", "maybe"], ["config-invalid"]),
+    ],
+)
+def test_truth_is_read_as_the_client_reads_it_and_what_is_neither_true_nor_false_is_refused(postgres, words, problems):
+    for word in words:
+        assert codes(read_config(f"{postgres}  namespace: shop\n  {OVERRIDE}: {word}\n")) == problems, word

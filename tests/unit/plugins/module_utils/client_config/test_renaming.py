@@ -31,7 +31,7 @@ def refused(text, namespace="shop", version=VERSION):
     return refusal.value.code
 
 
-def test_a_relational_service_has_the_new_name_in_both_places_and_the_same_database(postgres, timelock):
+def test_a_relational_service_has_the_new_name_in_both_places_and_the_same_database_and_can_go_back(postgres, timelock):
     before = migrated(postgres, timelock)
     done = renamed(before)
     expected = yaml.safe_load(before)
@@ -43,19 +43,10 @@ def test_a_relational_service_has_the_new_name_in_both_places_and_the_same_datab
     assert done.changed_files == ["install"]
     assert "s3cret" not in done.diff_redacted
 
-
-def test_a_second_time_changes_nothing(postgres, timelock):
-    once = renamed(migrated(postgres, timelock)).install_text
-    assert renamed(once).changed_files == []
-    assert renamed(once).install_text == once
-
-
-def test_it_can_be_given_its_old_name_again(postgres, timelock):
-    before = migrated(postgres, timelock)
-    back = renamed(renamed(before).install_text, "orders").install_text
-    expected = yaml.safe_load(before)
-    expected["atlasdb"]["keyValueService"]["namespace"] = "orders"
-    assert yaml.safe_load(back) == expected
+    again = renamed(done.install_text)
+    assert (again.changed_files, again.install_text) == ([], done.install_text)
+    expected["atlasdb"]["namespace"] = expected["atlasdb"]["keyValueService"]["namespace"] = "orders"
+    assert yaml.safe_load(renamed(done.install_text, "orders").install_text) == expected
 
 
 def test_comments_beside_the_name_stay(postgres, timelock):

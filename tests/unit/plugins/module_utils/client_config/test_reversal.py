@@ -68,9 +68,11 @@ def test_numbers_and_truth_values_come_back_as_they_were_written():
     assert yaml.safe_load(install)["atlasdb"] == yaml.safe_load(former)["atlasdb"]
 
 
-def test_a_second_time_changes_nothing():
-    once = back(*forward(), Former(INSTALL))
-    assert to_embedded(*once, Former(INSTALL), version="0.905.0", timelock=BLOCK).changed_files == []
+def test_no_secret_is_in_the_diff_and_a_second_time_changes_nothing():
+    about = {"former": Former(INSTALL), "version": "0.905.0", "timelock": BLOCK}
+    done = to_embedded(*forward(), **about)
+    assert done.changed_files == ["install"] and "secret" not in done.diff_redacted
+    assert to_embedded(done.install_text, done.runtime_text, **about).changed_files == []
 
 
 def test_servers_that_were_moved_since_are_no_obstacle():
@@ -91,11 +93,6 @@ def test_a_runtime_block_that_was_made_for_it_goes_with_it():
     install, switched = forward(INSTALL, runtime)
     install, runtime = back(install.replace("8080", "8081", 1), switched, Former(INSTALL, runtime))
     assert yaml.safe_load(runtime) == {"logging": {"level": "INFO"}}
-
-
-def test_no_secret_is_in_the_diff():
-    done = to_embedded(*forward(), Former(INSTALL), version="0.905.0", timelock=BLOCK)
-    assert done.changed_files == ["install"] and "secret" not in done.diff_redacted
 
 
 def test_a_block_that_is_used_elsewhere_too_is_refused():

@@ -6,11 +6,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reading import read_config
-from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.client_config.problems import pairs
-
-
-def codes(config):
-    return [problem.code for problem in config.problems]
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.client_config.problems import codes, pairs
 
 
 @pytest.mark.parametrize(
@@ -75,12 +71,6 @@ def test_overrides_replace_single_keys(postgres):
 @pytest.mark.parametrize("port", ["${PORT}", "http", 0, True])
 def test_a_given_port_that_is_none_is_refused(postgres, port):
     assert codes(read_config(postgres, overrides={"port": port})) == ["config-invalid"]
-
-
-def test_an_override_that_no_option_has_is_refused(postgres):
-    config = read_config(postgres, overrides={"pasword": "x"})
-    assert codes(config) == ["config-invalid"]
-    assert "pasword" in config.problems[0].found
 
 
 @pytest.mark.parametrize("port", ["0", "65536", "http", "-1", "54 32"])

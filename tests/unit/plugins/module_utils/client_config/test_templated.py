@@ -48,14 +48,11 @@ def render(text, runtime=None):
     return templated(before, OLD, text, runtime, version="0.905.0", timelock=TIMELOCK)
 
 
-def test_what_a_template_renders_is_the_new_file_as_it_is():
+def test_what_a_template_renders_is_the_new_file_as_it_is_and_the_difference_is_shown_without_secrets():
     new = render(NEW)
     assert (new.install_text, new.runtime_text, new.changed_files) == (NEW, None, ["install"])
-
-
-def test_the_difference_is_shown_without_secrets():
-    shown = render(NEW).diff_redacted
-    assert "+threads: 8" in shown and "-  leader:" in shown and "s3cret" not in shown
+    assert "+threads: 8" in new.diff_redacted and "-  leader:" in new.diff_redacted
+    assert "s3cret" not in new.diff_redacted
 
 
 def test_a_runtime_file_of_its_own_is_edited():

@@ -22,10 +22,6 @@ strategies = hypothesis.strategies
 
 TIMELOCK = TimelockBlock(["https://tl1:8421", "https://tl2:8421/timelock/api"], {"trust_store_path": "t.jks"})
 OURS = ("leader", "lock", "timestamp", "namespace", "timelock")
-SETTINGS = hypothesis.settings(
-    deadline=None,
-    suppress_health_check=[hypothesis.HealthCheck.too_slow, hypothesis.HealthCheck.data_too_large],
-)
 
 RUNTIME = "the-runtime"
 """A key that KEYS never is."""
@@ -144,7 +140,6 @@ def rest_of(text):
     return {**tree, "atlasdb": {key: value for key, value in tree["atlasdb"].items() if key not in OURS}}
 
 
-@SETTINGS
 @hypothesis.given(
     files(),
     strategies.sampled_from(["0.50.0", "0.60.0", "0.70.0", "0.905.0"]),
@@ -165,7 +160,6 @@ def test_every_key_that_is_not_of_the_migration_stays_and_a_second_time_changes_
     assert config.problems == []
 
 
-@SETTINGS
 @hypothesis.given(files())
 def test_every_line_that_is_not_of_the_migration_stays_byte_for_byte(file):
     text, cut, count = file
@@ -186,7 +180,6 @@ JSON_VALUES = strategies.recursive(
 )
 
 
-@SETTINGS
 @hypothesis.given(
     strategies.dictionaries(KEYS, JSON_VALUES, max_size=4),
     strategies.dictionaries(KEYS, JSON_VALUES, max_size=3),
@@ -207,9 +200,10 @@ def test_a_json_file_stays_json_and_keeps_the_rest(around, rest, order, indent, 
     text = json.dumps(old, indent=indent, ensure_ascii=False)
     got = to_timelock(text, version="0.905.0", timelock=TIMELOCK, runtime_root=runtime_root)
     new = json.loads(got.install_text)
-    new.pop(RUNTIME, None)
+    runtime = new.pop(RUNTIME, None)
     assert {**new, "atlasdb": None} == {**old, "atlasdb": None}
     timelock = new["atlasdb"].pop("timelock")
     assert (timelock == {}) == bool(runtime_root)
+    assert (timelock or runtime["timelockRuntime"])["serversList"]["servers"] == TIMELOCK.servers
     assert new["atlasdb"].pop("namespace") == "my_app"
     assert new["atlasdb"] == {key: value for key, value in inner.items() if key not in OURS}

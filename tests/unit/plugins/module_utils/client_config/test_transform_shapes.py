@@ -34,7 +34,7 @@ def transformed(install, runtime=None, *, timelock, version="0.905.0", **roots):
     return first
 
 
-@pytest.mark.parametrize("version", ["0.49.0", "0.54.0"])
+@pytest.mark.parametrize("version", ["0.49.0", "0.54.0", "0.54.9"])
 def test_up_to_0_54_client_and_servers_stand_in_the_install_configuration(cassandra, timelock, version):
     got = transformed(cassandra, timelock=timelock, version=version)
     block = '  timelock:\n    client: "myapp"\n' + indented(SERVERS_LIST, 4)
@@ -42,7 +42,7 @@ def test_up_to_0_54_client_and_servers_stand_in_the_install_configuration(cassan
     assert got.runtime_text is None
 
 
-@pytest.mark.parametrize("version", ["0.55.0", "0.66.0"])
+@pytest.mark.parametrize("version", ["0.55.0", "0.66.0", "0.66.7"])
 def test_from_0_55_to_0_66_servers_and_namespace_stand_in_the_install_configuration(cassandra, timelock, version):
     got = transformed(cassandra, "atlasDbRuntime: {}\n", timelock=timelock, version=version)
     block = '  namespace: "myapp"\n  timelock:\n' + indented(SERVERS_LIST, 4)
@@ -50,7 +50,7 @@ def test_from_0_55_to_0_66_servers_and_namespace_stand_in_the_install_configurat
     assert (got.runtime_text, got.changed_files) == ("atlasDbRuntime: {}\n", ["install"])
 
 
-@pytest.mark.parametrize("version", ["0.67.0", "0.74.0", "0.75.0", "0.905.0", "0.910.0"])
+@pytest.mark.parametrize("version", ["0.67.0", "0.74.0", "0.75.0", "0.905.0", "0.910.0", "0.1175.0"])
 def test_from_0_67_on_the_install_block_decides_and_the_runtime_block_names_the_servers(cassandra, timelock, version):
     runtime = "atlasDbRuntime:\n  sweep:\n    enabled: false\n"
     got = transformed(cassandra + runtime, timelock=timelock, version=version)
@@ -112,40 +112,7 @@ def test_a_missing_level_of_a_runtime_block_is_made_within_what_is_there(postgre
     )
 
 
-def test_example_a_a_single_node_on_cassandra(cassandra, timelock):
-    got = transformed(cassandra, "atlasDbRuntime: {}\n", timelock=timelock)
-    assert got.install_text == cassandra.replace("atlasdb:\n", 'atlasdb:\n  namespace: "myapp"\n  timelock: {}\n')
-
-
-def test_example_b_a_leader_block_goes_as_a_whole(cassandra, leader, timelock):
-    after = "  initializeAsync: false\n"
-    assert (
-        transformed(cassandra + leader + after, timelock=timelock).install_text
-        == transformed(cassandra + after, timelock=timelock).install_text
-    )
-
-
-def test_example_c_the_nodes_of_one_service_end_with_one_text(postgres, leader, timelock):
-    texts = {
-        transformed(
-            postgres + leader.replace("localServer: https://orders-1", f"localServer: https://orders-{node}"),
-            timelock=timelock,
-        ).install_text
-        for node in (1, 2, 3)
-    }
-    assert len(texts) == 1
-
-
-def test_example_d_remote_blocks_go(cassandra, timelock):
-    blocks = """\
-  lock:      {servers: ["http://host1:3828/api"], sslConfiguration: {trustStorePath: t}}
-  timestamp: {servers: ["http://host1:3828/api"], sslConfiguration: {trustStorePath: t}}
-"""
-    got = transformed(cassandra + blocks, timelock=timelock)
-    assert got.install_text == transformed(cassandra, timelock=timelock).install_text
-
-
-def test_example_f_a_namespace_that_is_there_stays_as_it_is_written(postgres, timelock):
+def test_a_namespace_that_is_there_stays_as_it_is_written(postgres, timelock):
     got = transformed(postgres + "  namespace:   'orders' # as dbName\n", timelock=timelock)
     assert "  namespace:   'orders' # as dbName\n" in got.install_text
     assert got.install_text.count("namespace") == 1

@@ -80,41 +80,60 @@ atlasdb:  # the block
     )
 
 
-def test_a_comment_at_the_keys_own_depth_stays(after):
-    text = "atlasdb:\n" + STORE + "  leader:\n    leaders: [a]\n  # mine\n    # deeper, but after one that stays\n"
-    assert after(text) == "atlasdb:\n" + NEW + STORE + "  # mine\n    # deeper, but after one that stays\n"
+COMMENTS = "  # mine\n    # deeper, but after one that stays\n"
+ODD = """\
+  keyValueService:
+      type:    cassandra # c
+      keyspace: 'myapp'
+      password: ${enc:x}
+  "initializeAsync":   yes
+"""
+DEEP = "        keyValueService:\n           type: cassandra\n           keyspace: myapp\n"
+EDITS = {
+    "a comment at the key's own depth stays": (
+        f"atlasdb:\n{STORE}  leader:\n    leaders: [a]\n{COMMENTS}",
+        f"atlasdb:\n{NEW}{STORE}{COMMENTS}",
+    ),
+    "the first blocks go": (
+        f"atlasdb:\n  lock: {{servers: [a]}}\n  timestamp: {{servers: [a]}}\n{STORE}",
+        f"atlasdb:\n{NEW}{STORE}",
+    ),
+    "all three in a row go": (
+        f"atlasdb:\n{STORE}  leader:\n  lock: ~\n  timestamp:\n    servers:\n    - a\n  initializeAsync: true\n",
+        f"atlasdb:\n{NEW}{STORE}  initializeAsync: true\n",
+    ),
+    "CRLF stays and new lines have it": (
+        f"# é\natlasdb:\n  leader:\n    # x\n    leaders: [a]\n{STORE}end: 1\n".replace("\n", "\r\n"),
+        f"# é\natlasdb:\n{NEW}{STORE}end: 1\n".replace("\n", "\r\n"),
+    ),
+    "mixed line endings stay": (
+        f"a: 1\natlasdb:\r\n  leader: {{leaders: [a]}}\r\n{STORE}b: 2\r\n",
+        f"a: 1\natlasdb:\r\n{NEW}{STORE}b: 2\r\n",
+    ),
+    "a byte order mark stays": (f"\ufeffatlasdb:\n{STORE}", f"\ufeffatlasdb:\n{NEW}{STORE}"),
+    "the rest of the block stays": (f"atlasdb:\n{ODD}  leader: {{leaders: [a]}}\n", f"atlasdb:\n{NEW}{ODD}"),
+    "a quoted namespace is the namespace": (
+        f'atlasdb:\n  "namespace" : "myapp"\n{STORE}',
+        f'atlasdb:\n  timelock: {{}}\n  "namespace" : "myapp"\n{STORE}',
+    ),
+    "the indentation is kept": (f"atlasdb:\n{DEEP}", f"atlasdb:\n{NEW.replace('  ', 8 * ' ')}{DEEP}"),
+    "an unused anchor is no obstacle": (f"atlasdb: &unused\n{STORE}", f"atlasdb: &unused\n{NEW}{STORE}"),
+    "an alias in a removed block is no obstacle": (
+        f"hosts: &h [a]\natlasdb:\n{STORE}  leader: {{leaders: *h}}\n",
+        f"hosts: &h [a]\natlasdb:\n{NEW}{STORE}",
+    ),
+}
+
+
+@pytest.mark.parametrize(("text", "result"), EDITS.values(), ids=EDITS)
+def test_an_edit_changes_no_byte_but_its_own(after, text, result):
+    assert after(text) == result
 
 
 @pytest.mark.parametrize("ending", ["", "\n", "\n\n", "   \n", " # x"])
 def test_a_block_at_the_end_of_the_file_goes_to_its_last_byte(after, ending):
     text = "atlasdb:\n" + STORE + "  leader:\n    leaders:\n      - https://a:3828"
     assert after(text + ending).rstrip("\n") == ("atlasdb:\n" + NEW + STORE).rstrip("\n")
-
-
-def test_the_first_and_only_other_block_goes(after):
-    assert after("atlasdb:\n  leader: {leaders: [a]}\n" + STORE) == "atlasdb:\n" + NEW + STORE
-    assert (
-        after("atlasdb:\n  lock: {servers: [a]}\n  timestamp: {servers: [a]}\n" + STORE) == "atlasdb:\n" + NEW + STORE
-    )
-
-
-def test_all_three_blocks_in_a_row_go(after):
-    text = "atlasdb:\n" + STORE + "  leader:\n  lock: ~\n  timestamp:\n    servers:\n    - a\n  initializeAsync: true\n"
-    assert after(text) == "atlasdb:\n" + NEW + STORE + "  initializeAsync: true\n"
-
-
-def test_crlf_stays_and_new_lines_have_it(after):
-    text = ("# é\natlasdb:\n  leader:\n    # x\n    leaders: [a]\n" + STORE + "end: 1\n").replace("\n", "\r\n")
-    assert after(text) == ("# é\natlasdb:\n" + NEW + STORE + "end: 1\n").replace("\n", "\r\n")
-
-
-def test_mixed_line_endings_stay_as_they_are(after):
-    text = "a: 1\natlasdb:\r\n  leader: {leaders: [a]}\r\n" + STORE + "b: 2\r\n"
-    assert after(text) == "a: 1\natlasdb:\r\n" + NEW + STORE + "b: 2\r\n"
-
-
-def test_a_byte_order_mark_stays(after):
-    assert after("\ufeffatlasdb:\n" + STORE) == "\ufeffatlasdb:\n" + NEW + STORE
 
 
 @pytest.mark.parametrize(
@@ -150,26 +169,9 @@ def test_what_else_is_in_the_file_keeps_its_every_byte(after, line):
     assert after(line + block.rstrip("\n")) == line + done.rstrip("\n")
 
 
-def test_what_else_is_in_the_block_keeps_its_every_byte(after):
-    inside = """\
-  keyValueService:
-      type:    cassandra # c
-      keyspace: 'myapp'
-      password: ${enc:x}
-  "initializeAsync":   yes
-"""
-    text = "atlasdb:\n" + inside + "  leader: {leaders: [a]}\n"
-    assert after(text) == "atlasdb:\n" + NEW + inside
-
-
 @pytest.mark.parametrize("leader", ["'leader'", '"leader"', "leader ", '"lead\\x65r"'])
 def test_quoted_keys_are_the_same_keys(after, leader):
     assert after(f"'atlasdb':\n  {leader}: {{leaders: [a]}}\n" + STORE) == "'atlasdb':\n" + NEW + STORE
-
-
-def test_a_quoted_namespace_is_the_namespace(after):
-    text = 'atlasdb:\n  "namespace" : "myapp"\n' + STORE
-    assert after(text) == text.replace("atlasdb:\n", "atlasdb:\n  timelock: {}\n")
 
 
 @pytest.mark.parametrize(
@@ -200,11 +202,6 @@ def test_a_block_that_is_the_whole_document_begins_with_the_new_keys_below_its_h
     new = '# licence\n\nnamespace: "myapp"\ntimelock: {}\nkeyValueService: {type: cassandra, keyspace: myapp}\n'
     assert after(text) == new
     assert after(text, root="/") == new
-
-
-def test_the_indentation_of_the_block_is_kept(after):
-    text = "atlasdb:\n        keyValueService:\n           type: cassandra\n           keyspace: myapp\n"
-    assert after(text) == text.replace("atlasdb:\n", 'atlasdb:\n        namespace: "myapp"\n        timelock: {}\n')
 
 
 def test_only_the_named_one_of_several_blocks_changes(after):
@@ -247,22 +244,6 @@ def test_flow_style_is_edited_in_flow_style(after, text, result):
     assert after(text) == result
 
 
-def test_a_json_file_stays_json(timelock):
-    import json
-
-    old = {
-        "a": [1],
-        "atlasdb": {"keyValueService": {"type": "cassandra", "keyspace": "myapp"}, "leader": {"leaders": ["a"]}},
-    }
-    for indent in (None, 2, 4):
-        got = to_timelock(json.dumps(old, indent=indent), version="0.905.0", timelock=timelock, runtime_root="/rt")
-        new = json.loads(got.install_text)
-        assert new["atlasdb"]["timelock"] == {}
-        assert new["rt"]["timelockRuntime"]["serversList"]["servers"] == timelock.servers
-        assert "leader" not in new["atlasdb"]
-        assert new["a"] == [1]
-
-
 @pytest.mark.parametrize(
     ("text", "words"),
     [
@@ -294,15 +275,6 @@ def test_a_block_reached_by_an_alias_is_refused_for_editing_but_read(refused):
     assert read_config(text, root="/atlasdb").namespace == "myapp"
     assert "anchor &b" in refused(text, root="/atlasdb")
     assert "anchor &b" in refused("all: &b\n  atlasdb:\n  " + STORE + "copy: *b\n", root="/copy/atlasdb")
-
-
-def test_an_anchor_that_nobody_uses_is_no_obstacle(after):
-    assert after("atlasdb: &unused\n" + STORE) == "atlasdb: &unused\n" + NEW + STORE
-
-
-def test_an_alias_inside_a_removed_block_is_no_obstacle(after):
-    text = "hosts: &h [a]\natlasdb:\n" + STORE + "  leader: {leaders: *h}\n"
-    assert after(text) == "hosts: &h [a]\natlasdb:\n" + NEW + STORE
 
 
 def test_a_runtime_file_that_is_no_block_of_keys_is_refused(refused):

@@ -5,13 +5,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.versions import (
-    INSTALL,
-    INSTALL_WITH_CLIENT,
-    RUNTIME,
-    parse_version,
-    shape_for,
-)
+from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.versions import parse_version, shape_for
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
 
@@ -37,23 +31,6 @@ def test_what_is_no_version_is_unknown(text):
     with pytest.raises(Refusal) as refusal:
         parse_version(text)
     assert refusal.value.code == "config-version-unknown"
-
-
-@pytest.mark.parametrize(
-    ("version", "shape"),
-    [
-        ("0.49.0", INSTALL_WITH_CLIENT),
-        ("0.54.9", INSTALL_WITH_CLIENT),
-        ("0.55.0", INSTALL),
-        ("0.66.7", INSTALL),
-        ("0.67.0", RUNTIME),
-        ("0.74.0", RUNTIME),
-        ("0.75.0", RUNTIME),
-        ("0.1175.0", RUNTIME),
-    ],
-)
-def test_each_version_has_the_shape_that_its_release_notes_give_it(version, shape):
-    assert shape_for(version) == shape
 
 
 @pytest.mark.parametrize("version", ["0.32.1", "0.48.0"])

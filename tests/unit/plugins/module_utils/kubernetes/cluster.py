@@ -190,9 +190,7 @@ class Cluster:
 
     def _make(self, number, owner):
         template = copy_of(self.workload["spec"]["template"])
-        pod = self._add(
-            "Pod", f"orders-{number}", spec=copy_of(template["spec"]), template=template, made=self.now
-        )
+        pod = self._add("Pod", f"orders-{number}", spec=copy_of(template["spec"]), template=template, made=self.now)
         pod["metadata"].update(
             labels={"pod-template-hash": "1"}, ownerReferences=[owner], uid=f"{number}@{self.writes}"
         )
@@ -308,3 +306,20 @@ class Run:
             return [self.start(looked_at={name: file["sha256"] for name, file in facts["files"].items()})]
         assert not facts["hold"] or facts["hold_intact"] or facts["hold_undone"]
         return [self.stage(), self.stop(planned=facts["process"]["pids"]), self.start()]
+
+
+def is_killed_at(cluster, write, work):
+    """Whether the ``work`` has had so many writes, before the last of which it was killed."""
+
+    def kill(last=cluster.writes + write):
+        if cluster.writes == last:
+            raise Killed
+
+    cluster.before_write = kill
+    try:
+        work()
+    except Killed:
+        return True
+    finally:
+        cluster.before_write = lambda: None
+    return False

@@ -16,8 +16,8 @@ from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.kubern
     OLD,
     SPEC,
     Cluster,
-    Killed,
     Run,
+    is_killed_at,
 )
 
 WRITES = range(1, 14)
@@ -40,10 +40,6 @@ def at_write(cluster, number, event):
     cluster.before_write = lambda: cluster.writes == number and event()
 
 
-def kill():
-    raise Killed
-
-
 def codes(results):
     return [result["msg"] for result in results if result.get("failed")]
 
@@ -63,9 +59,7 @@ def test_a_workload_is_migrated_and_rolled_back_with_a_patch_for_each(cluster, t
 
 @pytest.mark.parametrize("write", WRITES)
 def test_the_next_run_ends_what_a_killed_one_has_begun(cluster, write):
-    at_write(cluster, write, kill)
-    with pytest.raises(Killed):
-        Run(1).migrate()
+    assert is_killed_at(cluster, write, Run(1).migrate)
     results = Run(2).migrate()
     assert codes(results) == []
     assert all(proof.get("seen_before", True) for result in results for proof in result.get("proofs", []))
@@ -74,9 +68,7 @@ def test_the_next_run_ends_what_a_killed_one_has_begun(cluster, write):
 
 @pytest.mark.parametrize("write", WRITES[:-2])
 def test_a_killed_run_is_put_back_until_the_new_file_is_in_place(cluster, write):
-    at_write(cluster, write, kill)
-    with pytest.raises(Killed):
-        Run(1).migrate()
+    assert is_killed_at(cluster, write, Run(1).migrate)
     assert codes([Run(2).put_back()]) == []
     assert_serves(cluster, OLD)
 

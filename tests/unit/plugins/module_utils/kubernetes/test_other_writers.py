@@ -12,8 +12,8 @@ from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.kubern
     OLD,
     ROLLING,
     Cluster,
-    Killed,
     Run,
+    is_killed_at,
 )
 from hypothesis import example, given, strategies
 
@@ -83,14 +83,7 @@ def test_the_strategy_is_given_back_on_timelock_and_stays_recreate_after_a_rollb
 @pytest.mark.parametrize("write", range(1, 19))
 def test_a_lone_pod_has_its_strategy_in_the_end_wherever_a_run_was_killed(monkeypatch, write):
     cluster = Cluster(replicas=1).stand_in(monkeypatch)
-
-    def kill():
-        if cluster.writes == write:
-            raise Killed
-
-    cluster.before_write = kill
-    with pytest.raises(Killed):
-        run_of(1).migrate()
+    assert is_killed_at(cluster, write, run_of(1).migrate)
     assert not any(result.get("failed") or result.get("warnings") for result in run_of(2).migrate())
     assert [pod["read"] for pod in cluster.pods] == [NEW] and cluster.workload["spec"]["strategy"] == ROLLING
 

@@ -17,8 +17,6 @@ from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.kubern
     OLD,
     Cluster,
     Run,
-)
-from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.kubernetes.test_shared_file import (
     is_killed_at,
 )
 

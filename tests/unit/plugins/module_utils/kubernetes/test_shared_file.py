@@ -15,9 +15,9 @@ from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.kubern
     OLD,
     SPEC,
     Cluster,
-    Killed,
     Run,
     copy_of,
+    is_killed_at,
 )
 
 ORDERS = list(itertools.permutations(("deployment/orders", "deployment/worker")))
@@ -106,23 +106,6 @@ def assert_serves(cluster, files):
     assert [one["spec"]["replicas"] for one in cluster.all] == [2, 1]
     assert all(one["spec"]["template"]["spec"] == SPEC for one in cluster.all)
     assert not any(pod["metadata"].get("finalizers") for pod in cluster.pods)
-
-
-def is_killed_at(cluster, write, work):
-    """Whether the ``work`` has had so many writes, before the last of which it was killed."""
-
-    def kill(last=cluster.writes + write):
-        if cluster.writes == last:
-            raise Killed
-
-    cluster.before_write = kill
-    try:
-        work()
-    except Killed:
-        return True
-    finally:
-        cluster.before_write = lambda: None
-    return False
 
 
 @pytest.mark.parametrize("order", ORDERS)

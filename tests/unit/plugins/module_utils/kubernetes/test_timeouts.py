@@ -17,8 +17,8 @@ from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.kubern
     OLD,
     SPEC,
     Cluster,
-    Killed,
     Run,
+    is_killed_at,
 )
 
 
@@ -53,15 +53,7 @@ def test_pods_that_are_ready_only_with_a_quorum_come_back_although_they_start_in
 def test_a_run_that_is_killed_while_it_makes_those_pods_loses_neither_numbers_nor_replicas(monkeypatch, write, goes_on):
     cluster, run = in_order(monkeypatch), run_of(1)
     run.stage(), run.stop()
-    last = cluster.writes + write
-
-    def kill():
-        if cluster.writes == last:
-            raise Killed
-
-    cluster.before_write = kill
-    with pytest.raises(Killed):
-        run.put_back()
+    assert is_killed_at(cluster, write, run.put_back)
     assert not any(one.get("failed") for one in (run_of(2).migrate() if goes_on else [run_of(2).put_back()]))
     assert_serves(cluster, NEW if goes_on else OLD)
 

@@ -200,3 +200,8 @@ def way_out(found, stores, timelock, **asked):
     read = plan_fleet(found, stores, timelock, settings(**asked, choices={}))["services"]
     choices = {name: one["choice"] for name, one in read.items()}
     return plan_fleet(found, stores, timelock, settings(**asked, choices=choices))
+
+
+def codes(planned: dict) -> list[str]:
+    """The codes of the refusals in the plan of a service or of a fleet."""
+    return [refusal["code"] for refusal in planned["refusals"]]

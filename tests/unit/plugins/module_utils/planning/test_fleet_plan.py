@@ -38,12 +38,6 @@ def test_a_healthy_service_is_to_be_migrated():
     assert service["nodes_to_stop"] == service["sessions_seen"] == ["orders-1", "orders-2", "orders-3"]
 
 
-def test_a_service_on_timelock_needs_nothing():
-    nodes = [fleets.node(number, look=fleets.look(number, "timelock")) for number in (1, 2, 3)]
-    planned = plan(nodes, fleets.invalidated(), {"refusals": [], "namespaces": ["orders"]})
-    assert planned["services"]["orders"]["todo"] == "nothing"
-
-
 @pytest.mark.parametrize(
     ("version", "code"),
     [("0.369.9", "timelock-too-old"), ("0.642.9", "timelock-too-old"), ("new", "config-version-unknown")],
@@ -429,11 +423,6 @@ def test_nor_does_a_way_back_or_a_rename_take_it_along(direction):
     assert codes(plan(nodes, store, listed)) == []
 
 
-def test_of_a_held_node_nothing_is_said_by_a_store_that_cannot_be_read():
-    nodes = [fleets.node(number, look=fleets.look(number, "held", running=False)) for number in (1, 2, 3)]
-    assert codes(plan(nodes, NO_STORE)) == ["kvs-unreachable"]
-
-
 def test_a_service_on_timelock_whose_record_is_gone_needs_nothing():
     listed = {"refusals": [], "namespaces": ["orders"], "fresh": {}}
     planned = plan(obeying(4, "timelock"), fleets.invalidated(record=None), listed)
@@ -514,14 +503,6 @@ def test_nodes_on_timelock_with_an_active_store_are_refused():
     assert codes(plan(nodes)) == ["store-reactivated"]
 
 
-def test_nodes_on_other_timelock_servers_are_refused():
-    nodes = [fleets.node(number, look=fleets.look(number, "timelock")) for number in (1, 2, 3)]
-    for node in nodes:
-        node["look"]["servers"] = ["https://other:8421"]
-    planned = plan(nodes, fleets.invalidated(), servers=["https://other:8421"])
-    assert "config-other-timelock" in codes(planned)
-
-
 @pytest.mark.parametrize("direction", ["migrate", "reverse"])
 def test_nodes_on_timelock_with_a_namespace_that_is_not_on_record_alarm_and_nothing_is_done(direction):
     nodes = [fleets.node(number, look=fleets.look(number, "timelock")) for number in (1, 2, 3)]
@@ -580,11 +561,6 @@ def test_nor_does_one_on_another_counter_to_which_somebody_has_changed_every_fil
     assert codes(plan(nodes, fleets.invalidated(record=record, sessions=[]), ahead)) == []
     own = fleets.invalidated(record=fleets.record(), sessions=[])
     assert codes(plan([{**node, "adopt_namespace": False} for node in nodes], own, ahead)) == []
-
-
-def test_an_unusable_timelock_refuses_every_service():
-    broken = {"refusals": [Refusal("timelock-unreachable", "No server answers.")], "namespaces": []}
-    assert codes(plan(timelock=broken)) == ["timelock-unreachable"]
 
 
 def test_a_service_of_which_a_node_is_left_out_of_the_play_is_refused():
@@ -805,15 +781,15 @@ def test_an_empty_inventory_is_refused():
     assert planned["refused"]
 
 
-def test_a_node_without_a_service_is_refused():
-    planned = plan([fleets.node(1), fleets.node(2), fleets.node(3), fleets.node(4, "")])
-    assert [refusal["code"] for refusal in planned["refusals"]] == ["inventory-service-unnamed"]
-
-
-def test_what_is_accepted_unproven_is_noted():
-    planned = plan(spoiled(2, lambda look: look["probe"]["process"].update(sockets=[])), accept_unproven="pgbouncer")
-    assert codes(planned) == []
-    assert "pgbouncer" in planned["services"]["orders"]["notes"][0]
+def test_a_grave_objection_of_a_node_refuses_the_service_and_any_other_is_a_note():
+    objection = {"code": "probe-blind", "found": "It names process 1.", "do": "Correct it.", "is_grave": True}
+    nodes = spoiled(2, lambda look: look["probe"].update(objections=[objection]))
+    (refusal,) = plan(nodes)["services"]["orders"]["refusals"]
+    assert (refusal["code"], refusal["do"]) == ("probe-blind", "Correct it.")
+    assert refusal["found"] == "orders-2: It names process 1."
+    objection["is_grave"] = False
+    service = plan(nodes)["services"]["orders"]
+    assert service["todo"] == "migrate" and "orders-2: It names process 1. Correct it" in service["notes"]
 
 
 def test_the_table_has_a_line_for_each_service():

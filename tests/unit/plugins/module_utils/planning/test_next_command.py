@@ -15,6 +15,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning.fleets import codes
 
 NAMES = ["orders-1", "orders-2", "orders-3"]
 LIMIT = f"--limit {','.join(NAMES)}"
@@ -51,10 +52,6 @@ def plan(states, store=fleets.invalidated, record=None, timelock=THERE, **settin
 
 def _runs(node):
     return node["look"]["probe"]["process"]["running"]
-
-
-def codes(planned):
-    return [refusal["code"] for refusal in planned["refusals"]]
 
 
 def settings_of(command):

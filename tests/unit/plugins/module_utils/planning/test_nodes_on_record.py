@@ -9,6 +9,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning.fleets import codes
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning.test_timestamp_sources import (
     HELD,
     MIGRATED,
@@ -33,10 +34,6 @@ def plan(state, record, *, third=None, store=fleets.invalidated, told=None, fres
     read = [{**node, **(told or {})} for node in nodes], {"orders": found}, {**timelock, "fresh": fresh}
     planned = fleets.way_out(*read, **asked) if "way_out" in asked else plan_fleet(*read, fleets.settings(**asked))
     return planned["services"]["orders"]
-
-
-def codes(planned):
-    return [one["code"] for one in planned["refusals"]]
 
 
 @pytest.mark.parametrize("asked", [RENAME, REVERSE])

@@ -10,6 +10,7 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning.fleets import codes
 
 NAMES = {1: "deployment/web", 2: "deployment/worker"}
 ENDED = {"unfinished": False, "holder": None, "numbers": {"bound": "2000000", "fresh": "2000009"}}
@@ -40,10 +41,6 @@ def plan(nodes, record=None, **settings):
 
 def planned(nodes, record=None, **settings):
     return plan(nodes, record, **settings)["services"]["orders"]
-
-
-def codes(service):
-    return [refusal["code"] for refusal in service["refusals"]]
 
 
 @pytest.mark.parametrize(("files", "is_same"), [(("o:install", None), True), (("o:worker", None), False)])

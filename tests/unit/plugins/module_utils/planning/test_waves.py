@@ -17,11 +17,8 @@ def services(*sizes, todo="migrate"):
     }
 
 
-def test_a_wave_counts_services_and_not_hosts():
+def test_a_wave_counts_services_and_not_hosts_and_the_last_number_holds_for_all_later_ones():
     assert waves(services(3, 1, 2), [1])["sizes"] == [3, 1, 2]
-
-
-def test_the_last_number_holds_for_all_later_waves():
     assert waves(services(1, 2, 3, 4, 5), [1, 2])["sizes"] == [1, 5, 9]
 
 

@@ -14,14 +14,10 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.handov
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import later_stamp, stamp_now
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import Caller
-from ansible_collections.atlasdb.timelock.tests.unit.judged import judged
+from ansible_collections.atlasdb.timelock.tests.unit.judged import SERVER, judged
 
 CLUSTER = {
     "type": "cassandra", "cluster_name": "c", "partitioner": "p", "keyspace": "k", "table": "t", "table_id": "1",
-}  # fmt: skip
-SERVER = {
-    "type": "postgres", "system_identifier": "7", "timeline": 1, "database": "orders", "database_oid": 5,
-    "schema": "public", "table": "_timestamp", "position": 100,
 }  # fmt: skip
 ACTIVE = {
     "state": "active", "bound": 20, "backup": None, "code": None, "corroboration": [], "identity": SERVER,

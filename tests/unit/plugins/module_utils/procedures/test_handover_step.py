@@ -13,6 +13,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.handov
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import TASKS, StepTask
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.journal import EFFECTS
 from ansible_collections.atlasdb.timelock.tests.unit.answering import Answering
+from ansible_collections.atlasdb.timelock.tests.unit.judged import SERVER
 
 PLAN = {
     "nodes": ["orders-1"], "nodes_to_stop": ["orders-1"], "todo": "migrate", "repairing": None, "own_begun": False,
@@ -23,10 +24,6 @@ KNOWN = {
     "all_were_seen": True, "accept_unproven": None, "max_proof_age": 300.0, "window_limit": 0, "down_since": 0,
     "nodes": ["orders-1"], "direction": "migrate", "playbook": "migrate.yml", "left_namespace": "orders", "margin": "1",
     "may_miss_clients": False, "quiet_wait": 0,
-}  # fmt: skip
-SERVER = {
-    "type": "postgres", "system_identifier": "7", "timeline": 1, "database": "orders", "database_oid": 5,
-    "schema": "public", "table": "_timestamp", "position": 100,
 }  # fmt: skip
 STORE = {"identity": SERVER, "state": "active", "bound": 10, "corroboration": [], "record": {"identity": SERVER}}
 READ = {"ts": "10", "ts_above": "11", "store": STORE, "proofs": [{"kind": "hold"}]}

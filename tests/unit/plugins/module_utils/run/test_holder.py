@@ -9,6 +9,7 @@ from __future__ import annotations
 import fcntl
 import multiprocessing
 import os
+import pwd
 import signal
 import subprocess
 import time
@@ -37,8 +38,14 @@ def ended():
     return holder
 
 
-def test_a_process_that_runs_is_not_gone():
-    assert not holder_gone(holder_of("one", os.getpid()))
+def test_a_user_without_a_name_can_hold_a_lock(monkeypatch):
+    """A container that is run as any user, of whom its passwd knows nothing."""
+    for name in ("LOGNAME", "USER", "LNAME", "USERNAME"):
+        monkeypatch.delenv(name, raising=False)
+    monkeypatch.setattr(pwd, "getpwuid", {}.__getitem__)
+    holder = holder_of("one", os.getpid())
+    assert holder["user"] == f"uid-{os.getuid()}"
+    assert not holder_gone(holder)
 
 
 def test_a_process_that_runs_here_lives_whoever_its_user_is():

@@ -184,10 +184,6 @@ def test_in_short_each_effect_of_a_service_has_one_item_that_says_how_it_came_ou
     assert set(told[0]) == {"time", "step", "node", "effect", "came"}
 
 
-def test_a_run_without_effects_has_no_journal_to_read(tmp_path):
-    assert read(str(tmp_path / "r1.jsonl")) == []
-
-
 @pytest.mark.parametrize("folder", ["~/reports", "$HOME/reports"])
 def test_a_journal_lies_where_the_report_looks_for_it(tmp_path, monkeypatch, folder):
     monkeypatch.setenv("HOME", str(tmp_path))

@@ -87,10 +87,6 @@ def test_a_host_without_anything_among_servers_that_serve_has_lost_its_disk():
     assert code == "server-data-lost" and "by the record of tl-1, tl-2" in found
 
 
-def test_a_host_without_anything_in_a_founding_that_has_begun_has_lost_its_disk():
-    assert refused(told(1, "present", "present"), told(2), bare(3))[0] == "server-data-lost"
-
-
 @pytest.mark.parametrize(("directory", "state"), [("paxos", "absent"), ("paxos", "empty"), ("sqlite", "empty")])
 def test_a_server_that_started_and_misses_one_of_its_directories_is_not_started(directory, state):
     code, found = refused(serving(1), serving(2), serving(3, **{directory: state}))
@@ -98,29 +94,9 @@ def test_a_server_that_started_and_misses_one_of_its_directories_is_not_started(
     assert found == f"tl-3 has started before, and /data/{directory} is {state}."
 
 
-def test_all_servers_without_data_and_with_records_are_no_new_cluster():
-    nodes = [node(number, "absent", "absent", record()) for number in (1, 2, 3)]
-    assert refused(*nodes)[0] == "server-data-lost"
-
-
 def test_a_version_before_sqlite_needs_only_its_files():
     old = [node(number, sqlite="absent", written=record(version="0.218.0")) for number in (1, 2, 3)]
     assert founding(old, MEMBERS)["new"] == []
-
-
-@pytest.mark.parametrize("changes", [{"paxos": "present"}, {"sqlite": "present"}])
-def test_data_without_a_record_is_not_taken_over(changes):
-    states = {"paxos": "absent", "sqlite": "absent", **changes}
-    assert refused(bare(1), bare(2), node(3, **states))[0] == "server-data-unknown"
-
-
-def test_a_directory_that_was_made_beforehand_is_refused():
-    assert refused(bare(1), bare(2), node(3, "empty", "absent"))[0] == "server-data-precreated"
-    assert refused(told(1), told(2), told(3, "empty"))[0] == "server-data-precreated"
-
-
-def test_files_gone_and_sqlite_left_is_a_loss_also_while_founding():
-    assert refused(told(1), told(2), told(3, "absent", "present"))[0] == "server-data-lost"
 
 
 def test_an_added_and_a_removed_member_are_named():
@@ -130,6 +106,18 @@ def test_an_added_and_a_removed_member_are_named():
     assert removed[0] == "server-members-changed" and "tl-3:8421 would be removed" in removed[1]
 
 
-def test_servers_of_two_clusters_are_not_one():
-    other = node(3, written=record(cluster="c2"))
-    assert refused(serving(1), serving(2), other)[0] == "server-clusters-differ"
+REFUSED = {
+    "a lost disk in a founding": ([told(1, "present", "present"), told(2), bare(3)], "server-data-lost"),
+    "files gone and SQLite left in a founding": ([told(1), told(2), told(3, "absent", "present")], "server-data-lost"),
+    "records alone": ([node(number, "absent", "absent", record()) for number in (1, 2, 3)], "server-data-lost"),
+    "files without a record": ([bare(1), bare(2), node(3, "present", "absent")], "server-data-unknown"),
+    "SQLite without a record": ([bare(1), bare(2), node(3, "absent", "present")], "server-data-unknown"),
+    "a directory made beforehand": ([bare(1), bare(2), node(3, "empty", "absent")], "server-data-precreated"),
+    "a directory made in a founding": ([told(1), told(2), told(3, "empty")], "server-data-precreated"),
+    "two clusters": ([serving(1), serving(2), node(3, written=record(cluster="c2"))], "server-clusters-differ"),
+}
+
+
+@pytest.mark.parametrize(("nodes", "code"), REFUSED.values(), ids=REFUSED)
+def test_what_is_neither_one_cluster_nor_a_new_one_is_refused(nodes, code):
+    assert refused(*nodes)[0] == code

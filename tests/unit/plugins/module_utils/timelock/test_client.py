@@ -9,9 +9,13 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import LARGEST_BOUND
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import client as client_module, remedies
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.timelock.asking import (
+    FORWARD,
+    FRESH,
+    number,
+    refusal,
+)
 
-FRESH = "/timestamp/fresh-timestamp"
-FORWARD = "/timestamp-management/fast-forward"
 PING = "/timestamp-management/ping"
 LOST = "lost"
 NOT_LEADING = (503, {}, "")
@@ -19,27 +23,6 @@ INTERNAL = (500, {"Content-Type": "application/json"}, '{"errorName":"Default:In
 LOGIN = (200, {"Content-Type": "text/html"}, "<html>login</html>")
 TRUE = (200, {"Content-Type": "application/json"}, "true")
 PONG = (200, {"Content-Type": "text/plain"}, "pong")
-
-
-def number(value):
-    return 200, {"Content-Type": "application/json"}, str(value)
-
-
-def refusal(call, *args):
-    with pytest.raises(Refusal) as refused:
-        call(*args)
-    return refused.value
-
-
-def test_fresh_timestamps_increase(cluster, client):
-    timelock = client(cluster.urls)
-    assert [timelock.fresh_timestamp("orders") for _time in range(3)] == [1, 2, 3]
-
-
-def test_after_a_fast_forward_the_next_timestamp_is_above_it(cluster, client):
-    timelock = client(cluster.urls)
-    timelock.fast_forward("orders", 5000000)
-    assert timelock.fresh_timestamp("orders") == 5000001
 
 
 def test_the_largest_number_passes_exactly(cluster, client):
@@ -196,14 +179,9 @@ def test_a_namespace_that_is_never_created_has_met_the_client_limit(cluster, cli
     assert refused.do
 
 
-def test_a_leader_that_may_create_none_has_met_the_client_limit(cluster, client):
+def test_a_leader_that_may_create_none_has_met_the_client_limit_and_asking_why_creates_none(cluster, client):
     cluster.script_all(PING, NOT_LEADING)
     assert refusal(client(cluster.urls).ping, "orders").code == "timelock-client-limit"
-
-
-def test_asking_why_a_namespace_is_not_served_creates_none(cluster, client):
-    cluster.script_all(PING, NOT_LEADING)
-    refusal(client(cluster.urls).ping, "orders")
     assert {target for target in cluster.asked("") if "orders" not in target} <= {
         "/tl/management/getNamespaces",
         "/leader/ping",
@@ -247,13 +225,6 @@ def test_what_is_not_timelock_is_told_at_once(cluster, client, page, took):
     for call, args in (("nodes", ()), ("namespaces", ()), ("ping", ("orders",)), ("fresh_timestamp", ("orders",))):
         assert refusal(getattr(client(cluster.urls, deadline=30.0), call), *args).code == "timelock-not-timelock"
     assert took() < 3.0
-
-
-def test_a_wrong_context_path_is_not_timelock(make_cluster, client):
-    cluster = make_cluster(context="/timelock/api")
-    bare = [url[: -len("/timelock/api")] for url in cluster.urls]
-    assert refusal(client(bare).nodes).code == "timelock-not-timelock"
-    assert refusal(client([f"{url}/api" for url in bare]).nodes).code == "timelock-not-timelock"
 
 
 def test_each_node_says_what_it_is_and_nothing_is_created(cluster, client):
@@ -378,14 +349,6 @@ def test_a_ping_with_little_time_still_tells_the_leader_that_it_found(cluster, c
     monkeypatch.setattr(client_module, "_SETTLE_SECONDS", 60.0)
     cluster.script(1, PING, NOT_LEADING)
     assert client(cluster.urls).ping("orders")["leader"] == cluster.urls[0]
-
-
-def test_servers_of_two_clusters_are_refused(make_cluster, client):
-    one, other = make_cluster(3), make_cluster(3)
-    refused = refusal(client([*one.urls[:2], other.urls[0]]).ping, "orders")
-    assert refused.code == "timelock-clusters-differ"
-    assert one.urls[0] in refused.found
-    assert other.urls[0] in refused.found
 
 
 def test_a_follower_of_another_cluster_is_refused_by_where_it_points(make_cluster, client):

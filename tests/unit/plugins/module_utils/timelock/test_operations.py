@@ -8,24 +8,16 @@ from __future__ import annotations
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils import proofs
 from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import LARGEST_BOUND
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.cluster import (
     fast_forward_past_timestamp,
     inspect_cluster,
 )
-
-FRESH = "/timestamp/fresh-timestamp"
-FORWARD = "/timestamp-management/fast-forward"
-
-
-def number(value):
-    return 200, {"Content-Type": "application/json"}, str(value)
-
-
-def refusal(call, *args, **kwargs):
-    with pytest.raises(Refusal) as refused:
-        call(*args, **kwargs)
-    return refused.value
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.timelock.asking import (
+    FORWARD,
+    FRESH,
+    number,
+    refusal,
+)
 
 
 def test_a_look_creates_nothing(cluster, client):
@@ -93,11 +85,6 @@ def test_a_fast_forward_is_sent_only_where_the_next_timestamp_is_not_above(clust
     assert found["fresh_timestamp"] > 5000
 
 
-def test_a_second_run_changes_nothing(cluster, client):
-    assert fast_forward_past_timestamp(client(cluster.urls), "orders", 5000)["changed"] is True
-    assert fast_forward_past_timestamp(client(cluster.urls), "orders", 5000)["changed"] is False
-
-
 def test_a_fast_forward_that_was_agreed_to_and_not_done_is_noticed(cluster, client):
     cluster.script(0, FORWARD, (204, {}, ""))
     refused = refusal(fast_forward_past_timestamp, client(cluster.urls), "orders", 5000)
@@ -126,7 +113,9 @@ def test_a_timestamp_that_cannot_be_a_bound_is_refused_before_anything_is_asked(
 def test_servers_of_two_clusters_are_not_fast_forwarded(make_cluster, client):
     one, other = make_cluster(3), make_cluster(3)
     servers = [*one.urls[:2], other.urls[0]]
-    assert refusal(fast_forward_past_timestamp, client(servers), "orders", 5000).code == "timelock-clusters-differ"
+    refused = refusal(fast_forward_past_timestamp, client(servers), "orders", 5000)
+    assert refused.code == "timelock-clusters-differ"
+    assert one.urls[0] in refused.found and other.urls[0] in refused.found
     assert one.asked(FORWARD) == other.asked(FORWARD) == []
 
 

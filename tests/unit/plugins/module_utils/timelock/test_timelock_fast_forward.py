@@ -11,6 +11,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timelo
     timelock_fast_forward,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import Caller, attempt
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.timelock.asking import common_options
 
 IDENTITY = {
     "type": "cassandra",
@@ -24,21 +25,7 @@ RUN = {"service": "orders", "run_id": "run-1", "epoch": 3, "kvs_identity": IDENT
 
 
 def options(cluster, **others):
-    defaults = {
-        "servers": cluster.urls,
-        "ca_path": None,
-        "client_cert": None,
-        "client_key": None,
-        "validate_certs": True,
-        "timeout": 10.0,
-        "namespace": "orders",
-        "timestamp": "5000",
-        "service": None,
-        "run_id": None,
-        "epoch": None,
-        "kvs_identity": None,
-    }
-    return {**defaults, **others}
+    return {**common_options(cluster), "namespace": "orders", "timestamp": "5000", **others}
 
 
 def test_the_proof_is_one_that_an_invalidation_accepts(cluster):

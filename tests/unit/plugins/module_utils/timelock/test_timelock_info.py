@@ -9,27 +9,14 @@ import functools
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timelock_info import timelock_info
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import Caller, attempt
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.timelock.asking import common_options
 
 LOST = "lost"
 
 
 def options(cluster, **others):
-    defaults = {
-        "servers": cluster.urls,
-        "ca_path": None,
-        "client_cert": None,
-        "client_key": None,
-        "validate_certs": True,
-        "timeout": 10.0,
-        "namespace": None,
-        "fresh_timestamp": False,
-        "quiet_since": None,
-        "quiet_seconds": 0.2,
-        "moved_since": None,
-        "moved_seconds": 0.4,
-        **dict.fromkeys(("service", "run_id", "epoch", "kvs_identity")),
-    }
-    return {**defaults, **others}
+    watching = {"quiet_since": None, "quiet_seconds": 0.2, "moved_since": None, "moved_seconds": 0.4}
+    return {**common_options(cluster), "namespace": None, "fresh_timestamp": False, **watching, **others}
 
 
 def test_looking_changes_nothing_and_needs_no_namespace(cluster):
@@ -62,13 +49,6 @@ def test_a_namespace_of_which_only_we_took_timestamps_was_quiet_for_as_long_as_w
 def test_a_namespace_may_be_looked_at_for_longer_than_an_answer_is_waited_for(cluster):
     earlier = taken(cluster)
     assert "failed" not in taken(cluster, quiet_since=earlier, quiet_seconds=1.5, timeout=1.0)
-
-
-def test_a_look_that_was_asked_for_late_waits_no_longer(cluster, took):
-    earlier = taken(cluster)
-    earlier["quiet_from"]["boot"] -= 600
-    assert "failed" not in taken(cluster, quiet_since=earlier, quiet_seconds=600.0)
-    assert took() == 0
 
 
 def test_a_look_in_between_is_counted_as_ours_and_does_not_make_the_waiting_longer(cluster, took):

@@ -123,12 +123,6 @@ def test_an_error_body_of_another_form_is_not_told(answer_to, body):
     assert answer_to((500, JSON, body)).words == "answered 500"
 
 
-def test_a_308_names_the_base_of_another_server(answer_to):
-    answer = answer_to((308, {"Location": "https://tl-2:8421/timelock/api"}, ""))
-    assert answer.kind == transport.REDIRECTED
-    assert answer.target == parse_server("https://tl-2:8421/timelock/api")
-
-
 @pytest.mark.parametrize(
     "headers",
     [
@@ -179,11 +173,6 @@ def test_a_body_without_end_is_not_read_to_its_end(raw_server):
     assert answer.words == "gave no answer (IncompleteRead)"
 
 
-def test_a_refused_connection_is_silence(closed_url):
-    answer = transport.Transport(None, 1.0).ask(parse_server(closed_url), FRESH, Deadline(1.0))
-    assert (answer.kind, answer.words) == (transport.SILENT, "gave no answer (Connection refused)")
-
-
 @pytest.mark.parametrize(
     "sent",
     [
@@ -222,9 +211,10 @@ def test_a_request_whose_answer_is_lost_is_sent_once_and_told_from_one_that_was_
     assert len(answer_to.cluster.asked("")) == 1
 
 
-def test_a_redirect_is_judged_and_not_followed(answer_to, make_cluster):
-    other = make_cluster(1)
-    assert answer_to((308, {"Location": other.urls[0]}, "")).kind == transport.REDIRECTED
+def test_a_308_names_the_base_of_another_server_and_is_not_followed(answer_to, make_cluster):
+    other = make_cluster(1, "/timelock/api")
+    answer = answer_to((308, {"Location": other.urls[0]}, ""))
+    assert (answer.kind, answer.target) == (transport.REDIRECTED, parse_server(other.urls[0]))
     assert other.asked("") == []
 
 

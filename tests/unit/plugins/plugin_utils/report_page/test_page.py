@@ -316,15 +316,11 @@ def test_a_service_on_which_nothing_was_done_has_its_place_on_the_page(tmp_path,
     assert said in text and "Proofs" not in text
 
 
-def test_what_was_accepted_without_a_proof_stands_with_its_reason(tmp_path):
-    text = Page(page(report(tmp_path, end=runs.end(accepted_unproven="the pooler hides it, ticket 7")))).text
-    assert "Accepted unproven At the invalidation: the pooler hides it, ticket 7" in text
-
-
 @pytest.mark.parametrize(
-    ("todo", "where"), [("reverse", "restoring of the bound"), ("rename", "start on the new namespace")]
+    ("todo", "where"),
+    [("migrate", "invalidation"), ("reverse", "restoring of the bound"), ("rename", "start on the new namespace")],
 )
-def test_it_says_where_it_was_accepted(tmp_path, todo, where):
+def test_what_was_accepted_without_a_proof_stands_with_its_place_and_its_reason(tmp_path, todo, where):
     plan = runs.plan()
     plan["services"]["orders"]["todo"] = todo
     text = Page(page(report(tmp_path, plan=plan, end=runs.end(accepted_unproven="ticket 7")))).text

@@ -68,12 +68,6 @@ def test_a_link_that_has_come_in_the_place_of_a_hold_is_not_replaced(beside):
     assert os.readlink(beside.path) == marker["kept"]
 
 
-def test_nobody_can_write_a_key_into_a_hold_by_his_name(beside):
-    evil = Run("orders\natlasdb: {}", 5, "run\natlasdb: {}", "alice\natlasdb: {}")
-    text = hold.render(beside, evil, "now", "ab" * 32).decode()
-    assert not [line for line in text.splitlines() if line.startswith("atlasdb:")]
-
-
 @pytest.mark.parametrize(
     "text", [b"", b"atlasdb: {}\n", b"\n# held by atlasdb.timelock\n", b"# held by somebody else\n"]
 )
@@ -81,8 +75,9 @@ def test_other_files_are_no_holds(text):
     assert not is_hold(text)
 
 
-def test_a_hold_is_recognised(beside):
-    assert is_hold(hold.render(beside, RUN, "now", "ab" * 32))
+def test_a_hold_is_recognised_also_if_it_was_saved_on_windows(beside):
+    text = hold.render(beside, RUN, "now", "ab" * 32)
+    assert is_hold(text) and is_hold(b"\xef\xbb\xbf" + text.replace(b"\n", b"\r\n"))
 
 
 def test_the_original_is_kept_to_the_byte_and_named_by_its_hash(beside):
@@ -124,7 +119,3 @@ def test_a_damaged_marker_is_refused(beside, tmp_path):
         with pytest.raises(Refusal) as refused:
             hold.read_marker(beside)
         assert refused.value.code == "config-changed"
-
-
-def test_a_hold_that_was_saved_on_windows_is_still_one(beside):
-    assert is_hold(b"\xef\xbb\xbf" + hold.render(beside, RUN, "now", "ab" * 32).replace(b"\n", b"\r\n"))

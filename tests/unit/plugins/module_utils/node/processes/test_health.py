@@ -155,20 +155,16 @@ def test_an_address_of_ipv6_is_asked_with_its_port_or_the_usual_one(serve, monke
 
 
 @pytest.mark.parametrize(
-    "url", ["http://127.0.0.1:1/", "not a url", "http://127.0.0.1:notaport/", "http://-nowhere.invalid/"]
-)
-def test_what_does_not_answer_is_not_well(url):
-    assert not health(url)["ok"]
-
-
-@pytest.mark.parametrize(
     "url",
     [
         "http://me:s3cret@127.0.0.1:1/health", "http://127.0.0.1:1/health?token=s3cret",
         "http://127.0.0.1:1/health?token=s3cret now", "http://127.0.0.1:1/health#s3cret", "http://me:s3cret/@127.0.0.1/",
         "http://me:s3cret@[127.0.0.1/", "127.0.0.1:1/health?token=s3cret",
+        "http://127.0.0.1:1/", "not a url", "http://127.0.0.1:notaport/", "http://-nowhere.invalid/",
     ],
 )  # fmt: skip
-def test_what_may_be_a_secret_in_the_url_is_not_told(url):
-    found = health(url)
+def test_what_does_not_answer_is_not_well_and_what_may_be_a_secret_in_its_url_is_not_told(url):
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        found = health(url.replace(":1/", f":{closed.getsockname()[1]}/"))
     assert not found["ok"] and "s3cret" not in found["detail"]

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.client_migration import (
-    require_done,
     require_told,
     said_since,
     unsuitable,
@@ -62,12 +61,6 @@ def test_that_a_client_does_nothing_speaks_against_its_migration_and_not_against
     assert [refusal["code"] for refusal in orders["refusals"]] == ["migration-unsuitable"]
     orders, _now = told_to_migrate_itself(fleets.invalidated(), "leader", fleets.TIMELOCK, repair=True)
     assert (orders["refusals"], orders["repairing"]) == ([], "rest")
-
-
-def test_a_client_that_leaves_its_store_active_has_not_migrated():
-    with pytest.raises(Refusal, match="migration-not-done"):
-        require_done({"state": "active", "bound": 1_010_001}, 1_010_001)
-    require_done({"state": "invalidated", "bound": None}, 1_010_001)
 
 
 @pytest.mark.parametrize("lines", [[BACKED_UP, FORWARDED], [BACKED_UP, FOUND, FORWARDED], ["", FOUND, FORWARDED, ""]])

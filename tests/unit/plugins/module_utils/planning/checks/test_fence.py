@@ -16,6 +16,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Re
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning.fleets import (
     IDENTITY,
     TIMELOCK,
+    codes,
     invalidated,
     look,
     node,
@@ -47,10 +48,6 @@ def plan(fence, members=None, its_store=None, **more) -> dict:
     view = {**(its_store or store()), **({"fence": fence} if fence else {})}
     timelock = {**TIMELOCK, "namespaces": ["orders"]} if view["record"] else TIMELOCK
     return plan_fleet(members or nodes(), {"orders": view}, timelock, settings(**more))["services"]["orders"]
-
-
-def codes(made: dict) -> list:
-    return [refusal["code"] for refusal in made["refusals"]]
 
 
 def test_without_the_option_there_is_no_fence():

@@ -12,6 +12,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet im
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning.fleets import codes
 
 NOTHING_THERE = {"refusals": [], "namespaces": []}
 LISTED = {"refusals": [], "namespaces": ["orders"]}
@@ -29,10 +30,6 @@ def plan(store, timelock=None, mode="leader", running=False, **settings):
     nodes = fleets.telling(nodes, settings)
     planned = plan_fleet(nodes, {"orders": store}, timelock or NOTHING_THERE, fleets.settings(**settings))
     return planned["services"]["orders"], planned
-
-
-def codes(service):
-    return [refusal["code"] for refusal in service["refusals"]]
 
 
 @pytest.mark.parametrize("mode", ["leader", "timelock"])

@@ -57,6 +57,7 @@ def test_an_outage_is_compared_with_the_one_that_the_plan_expected():
     told = verdict(plan, {"orders": MIGRATED}, {"orders": TIMES}, False)
     assert told["services"]["orders"]["expected_seconds"] == 4.5
     assert told["lines"][0].endswith(", outage 1.5 s (expected 4.5 s), window 2.2 s")
+    assert told["services"]["orders"].items() >= TIMES.items()
 
 
 def test_a_refused_service_that_is_left_out_is_no_failure_and_named():
@@ -93,11 +94,6 @@ def test_of_a_rename_both_names_are_told():
 
 def test_in_check_mode_a_service_that_would_migrate_is_no_failure():
     assert end({}, check_mode=True)["not_migrated"] == []
-
-
-def test_the_outage_ends_with_the_first_node_and_the_window_with_the_last():
-    ended = end(MIGRATED)["services"]["orders"]
-    assert (ended["outage_seconds"], ended["window_seconds"]) == (1.5, 2.25)
 
 
 def test_the_verdict_says_what_failed_and_how_the_service_was_left():

@@ -44,12 +44,6 @@ def codes(planned):
     return [refusal["code"] for refusal in planned[1]["refusals"]]
 
 
-def test_a_service_that_runs_on_timelock_goes_back_with_all_its_nodes_stopped():
-    _fleet, service = plan(nodes("timelock", "timelock", "timelock"), MIGRATED)
-    assert (service["refusals"], service["todo"]) == ([], "reverse")
-    assert service["nodes_to_stop"] == ["orders-1", "orders-2", "orders-3"]
-
-
 @pytest.mark.parametrize("direction", ["reverse", "rename"])
 def test_nobody_is_told_to_start_a_node_with_its_old_file_on_an_invalidated_store(direction):
     made = nodes("timelock", "leader")
@@ -62,10 +56,12 @@ def test_nobody_is_told_to_start_a_node_with_its_old_file_on_an_invalidated_stor
 
 
 @pytest.mark.parametrize("quorum", [0, 1, 2])
-def test_all_nodes_are_started_together_whatever_their_quorum(quorum):
+def test_all_nodes_are_stopped_and_started_together_whatever_their_quorum(quorum):
     made = nodes("timelock", "timelock", "timelock")
     made[0]["look"]["config"]["quorum"] = quorum
-    assert plan(made, MIGRATED)[1]["start_first"] == ["orders-1", "orders-2", "orders-3"]
+    _fleet, service = plan(made, MIGRATED)
+    assert (service["refusals"], service["todo"]) == ([], "reverse")
+    assert service["nodes_to_stop"] == service["start_first"] == ["orders-1", "orders-2", "orders-3"]
 
 
 def test_timestamps_of_timelock_above_the_backup_are_no_contradiction():

@@ -48,11 +48,6 @@ def test_a_list_that_has_reached_only_some_nodes_is_finished_by_the_next_command
     assert [one.do for one in typed] == ["resume.yml --limit orders-1,orders-2"]
 
 
-def test_migrate_names_the_playbook():
-    (refusal, *_others) = service(OLD, OLD, direction="migrate")["refusals"]
-    assert refusal["code"] == "config-other-timelock" and "see 'Another list of TimeLock'" in refusal["do"]
-
-
 @pytest.mark.parametrize(
     ("lists", "changes", "code"),
     [

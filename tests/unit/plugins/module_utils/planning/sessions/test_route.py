@@ -28,6 +28,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.me
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.pgbouncer import PgBouncerConnections
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.sessions import sessions_of
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning.fleets import codes
 
 DRIVER = "PostgreSQL JDBC Driver"
 DATABASE, POOLER = "10.0.9.9:5432", "10.0.5.1:6432"
@@ -96,10 +97,6 @@ def plan(
     timelock = {"refusals": [], "namespaces": ["orders"] if read["record"] or read["backup"] else []}
     members = fleets.telling(members, settings)
     return plan_fleet(members, {"orders": read}, timelock, fleets.settings(**settings))["services"]["orders"]
-
-
-def codes(service):
-    return [refusal["code"] for refusal in service["refusals"]]
 
 
 def in_the_way(service):

@@ -9,12 +9,8 @@ from __future__ import annotations
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import later_stamp, stamp_now
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.tests.unit.judged import judged
+from ansible_collections.atlasdb.timelock.tests.unit.judged import SERVER, judged
 
-SERVER = {
-    "type": "postgres", "system_identifier": "7", "timeline": 1, "database": "orders", "database_oid": 5,
-    "schema": "public", "table": "_timestamp", "position": 100,
-}  # fmt: skip
 RUN = {"run_id": "r", "epoch": 4}
 TS = 100
 NODES = ["orders-1", "orders-2"]

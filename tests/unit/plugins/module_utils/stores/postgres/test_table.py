@@ -11,10 +11,9 @@ from decimal import Decimal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import MAX_LONG, StoreState
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres.search_path import resolve_search_path
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres.table import Place, choose, classify
-from hypothesis import HealthCheck, given, settings, strategies as st
+from hypothesis import given, strategies as st
 
 # A machine that is busy with other tests is slow, and no mistake of ours.
-PATIENT = settings(deadline=None, suppress_health_check=[HealthCheck.too_slow])
 
 LIVE, LEGACY = "last_allocated", "legacy_last_allocated"
 VALUES = st.one_of(
@@ -39,7 +38,6 @@ def test_an_empty_search_path_is_one_that_nobody_knows():
     assert resolve_search_path(None, "orders", "") is None
 
 
-@PATIENT
 @given(tables())
 def test_a_number_is_only_reported_when_there_is_exactly_one_and_it_is_that_one(table):
     columns, rows = table
@@ -65,7 +63,6 @@ def test_a_number_is_only_reported_when_there_is_exactly_one_and_it_is_that_one(
     assert (state.bound is None) != (state.backup is None)
 
 
-@PATIENT
 @given(st.integers(0, 2**62), st.sampled_from([LIVE, LEGACY]), st.booleans())
 def test_one_row_with_a_good_number_is_active_or_invalidated(number, column, as_decimal):
     state = classify("t", [column], [(Decimal(number) if as_decimal else number,)])
@@ -90,7 +87,6 @@ def test_a_second_column_without_a_value_guards_a_live_bound_and_any_other_is_am
     assert marked == [True, True, True, False, False]
 
 
-@PATIENT
 @given(
     st.dictionaries(st.sampled_from("abc"), st.sampled_from("rpvmf")), st.lists(st.sampled_from("abcd"), unique=True)
 )
