@@ -35,10 +35,10 @@ def load(monkeypatch):
 
 
 def test_the_workflow_runs_the_test_command_of_the_readme_on_the_whole_history():
-    steps = yaml.safe_load((ROOT / ".github/workflows/test.yml").read_text())["jobs"]["test"]["steps"]
-    (command,) = [step["run"] for step in steps if "run" in step]
-    assert re.search(rf"^ *{command}( +#.*)?$", (ROOT / "README.md").read_text(), re.MULTILINE)
-    assert steps[0]["with"]["fetch-depth"] == 0
+    job = yaml.safe_load((ROOT / ".github/workflows/test.yml").read_text())["jobs"]["test"]
+    assert re.search(rf"^ *make {job['with']['arguments']}( +#.*)?$", (ROOT / "README.md").read_text(), re.MULTILINE)
+    (called,) = yaml.safe_load((ROOT / job["uses"]).read_text())["jobs"].values()
+    assert called["steps"][0]["with"]["fetch-depth"] == 0
 
 
 def test_each_hook_runs_the_lint_check_of_its_name(load):
