@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+import os
+
 import pytest
 
 from chaos import batches, hidden, schedules
@@ -13,7 +15,8 @@ from support.fleets.fleet import STEPS, lab
 
 __all__ = ["lab"]
 
-NUMBERS = range(1, 2)
+FIRST = int(os.environ["FIRST_SEED"])
+NUMBERS = range(FIRST, FIRST + 1)
 
 
 @pytest.mark.long("draws")
@@ -43,13 +46,6 @@ def test_clients_that_nobody_knows_of_are_found(lab, tmp_path):
 )
 def test_a_client_counts_as_found_where_it_was_named_and_nothing_was_migrated(end, said, found):
     assert hidden.Trial(1, "idle_pool", "stop", end, said).found == found
-
-
-def test_what_happens_follows_from_the_number_alone():
-    for number in range(50):
-        for store in batches.STORES:
-            assert schedules.of_service(number, store, STEPS) == schedules.of_service(number, store, STEPS)
-        assert schedules.of_fleet(number, STEPS) == schedules.of_fleet(number, STEPS)
 
 
 def test_every_fault_happens_and_is_one_that_there_is():

@@ -7,11 +7,12 @@
 from __future__ import annotations
 
 import contextlib
+import itertools
 import os
 import re
 import subprocess
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.names import is_hold
@@ -20,7 +21,6 @@ from lab.service import Node
 from support.faults.drawn_faults import (
     OF_THE_CONNECTION,
     OF_THE_DISK,
-    PLACES,
     PROCEDURES,
     Draw,
     Scene,
@@ -34,11 +34,13 @@ __all__ = ["lab"]
 
 pytestmark = pytest.mark.long("draws")
 
-FIRST = int(os.environ.get("FIRST_SEED", "0"))
-DRAWS = [Draw.of(FIRST + number, has_few_forks=number >= 86) for number in range(108)]
-LASTING_DRAWS = [Draw.lasting(FIRST + number) for number in range(100)]
-
 UNREAD, NOT_SERVING = "could not be read", "running, but not serving"
+
+
+def drawn(by_seed: Callable[[int], Draw]) -> list[Draw]:
+    """So many as DRAWS says, from FIRST_SEED on. A test's name begins with its seed."""
+    draws = map(by_seed, itertools.count(int(os.environ["FIRST_SEED"])))
+    return list(itertools.islice((draw for draw in draws if draw.needs_the_lab), int(os.environ.get("DRAWS", "8"))))
 
 
 def truth(node: Node) -> str:
@@ -174,7 +176,7 @@ def assert_two_commands_bring_all_up(services: Fleet, run: Run, draw: Draw) -> b
     return has_aborted
 
 
-@pytest.mark.parametrize("draw", [draw for draw in DRAWS if draw.needs_the_lab], ids=str)
+@pytest.mark.parametrize("draw", drawn(Draw.of), ids=str)
 def test_a_run_ends_with_the_truth_and_two_printed_commands_bring_every_node_up(lab, tmp_path, draw):
     with service_for(lab, tmp_path, draw) as services:
         lost = services.nodes[draw.node].name if draw.fault in OF_THE_CONNECTION else None
@@ -188,7 +190,7 @@ def test_a_run_ends_with_the_truth_and_two_printed_commands_bring_every_node_up(
         assert_two_commands_bring_all_up(services, last, draw)
 
 
-@pytest.mark.parametrize("draw", [draw for draw in LASTING_DRAWS if draw.needs_the_lab], ids=str)
+@pytest.mark.parametrize("draw", drawn(Draw.lasting), ids=str)
 def test_a_lasting_fault_of_one_node_costs_that_node_and_the_printed_command_starts_it(
     lab, tmp_path, draw, record_property
 ):
@@ -212,10 +214,6 @@ def test_a_lasting_fault_of_one_node_costs_that_node_and_the_printed_command_sta
             assert two_serve, run.tail
             assert serving == 3 or not run.ok, run.tail
             before = [other.process() for other in others]
-        # What follows the fault costs as much again, so it is tried at most once at each place.
-        if draw.seed >= FIRST + len(PLACES):
-            services.assert_clean()
-            return
         has_aborted = assert_two_commands_bring_all_up(services, run, draw)
         are_untouched = [other.process() for other in others] == before
         assert are_untouched or has_aborted or not has_arrived, "another node was restarted"

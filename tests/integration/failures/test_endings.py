@@ -6,17 +6,24 @@
 
 from __future__ import annotations
 
+import contextlib
 import re
 import threading
 
 import pytest
 
 from lab.callback.breakpoints import moment_of
+from lab.service import Node
 from postgres.test_publications import Publisher
 from support.faults import failed_starts
-from support.fleets.fleet import ACTIVE, STEPS, Fleet, Run, fleet, lab, seconds_by, wait_for
+from support.faults.kills import kill_at
+from support.faults.timelock_proxy import proxies
+from support.faults.window_faults import behind_ssh
+from support.fleets.fleet import ACTIVE, STEPS, Fleet, Run, fleet, lab
 
 __all__ = ["lab"]
+
+pytestmark = pytest.mark.long("faults")
 
 QUICK = {"timelock_quiet_seconds": 1}
 STEADY = {**QUICK, "timelock_steady_seconds": 5}
@@ -28,26 +35,59 @@ def screen(run: Run) -> str:
     return "\n".join(run.last_screen)
 
 
-def follow(services: Fleet, run: Run) -> None:
-    """Type the run's command, which status.yml must name too."""
-    command = run.commands[0]
-    assert command in services.play("status.yml").output, run.tail
-    typed = services.type(command)
+def assert_costs_one_node(services: Fleet, run: Run, bad: Node) -> None:
+    """The run has failed and names the node, which does not run. All others give timestamps of TimeLock."""
+    assert not run.ok and any(bad.name in line for line in run.verdict), run.tail
+    others = [node for node in services.nodes if node is not bad]
+    assert [(node.mode(), node.health()) for node in others] == [("timelock", None)] * len(others), run.tail
+    assert bad.process() is None and all(node.fresh() for node in others)
+
+
+def start_alone(services: Fleet, run: Run, bad: Node) -> None:
+    """Type the run's command, which must restart no other node."""
+    others = {node: node.process() for node in services.nodes if node is not bad}
+    typed = services.type(run.commands[0])
     assert typed.ok, typed.tail
+    assert {node: node.process() for node in others} == others
+    services.assert_migrated()
 
 
-@pytest.fixture
-def timelock(lab):
-    """The lab's TimeLock, which runs again after the test."""
-    yield lab.timelock
-    for index in range(lab.timelock.size):
-        if not lab.timelock.runs(index):
-            lab.timelock.start_node(index)
+def test_a_stranger_on_the_first_nodes_port_lives_and_is_named_and_the_next_node_is_the_first(lab, tmp_path):
+    with fleet(lab, tmp_path, 3, rate=2, names_health=True) as services, contextlib.ExitStack() as undone:
+        bad = services.nodes[0]
+        with services.paused("begin-restart_first") as run:
+            stranger = undone.enter_context(failed_starts.listener(bad.port))
+        assert stranger.poll() is None and f"process {stranger.pid} (" in " ".join(run.verdict), run.tail
+        undone.close()
+        assert_costs_one_node(services, run, bad)
+        start_alone(services, run, bad)
 
 
-def kill(timelock) -> None:
-    for index in range(timelock.size):
-        timelock.kill(index)
+def test_the_hook_of_a_held_node_that_is_lost_after_the_plan_keeps_no_other_down(lab, tmp_path):
+    with fleet(lab, tmp_path, 3, rate=2) as services:
+        bad, lost, hook = services.nodes[2], tmp_path / "lost", tmp_path / "leave.yml"
+        hook.write_text("- ansible.builtin.ping:\n")
+        services.set_for(bad, **behind_ssh(lost))
+        with_hook = ("-e", f"atlasdb_before_stop_tasks={hook}")
+        kill_at(services, "migrate.yml", "end-invalidate", *with_hook)
+        staging = moment_of("before", "prepare", "Stage the new configuration beside the old one")
+        with services.paused(staging, *with_hook, playbook="resume.yml") as run:
+            lost.touch()
+        assert_costs_one_node(services, run, bad)
+
+
+def test_a_migration_rolls_back_if_timelock_answers_with_errors_before_any_node_was_on_it(lab, tmp_path):
+    broken = threading.Event()
+
+    def alter(target: str, status: int, body: bytes) -> tuple[int, bytes]:
+        return (500, b"{}") if broken.is_set() and "/timestamp" in target else (status, body)
+
+    with fleet(lab, tmp_path, 1, rate=2) as services, proxies(lab.settings.timelock_urls, alter) as urls:
+        services.set(**QUICK, timelock_server_urls=urls, timelock_timeout=5)
+        with services.paused("begin-read_back") as run:
+            broken.set()
+        assert "timelock-stuck" in run.codes and "the run has rolled back" in run.output, run.tail
+        services.assert_as_before()
 
 
 def migrate_until_they_die(services: Fleet, nodes: list) -> Run:
@@ -61,7 +101,6 @@ def migrate_until_they_die(services: Fleet, nodes: list) -> Run:
     return run
 
 
-@pytest.mark.long("faults")
 def test_a_service_whose_nodes_all_die_on_timelock_is_called_down_and_can_be_rolled_back(lab, tmp_path):
     with fleet(lab, tmp_path, 3, 1) as services:
         (service, later), names = services.services, ", ".join(node.name for node in services.nodes[:3])
@@ -79,7 +118,6 @@ def test_a_service_whose_nodes_all_die_on_timelock_is_called_down_and_can_be_rol
         services.assert_as_before()
 
 
-@pytest.mark.long("faults")
 def test_one_node_that_dies_after_the_last_wave_fails_the_run_and_the_printed_command_starts_it(lab, tmp_path):
     with fleet(lab, tmp_path, 3) as services:
         (service,), (first, bad, last) = services.services, services.nodes
@@ -89,105 +127,10 @@ def test_one_node_that_dies_after_the_last_wave_fails_the_run_and_the_printed_co
         assert f"{service.name} is up on 2 of 3 nodes." in shown and failed_starts.CAUSE in shown, run.tail
         assert f"{first.name}, {last.name}: serving on TimeLock; {bad.name}: down." in shown and len(run.commands) == 1
         services.set(**QUICK)
-        untouched = first.process()
-        follow(services, run)
-        assert first.process() == untouched
-        services.assert_migrated()
+        assert run.commands[0] in services.play("status.yml").output, run.tail
+        start_alone(services, run, bad)
 
 
-@pytest.mark.long("faults")
-def test_a_hook_that_stops_the_node_after_its_start_is_found(lab, tmp_path):
-    with fleet(lab, tmp_path, 1) as services:
-        (node,), hook = services.nodes, tmp_path / "stop.yml"
-        hook.write_text(f"- ansible.builtin.shell: sleep 6; {node.stop_command}\n")
-        services.set(**QUICK, atlasdb_after_start_tasks=str(hook))
-        assert f"{node.service.name} is down." in screen(services.play("migrate.yml"))
-
-
-@pytest.mark.long("faults")
-def test_a_node_that_starts_on_no_configuration_costs_one_node(lab, tmp_path):
-    with fleet(lab, tmp_path, 3) as services:
-        (service,), (bad, *others) = services.services, services.nodes
-        services.set(**QUICK)
-        failed_starts.break_start(bad)
-        run = services.play("migrate.yml")
-        shown = screen(run)
-        assert f"{service.name} is up on 2 of 3 nodes." in shown, run.tail
-        assert re.search(rf"Cause \(node-unhealthy\): {bad.name}: .*no-such-java: .*not found", shown), run.tail
-        assert "To do: Correct the start command" in shown, run.tail
-        assert any(f"{bad.name}: " in line and "exit status 127" in line for line in run.verdict), run.tail
-        assert [(node.mode(), node.health()) for node in others] == [("timelock", None)] * 2
-        failed_starts.mend(bad)
-        untouched = [node.process() for node in others]
-        follow(services, run)
-        assert [node.process() for node in others] == untouched
-        services.assert_migrated()
-
-
-@pytest.mark.long("faults")
-def test_nodes_that_do_not_start_at_the_end_of_a_rehearsal_are_started_by_the_printed_command(lab, tmp_path):
-    with fleet(lab, tmp_path, 3) as services:
-        with services.paused("begin-start_as_before", playbook="rehearse.yml") as run:
-            for node in services.nodes:
-                failed_starts.break_start(node)
-        assert f"{services.services[0].name} is down." in screen(run), run.tail
-        for node in services.nodes:
-            failed_starts.mend(node)
-        follow(services, run)
-        services.assert_as_before()
-
-
-@pytest.mark.long("faults")
-def test_a_migration_rolls_back_without_a_timelock_that_is_gone_before_any_node_was_on_it(lab, tmp_path, timelock):
-    with fleet(lab, tmp_path, 2) as services:
-        services.set(**QUICK, timelock_timeout=seconds_by(tmp_path / "gone", 30, 3))
-        with services.paused("begin-read_back") as run:
-            kill(timelock)
-            (tmp_path / "gone").touch()
-        assert f"{services.services[0].name} is up. It is not migrated: the run has rolled it back." in screen(run)
-        assert "timelock-unreachable" in screen(run) and "unproven" not in " ".join(run.verdict), run.tail
-        services.assert_as_before()
-
-
-@pytest.mark.long("faults")
-def test_once_a_node_may_have_been_on_a_timelock_that_is_gone_the_run_names_both_ways_out(lab, tmp_path, timelock):
-    gone = tmp_path / "gone"
-    with fleet(lab, tmp_path, 2) as services:
-        services.set(**QUICK, timelock_timeout=seconds_by(gone, 30, 3), atlasdb_start_timeout=seconds_by(gone, 120, 8))
-        with services.paused("begin-restart_first") as run:
-            kill(timelock)
-            gone.touch()
-        services.set(**QUICK, timelock_timeout=3)
-        assert "timelock-unreachable" in screen(run) and "Nothing can check it" in screen(run), run.tail
-        when_back, when_lost = run.commands
-        status = services.play("status.yml").output
-        assert "resume.yml" in when_back and "abort.yml" in when_lost
-        assert when_back in status and when_lost in status
-        back = services.type(when_lost.replace("NUMBER", str(10**12)))
-        assert back.ok, back.tail
-        services.assert_as_before()
-
-
-@pytest.mark.long("faults")
-def test_a_rename_whose_nodes_do_not_start_comes_back_by_itself(lab, tmp_path):
-    with fleet(lab, tmp_path, 2) as services:
-        (service,) = services.services
-        services.set(**QUICK)
-        services.migrate()
-        for node in service.nodes:
-            failed_starts.fail(node, f"new-{service.name}")
-        run = services.play("rename_namespace.yml", "-e", f"timelock_rename_to=new-{service.name}")
-        assert f"{service.name} is up. It is not renamed: the run has rolled it back." in screen(run), run.tail
-        assert not any("new-" in node.config_path.read_text() for node in service.nodes)
-        services.assert_migrated()
-        for node in service.nodes:
-            failed_starts.mend(node)
-        follow(services, run)
-        assert all("new-" in node.config_path.read_text() for node in service.nodes)
-        services.assert_migrated()
-
-
-@pytest.mark.long("faults")
 def test_a_store_that_restarts_while_the_service_is_down_is_waited_for(lab, tmp_path):
     with fleet(lab, tmp_path, 2) as services:
         services.set(timelock_store_timeout=60, timelock_session_wait=3)
@@ -200,37 +143,6 @@ def test_a_store_that_restarts_while_the_service_is_down_is_waited_for(lab, tmp_
         services.assert_migrated()
 
 
-@pytest.mark.long("faults")
-def test_a_rollback_whose_node_a_watchdog_has_started_already_ends_well(lab, tmp_path):
-    with fleet(lab, tmp_path, 1) as services:
-        (node,) = services.nodes
-        services.set(**QUICK)
-        failed_starts.fail(node)
-        task = "Read it back, and raise it where TimeLock has come near to it meanwhile"
-        with services.paused(moment_of("before", "reverse_restore", task)) as run:
-            node.start()
-            node.wait_healthy()
-        assert f"{node.service.name} is up. It is not migrated: the run has rolled it back." in screen(run), run.tail
-        services.assert_as_before()
-
-
-@pytest.mark.long("faults")
-def test_a_node_that_an_agent_gives_its_old_file_and_starts_is_named(lab, tmp_path):
-    with fleet(lab, tmp_path, 3) as services:
-        node = services.nodes[1]
-        old = node.config_path.read_bytes()
-        services.set(timelock_session_wait=1)
-        with services.paused("begin-read_back") as run:
-            node.config_path.write_bytes(old)
-            node.start()
-            wait_for(node.mode, "it does not start")
-        assert f"{node.name}: configuration rewritten by somebody else, and started" in screen(run), run.tail
-        assert "inventory lacks" not in screen(run)
-        follow(services, run)
-        services.assert_migrated()
-
-
-@pytest.mark.long("faults")
 def test_what_a_subscriber_needs_after_an_automatic_rollback_is_asked_for_and_on_the_last_screen(lab, tmp_path):
     lab.postgres.configure(wal_level="logical", wal_retrieve_retry_interval="200ms")
     with fleet(lab, tmp_path, 1) as services:

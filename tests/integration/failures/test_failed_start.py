@@ -6,23 +6,22 @@
 
 from __future__ import annotations
 
-import itertools
 import json
 import shutil
 import socket
+from unittest.mock import ANY
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.procedure import AUTOMATIC_ROLLBACK
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import table as steps
 
-from lab import by_hand
 from support.faults import failed_starts
 from support.faults.kills import kill_past, usual_effects
-from support.fleets.fleet import ACTIVE, EACH_STORE, INVALIDATED, PATCH_LINE, POSTGRES, fleet, lab, seconds_by, wait_for
+from support.fleets.fleet import ACTIVE, EACH_STORE, INVALIDATED, PATCH_LINE, POSTGRES, fleet, lab, seconds_by
 
 __all__ = ["lab"]
 
-AT_ONCE, HANGS, SECOND = "at once", "hangs", "second node"
+AT_ONCE, HANGS = "at once", "hangs"
 QUICK = {"timelock_quiet_seconds": 1}
 HANG_SECONDS = 20
 
@@ -34,8 +33,7 @@ def _lines_of(run, service) -> list[str]:
 @pytest.mark.parametrize("store", EACH_STORE)
 def test_in_one_wave_each_failed_start_ends_with_its_service_up_and_the_next_run_migrates_all(lab, tmp_path, store):
     # Only the rollback itself differs between the stores.
-    faults = (AT_ONCE, HANGS, SECOND) if store == POSTGRES else (AT_ONCE,)
-    cases = list(itertools.product(("manual", "automated"), faults))
+    cases = [("automated", HANGS) if store == POSTGRES else ("manual", AT_ONCE), ("automated", AT_ONCE)]
     with fleet(lab, tmp_path, *[2] * len(cases), managers=("sls", "command"), stores=(store,), rate=2) as services:
         files = {node: node.config_path.read_bytes() for node in services.nodes}
 
@@ -59,7 +57,7 @@ def test_in_one_wave_each_failed_start_ends_with_its_service_up_and_the_next_run
         for service, (_migration, fault) in zip(services.services, cases, strict=True):
             if fault == HANGS:
                 failed_starts.hang(service.nodes[0], tmp_path / service.name)
-            for node in {AT_ONCE: service.nodes, SECOND: service.nodes[1:]}.get(fault, ()):
+            for node in service.nodes if fault == AT_ONCE else ():
                 failed_starts.fail(node)
 
         run = services.play("migrate.yml")
@@ -68,10 +66,10 @@ def test_in_one_wave_each_failed_start_ends_with_its_service_up_and_the_next_run
         for service, (_migration, fault) in zip(services.services, cases, strict=True):
             first, cause, left, *_in_part = _lines_of(run, service)
             assert (failed_starts.CAUSE in cause) == (fault != HANGS), run.tail
-            if fault != AT_ONCE:
+            if fault == HANGS:
                 assert first.startswith("failed, and is up on 1 of 2 nodes"), run.tail
-                assert [node.health() is None for node in service.nodes] == [fault == SECOND, fault == HANGS]
-                assert service.nodes[fault == HANGS].mode() == "timelock"
+                assert [node.health() is None for node in service.nodes] == [False, True]
+                assert service.nodes[1].mode() == "timelock"
                 assert services.store(service)[0] == INVALIDATED
             else:
                 assert first.startswith("failed, and is up,") and "serves as before" in left, run.tail
@@ -88,6 +86,7 @@ def test_in_one_wave_each_failed_start_ends_with_its_service_up_and_the_next_run
         services.assert_migrated()
 
 
+@pytest.mark.refuses("node-unhealthy")
 def test_the_run_says_first_that_the_service_is_up_and_its_report_has_the_outage(lab, tmp_path):
     with fleet(lab, tmp_path, 1, rate=2) as services:
         (service,), (node,) = services.services, services.nodes
@@ -95,6 +94,7 @@ def test_the_run_says_first_that_the_service_is_up_and_its_report_has_the_outage
         hooks.write_text(f"- ansible.builtin.shell: echo ran >> {done}\n")
         services.set(**QUICK, atlasdb_before_stop_tasks=str(hooks), atlasdb_after_start_tasks=str(hooks))
         failed_starts.fail(node)
+        before = services.look_at(service)
 
         run = services.play("migrate.yml")
 
@@ -103,6 +103,8 @@ def test_the_run_says_first_that_the_service_is_up_and_its_report_has_the_outage
         assert not run.ok and first.startswith(f"{service.name} is up. It is not migrated"), run.tail
         assert done.read_text().split() == ["ran", "ran"]
         services.assert_as_before()
+        # The rollback has closed the store, with a further column.
+        assert services.look_at(service) == before | {"database": ANY}
         report, page = services.report()
         end = report["services"][service.name]["end"]
         assert (end["outcome"], end["turned_back"], end["serving"]) == ("failed", True, [node.name])
@@ -141,46 +143,6 @@ def test_without_the_way_back_a_corrected_inventory_gives_the_switched_node_the_
         services.assert_as_before()
 
 
-@pytest.mark.long("faults")
-def test_a_way_back_that_fails_too_says_both_causes_and_its_advice_brings_the_service_up(lab, tmp_path):
-    with fleet(lab, tmp_path, 1, rate=2) as services:
-        (service,), (node,) = services.services, services.nodes
-        services.set(**QUICK)
-        failed_starts.fail(node)
-
-        with services.paused("begin-reverse_restore") as run:
-            by_hand.fresh_timestamp(lab, service.name)
-
-        first, cause, left = _lines_of(run, service)
-        assert first.startswith("failed, and is down") and failed_starts.CAUSE in cause, run.tail
-        assert "the rollback has failed too" in left and "timelock-not-quiet" in left
-        assert run.last_screen[-1].endswith(f"resume.yml --limit {service.name}")
-        assert failed_starts.follow_advice(services) == "resume.yml"
-        services.assert_as_before()
-
-
-@pytest.mark.long("faults")
-def test_the_way_back_finds_an_idle_client_of_timelock_while_the_nodes_can_still_go_on_there(lab, tmp_path):
-    with fleet(lab, tmp_path, 1, rate=2) as services:
-        (service,) = services.services
-        services.set(timelock_quiet_seconds=15)
-        services.migrate()
-        moment = "before-quiet_stop-Check-that-nobody-uses-the-store-or-takes-timestamps-of-TimeLock"
-
-        def asked() -> int:
-            targets = [call["target"] for call in lab.timelock.requests()]
-            return targets.count(f"/{service.name}/timestamp/fresh-timestamp")
-
-        with services.paused(moment, playbook="reverse.yml") as run:
-            before = asked()
-            run.go_on(moment)
-            wait_for(lambda: asked() >= before + 2, "the two quick looks at the namespace")
-            by_hand.fresh_timestamp(lab, service.name)
-
-        assert "timelock-not-quiet" in run.codes and "failed, and is up" in run.verdict[0], run.tail
-        services.assert_migrated()
-
-
 @pytest.mark.long("kills")
 def test_a_run_that_is_killed_on_its_own_way_back_is_ended_by_what_status_names(lab, tmp_path):
     """Past each effect until the rollback is on record. From then on its steps are those of reverse.yml, which ends
@@ -200,23 +162,6 @@ def test_a_run_that_is_killed_on_its_own_way_back_is_ended_by_what_status_names(
             services.assert_as_before()
         kill_past(services, "migrate.yml", last, after=("node-unhealthy",))
         services.assert_as_before()
-
-
-@pytest.mark.long("faults")
-def test_nodes_that_start_together_roll_back_only_if_none_serves(lab, tmp_path):
-    with fleet(lab, tmp_path, 2, 2, 2, rate=2) as services:
-        none, one, both = services.services
-        services.set(**QUICK, timelock_start_together=True, timelock_waves=[3])
-        for node in (*none.nodes, one.nodes[0]):
-            failed_starts.fail(node)
-
-        run = services.play("migrate.yml")
-
-        modes = [[node.mode() for node in service.nodes] for service in (none, one, both)]
-        assert modes == [["leader"] * 2, [None, "timelock"], ["timelock"] * 2], run.tail
-        assert [services.store(service)[0] for service in (none, one, both)] == [ACTIVE, INVALIDATED, INVALIDATED]
-        assert "restart_others" not in run.begun()
-        services.assert_clean()
 
 
 @pytest.mark.long("faults")

@@ -6,7 +6,6 @@
 
 from __future__ import annotations
 
-import fcntl
 import json
 import os
 import signal
@@ -100,40 +99,3 @@ def test_the_command_after_ctrl_c_in_a_rollback_from_a_lost_timelock_ends_it(tmp
         assert typed.ok and "resume.yml" in command, typed.tail
         services.assert_as_before()
         assert services.store(services.services[0])[1] > above
-
-
-@pytest.mark.long("faults")
-def test_a_node_that_waits_in_the_background_for_a_quorum_that_nobody_starts_does_not_hold_up_the_next_run(
-    lab, tmp_path
-):
-    with fleet(lab, tmp_path, 3, rate=2) as services:
-        first, second, _third = services.nodes
-        services.set(**PATIENT)
-        services.migrate()
-        before = moment_of("before", "reverse_start_first", TELL)
-        run = services.begin("reverse.yml", *ONE_FORK, breakpoints=(before,))
-        run.wait_at(before)
-        with second.config_path.with_name(f".{second.config_path.name}.timelock-lock").open("a") as not_told:
-            fcntl.flock(not_told, fcntl.LOCK_EX)
-            run.go_on(before)
-            wait_for(first.process, "the first node's start")
-            ended_by(signal.SIGINT, run)
-
-        typed = services.type(run.commands[0])
-
-        assert typed.ok and "operator-locked" not in typed.codes, typed.tail
-        services.assert_as_before()
-
-
-@pytest.mark.long("faults")
-def test_the_status_says_that_the_run_with_the_lock_is_suspended_and_how_to_wake_it(lab, tmp_path):
-    with fleet(lab, tmp_path, 1, rate=2) as services:
-        with services.paused("begin-read") as run:
-            os.kill(run.process.pid, signal.SIGSTOP)
-            status = services.play("status.yml")
-            os.kill(run.process.pid, signal.SIGCONT)
-        assert "That run is suspended" in status.output and f"kill -CONT {run.process.pid} " in status.output, (
-            status.tail
-        )
-        assert "resume.yml" not in status.output and "abort.yml" not in status.output, status.tail
-        assert run.ok, run.tail

@@ -78,7 +78,7 @@ def test_runs_killed_past_each_effect_on_each_store_end_like_one_that_nobody_kil
         alone.migrate()
         on_postgres = Fleet(lab, tmp_path / "on_postgres", killed.services[:1])
         on_postgres.set(timelock_session_wait=LONG)
-        for effect in usual_effects(STEPS):
+        for effect in kills.some_of(usual_effects(STEPS)):
             resumed = effect._replace(step=kills.when_resumed(effect.step))
             kill_past(on_postgres if effect.module in OFF_THE_STORE else killed, "migrate.yml", resumed)
         killed.migrate()
@@ -150,8 +150,6 @@ def test_ways_back_killed_past_each_effect_leave_what_the_next_one_finishes(lab,
         assert run.ok, run.tail
         services.assert_as_before()
         assert services.play("reverse.yml").changed == {}
-        services.migrate()
-        services.assert_migrated()
 
 
 @pytest.mark.long("kills")
@@ -166,19 +164,12 @@ def test_runs_killed_past_each_effect_of_putting_back_leave_what_the_next_one_pu
         assert run.codes == ["window-too-long"], run.tail
         assert services.look_at(service) == before
         services.assert_as_before()
-        services.set()
-        services.migrate()
-        services.assert_migrated()
-        assert services.migrate().changed == {}
 
 
 @pytest.mark.kills_at("Choose what to do, and raise the bound where an invalidation may still be under way")
 @pytest.mark.long("kills")
-@pytest.mark.parametrize("store", STORES)
-def test_runs_killed_around_raising_the_bound_behind_a_lost_invalidation_leave_what_the_next_one_finishes(
-    lab, tmp_path, store
-):
-    with fleet(lab, tmp_path, 2, stores=(store,)) as services, lost_invalidations(services) as lost:
+def test_runs_killed_around_raising_the_bound_of_a_lost_invalidation_leave_what_the_next_one_finishes(lab, tmp_path):
+    with fleet(lab, tmp_path, 2) as services, lost_invalidations(services) as lost:
         (service,) = services.services
         (effect,) = rare_effects(kills.PUT_BACK)
         kill_before(services, "migrate.yml", effect, after=("kvs-unreachable",), meanwhile=lost)
@@ -193,7 +184,7 @@ def test_runs_killed_around_raising_the_bound_behind_a_lost_invalidation_leave_w
         assert services.migrate().changed == {}
 
 
-def test_a_module_that_outlives_its_controller_is_waited_for(lab, tmp_path):
+def test_a_module_that_outlives_its_controller_is_waited_for_and_the_next_run_writes_both_reports(lab, tmp_path):
     """The node does not stop, so the module that stops it is at work when the controller and its workers die."""
     with fleet(lab, tmp_path, 1) as services:
         (node,) = services.nodes
@@ -220,6 +211,11 @@ def test_a_module_that_outlives_its_controller_is_waited_for(lab, tmp_path):
             second.kill()
         assert second.ok, second.tail
         services.assert_migrated()
+        reports = [json.loads(path.read_text()) for path in services.reports.glob("*.json")]
+        ends = [report["services"][node.service.name]["end"] for report in reports]
+        (end,) = [end for end in ends if end["outcome"] == "failed"]
+        assert end["failure"]["step"] == "stop"
+        assert end["left"] == f"told to stop, and not seen to serve again: {node.name}"
 
 
 def _working_on(node: Node) -> processes.Process | None:

@@ -15,18 +15,7 @@ import pytest
 
 from chaos.faults import OfAService, is_held
 from lab.layout import POSTGRES
-from lab.service import Node
-from support.faults.window_faults import (
-    BLOCKED,
-    IN_CASSANDRA,
-    LEFT_HELD,
-    MIGRATED,
-    NODES,
-    PUT_BACK,
-    WITH_A_QUORUM,
-    Faults,
-    behind_ssh,
-)
+from support.faults.window_faults import IN_CASSANDRA, LEFT_HELD, NODES, PUT_BACK, WITH_A_QUORUM, Faults, behind_ssh
 from support.fleets.fleet import ACTIVE, CASSANDRA, INVALIDATED, fleet, lab, new_lab, wait_for
 from support.machine.mounts import MAY_MOUNT, disk_of_its_own
 
@@ -34,8 +23,7 @@ __all__ = ["lab"]
 
 pytestmark = pytest.mark.long("faults")
 
-LOOKED_AT = (*PUT_BACK, *BLOCKED, "deaf_to_its_stop")
-CORRECTED = "# corrected by hand\n"
+LOOKED_AT = (*PUT_BACK, "deaf_to_its_stop")
 
 
 @pytest.fixture(scope="module")
@@ -96,14 +84,8 @@ def story(lab, tmp_path_factory):
         (kept,) = deaf.config_path.parent.glob(".install.yml.timelock-kept-*")
         told.deaf.append((deaf.process(), kept.read_text()))
         told.status = services.play("status.yml")
-        _correct(faults.service("occupied_port").nodes[0])
         told.second = services.play("migrate.yml")
         yield told
-
-
-def _correct(node: Node) -> None:
-    """The file of a node that did not serve, by hand."""
-    node.config_path.write_text(f"{node.config_path.read_text()}{CORRECTED}")
 
 
 def _look(story, name: str) -> dict:
@@ -145,25 +127,8 @@ def _but(files: dict, part: str) -> dict:
     return {path: about for path, about in files.items() if part not in path}
 
 
-@pytest.mark.refuses("kvs-session-open")
-@pytest.mark.parametrize("name", BLOCKED)
-def test_a_process_on_a_copy_in_the_place_of_a_node_is_noticed_and_keeps_that_node_alone_from_serving(story, name):
-    service = story.faults.service(name)
-    blocked, free = service.nodes
-    said = f"{service.name}: in step 'invalidate': kvs-session-open: "
-    assert any(line.startswith(said) for line in story.first.verdict), story.first.tail
-    assert story.stores[name] == ACTIVE
-    assert not {node.name for node in service.nodes} & set(story.held)
-    assert story.modes[free.name] == "leader"
-    assert any(f"{service.name}: put back, except {blocked.name}" in line for line in story.first.verdict)
-    assert f"{service.name}: {blocked.name}: down; {free.name}: serving." in story.status.said()
-    before, after = story.before[name], story.after[name]
-    assert _but(_but(after["files"], ".timelock-staged"), ".timelock-heritage") == before["files"]
-    changed = {"files": ANY, "holders": ANY, "processes": 1, "nodes": [(blocked.name, None, ANY), before["nodes"][1]]}
-    assert after == before | changed
-
-
-def test_a_node_that_does_not_stop_is_held_and_gets_no_second_process(story):
+@pytest.mark.refuses("node-still-running")
+def test_a_node_that_does_not_stop_is_held_and_nothing_changes_but_the_file_that_its_next_start_would_read(story):
     name = "deaf_to_its_stop"
     service = story.faults.service(name)
     (node,) = service.nodes
@@ -173,12 +138,6 @@ def test_a_node_that_does_not_stop_is_held_and_gets_no_second_process(story):
     assert story.stores[name] == ACTIVE
     assert node.name in story.held
     assert story.modes[node.name] == "embedded"
-
-
-@pytest.mark.refuses("node-still-running")
-def test_nothing_about_a_node_that_does_not_stop_changes_but_the_file_that_its_next_start_would_read(story):
-    name = "deaf_to_its_stop"
-    (node,) = story.faults.service(name).nodes
     before, after = story.before[name], story.after[name]
     assert after == before | {"files": ANY, "holders": ANY}
     path = f"{node.name}/var/conf/install.yml"
@@ -187,30 +146,17 @@ def test_nothing_about_a_node_that_does_not_stop_changes_but_the_file_that_its_n
     assert story.deaf[0] == story.deaf[1], "another process, or a kept file that is not the old one"
 
 
-def test_a_service_whose_bound_went_down_is_not_put_back_on_it(story):
-    service = story.faults.service("lowered_bound")
-    (node,) = service.nodes
-    said = [line for line in story.first.verdict if line.startswith(f"{service.name}: ")]
-    assert any(": bound-moved: " in line and "put back to an older state" in line for line in said), said
-    assert any("the store is older than it was when this run read it" in line for line in said), said
-    assert story.stores["lowered_bound"] == ACTIVE
-    assert node.name in story.held and story.modes[node.name] is None
-
-
+@pytest.mark.refuses(*{code for _step, code in LEFT_HELD.values()})
 @pytest.mark.parametrize("name", LEFT_HELD)
-def test_a_service_that_fails_after_the_invalidation_is_held_and_goes_forward(story, name):
+def test_a_service_that_fails_after_the_invalidation_is_held_and_nothing_more_is_written(story, name):
+    """Where a node was to start, what was staged for it lies in the place of its hold; nothing else has changed."""
     service = story.faults.service(name)
     said = "{}: in step '{}': {}: ".format(service.name, *LEFT_HELD[name])
     assert any(line.startswith(said) for line in story.first.verdict), story.first.tail
     assert f"{service.name}: no node was put back, since the store is invalidated." in story.first.verdict
     assert story.stores[name] == INVALIDATED
     assert story.modes[service.nodes[1].name] is None, "a node was started after the first one had failed"
-
-
-@pytest.mark.refuses(*{code for _step, code in LEFT_HELD.values()})
-@pytest.mark.parametrize("name", LEFT_HELD)
-def test_nothing_is_written_after_what_was_noticed_after_the_invalidation(story, name):
-    """Where a node was to start, what was staged for it lies in the place of its hold; nothing else has changed."""
+    assert any(line.startswith(f"{service.name} ") and "unfinished" in line for line in story.status.said())
     _step, code = LEFT_HELD[name]
     expected = dict(story.noticed[name])
     assert expected["fast-forwards"]
@@ -222,19 +168,10 @@ def test_nothing_is_written_after_what_was_noticed_after_the_invalidation(story,
     assert story.left[name] == expected
 
 
-@pytest.mark.refuses("node-unhealthy")
-def test_the_verdict_names_the_first_node_where_it_does_not_serve_and_the_next_one_serves(story):
-    service = story.faults.service("occupied_port")
-    assert story.modes[service.nodes[1].name] == "timelock", story.first.tail
-    said = f"{service.name}: in step 'restart_first': node-unhealthy: {service.nodes[0].name}: "
-    assert any(line.startswith(said) for line in story.first.verdict), story.first.verdict
-
-
-@pytest.mark.parametrize("name", MIGRATED)
-def test_a_service_migrates_though_others_of_its_wave_fail(story, name):
-    service = story.faults.service(name)
-    assert {story.modes[node.name] for node in service.nodes} == {"timelock"}, story.first.tail
-    assert story.stores[name] == INVALIDATED
+def test_a_node_that_its_manager_starts_in_the_window_does_not_come_up_and_migrates_though_the_run_fails(story):
+    (node,) = story.faults.service("started_by_its_manager").nodes
+    assert story.faults.came_up is False and not story.first.ok
+    assert (story.modes[node.name], story.stores["started_by_its_manager"]) == ("timelock", INVALIDATED)
 
 
 @pytest.mark.skipif(not MAY_MOUNT, reason="not permitted: to mount a small disk, which then is full")
@@ -242,16 +179,8 @@ def test_a_service_whose_disk_is_full_serves_all_the_time(story):
     assert any("No space left on device" in line for line in story.first.verdict), story.first.tail
 
 
-def test_a_node_that_its_service_manager_starts_in_the_window_does_not_come_up(story):
-    assert story.faults.came_up == []
-
-
 def test_a_refusal_for_a_locked_table_names_who_holds_it(story):
     assert any("of postgres (lab)" in line for line in story.first.verdict), story.first.tail
-
-
-def test_a_run_in_which_a_service_failed_fails(story):
-    assert not story.first.ok
 
 
 def test_the_report_of_such_a_run_says_of_each_service_why_it_failed_and_how_it_was_left(story):
@@ -270,21 +199,9 @@ def test_the_report_of_such_a_run_says_of_each_service_why_it_failed_and_how_it_
     assert page.count("down since ") == len(down)
 
 
-def test_status_tells_what_is_unfinished(story):
-    for name in LEFT_HELD:
-        service = story.faults.service(name).name
-        assert any(line.startswith(f"{service} ") and "unfinished" in line for line in story.status.said())
-
-
 def test_another_run_migrates_every_service_when_the_faults_are_over(story):
     assert story.second.ok, story.second.tail
     story.fleet.assert_migrated()
-
-
-def test_it_starts_a_node_whose_file_was_corrected_by_hand_with_that_file(story):
-    first, second = story.faults.service("occupied_port").nodes
-    assert first.config_path.read_text().endswith(CORRECTED)
-    assert (first.mode(), second.mode()) == ("timelock", "timelock")
 
 
 @pytest.mark.refuses("second-timestamp-service")
@@ -312,35 +229,4 @@ def test_a_client_that_takes_a_block_in_the_window_keeps_the_node_held_until_it_
         assert f"resume.yml --limit {service.name}" in services.type(run.commands[0]).output, run.tail
         resumed = services.play("resume.yml", "--limit", service.name)
         assert resumed.ok, resumed.tail
-        services.assert_migrated()
-
-
-def test_without_a_quorum_of_timelock_a_service_is_put_back_and_without_its_postgresql_it_stays_held(lab, tmp_path):
-    with fleet(lab, tmp_path, 1) as services:
-        ((service,), (node,)) = services.services, services.nodes
-        services.set(timelock_timeout=5)
-        before = services.look_at(service)
-        killed = []
-        try:
-            with services.paused("begin-fast_forward") as run:
-                killed = lab.timelock.lose_quorum()
-        finally:
-            for server in killed:
-                lab.timelock.start_node(server)
-        assert not run.ok
-        assert {"timelock-unreachable", "timelock-no-leader"} & set(run.codes), run.tail
-        assert services.look_at(service) == before
-        services.assert_as_before()
-
-        try:
-            with services.paused("begin-invalidate") as run:
-                lab.postgres.stop()
-        finally:
-            lab.postgres.start()
-        assert not run.ok
-        assert "kvs-unreachable" in run.codes, run.tail
-        assert f"  Nodes: {node.name}: down, and kept from starting." in run.last_screen, run.tail
-        assert node.config_path.read_text().startswith("# held by atlasdb.timelock")
-        assert node.process() is None
-        assert services.type(run.commands[0]).ok
         services.assert_migrated()

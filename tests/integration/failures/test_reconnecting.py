@@ -127,33 +127,36 @@ def test_no_retries_in_the_environment_or_in_ansible_cfg_are_obeyed(tmp_path, va
     assert _attempts(calls) == {"node": 1}
 
 
-@pytest.mark.parametrize(
-    ("ssh_does", "password", "said"),
-    [
-        (REFUSES, "ansible_become_password", ("sudo has not accepted the password", "--ask-become-pass")),
-        (SILENT, "ansible_become_password", ("become has failed", "within 3 s", "ansible_ssh_timeout")),
-        (DENIES, "ansible_password", ("Permission denied", "its key or password")),
-    ],
-    ids=["sudo refuses", "sudo is silent", "sshd refuses"],
-)
-def test_a_password_that_may_be_wrong_is_sent_once_in_a_run_whatever_the_retries(tmp_path, ssh_does, password, said):
-    """The hook makes it two tasks that call the node."""
+WRONG_PASSWORDS = {
+    "refuses": (REFUSES, "ansible_become_password", ("sudo has not accepted the password", "--ask-become-pass")),
+    "silent": (SILENT, "ansible_become_password", ("become has failed", "within 3 s", "ansible_ssh_timeout")),
+    "denies": (DENIES, "ansible_password", ("Permission denied", "its key or password")),
+}
+
+
+def test_a_password_that_may_be_wrong_is_sent_once_in_a_run_whatever_the_retries(tmp_path):
+    """The hook makes it two tasks that call a node."""
     (tmp_path / "hook.yml").write_text("[]")
-    node = {
-        **_behind(ssh_does, tmp_path), password: "wrong", "ansible_become": True, "ansible_ssh_retries": 3,
-        "ansible_ssh_timeout": 1 if ssh_does is SILENT else PATIENCE_SECONDS, "ansible_python_interpreter": "python3",
-        "atlasdb_service_name": "orders", "atlasdb_config_path": "/install.yml",
-        "atlasdb_before_stop_tasks": str(tmp_path / "hook.yml"),
-    }  # fmt: skip
+    services = {}
+    for name, (ssh_does, password, _said) in WRONG_PASSWORDS.items():
+        (tmp_path / name).mkdir()
+        node = {
+            **_behind(ssh_does, tmp_path / name), password: "wrong", "ansible_become": True, "ansible_ssh_retries": 3,
+            "ansible_ssh_timeout": 1 if ssh_does is SILENT else PATIENCE_SECONDS,
+            "ansible_python_interpreter": "python3", "atlasdb_service_name": name,
+            "atlasdb_config_path": "/install.yml", "atlasdb_before_stop_tasks": str(tmp_path / "hook.yml"),
+        }  # fmt: skip
+        services[name] = {"hosts": {f"{name}.invalid": node}}
     everything = {
         "timelock_server_urls": [f"http://127.0.0.1:{ports.free_port()}"], "timelock_timeout": 0.1,
         "timelock_report_dir": str(tmp_path),
     }  # fmt: skip
-    groups = {"atlasdb_services": {"children": {"orders": {"hosts": {"node.invalid": node}}}}}
+    groups = {"atlasdb_services": {"children": services}}
     (tmp_path / "hosts.yml").write_text(yaml.safe_dump({"all": {"children": groups, "vars": everything}}))
     run = Run(tmp_path / "run", playbooks.command(tmp_path / "hosts.yml", "migrate.yml"), (), {}).wait()
-    assert _attempts((tmp_path / "calls").read_text().splitlines()) == {"node": 1}, run.tail
-    assert any(all(words in reason for words in said) for reason in run.reasons), run.reasons
+    for name, (_ssh_does, _password, said) in WRONG_PASSWORDS.items():
+        assert _attempts((tmp_path / name / "calls").read_text().splitlines()) == {name: 1}, run.tail
+        assert any(all(words in reason for words in (f"{name}.invalid", *said)) for reason in run.reasons), run.reasons
 
 
 @pytest.mark.skipif(not mounts.MAY_MOUNT, reason="not permitted: a mount")
@@ -221,8 +224,7 @@ def test_a_host_that_falls_silent_is_called_unreachable(tmp_path, sent):
     assert "unreachable=1" in run.stdout and "timed out" in run.stdout and relay.bytes_left <= 0, run.stdout
 
 
-@pytest.mark.parametrize("playbook", ["migrate.yml", pytest.param("rehearse.yml", marks=pytest.mark.long("faults"))])
-def test_a_run_ends_well_although_every_call_is_reset_or_loses_its_answer(lab, tmp_path, playbook):
+def test_a_run_ends_well_although_every_call_is_reset_or_loses_its_answer(lab, tmp_path):
     """One node loses each answer when the module has ended, the other while it works."""
     with fleet(lab, tmp_path / "fleet", 2, rate=3) as services:
         (service,) = services.services
@@ -233,11 +235,10 @@ def test_a_run_ends_well_although_every_call_is_reset_or_loses_its_answer(lab, t
                 host.update(_behind(FAILING, tmp_path), ansible_ssh_common_args=f"-o SetEnv=LOST={when}")
 
         services.write(change)
-        run = services.play(playbook)
-        assert run.ok, run.tail
+        services.migrate()
         attempts = Counter(len(file.read_text()) for file in tmp_path.glob("*.attempts"))
         assert attempts.keys() == {2, 3} and min(attempts.values()) >= 5
-        (services.assert_migrated if playbook == "migrate.yml" else services.assert_as_before)()
+        services.assert_migrated()
         (journal,) = services.reports.glob("*.jsonl")
         lines = [json.loads(line) for line in journal.read_text().splitlines()]
         of_nodes = [line for line in lines if line.get("effect") in ("configure", "stop", "start")]

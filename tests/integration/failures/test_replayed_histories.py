@@ -6,10 +6,13 @@
 from __future__ import annotations
 
 import contextlib
+import os
+import random
 
 import pytest
 
 from histories.history import Command, Event, History
+from histories.known import CASES
 from support.faults.replay import Replay, simulate
 from support.fleets.fleet import fleet, lab, wait_for
 
@@ -28,6 +31,11 @@ def history_of(*entries: Event | Command, options: tuple[str, ...] = ()) -> Hist
     return History(entries, options=options)
 
 
+KNOWN = (
+    "a rename misses a node that has left the inventory",
+    "a held file allows nothing that is unsafe",
+    "a second timestamp service keeps the nodes held",
+)
 IN_CI = "a host that was dead at the migration is taken along"
 HISTORIES = {
     IN_CI: history_of(
@@ -37,9 +45,7 @@ HISTORIES = {
         STATUS,
         MIGRATE,
     ),
-    "a rename misses a node that has left the inventory": history_of(
-        MIGRATE, Event("die_and_drop", "orders-3"), RENAME, Event("come_back", "orders-3")
-    ),
+    **{name: CASES[name].history for name in KNOWN},
     "the only node that has used the new namespace is destroyed": history_of(
         MIGRATE,
         at("restart_others", RENAME, "kill"),
@@ -53,14 +59,6 @@ HISTORIES = {
         ABORT,
         Event("come_back", "orders-1"),
     ),
-    "the held file of a rename allows no release": history_of(
-        MIGRATE,
-        at("restart_first", RENAME, "kill"),
-        Event("lose_ssh", "orders-3"),
-        Event("release", "orders-3"),
-        RESUME,
-    ),
-    "a second timestamp service keeps the nodes held": history_of(at("fast_forward", MIGRATE, "start_stray"), ABORT),
     "an abort loses a node and resume turns around": history_of(
         at("restart_others", MIGRATE, "kill"), at("quiet_stop", ABORT, "lose_ssh", "orders-3"), RESUME
     ),
@@ -77,11 +75,11 @@ HISTORIES = {
         options=("starts all together",),
     ),
 }
+_OTHERS = random.Random(os.environ["FIRST_SEED"]).sample(sorted(HISTORIES.keys() - {IN_CI}), len(HISTORIES) - 1)
+DRAWN = _OTHERS[: int(os.environ.get("DRAWS", "3"))]
 
 
-@pytest.mark.parametrize(
-    "name", [pytest.param(name, marks=() if name == IN_CI else pytest.mark.long("draws")) for name in HISTORIES]
-)
+@pytest.mark.parametrize("name", [IN_CI, *(pytest.param(name, marks=pytest.mark.long("draws")) for name in DRAWN)])
 def test_lab_and_simulator_agree_after_each_entry_of_a_history(lab, tmp_path, name):
     history = HISTORIES[name]
     stages = simulate(history)

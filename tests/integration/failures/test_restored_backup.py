@@ -1,11 +1,11 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Somebody restored a backup of a service's store, and not of the record beside it: what status.yml says, and what the
-runbook gives to type.
-"""
+"""Somebody restores a backup of a service's store: what run and status say, and what the runbook gives to type."""
 
 from __future__ import annotations
+
+from pathlib import Path
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reading import read_config
@@ -13,8 +13,10 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import
 
 from lab import by_hand
 from lab.by_hand_cassandra import TS, encode
+from lab.postgres import Postgres
 from lab.service import Service
-from support.fleets.fleet import CASSANDRA, EACH_STORE, Fleet, fleet, lab
+from support.faults.mistakes import copy_of
+from support.fleets.fleet import ACTIVE, CASSANDRA, EACH_STORE, INVALIDATED, Fleet, fleet, lab
 from support.fleets.module_calls import call
 
 __all__ = ["lab"]
@@ -123,3 +125,39 @@ def test_a_service_that_was_taken_back_by_hand_beside_its_backup_is_opened_and_g
         assert _says(services, service, "embedded", "playbooks/migrate.yml")
         services.migrate()
         services.assert_migrated()
+
+
+def _replace(server: Postgres, data: Path) -> Path:
+    """The server with other data, on the same port; where its own lie now."""
+    aside = data.with_name(f"{data.name}-before")
+    server.stop()
+    server.data.rename(aside)
+    data.rename(server.data)
+    server.start()
+    return aside
+
+
+@pytest.mark.refuses("kvs-identity")
+def test_a_store_at_an_earlier_position_is_refused_and_no_node_comes_up_until_the_right_one_is_back(lab, tmp_path):
+    """Its bound is the same. A lower one is refused for that alone."""
+    with fleet(lab, tmp_path, 1, rate=3) as services:
+        (service,), (node,) = services.services, services.nodes
+        copy = copy_of(lab, Path(lab.settings.temporary) / "copy")
+        with lab.postgres.connect() as session:
+            # Nothing that the copy writes when it starts brings it to where the original is.
+            session.execute("SELECT pg_switch_wal()")
+            session.execute("CREATE TABLE moved ()")
+            session.execute("SELECT pg_switch_wal()")
+        with services.paused("begin-invalidate") as run:
+            held, (_active, ts) = services.look_at(service), services.store(service)
+            original = _replace(lab.postgres, copy)
+        said = run.verdict
+        assert any("in step 'invalidate': kvs-identity: " in line and "earlier than" in line for line in said), said
+        assert any("no node was put back, since the record says that they are held" in line for line in said), said
+        assert (node.mode(), services.store(service)) == (None, (ACTIVE, ts))
+        assert services.look_at(service) == held | {"holders": []}, "the copy knows of no lock"
+
+        _replace(lab.postgres, original)
+        services.migrate()
+        services.assert_migrated()
+        assert services.store(service) == (INVALIDATED, ts)

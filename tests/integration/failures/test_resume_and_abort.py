@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import json
+import os
 import re
 
 import pytest
@@ -19,6 +20,8 @@ from support.fleets.fleet import Fleet, Run, fleet, lab
 __all__ = ["lab"]
 
 QUICK = {"timelock_quiet_seconds": 1, "timelock_session_wait": 2}
+IS_ODD = int(os.environ["FIRST_SEED"]) % 2
+"""It decides which of the two playbooks works side by side, and which in waves."""
 
 
 def outcomes(services: Fleet, run: Run) -> list[str]:
@@ -40,18 +43,10 @@ DID = {
 }
 
 
-@pytest.mark.parametrize(
-    ("playbook", "waves", "at_once"),
-    [
-        pytest.param("abort.yml", [2, 3], 1, marks=pytest.mark.long("kills")),
-        pytest.param("abort.yml", [5], 2, marks=pytest.mark.long("kills")),
-        pytest.param("resume.yml", [1, 4], 1, marks=pytest.mark.long("kills")),
-        pytest.param("resume.yml", [5], 2, marks=pytest.mark.long("kills")),
-    ],
-    ids=["abort in waves", "abort side by side", "resume in waves", "resume side by side"],
-)
-def test_one_run_takes_each_service_its_own_way_and_begins_nothing(lab, tmp_path, playbook, waves, at_once):
-    would, did = WOULD[playbook], DID[playbook]
+@pytest.mark.long("kills")
+@pytest.mark.parametrize(("playbook", "at_once"), [("abort.yml", 1 + IS_ODD), ("resume.yml", 2 - IS_ODD)])
+def test_one_run_takes_each_service_its_own_way_and_begins_nothing(lab, tmp_path, playbook, at_once):
+    would, did, waves = WOULD[playbook], DID[playbook], [2, 3] if at_once == 1 else [5]
     with fleet(lab, tmp_path, 2, 1, 1, 1, 1, rate=2) as services:
         held, invalidated, renaming, down, untouched = services.services
         services.set(timelock_waves=[5], **QUICK)

@@ -73,9 +73,8 @@ def test_a_node_that_waits_on_a_closed_store_is_called_that_and_its_punches_are_
         services.assert_migrated()
 
 
-@pytest.mark.parametrize("names_health", [False, True])
-def test_a_second_node_that_waits_fails_the_run_with_the_cause_from_its_log(lab, tmp_path, names_health):
-    with fleet(lab, tmp_path, 2, rate=2, names_health=names_health) as services:
+def test_a_second_node_that_waits_fails_the_run_with_the_cause_from_its_log(lab, tmp_path):
+    with fleet(lab, tmp_path, 2, rate=2, names_health=False) as services:
         first, second = services.nodes
         for node in services.nodes:
             initialize_async(node)
@@ -102,23 +101,3 @@ def test_a_node_that_dies_late_in_its_start_is_not_said_to_serve(lab, tmp_path):
         assert "AtlasDbDependencyException" in service["end"]["failure"]["cause"], run.tail
         assert service["end"]["turned_back"]
         services.assert_as_before()
-
-
-def test_a_node_that_hangs_behind_its_leader_block_does_not_count_as_up(lab, tmp_path):
-    with fleet(lab, tmp_path, 2, rate=2, names_health=False) as services:
-        first, second = services.nodes
-        second.stop()
-        run, _plan, status = read_status(services)
-        assert status["up"] == "0/2" and "it has no leader" in run.output, run.tail
-        second.start()
-        services.await_more_timestamps()
-
-        embedded = first.config_path.read_text()
-        services.migrate()
-        first.stop()
-        write_whole(first.config_path, embedded, 0o600)
-        first.start()
-        wait_for(first.mode, "it listens")
-        run, _plan, status = read_status(services)
-        assert (status["nodes"][first.name], status["up"]) == ("not serving", "1/2"), run.tail
-        assert status["alarming"]

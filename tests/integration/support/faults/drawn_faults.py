@@ -228,12 +228,12 @@ class Draw(NamedTuple):
     """Whether the run that meets the fault has fewer forks than a service of three has nodes."""
 
     @classmethod
-    def of(cls, seed: int, has_few_forks: bool) -> Draw:
+    def of(cls, seed: int) -> Draw:
         chance = random.Random(seed)
         (procedure,) = chance.choices(list(PROCEDURES), _WEIGHTS)
         moment = chance.choice(moments_of(procedure))
         nodes = 3 if procedure == "rolling" else chance.choice((1, 3, 3))
-        return cls(seed, procedure, FAULTS[seed % len(FAULTS)], moment, nodes, chance.randrange(nodes), has_few_forks)
+        return cls(seed, procedure, FAULTS[seed % len(FAULTS)], moment, nodes, chance.randrange(nodes), seed % 5 == 4)
 
     @classmethod
     def lasting(cls, seed: int) -> Draw:

@@ -37,11 +37,6 @@ def fail(node: Node, text: str = "serversList", lacking: bool = False) -> None:
     _before_start(node, f"{'! ' * lacking}{_has(node, text)} && echo {CAUSE} && exit 1")
 
 
-def fail_with_log(node: Node, log: Path) -> None:
-    """Its start on TimeLock adds that file to its log, and ends."""
-    _before_start(node, f"{_has(node, 'serversList')} && cat {log} >>{node.log_path} && exit 1")
-
-
 def hang(node: Node, flag: Path, text: str = "serversList") -> None:
     """Its process lives and never serves, if its configuration has that text. Such a start writes `flag`."""
     started = f'setsid {node.command()} --start-seconds 3600 >/dev/null 2>&1 </dev/null & echo $! >"$PID_FILE"'
@@ -62,11 +57,6 @@ def slow_down(node: Node, seconds: float, listens: bool = False) -> None:
 def break_start(node: Node) -> None:
     """Its start ends with 127, whatever its configuration."""
     _before_start(node, "no-such-java || exit")
-
-
-def lose_disk(node: Node) -> None:
-    """Its start fails, and the disk of its configuration, which must be its own, is read-only from then on."""
-    _before_start(node, f"mount -o remount,bind,ro {node.config_path.parent}; exit 1")
 
 
 def die(node: Node) -> None:

@@ -8,18 +8,12 @@ from __future__ import annotations
 import contextlib
 import os
 import signal
-import socket
 import threading
 from collections.abc import Callable, Iterator
 
-from lab.cassandra import addresses
-from lab.layout import POSTGRES
 from lab.postgres import Postgres
 from lab.service import Service
 from support.fleets.fleet import Fleet, wait_for
-
-BEHIND = "127.0.78.1"
-"""Where the proxy before Cassandra connects from: as another client of the cluster."""
 
 Meanwhile = dict[str, Callable[[], object]]
 """By the moments of a run, what is to be done at each."""
@@ -29,17 +23,10 @@ Meanwhile = dict[str, Callable[[], object]]
 def lost_invalidations(services: Fleet) -> Iterator[Meanwhile]:
     """What is to be done in a run of the only service so that its invalidation is lost, and not made before the service
     is put back.
+
+    The server's process that makes it is suspended, so that it neither answers nor ends for who tells it to.
     """
-    (service,) = services.services
-    lost = _on_postgres if service.settings.store == POSTGRES else _on_cassandra
-    with lost(services, service) as (begin, end):
-        yield {"begin-invalidate": begin, "begin-put_back": end}
-
-
-@contextlib.contextmanager
-def _on_postgres(services: Fleet, service: Service) -> Iterator[tuple[Callable, Callable]]:
-    """The server's process that makes it is suspended, so that it neither answers nor ends for who tells it to."""
-    server, suspended = services.lab.postgres, []
+    (service,), server, suspended = services.services, services.lab.postgres, []
 
     def begin() -> None:
         holder = lock_table(server, service)
@@ -59,7 +46,7 @@ def _on_postgres(services: Fleet, service: Service) -> Iterator[tuple[Callable, 
 
     services.set(timelock_ignore_sessions=[{"user": "postgres", "application": "lab"}])
     try:
-        yield begin, end
+        yield {"begin-invalidate": begin, "begin-put_back": end}
     finally:
         end()
 
@@ -86,51 +73,3 @@ def waiting_for_the_table(server: Postgres, service: Service) -> int | None:
 def _is_there(server: Postgres, process: int) -> bool:
     with server.connect() as session:
         return bool(session.execute("SELECT 1 FROM pg_stat_activity WHERE pid = %s", [process]).fetchall())
-
-
-@contextlib.contextmanager
-def _on_cassandra(services: Fleet, service: Service) -> Iterator[tuple[Callable, Callable]]:
-    """The collection reaches the cluster by way of a proxy, which lets everything pass but that."""
-    cluster = services.lab.cassandra[service.settings.store]
-    with contextlib.closing(_Proxy((cluster.addresses[0], cluster.port))) as proxy:
-
-        def change(everything: dict) -> None:
-            everything["vars"]["atlasdb_kvs_overrides"] = {"hosts": [proxy.address]}
-            everything["vars"]["timelock_kvs_known_clients"].append(BEHIND)
-
-        services.write(change)
-        yield proxy.swallows.set, proxy.swallows.clear
-
-
-class _Proxy:
-    """A TCP proxy that can swallow the conditional statements on a table of timestamps."""
-
-    def __init__(self, server: tuple[str, int]):
-        self.swallows = threading.Event()
-        self._server = server
-        (self.address,) = addresses.free_block(1)
-        self._listener = socket.create_server((self.address, server[1]))
-        threading.Thread(target=self._serve, daemon=True).start()
-
-    def close(self) -> None:
-        with contextlib.suppress(OSError):
-            self._listener.shutdown(socket.SHUT_RDWR)
-        self._listener.close()
-
-    def _serve(self) -> None:
-        with contextlib.suppress(OSError):
-            while True:
-                client, _address = self._listener.accept()
-                server = socket.create_connection(self._server, source_address=(BEHIND, 0))
-                for here, there, may_swallow in ((client, server, True), (server, client, False)):
-                    threading.Thread(target=self._pass_on, args=(here, there, may_swallow), daemon=True).start()
-
-    def _pass_on(self, here: socket.socket, there: socket.socket, may_swallow: bool) -> None:
-        with contextlib.suppress(OSError):
-            while data := here.recv(65536):
-                conditional = b'"_timestamp"' in data and b" IF " in data
-                if not (may_swallow and conditional and self.swallows.is_set()):
-                    there.sendall(data)
-        for end in (here, there):
-            with contextlib.suppress(OSError):
-                end.shutdown(socket.SHUT_RDWR)

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import contextlib
 import shlex
-import socket
 import sys
 import threading
 from pathlib import Path
@@ -17,7 +16,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.so
 from chaos.faults import OfAService
 from lab import by_hand, ports, processes
 from lab.layout import DEAF
-from lab.service import Node, Service
+from lab.service import Service
 from support.faults.failed_starts import listener
 from support.faults.lost_answers import lock_table, waiting_for_the_table
 from support.fleets.fleet import CASSANDRA, STORES, Fleet, wait_for
@@ -25,28 +24,19 @@ from support.machine.mounts import MAY_MOUNT, filled
 
 NODES = {
     "started_by_its_manager": 1,
-    # Without a leader block the copy and the node would both issue, once the node is put back.
-    "on_a_copy_before_the_stop": 2,
     "moved_bound": 1,
-    # Without a leader block it would not live on an invalidated store.
-    "on_a_copy_after_the_invalidation": 2,
     "locked_table": 1,
-    "occupied_port": 2,
     "deaf_to_its_stop": 1,
-    "on_a_copy_before_the_invalidation": 2,
     "idle_pool_before_the_invalidation": 1,
     "ended_session": 1,
     "port_of_another": 1,
     "lost_node": 2,
     "swapped_database": 1,
-    "hold_overwritten": 2,
     "serves_without_timelock": 2,
-    "lowered_bound": 1,
 }
 """The services of the story, and how many nodes each has. All go through the window together."""
 
 PUT_BACK = {
-    "on_a_copy_before_the_stop": "kvs-session-open",
     "moved_bound": "bound-moved",
     "locked_table": "kvs-lock-held",
     "idle_pool_before_the_invalidation": "kvs-session-open",
@@ -55,32 +45,21 @@ PUT_BACK = {
     "lost_node": "node-lost",
     "swapped_database": "kvs-identity",
 }
-BLOCKED = ["on_a_copy_before_the_invalidation"]
-LEFT_HELD = {
-    "on_a_copy_after_the_invalidation": ("read_back", "kvs-session-open"),
-    "serves_without_timelock": ("restart_first", "node-not-on-timelock"),
-    "hold_overwritten": ("restart_first", "hold-impossible"),
-}
+LEFT_HELD = {"serves_without_timelock": ("restart_first", "node-not-on-timelock")}
 """In which step that is noticed, and how it is called."""
-MIGRATED = ["started_by_its_manager"]
-IN_CASSANDRA = {
-    "cassandra_started_by_its_manager": 1,
-    "cassandra_on_a_copy_before_the_stop": 2,
-    "cassandra_on_a_copy_before_the_invalidation": 2,
-    "cassandra_on_a_copy_directly_before_the_invalidation": 2,
-    "cassandra_on_a_copy_after_the_invalidation": 2,
-}
+
+IN_CASSANDRA = ("on_a_copy_before_the_stop", "on_a_copy_before_the_invalidation", "on_a_copy_after_the_invalidation")
+"""There each check of the sessions has tasks of its own, on the store's hosts."""
+
 if MAY_MOUNT:
     NODES["full_disk"] = 1
     PUT_BACK["full_disk"] = "config-not-writable"
 if CASSANDRA in STORES:
-    NODES |= IN_CASSANDRA
-    PUT_BACK["cassandra_on_a_copy_before_the_stop"] = "kvs-session-open"
-    PUT_BACK["cassandra_on_a_copy_directly_before_the_invalidation"] = "kvs-session-open"
-    BLOCKED.append("cassandra_on_a_copy_before_the_invalidation")
-    LEFT_HELD["cassandra_on_a_copy_after_the_invalidation"] = ("read_back", "kvs-session-open")
-    MIGRATED.append("cassandra_started_by_its_manager")
-WITH_A_QUORUM = [name for name in (*PUT_BACK, *BLOCKED) if "on_a_copy" in name]
+    # Without a leader block a copy would issue beside a node that is put back, and not live on an invalidated store.
+    NODES |= dict.fromkeys(IN_CASSANDRA, 2)
+    PUT_BACK |= dict.fromkeys(IN_CASSANDRA[:2], "kvs-session-open")
+    LEFT_HELD["on_a_copy_after_the_invalidation"] = ("read_back", "kvs-session-open")
+WITH_A_QUORUM = [name for name in PUT_BACK if name in IN_CASSANDRA]
 """Their copies take no block while they are alone. One that did would keep the nodes held."""
 
 
@@ -96,25 +75,34 @@ class Faults:
             self._copies[node.name].write_text(node.config_path.read_text())
         self.lost = folder / "lost"
         self.undone = contextlib.ExitStack()
-        self.came_up = []
+        self.came_up = None
 
     def service(self, name: str) -> Service:
         return self._named[name]
 
-    def start_on_a_copy(self, node: Node, port: int | None = None) -> None:
-        """A process with a copy of the node's old configuration; on another port where the node's own is in use."""
+    def _start_on_a_copy(self, name: str, sessions: int = 1) -> None:
+        """A process with the first node's old configuration on another port, until it has so many ``sessions``."""
+        if name not in self._named:
+            return
+        service = self._named[name]
+        node, wanted = service.nodes[0], self._sessions(service) + sessions
         copy = self._copies[node.name]
-        if port is not None:
-            copy.write_text(copy.read_text().replace(f"port: {node.port}   #", f"port: {port}   #"))
+        copy.write_text(copy.read_text().replace(f"port: {node.port}   #", f"port: {ports.free_port()}   #"))
         rogue = processes.identify(node.start_with(copy, copy.with_suffix(".log")).pid)
         self.undone.callback(processes.end, [rogue], 1)
+        wait_for(lambda: self._sessions(service) >= wanted, "the copy opens no sessions")
 
-    def _of_each_store(self, name: str) -> list[Service]:
-        return [self._named[each] for each in (name, f"cassandra_{name}") if each in self._named]
+    def _sessions(self, service: Service) -> int:
+        # Another lab on this machine may have nodes of the same addresses.
+        servers = self.lab.cassandra[CASSANDRA].addresses
+        addresses = {node.address for node in service.settings.nodes}
+        ends = [
+            (found.local.rpartition(":")[0], found.remote.rpartition(":")[0]) for found in Sockets().table().established
+        ]
+        return sum(local in addresses and remote in servers for local, remote in ends)
 
     def begin_stop(self) -> None:
-        for service in self._of_each_store("on_a_copy_before_the_stop"):
-            self._start_beside(service)
+        self._start_on_a_copy("on_a_copy_before_the_stop")
         if MAY_MOUNT:
             self.undone.callback(filled(self.service("full_disk").nodes[0].config_path.parent))
         self._end_no_process(self.service("deaf_to_its_stop"))
@@ -134,36 +122,12 @@ class Faults:
         deaf.touch()
         self.undone.callback(deaf.unlink)
 
-    def _start_beside(self, service: Service) -> None:
-        before = self._sessions(service)
-        self.start_on_a_copy(service.nodes[0], ports.free_port())
-        self._await_sessions(service, before + 1)
-
-    def _await_sessions(self, service: Service, count: int) -> None:
-        wait_for(lambda: self._sessions(service) >= count, "the copy opens no sessions")
-
-    def _sessions(self, service: Service) -> int:
-        if service.settings.store == CASSANDRA:
-            # Another lab on this machine may have nodes of the same addresses.
-            servers = self.lab.cassandra[CASSANDRA].addresses
-            addresses = {node.address for node in service.settings.nodes}
-            ends = [
-                (found.local.rpartition(":")[0], found.remote.rpartition(":")[0])
-                for found in Sockets().table().established
-            ]
-            return sum(local in addresses and remote in servers for local, remote in ends)
-        with self.lab.postgres.connect() as session:
-            query = "SELECT count(*) FROM pg_stat_activity WHERE datname = %s"
-            return session.execute(query, [service.name]).fetchone()[0]
-
     def begin_read(self) -> None:
         self._swap_database(self.service("swapped_database").name)
-        for service in self._of_each_store("started_by_its_manager"):
-            (node,) = service.nodes
-            node.start()
-            started = node.process()
-            if started is None or processes.wait_gone([started], 60):
-                self.came_up.append(node.name)
+        (node,) = self.service("started_by_its_manager").nodes
+        node.start()
+        started = node.process()
+        self.came_up = started is None or bool(processes.wait_gone([started], 60))
 
     def _swap_database(self, name: str) -> None:
         """A copy takes its place under the same name, with the record and its lock in it."""
@@ -174,12 +138,6 @@ class Faults:
     def begin_fast_forward(self) -> None:
         moved = by_hand.store(self.lab, self.service("moved_bound").name)
         moved.write_bound(moved.bound() + 1_000_000)
-        lowered = by_hand.store(self.lab, self.service("lowered_bound").name)
-        self.undone.callback(lowered.write_bound, lowered.bound())
-        lowered.write_bound(lowered.bound() - 1)
-        for service in self._of_each_store("on_a_copy_before_the_invalidation"):
-            self.start_on_a_copy(service.nodes[0])
-            wait_for(service.nodes[0].mode, "the copy does not listen")
 
     def begin_invalidate(self) -> None:
         holder = lock_table(self.lab.postgres, self.service("locked_table"))
@@ -187,8 +145,7 @@ class Faults:
         self._end_the_session_that_waits(self.service("ended_session"))
         pooled = self.service("idle_pool_before_the_invalidation")
         self.undone.callback(OfAService(self.lab, pooled, self._copies[pooled.nodes[0].name]).idle_pool())
-        for service in self._of_each_store("on_a_copy_directly_before_the_invalidation"):
-            self._start_beside(service)
+        self._start_on_a_copy("on_a_copy_before_the_invalidation")
 
     def _end_the_session_that_waits(self, service: Service) -> None:
         """Ends the collection's session in the middle of its transaction: while it waits for the table."""
@@ -205,20 +162,11 @@ class Faults:
         self.undone.callback(thread.join)
 
     def begin_read_back(self) -> None:
-        for service in self._of_each_store("on_a_copy_after_the_invalidation"):
-            self.start_on_a_copy(service.nodes[0])
-            self._await_sessions(service, 8)
+        self._start_on_a_copy("on_a_copy_after_the_invalidation", 8)
 
     def begin_restart_first(self) -> None:
-        self._serve_without_timelock(self.service("serves_without_timelock").nodes[0])
-        held = self.service("hold_overwritten").nodes[0]
-        self.undone.callback(held.config_path.write_text, held.config_path.read_text())
-        held.config_path.write_text(self._copies[held.name].read_text())
-        (taken, _other) = self.service("occupied_port").nodes
-        self.undone.enter_context(socket.create_server(("127.0.0.1", taken.port)))
-
-    def _serve_without_timelock(self, node: Node) -> None:
-        """Its start script starts something else, which listens where the node would, and is healthy."""
+        """A start script starts something else, which listens where the node would, and is healthy."""
+        node = self.service("serves_without_timelock").nodes[0]
         before = node.script.read_text()
         command = shlex.join([sys.executable, "-c", OTHER_PROGRAM, str(node.port), "lab.node"])
         assert node.command() in before

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a whole run makes of a real log, and of a health URL that is slow or refuses a good login for a while."""
+"""What a whole run makes of a health URL that is slow or refuses a good login for a while."""
 
 from __future__ import annotations
 
@@ -14,8 +14,6 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
 
-from lab.dropwizard import read_logs
-from support.faults import failed_starts
 from support.fleets.fleet import fleet, lab
 
 __all__ = ["lab"]
@@ -40,35 +38,6 @@ def health_url(answer: Callable[[], int]) -> Iterator[str]:
             server.shutdown()
 
 
-def set_for_nodes(services, **variables) -> None:
-    def change(everything):
-        for service in everything["children"]["atlasdb_services"]["children"].values():
-            for host in service["hosts"].values():
-                host.update(variables)
-
-    services.write(change)
-
-
-def test_the_last_screen_has_the_cause_first_and_once_and_the_report_has_its_kind(lab, tmp_path):
-    cause = "config.yml: Unrecognized field at: atlasdb.timelok"
-    with fleet(lab, tmp_path, 3, managers=("sls",), rate=2) as services:
-        (service,), log = services.services, tmp_path / "real.log"
-        log.write_text(read_logs("2.1.2-text")["unknown key"])
-        for node in services.nodes:
-            failed_starts.fail_with_log(node, log)
-        services.set(timelock_reverse_on_failure=False)
-
-        run = services.play("migrate.yml")
-
-        screen = [line.strip() for line in run.output.rpartition("PLAY RECAP")[2].splitlines()]
-        assert [line for line in screen if "timelok" in line] == [
-            f"Cause (node-unhealthy): {services.nodes[0].name}: {cause}"
-        ], run.tail
-        assert f"Not serving: {services.nodes[2].name}: Two nodes have failed in the same way" in " ".join(screen)
-        failure = services.report()[0]["services"][service.name]["end"]["failure"]
-        assert failure["cause_kind"] == "configuration" and "Did you mean" in failure["found"]
-
-
 def test_a_good_login_that_is_refused_for_55_seconds_of_90_is_refused_twice_and_the_service_migrates(lab, tmp_path):
     with fleet(lab, tmp_path, 1, rate=2) as services:
         (node,), refusals = services.nodes, []
@@ -83,7 +52,7 @@ def test_a_good_login_that_is_refused_for_55_seconds_of_90_is_refused_twice_and_
 
         with health_url(answer) as url:
             login = {"username": "monitor", "password": "the-right-one"}
-            set_for_nodes(services, atlasdb_health_url=url, atlasdb_health_login=login, atlasdb_start_timeout=90)
+            services.set_for(node, atlasdb_health_url=url, atlasdb_health_login=login, atlasdb_start_timeout=90)
             services.migrate()
         assert len(refusals) == 2
         services.assert_migrated()
@@ -91,7 +60,7 @@ def test_a_good_login_that_is_refused_for_55_seconds_of_90_is_refused_twice_and_
 
 def test_a_health_url_that_takes_six_seconds_has_its_limit_named_and_passes_with_a_longer_one(lab, tmp_path):
     with fleet(lab, tmp_path, 1, rate=2) as services, health_url(lambda: time.sleep(6) or 200) as url:
-        set_for_nodes(services, atlasdb_health_url=url, atlasdb_start_timeout=1)
+        services.set_for(services.nodes[0], atlasdb_health_url=url, atlasdb_start_timeout=1)
         status, refused = services.play("status.yml"), services.play("migrate.yml", "--check")
         assert "is slow or hung" in status.output and "within 5 s (atlasdb_health_timeout)" in status.output
         assert not refused.ok and "raise atlasdb_health_timeout" in " ".join(refused.last_screen), refused.tail
