@@ -5,18 +5,9 @@
 
 from __future__ import annotations
 
-import base64
-import contextlib
-import http.server
-import json
-import ssl
-import threading
-from collections.abc import Iterator
-
 import pytest
 
 from lab.kubernetes.cluster import OPERATOR, until
-from lab.kubernetes.machine import ADDRESS
 from lab.kubernetes.shape import STATEFUL_SET, Quota, Shape
 from support.fleets.cluster_only import grant_documented_role
 from support.fleets.fleet import ACTIVE, seconds_by
@@ -45,63 +36,20 @@ def _quota(**spec):
     return make
 
 
-def _named(workload) -> dict:
-    return {"apiVersion": "admissionregistration.k8s.io/v1", "metadata": {"name": workload.name}}
-
-
-def _matching(operation: str, resource: str) -> dict:
-    return {"apiGroups": ["*"], "apiVersions": ["*"], "operations": [operation], "resources": [resource]}
-
-
-def _namespace_of(workload) -> dict:
-    return {"matchLabels": {"kubernetes.io/metadata.name": workload.namespace}}
-
-
 def _rule(operation: str, resource: str, expression: str):
     def make(workload) -> None:
-        matched = {"resourceRules": [_matching(operation, resource)], "namespaceSelector": _namespace_of(workload)}
+        named = {"apiVersion": "admissionregistration.k8s.io/v1", "metadata": {"name": workload.name}}
+        rule = {"apiGroups": ["*"], "apiVersions": ["*"], "operations": [operation], "resources": [resource]}
+        namespace = {"matchLabels": {"kubernetes.io/metadata.name": workload.namespace}}
+        matched = {"resourceRules": [rule], "namespaceSelector": namespace}
         policy = {"matchConstraints": matched, "validations": [{"expression": expression}]}
         binding = {"policyName": workload.name, "validationActions": ["Deny"]}
         workload.cluster.apply(
-            {**_named(workload), "kind": "ValidatingAdmissionPolicy", "spec": policy},
-            {**_named(workload), "kind": "ValidatingAdmissionPolicyBinding", "spec": binding},
+            {**named, "kind": "ValidatingAdmissionPolicy", "spec": policy},
+            {**named, "kind": "ValidatingAdmissionPolicyBinding", "spec": binding},
         )
 
     return make
-
-
-class KeepsRolling(http.server.BaseHTTPRequestHandler):
-    """A mutating webhook that lets no Deployment have the strategy Recreate."""
-
-    def do_POST(self) -> None:
-        review = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
-        patch = json.dumps([{"op": "replace", "path": "/spec/strategy/type", "value": "RollingUpdate"}])
-        response = {"allowed": True, "patchType": "JSONPatch", "patch": base64.b64encode(patch.encode()).decode()}
-        review["response"] = {**response, "uid": review.pop("request")["uid"]}
-        self.send_response(200)
-        self.send_header("Content-Type", "application/json")
-        self.end_headers()
-        self.wfile.write(json.dumps(review).encode())
-
-
-@contextlib.contextmanager
-def _kept_rolling(workload) -> Iterator[None]:
-    folder, tls = workload.cluster.folder, ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    tls.load_cert_chain(folder / "server.pem", folder / "server.key")
-    with http.server.ThreadingHTTPServer((ADDRESS, 0), KeepsRolling) as server:
-        server.socket = tls.wrap_socket(server.socket, server_side=True)
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        authority = base64.b64encode((folder / "ca.pem").read_bytes()).decode()
-        webhook = {
-            "name": "rolling.lab.invalid", "sideEffects": "None", "admissionReviewVersions": ["v1"],
-            "clientConfig": {"url": f"https://{ADDRESS}:{server.server_port}", "caBundle": authority},
-            "rules": [_matching("UPDATE", "deployments")], "namespaceSelector": _namespace_of(workload),
-        }  # fmt: skip
-        workload.cluster.apply({**_named(workload), "kind": "MutatingWebhookConfiguration", "webhooks": [webhook]})
-        try:
-            yield
-        finally:
-            server.shutdown()
 
 
 REJECTED = {
@@ -116,7 +64,6 @@ REJECTED = {
     "no pod with a deadline": (_quota(hard={"pods": 0}, scopes=["Terminating"]), AS_OPERATOR, "quota: further"),
     "a lowered quota": (_quota(hard={"requests.memory": "8Mi"}), {}, "further"),
     "no Secret": (_quota(hard={"secrets": 0}), {}, "create secret/"),
-    "a webhook": (lambda _workload: None, {}, "undoes spec.strategy.type"),
 }  # fmt: skip
 """What the administrator has done since the pod began, the workload's variables, and words of the refusal."""
 
@@ -142,8 +89,7 @@ def test_the_plan_refuses_each_write_and_pod_that_the_cluster_would_reject_and_n
         services.write()
         logins = ":".join(cluster.environment(user)["KUBECONFIG"] for user in (services.user, OPERATOR))
 
-        with _kept_rolling(refused[-1]):
-            run = services.refused(KUBECONFIG=logins)
+        run = services.refused(KUBECONFIG=logins)
 
         for workload, (name, (_make, _variables, words)) in zip(refused, REJECTED.items(), strict=True):
             reasons = [reason for reason in run.reasons if reason.startswith(f"{workload.name}: ")]

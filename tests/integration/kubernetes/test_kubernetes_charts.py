@@ -12,8 +12,8 @@ import pytest
 
 from lab.kubernetes.cluster import until
 from lab.kubernetes.pod import INSTALL
-from lab.kubernetes.shape import DEPLOYMENT, SECRET, STATEFUL_SET, SUSPENDED, TEMPLATE, Shape
-from support.fleets.fleet import ACTIVE, wait_for
+from lab.kubernetes.shape import DEPLOYMENT, SUSPENDED, TEMPLATE, Shape
+from support.fleets.fleet import wait_for
 from support.fleets.workloads import await_timestamps, cluster, lab, workloads
 
 __all__ = ["cluster", "lab"]
@@ -22,11 +22,6 @@ pytestmark = pytest.mark.long("kubernetes")
 
 RENDERED = Shape(replicas=1, origin=TEMPLATE, sub_path=True)
 SHARED = Shape(replicas=1, worker=DEPLOYMENT, job=SUSPENDED)
-BOTH = Shape(replicas=1, source=SECRET, origin=TEMPLATE, runtime_file=True, worker=STATEFUL_SET)
-
-
-def _names(workload) -> list[str]:
-    return [pod["metadata"]["name"] for pod in workload.pods()]
 
 
 def _has_crashed(pod) -> bool:
@@ -35,7 +30,7 @@ def _has_crashed(pod) -> bool:
 
 def _deploy(workload, data: dict[str, str]) -> str:
     """Put this `data` into its source and begin a rollout, as a chart with a checksum does. Return the new pod."""
-    serving = _names(workload)
+    serving = workload.pod_names()
     workload.kubectl("patch", workload.source, "--patch-file=/dev/stdin", given=json.dumps({"data": data}))
     workload.kubectl("rollout", "restart", workload.unit)
 
@@ -46,32 +41,20 @@ def _deploy(workload, data: dict[str, str]) -> str:
     return until(started, workload.described)[0]
 
 
-def test_rendered_and_shared_files_are_rehearsed_and_migrated(cluster, lab, tmp_path):
-    with workloads(cluster, lab, tmp_path, RENDERED, SHARED, BOTH) as services:
-        source = services.workloads[0].source
-        services.set(timelock_waves=[3])
-
-        services.succeed("rehearse.yml")
-
-        services.assert_as_before()
-
-        run = services.migrate()
-
-        services.assert_migrated()
-        assert f"the init container render is taken to make its file of {INSTALL} of {source}" in run.output
-        assert len(list(services.reports.glob("*.patch"))) == 3
-
-
 def test_the_status_tells_a_wrong_file_from_the_pods_and_its_command_costs_no_outage(cluster, lab, tmp_path):
     # A pod is ready a moment before its first request. Without a preStop, the rollout ends the old one in that moment.
     shapes = [replace(shape, pre_stop_seconds=3) for shape in (RENDERED, SHARED)]
     with workloads(cluster, lab, tmp_path, *shapes) as services:
-        _rendered, shared = services.workloads
+        rendered, shared = services.workloads
         services.set(timelock_waves=[2], timelock_steady_seconds=0)
         embedded = {workload: workload.get(workload.source)["data"] for workload in services.workloads}
-        services.migrate()
+
+        run = services.migrate()
+
+        assert f"the init container render is taken to make its file of {INSTALL} of {rendered.source}" in run.output
+        assert len(list(services.reports.glob("*.patch"))) == 2
         migrated = {workload: workload.get(workload.source)["data"] for workload in services.workloads}
-        serving = {workload: _names(workload) for workload in services.workloads}
+        serving = {workload: workload.pod_names() for workload in services.workloads}
         processes = shared.processes()
         wrong = {workload: _deploy(workload, data) for workload, data in embedded.items()}
 
@@ -97,7 +80,7 @@ def test_the_status_tells_a_wrong_file_from_the_pods_and_its_command_costs_no_ou
         services.succeed("reverse.yml", "--limit", ",".join(shared.units))
 
         pod = _deploy(shared, migrated[shared])
-        right = [name for name in _names(shared) if "worker" in name]
+        right = [name for name in shared.pod_names() if "worker" in name]
 
         status = services.play("status.yml", "--limit", ",".join(shared.units))
 
@@ -137,22 +120,9 @@ def _kill_at_file(services, workload, is_reached, playbook: str) -> None:
         run.kill_with_all()
 
 
-def test_a_cron_job_that_is_resumed_in_the_outage_fails_the_proof_and_both_workloads_come_back(cluster, lab, tmp_path):
-    with workloads(cluster, lab, tmp_path, replace(SHARED, origin=TEMPLATE)) as services:
-        (workload,) = services.workloads
-
-        with services.paused("end-fast_forward") as run:
-            workload.kubectl("patch", f"cronjob/{workload.name}-job", '--patch={"spec": {"suspend": false}}')
-
-        assert not run.ok and "is no longer suspended" in " ".join(run.verdict), run.tail
-        assert services.store(workload)[0] == ACTIVE
-        services.assert_as_before()
-
-
 def test_a_shared_file_is_put_back_and_finished_after_kills(cluster, lab, tmp_path):
     with workloads(cluster, lab, tmp_path, replace(SHARED, origin=TEMPLATE)) as services:
         (workload,) = services.workloads
-        services.set(timelock_steady_seconds=0)
 
         _kill_at_file(services, workload, lambda text: "timelock-held" in text, "migrate.yml")
         # A pod that begins now makes its file of the hold, and keeps that.

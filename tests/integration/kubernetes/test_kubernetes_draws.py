@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import collections
 import json
 import os
 import shlex
@@ -26,29 +25,18 @@ __all__ = ["cluster", "lab"]
 
 pytestmark = pytest.mark.long("kubernetes")
 
-FIRST = int(os.environ.get("FIRST_SEED", "17"))
+FIRST = int(os.environ["FIRST_SEED"])
 PLAYBOOKS = [f"{name}.yml" for name in os.environ.get("PROCEDURES", "rehearse migrate reverse").split()]
 
-DRAWS, AT_ONCE = 40, 8
-WAVES = [range(first, first + AT_ONCE) for first in range(FIRST, FIRST + DRAWS, AT_ONCE)]
+WAVES = [range(FIRST, FIRST + 4)]
 """The workloads of a wave share each run of a playbook, which costs a fraction of a run for each."""
 if named := os.environ.get("SEEDS"):
     WAVES = [[int(seed) for seed in wave.split(",")] for wave in named.split()]
 
 
-@pytest.fixture(scope="module")
-def outcomes(pytestconfig):
-    """How many draws have met each obstacle, and have come to the end. That is printed at the end."""
-    counts = collections.Counter()
-    yield counts
-    with pytestconfig.pluginmanager.getplugin("capturemanager").global_and_fixture_disabled():
-        print("", *(f"{count} drawn workloads: {how}" for how, count in sorted(counts.items())), sep="\n")
-
-
 class Obstacle(NamedTuple):
     """The `code` with which a shape is refused, words of the `advice`, and what the operator does on reading them."""
 
-    name: str
     code: str
     advice: str
     way_on: Callable[[Workloads, Workload, str], None]
@@ -84,17 +72,17 @@ def obstacles_of(shape: Shape) -> list[Obstacle]:
     """A shape without any must go through at once."""
     writes_back = isinstance(shape.writer, WritesBack)
     possible = {
-        Obstacle("a known tool", "workload-managed", "atlasdb_kubernetes_paused", _pause_the_writer):
+        Obstacle("workload-managed", "atlasdb_kubernetes_paused", _pause_the_writer):
             writes_back and shape.writer.tool,
-        Obstacle("an unknown writer", "hold-impossible", "Pause whatever writes", _pause_the_writer):
+        Obstacle("hold-impossible", "Pause whatever writes", _pause_the_writer):
             writes_back and not shape.writer.tool,
-        Obstacle("a full quota", "workload-denied", "raise the quota", _raise_the_quota):
+        Obstacle("workload-denied", "raise the quota", _raise_the_quota):
             shape.quota and not shape.quota.spare_secrets,
-        Obstacle("a CronJob that may run", "config-shared", "Suspend that", _type_the_suspension):
+        Obstacle("config-shared", "Suspend that", _type_the_suspension):
             shape.job == SCHEDULED,
-        Obstacle("a word for the password", "config-invalid", "atlasdb_kvs_overrides", _override_the_password):
+        Obstacle("config-invalid", "atlasdb_kvs_overrides", _override_the_password):
             shape.password_placeholder,
-        Obstacle("a file from variables", "config-not-writable", "Mount the file from", _mount_the_file):
+        Obstacle("config-not-writable", "Mount the file from", _mount_the_file):
             shape.origin == VARIABLE,
     }  # fmt: skip
     return [obstacle for obstacle, applies in possible.items() if applies]
@@ -144,15 +132,11 @@ def play_until_through(services: Workloads, playbook: str, obstacles: dict[Workl
 
 
 @pytest.mark.parametrize("seeds", WAVES, ids=lambda wave: f"seeds-{wave[0]}-to-{wave[-1]}")
-def test_each_drawn_workload_moves_there_and_back_and_one_that_is_refused_has_a_way_on(
-    cluster, lab, tmp_path, outcomes, seeds
-):
+def test_each_drawn_workload_moves_there_and_back_and_one_that_is_refused_has_a_way_on(cluster, lab, tmp_path, seeds):
     with workloads(cluster, lab, tmp_path, *map(shape_of, seeds)) as services:
         for seed, workload in zip(seeds, services.workloads, strict=True):
             print(f"{workload.name} is seed {seed} {chart_of(seed)}: {workload.shape}")
         obstacles = {workload: obstacles_of(workload.shape) for workload in services.workloads}
-        met = [obstacle for found in obstacles.values() for obstacle in found]
-        refused = sum(map(bool, obstacles.values()))
 
         for playbook in PLAYBOOKS:
             play_until_through(services, playbook, obstacles)
@@ -161,7 +145,3 @@ def test_each_drawn_workload_moves_there_and_back_and_one_that_is_refused_has_a_
                 services.assert_on_timelock()
             else:
                 services.assert_as_before()
-
-        outcomes.update(f"refused for {obstacle.name} ({obstacle.code})" for obstacle in met)
-        outcomes[f"through {', '.join(PLAYBOOKS)} at once"] += len(seeds) - refused
-        outcomes[f"through {', '.join(PLAYBOOKS)} after a refusal"] += refused

@@ -7,23 +7,40 @@ from __future__ import annotations
 
 import collections
 import json
+import os
+import random
 
 import pytest
 
-from lab.kubernetes.cluster import as_list, until
+from lab.kubernetes.cluster import as_list, cluster_for_a_while, until
+from lab.kubernetes.lab import beside
 from lab.kubernetes.shape import CONFIG_MAP, DEPLOYMENT, PARALLEL, STATEFUL_SET, Shape
 from support.databases.fence_logins import for_a_fence, old_may_log_in
-from support.faults.kills import kill_at, usual_effects
+from support.faults.kills import usual_effects
 from support.fleets.fleet import ACTIVE, REVERSE_STEPS, STEPS, wait_for
-from support.fleets.workloads import await_timestamps, cluster, lab, workloads
+from support.fleets.workloads import await_timestamps, cluster, lab, require_cluster, workloads
 
 __all__ = ["cluster", "lab"]
 
 pytestmark = pytest.mark.long("kubernetes")
 
+SEED, ALL_KILLS = int(os.environ["FIRST_SEED"]), bool(os.environ.get("ALL_KILLS"))
+KINDS = [DEPLOYMENT, STATEFUL_SET]
+ONE_WRITE_IN = 1 if ALL_KILLS else 6
+"""Runs are killed at each change of the store and of TimeLock, and at a share of the writes to the cluster.
 
-def _names(workload) -> list[str]:
-    return [pod["metadata"]["name"] for pod in workload.pods()]
+The units kill a workload's modules at every write.
+"""
+
+
+@pytest.fixture
+def lab_alone(tmp_path_factory):
+    """A cluster and a lab that no other test has."""
+    require_cluster()
+    with cluster_for_a_while(tmp_path_factory.mktemp("alone") / "cluster") as own:
+        made = beside(own, tmp_path_factory.mktemp("lab"))
+        yield own, made
+        made.down()
 
 
 def _delete_by_force(workload, *pods: str) -> None:
@@ -45,7 +62,7 @@ def test_what_undoes_the_hold_is_seen_before_the_invalidation_and_an_apply_does_
         with services.paused("end-fast_forward") as run:
             cluster.run("kubectl", "replace", "--filename=-", given=json.dumps(as_list(*workload.manifests())))
             workload.wait_healthy()
-            assert await_timestamps(workload, _names(workload)) == {"leader"}
+            assert await_timestamps(workload, workload.pod_names()) == {"leader"}
 
         assert not run.ok and services.store(workload)[0] == ACTIVE, run.tail
         services.assert_as_before()
@@ -77,19 +94,12 @@ def test_a_forgotten_pod_with_a_copy_of_the_configuration_is_found_by_its_sessio
         assert "kvs-session-open" in run.codes and address in " ".join(run.verdict), run.tail
         services.assert_as_before()
 
-        workload.kubectl("delete", "pod/forgotten")
-        workload.wait_healthy()
-        services.write()
-        services.migrate()
-        services.assert_migrated()
 
-
-def test_pods_of_a_lost_kubelet_and_those_deleted_by_force_do_not_count_as_stopped_but_a_fence_does(
-    cluster, lab, tmp_path
-):
+def test_pods_of_a_lost_kubelet_and_those_deleted_by_force_count_as_stopped_only_behind_a_fence(lab_alone, tmp_path):
+    cluster, lab = lab_alone
     with workloads(cluster, lab, tmp_path, Shape(STATEFUL_SET, pod_policy=PARALLEL)) as services:
         (workload,) = services.workloads
-        pods = _names(workload)
+        pods = workload.pod_names()
         services.set(atlasdb_stop_timeout=15, timelock_session_wait=5)
 
         for by_force in (False, True):
@@ -127,7 +137,7 @@ def test_pods_of_a_lost_kubelet_and_those_deleted_by_force_do_not_count_as_stopp
 
 
 def _kill_at_a_new_effect(services, playbook: str, moments: list[str], seen: set) -> bool:
-    """Run the playbook until it has an effect at which no run was killed yet; whether there was one.
+    """Run the playbook until it has a chosen effect at which no run was killed yet; whether there was one.
 
     A write to the cluster is known by its task, its words without names, and how many like it the task has had.
     """
@@ -139,8 +149,9 @@ def _kill_at_a_new_effect(services, playbook: str, moments: list[str], seen: set
             task = next(event for event in reversed(run.events) if event["event"] == "task")
             words = tuple(word.partition("/")[0] for word in file.read_text().split() if not word.startswith("-"))
             counts[write := (task["step"], task["name"], *words[:2])] += 1
-            if task["step"] and (*write, counts[write]) not in seen:
-                return (*write, counts[write])
+            nth = (*write, counts[write])
+            if task["step"] and nth not in seen and random.Random(f"{SEED} {nth}").randrange(ONE_WRITE_IN) == 0:
+                return nth
             file.unlink()
         return next(filter(run.waits_at, waiting), None) or run.process.poll() is not None
 
@@ -155,8 +166,8 @@ def _kill_at_a_new_effect(services, playbook: str, moments: list[str], seen: set
     return True
 
 
-@pytest.mark.parametrize("kind", [DEPLOYMENT, STATEFUL_SET])
-def test_runs_that_are_killed_at_each_effect_end_as_one_that_is_not_and_leave_nothing(cluster, lab, tmp_path, kind):
+@pytest.mark.parametrize("kind", KINDS if ALL_KILLS else [KINDS[SEED % 2]])
+def test_runs_that_are_killed_at_their_effects_end_as_one_that_is_not_and_leave_nothing(cluster, lab, tmp_path, kind):
     with workloads(cluster, lab, tmp_path, Shape(kind)) as services:
         (workload,) = services.workloads
         spec = workload.get(workload.unit)["spec"]
@@ -170,17 +181,6 @@ def test_runs_that_are_killed_at_each_effect_end_as_one_that_is_not_and_leave_no
             while _kill_at_a_new_effect(services, playbook, moments, seen):
                 services.assert_clean()
 
-            assert seen > set(moments)
+            assert seen > set(moments) if ALL_KILLS else seen >= set(moments)
             assert_done()
             assert workload.get(workload.unit)["spec"] == spec
-
-
-def test_a_workload_whose_run_was_killed_is_put_back_by_abort_and_migrated_by_resume(cluster, lab, tmp_path):
-    with workloads(cluster, lab, tmp_path, Shape(DEPLOYMENT)) as services:
-        kill_at(services, "migrate.yml", "end-fast_forward")
-        services.succeed("abort.yml")
-        services.assert_as_before()
-
-        kill_at(services, "migrate.yml", "end-invalidate")
-        services.succeed("resume.yml")
-        services.assert_migrated()

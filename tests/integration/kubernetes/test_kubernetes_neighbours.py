@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What else acts on a workload: its owner, a pause, an eviction, an autoscaler and Kustomize."""
+"""What else acts on a workload: its owner, a pause, an eviction, an autoscaler, Kustomize and a changed kubeconfig."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from lab.kubernetes.cluster import until
+from lab.kubernetes.cluster import ADMIN, until
 from lab.kubernetes.pod import INSTALL
 from lab.kubernetes.shape import RECREATE, STATEFUL_SET, Shape, WritesBack
 from support.faults.kills import kill_at
@@ -74,7 +74,9 @@ def test_a_paused_owner_is_named_and_watched_and_pods_that_changed_since_the_pla
             after_the_eviction = evicted.processes()
 
         services.assert_serves(paused, "timelock")
+        assert "The field manager operator has overwritten" in _verdict(run, not_paused), run.tail
         assert "is really paused: configmap/" in _verdict(run, not_paused), run.tail
+        assert "is up" in _verdict(run, not_paused) and "outage" not in _verdict(run, not_paused), run.tail
         assert f"The cluster has replaced {pod} since the plan, by pod/" in _verdict(run, evicted), run.tail
         assert "machine" not in _verdict(run, evicted)
         assert (not_paused.processes(), evicted.processes()) == (processes, after_the_eviction)
@@ -155,4 +157,44 @@ def test_an_immutable_file_and_an_owners_autoscaler_are_refused_and_the_manuals_
         services.set(atlasdb_kubernetes_paused=["ConfigMap"])
         services.migrate()
 
+        services.assert_migrated()
+
+
+def test_a_run_and_its_printed_command_stay_in_production_when_the_operator_turns_to_staging(cluster, lab, tmp_path):
+    """Staging has no such workload, so a run that turned there would fail."""
+    with workloads(cluster, lab, tmp_path, Shape(replicas=1)) as services:
+        (workload,), kubeconfig = services.workloads, tmp_path / "kubeconfig"
+
+        def configure(*words: str) -> None:
+            cluster.run("kubectl", f"--kubeconfig={kubeconfig}", "config", *words)
+
+        login = (cluster.folder / f"{ADMIN}.conf").read_text()
+        kubeconfig.write_text(login)
+        configure("set-context", ADMIN, f"--namespace={workload.namespace}")
+        configure("set-context", "staging", "--cluster=lab", f"--user={ADMIN}", "--namespace=staging")
+        services.own[workload]["atlasdb_kubernetes_namespace"] = ""
+        services.write()
+
+        moments = ("begin-read", "begin-restart_first")
+        run = services.begin("migrate.yml", breakpoints=moments, KUBECONFIG=str(kubeconfig))
+        run.wait_at(moments[0])
+        configure("use-context", "staging")
+        configure("set-context", ADMIN, "--namespace=staging")
+        turned = kubeconfig.read_text()
+        # Another file at the same path, in which the same names lead to a port where nothing listens.
+        kubeconfig.write_text(login.replace(json.loads(login)["clusters"][0]["cluster"]["server"], "https://[::1]:1"))
+        run.go_on(moments[0])
+        run.wait_at(moments[1])
+        assert services.store(workload)[0] == "invalidated", run.tail
+        run.process.terminate()
+        command = run.wait().commands[0]
+
+        refused = services.type(command)
+
+        assert not refused.ok and "leads to another cluster" in refused.output, refused.tail
+
+        kubeconfig.write_text(turned)
+        typed = services.type(command)
+
+        assert typed.ok and str(kubeconfig) in command, typed.tail
         services.assert_migrated()

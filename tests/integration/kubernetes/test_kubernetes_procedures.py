@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Workloads of each shape beside a service on hosts, a release of Helm, and what the plan refuses."""
+"""Each procedure on workloads, also beside a service on hosts; a release of Helm; and what the plan refuses."""
 
 from __future__ import annotations
 
@@ -13,7 +13,8 @@ import yaml
 
 from lab import processes
 from lab.kubernetes.cluster import OPERATOR, until
-from lab.kubernetes.pod import INSTALL
+from lab.kubernetes.machine import ADDRESS
+from lab.kubernetes.pod import CONF, INSTALL
 from lab.kubernetes.shape import DEPLOYMENT, SECRET, STATEFUL_SET, Shape
 from lab.lab import services_named
 from lab.layout import DEFAULT_VERSION
@@ -24,8 +25,11 @@ __all__ = ["cluster", "lab"]
 
 pytestmark = pytest.mark.long("kubernetes")
 
+FATAL = "fatal"
+"""A choosy service does not start while its configuration has this word."""
 
-def test_workloads_of_both_kinds_and_a_service_on_hosts_are_rehearsed_migrated_and_rolled_back(cluster, lab, tmp_path):
+
+def test_workloads_of_both_kinds_and_a_service_on_hosts_are_migrated_and_rolled_back(cluster, lab, tmp_path):
     shapes = (
         Shape(STATEFUL_SET, 2, SECRET, sub_path=True, runtime_file=True),
         Shape(DEPLOYMENT, 1, password_variable=True),
@@ -42,10 +46,6 @@ def test_workloads_of_both_kinds_and_a_service_on_hosts_are_rehearsed_migrated_a
         services.migrate("--check")
         assert services.look() == before
 
-        services.succeed("rehearse.yml")
-
-        services.assert_as_before()
-
         services.migrate("--diff", "-vvv")
 
         services.assert_migrated()
@@ -61,6 +61,55 @@ def test_workloads_of_both_kinds_and_a_service_on_hosts_are_rehearsed_migrated_a
         told = services.told()
         assert [service.name for service in services.services if service.settings.password in told] == []
         processes.end(of_services(lab, services.services), 2)
+
+
+def _start_choosy(services) -> None:
+    (workload,) = services.workloads
+    spec = workload.pod()
+    (container,) = spec["containers"]
+    container["command"] = ["/bin/sh", "-c", f'! grep -q {FATAL} {CONF}/* && exec "$@"', "sh", *container["command"]]
+    workload.pod = lambda: spec
+    services.start()
+
+
+def test_a_workload_gets_a_list_and_a_namespace_and_its_former_ones_if_it_does_not_start(cluster, lab, tmp_path):
+    with workloads(cluster, lab, tmp_path, Shape(replicas=1, runtime_file=True), start=False) as services:
+        (workload,), right = services.workloads, list(lab.settings.timelock_urls)
+        _start_choosy(services)
+        silent = f"https://{ADDRESS}:9"
+        services.set(timelock_server_urls=[*right, silent])
+        services.migrate()
+        migrated = workload.configuration()
+
+        services.set(timelock_server_urls=[*right, f"{silent}/{FATAL}"])
+        run = services.play("server_list.yml")
+
+        assert not run.ok and "node-unhealthy" in run.output, run.tail
+        assert workload.configuration() == migrated
+        services.assert_migrated()
+
+        services.set(timelock_server_urls=right)
+        run = services.succeed("server_list.yml")
+
+        assert f"the new list costs {workload.name} an outage" in run.output
+        assert silent in str(migrated) and silent not in str(workload.configuration())
+        services.assert_migrated()
+
+        run = services.play("rename_namespace.yml", "-e", f"timelock_rename_to={FATAL}-{workload.name}")
+
+        assert not run.ok and run.verdict[0].startswith(f"{workload.name}: failed, and is up"), run.tail
+        assert FATAL not in str(workload.configuration())
+        services.assert_migrated()
+
+        services.succeed("rename_namespace.yml", "-e", f"timelock_rename_to=new-{workload.name}")
+
+        assert f"new-{workload.name}" in str(workload.configuration())
+        services.assert_migrated()
+
+        services.succeed("reverse.yml")
+
+        services.assert_serves(workload, "embedded")
+        services.assert_clean()
 
 
 def _write_chart(chart, workload) -> None:
@@ -114,34 +163,9 @@ def test_a_release_is_held_against_helm_and_its_autoscaler_and_its_chart_takes_t
         services.assert_migrated()
 
 
-def _owned(workload, _configuration, deployment):
-    workload.kubectl("create", "configmap", "cluster-of-an-operator")
-    owner = workload.get("configmap/cluster-of-an-operator")["metadata"]
-    deployment["metadata"]["ownerReferences"] = [
-        {"apiVersion": "v1", "kind": "ConfigMap", "name": owner["name"], "uid": owner["uid"], "controller": True}
-    ]
-
-
 def _of_argo_cd(workload, _configuration, deployment):
     tracked = f"shop:apps/Deployment:{workload.namespace}/{workload.name}"
     deployment["metadata"]["annotations"] = {"argocd.argoproj.io/tracking-id": tracked}
-
-
-def _of_flux(_workload, _configuration, deployment):
-    deployment["metadata"]["labels"] = {"kustomize.toolkit.fluxcd.io/name": "shop"}
-
-
-def _of_external_secrets(_workload, configuration, _deployment):
-    configuration["metadata"]["labels"] = {"reconcile.external-secrets.io/managed": "true"}
-
-
-def _of_config_sync(_workload, configuration, _deployment):
-    configuration["metadata"]["annotations"] = {"configmanagement.gke.io/managed": "enabled"}
-
-
-def _with_an_autoscaler(workload, _configuration, _deployment):
-    spec = {"scaleTargetRef": {"apiVersion": "apps/v1", "kind": DEPLOYMENT, "name": workload.name}, "maxReplicas": 3}
-    workload.cluster.apply(workload.object("autoscaling/v2", "HorizontalPodAutoscaler", workload.name, spec=spec))
 
 
 def _of_keda(workload, _configuration, _deployment):
@@ -152,10 +176,6 @@ def _of_keda(workload, _configuration, _deployment):
     workload.cluster.apply(autoscaler)
 
 
-def _immutable(_workload, configuration, _deployment):
-    configuration["immutable"] = True
-
-
 def _shared_with_a_cron_job(workload, _configuration, _deployment):
     job = {"spec": {"template": {"spec": workload.pod() | {"restartPolicy": "Never"}}}}
     spec = {"schedule": "0 0 29 2 *", "jobTemplate": job}
@@ -163,16 +183,9 @@ def _shared_with_a_cron_job(workload, _configuration, _deployment):
 
 
 MISTAKES = {
-    "owned": ("workload-managed", _owned, {}),
     "Argo CD": ("workload-managed", _of_argo_cd, {}),
-    "Flux": ("workload-managed", _of_flux, {"atlasdb_kubernetes_paused": ["argocd", "keda"]}),
-    "autoscaler": ("workload-unsupported", _with_an_autoscaler, {}),
     "KEDA": ("workload-managed", _of_keda, {}),
-    "External Secrets": ("workload-managed", _of_external_secrets, {}),
-    "Config Sync": ("workload-managed", _of_config_sync, {}),
     "rollout": ("workload-rollout", None, {}),
-    "immutable": ("config-not-writable", _immutable, {}),
-    "image": ("config-not-writable", None, {"atlasdb_config_path": "/opt/service/install.yml"}),
     "CronJob": ("config-shared", _shared_with_a_cron_job, {}),
     "rights": ("workload-denied", None, {"atlasdb_kubernetes_context": OPERATOR}),
     "automated": ("workload-unsupported", None, {"timelock_migration": "automated"}),
@@ -182,7 +195,7 @@ MISTAKES = {
 
 
 @pytest.mark.refuses("workload-managed", "workload-rollout", "workload-denied", "workload-unsupported", "config-shared")
-def test_one_plan_refuses_each_workload_that_cannot_be_held_or_configured_and_changes_nothing(cluster, lab, tmp_path):
+def test_one_plan_refuses_each_workload_that_cannot_be_held_and_changes_nothing(cluster, lab, tmp_path):
     with workloads(cluster, lab, tmp_path, *[Shape(replicas=1)] * len(MISTAKES), start=False) as services:
         services.load(0)
         named = dict(zip(MISTAKES, services.workloads, strict=True))

@@ -6,28 +6,19 @@
 from __future__ import annotations
 
 import json
-import re
 
 import yaml
 
-from lab.kubernetes.cluster import OPERATOR
+from lab.kubernetes.cluster import OPERATOR, until
 from lab.kubernetes.pod import INSTALL, TRUST_STORE
 from lab.kubernetes.shape import Shape
-from support.databases.documented_rights import PAGE
-from support.fleets.fleet import ACTIVE, wait_for
+from support.fleets.cluster_only import grant_documented_role
+from support.fleets.fleet import ACTIVE
 from support.fleets.workloads import await_timestamps, cluster, lab, workloads
 
 __all__ = ["cluster", "lab"]
 
 CLOSED = "last_allocated column still exists"
-
-
-def _grant_the_documented_role(workload) -> None:
-    text = re.search(r"## Kubernetes\n.*?```yaml\n(.*?)```", PAGE, re.DOTALL)[1]
-    text = text.replace("orders", workload.name).replace("shop", workload.namespace)
-    (role,) = (one for one in yaml.safe_load_all(text) if one["kind"] == "Role")
-    workload.cluster.apply(role)
-    workload.kubectl("create", "rolebinding", OPERATOR, f"--role={role['metadata']['name']}", f"--user={OPERATOR}")
 
 
 def _besides_the_migrations_keys(text: str) -> dict:
@@ -48,7 +39,7 @@ def _logs(workload) -> str:
 def test_a_deployment_is_planned_comes_back_from_a_failed_start_is_migrated_and_rolled_back(cluster, lab, tmp_path):
     with workloads(cluster, lab, tmp_path, Shape(), start=False) as services:
         (workload,) = services.workloads
-        _grant_the_documented_role(workload)
+        grant_documented_role(workload, "## Kubernetes", workload.namespace)
         services.user = OPERATOR
         services.start()
         spec, before = workload.get(workload.unit)["spec"], services.look()
@@ -85,11 +76,11 @@ def test_a_deployment_is_planned_comes_back_from_a_failed_start_is_migrated_and_
         assert workload.settings.password not in services.told()
 
         # The chart still has the file for TimeLock, and is deployed again.
-        serving = [pod["metadata"]["name"] for pod in workload.pods()]
+        serving = workload.pod_names()
         patched = json.dumps({"data": {INSTALL: new}})
         workload.kubectl("patch", workload.source, "--patch-file=/dev/stdin", given=patched)
         workload.kubectl("rollout", "restart", workload.unit)
 
-        wait_for(lambda: CLOSED in _logs(workload), "the failure of the new pod", 600)
+        until(lambda: CLOSED in _logs(workload), lambda: "the failure of the new pod")
         assert await_timestamps(workload, serving) == {"leader"} and services.store(workload)[0] == ACTIVE
         services.assert_clean()

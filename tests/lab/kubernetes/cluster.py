@@ -8,17 +8,19 @@ from __future__ import annotations
 import base64
 import contextlib
 import fcntl
+import http.client
 import json
 import os
 import secrets
 import shutil
 import signal
+import ssl
 import subprocess
 import sys
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import TypeVar
+from typing import IO, TypeVar
 
 from lab import processes
 from lab.hosts import image, network
@@ -49,7 +51,7 @@ def until(condition: Callable[[], Found], what: Callable[[], str]) -> Found:
         if (waited := time.monotonic() - started) > PATIENCE_SECONDS:
             raise RuntimeError(f"Not within {PATIENCE_SECONDS} s: {what()}")
         # Each look may be a kubectl, which a busy machine feels.
-        time.sleep(min(0.5 + waited / 5, 5))
+        time.sleep(min(0.5 + waited / 10, 3))
     return value
 
 
@@ -67,8 +69,8 @@ class Cluster:
         self._group = Path(about["group"])
 
     @classmethod
-    def up(cls, folder: Path, owned: bool) -> Cluster:
-        """A new one, that takes pods; an earlier one in this folder is ended. `owned`: it ends with this process.
+    def up(cls, folder: Path, owner: int | None) -> Cluster:
+        """A new one, that takes pods; an earlier one in this folder is ended. It ends with the process `owner`.
 
         Raises NotAvailable, and RuntimeError with a log's end; nothing is left then.
         """
@@ -83,8 +85,9 @@ class Cluster:
         group = image.control_groups() / f"atlasdb-kubernetes-{secrets.token_hex(4)}"
         with open(folder / "machine.log", "wb") as log:
             keeper = subprocess.Popen(
-                [sys.executable, "-m", "lab.kubernetes.keeper", folder, group, *([str(os.getpid())] if owned else [])],
-                env={**os.environ, **_environment(folder, ADMIN), "PYTHONPATH": str(image.TESTS)},
+                [sys.executable, "-m", "lab.kubernetes.keeper", folder, group, *([str(owner)] if owner else [])],
+                # The daemons spend less time on their garbage.
+                env={**os.environ, **_environment(folder, ADMIN), "PYTHONPATH": str(image.TESTS), "GOGC": "300"},
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True,
             )  # fmt: skip
         about = {"keeper": processes.identify(keeper.pid), "group": str(group)}
@@ -147,6 +150,21 @@ class Cluster:
         found: Manifest = json.loads(self.run("kubectl", "get", "--output=json", *arguments))
         return found
 
+    def list_pods(self, namespace: str, selector: str = "") -> list[Manifest]:
+        """Without kubectl, whose start would be most of what a wait for pods costs. Raises RuntimeError."""
+        token = json.loads((self.folder / f"{ADMIN}.conf").read_text())["users"][0]["user"]["token"]
+        tls = ssl.create_default_context(cafile=self.folder / "ca.pem")
+        with self.inside(), contextlib.closing(http.client.HTTPSConnection(ADDRESS, API_PORT, context=tls)) as api:
+            path = f"/api/v1/namespaces/{namespace}/pods?labelSelector={selector}"
+            api.request("GET", path, headers={"Authorization": f"Bearer {token}"})
+            answer = json.load(api.getresponse())
+        if "items" not in answer:
+            raise RuntimeError(f"{path}: {answer}")
+        for pod in answer["items"]:
+            # As kubectl shows them.
+            pod["metadata"].pop("managedFields", None)
+        return [{"kind": "Pod", **pod} for pod in answer["items"]]
+
     def apply(self, *objects: Manifest) -> None:
         self.run("kubectl", "apply", "--filename=-", given=json.dumps(as_list(*objects)))
 
@@ -160,7 +178,7 @@ class Cluster:
         """Begin to, whatever a failed test has left on its pods."""
         self.run("kubectl", "delete", "namespace", name, "--wait=false")
         self.run("kubectl", "delete", "persistentvolumes", f"--selector={NAMESPACE_LABEL}={name}", "--wait=false")
-        for pod in self.get("pods", "--namespace", name)["items"]:
+        for pod in self.list_pods(name):
             if pod["metadata"].get("finalizers"):
                 patch = ("--type=merge", '--patch={"metadata": {"finalizers": null}}')
                 self.run("kubectl", "patch", "pod", pod["metadata"]["name"], "--namespace", name, *patch)
@@ -191,19 +209,44 @@ class Cluster:
 
 
 @contextlib.contextmanager
-def cluster_for_a_while(folder: Path) -> Iterator[Cluster]:
-    """A new one, or that of the lab which LAB_KUBERNETES names; the block runs in its network. Raises as `up` does."""
+def cluster_for_a_while(folder: Path, owner: int | None = None) -> Iterator[Cluster]:
+    """That in `folder`, or that of the lab which LAB_KUBERNETES names; the block runs in its network.
+
+    Of the processes that name one folder, the first starts the cluster and the last ends it. It also ends with `owner`,
+    by default this process. Raises as `up` does.
+    """
     with contextlib.ExitStack() as stack:
         if lab := os.environ.get("LAB_KUBERNETES"):
             cluster = Cluster(Path(lab, "cluster"))
         else:
-            image.cache().mkdir(parents=True, exist_ok=True)
-            # Two clusters at a time would starve each other.
-            fcntl.flock(stack.enter_context(open(image.cache() / "cluster.lock", "w")), fcntl.LOCK_EX)
-            cluster = Cluster.up(folder, owned=True)
-            stack.callback(cluster.down)
+            cluster = stack.enter_context(_share(folder, owner or os.getpid()))
         with cluster.inside():
             yield cluster
+
+
+@contextlib.contextmanager
+def _share(folder: Path, owner: int) -> Iterator[Cluster]:
+    """Each user has a shared lock on one file. They come and go in turn, by the lock on another."""
+    folder.parent.mkdir(parents=True, exist_ok=True)
+    with open(f"{folder}.turn", "w") as turn, open(f"{folder}.users", "w") as users:
+        fcntl.flock(turn, fcntl.LOCK_EX)
+        cluster = Cluster.up(folder, owner) if _is_alone(users) else Cluster(folder)
+        fcntl.flock(users, fcntl.LOCK_SH)
+        fcntl.flock(turn, fcntl.LOCK_UN)
+        try:
+            yield cluster
+        finally:
+            fcntl.flock(turn, fcntl.LOCK_EX)
+            if _is_alone(users):
+                cluster.down()
+
+
+def _is_alone(users: IO[str]) -> bool:
+    try:
+        fcntl.flock(users, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except BlockingIOError:
+        return False
+    return True
 
 
 def as_list(*objects: Manifest) -> Manifest:

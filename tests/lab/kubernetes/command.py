@@ -67,7 +67,7 @@ def _parser() -> argparse.ArgumentParser:
 def _up(options: argparse.Namespace) -> None:
     started = time.monotonic()
     _down(options)
-    beside(Cluster.up(options.dir / "cluster", owned=False), options.dir)
+    beside(Cluster.up(options.dir / "cluster", owner=None), options.dir)
     print(f"Up after {time.monotonic() - started:.1f} s.")
 
 

@@ -45,14 +45,13 @@ class WritesBack:
     """A writer that undoes each change of the configuration so many `seconds` later, as the field `manager`.
 
     It applies the configuration, or replaces `everything`. What it writes has the label of its `tool`, one of LABELS,
-    if it has one. With `times` it gives up after so many writes.
+    if it has one.
     """
 
     seconds: float = 1
     everything: bool = False
     tool: str = ""
     manager: str = "reconciler"
-    times: int | None = None
 
 
 @dataclass(frozen=True)

@@ -191,7 +191,10 @@ class Workload(Service):
         return self.cluster.get("--namespace", self.namespace, *arguments)
 
     def pods(self) -> list[Manifest]:
-        return list(self.get("pods", f"--selector=app={self.name}")["items"])
+        return self.cluster.list_pods(self.namespace, f"app={self.name}")
+
+    def pod_names(self) -> list[str]:
+        return [pod["metadata"]["name"] for pod in self.pods()]
 
     def start(self) -> None:
         """`kubectl apply` of its manifests.

@@ -89,7 +89,7 @@ class Writer:
 
     def _write_back(self, data: str) -> None:
         assert not isinstance(self._how, Restarts)
-        if self.writes == self._how.times or self._workload.decoded(json.loads(data)) == self._workload.files:
+        if self._workload.decoded(json.loads(data)) == self._workload.files:
             return
         configuration, *_others, workload = self._workload.manifests()
         if self._how.everything:

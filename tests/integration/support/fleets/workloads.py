@@ -51,12 +51,20 @@ exit $status
 """The real one, whose command lines are written down. It can keep back the answer to a write while a file is there."""
 
 
-@pytest.fixture(scope="module")
-def cluster(tmp_path_factory):
-    """The tests of the file run in its network. Where there can be none they are skipped."""
+def require_cluster() -> None:
+    """Where there can be none the test is skipped."""
     if (reason := programs.why_not()) is not None:
         pytest.skip(reason if image.may() else f"not permitted: {reason}")
-    with cluster_for_a_while(tmp_path_factory.mktemp("cluster")) as made:
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory):
+    """The tests of the file run in its network. All processes of pytest have the same one, so no test may harm it."""
+    require_cluster()
+    folder, owner = tmp_path_factory.getbasetemp(), os.getpid()
+    if "PYTEST_XDIST_WORKER" in os.environ:
+        folder, owner = folder.parent, os.getppid()
+    with cluster_for_a_while(folder / "cluster", owner) as made:
         yield made
 
 
@@ -142,7 +150,7 @@ class Workloads(Fleet):
     def await_more_timestamps(self, count: int = 5) -> None:
         super().await_more_timestamps(count)
         for workload in self.workloads:
-            await_timestamps(workload, [pod["metadata"]["name"] for pod in workload.pods()], count)
+            await_timestamps(workload, workload.pod_names(), count)
 
     def look(self) -> dict[str, object]:
         """With the version of each object that a run could write, and which pods there are."""
@@ -160,14 +168,12 @@ class Workloads(Fleet):
         if workload in self.writers:
             self.writers[workload].settle()
         workload.wait_healthy()
-        pods = workload.pods()
-        names = [pod["metadata"]["name"] for pod in pods]
-        assert await_timestamps(workload, names) == {mode}
+        assert await_timestamps(workload, workload.pod_names()) == {mode}
         assert self.store(workload)[0] == (INVALIDATED if mode == "timelock" else ACTIVE)
         found = [workload.get(unit) for unit in workload.units.values()]
         assert [one["spec"]["replicas"] for one in found] == [workload.shape.replicas, 1][: len(found)]
         revisions = workload.get("replicasets,controllerrevisions", f"--selector=app={workload.name}")["items"]
-        for one in (*found, workload.get(workload.source), *pods, *revisions):
+        for one in (*found, workload.get(workload.source), *workload.pods(), *revisions):
             assert OURS not in yaml.safe_dump({**one, "data": None} if one["kind"] == "ConfigMap" else one)
         assert_one_issuer_at_a_time(workload)
 
