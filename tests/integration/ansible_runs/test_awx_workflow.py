@@ -98,8 +98,6 @@ def test_the_workflow_follows_its_plan_and_nothing_is_written_without_need(awx, 
     assert last["extra_data"] == {"timelock_plan_file": str(tmp_path / "plan.json"), "timelock_workflow_job": job}
 
     awx.writes = 0
-    run = make("abcdef")
-    assert run.ok and not run.changed and awx.writes == 0, run.tail
     run = make("ef", "--check")
     assert run.ok and run.changed and awx.writes == 0, run.tail
 
@@ -113,6 +111,10 @@ def test_the_workflow_follows_its_plan_and_nothing_is_written_without_need(awx, 
     assert graph(awx) == {
         "canary": ("e-1,e-2", ["approval"]), "approval": (None, ["group-1"]), "group-1": ("f-1,f-2", []),
     }  # fmt: skip
+
+    awx.writes = 0
+    run = make("ef")
+    assert run.ok and not run.changed and awx.writes == 0, run.tail
 
 
 @pytest.mark.parametrize("at_once", [1, 2, 3])

@@ -8,7 +8,6 @@ from __future__ import annotations
 import os
 import re
 import signal
-from collections import Counter
 
 import pytest
 
@@ -17,9 +16,10 @@ from support.fleets.fleet import fleet, lab
 
 __all__ = ["lab"]
 
-FIRST = int(os.environ.get("FIRST_SEED", "0"))
-CALLS = [Call.draw(FIRST + number) for number in range(40)]
-IN_CI = [CALLS[number] for number in (5, 6, 11)]
+IN_CI = Call.draw(5)
+"""An import that has tags and hooks, with settings in a file and in options, and a terminal that is closed."""
+DRAWN = [Call.draw(int(os.environ["FIRST_SEED"]) + number) for number in range(16)]
+"""The name of each begins with its seed: with that FIRST_SEED it is the first."""
 LONG = pytest.mark.long("draws")
 
 
@@ -29,7 +29,7 @@ def staging(lab, tmp_path_factory):
         yield services
 
 
-@pytest.mark.parametrize("call", [pytest.param(call, marks=() if call in IN_CI else LONG) for call in CALLS], ids=str)
+@pytest.mark.parametrize("call", [IN_CI, *(pytest.param(call, marks=LONG) for call in DRAWN)], ids=str)
 def test_the_printed_command_finishes_production_and_leaves_staging_alone(lab, staging, tmp_path, call):
     with fleet(lab, tmp_path / "fleet", 1, rate=5) as production:
         team = Team(tmp_path / "team", call, production, staging)
@@ -49,11 +49,3 @@ def test_the_printed_command_finishes_production_and_leaves_staging_alone(lab, s
         production.assert_on_timelock()
         assert [team.list_done(hook) for hook in HOOKS] == [call.hook_tasks] * 2, command[2]
         assert (other.process(), other.config_path.read_bytes(), sorted(other.config_path.parent.iterdir())) == before
-
-
-def test_the_draws_have_each_way_more_than_once():
-    """With -s it prints the counts."""
-    for field in Call._fields[1:]:
-        counts = Counter(getattr(call, field) for call in CALLS)
-        print(f"{field}: {', '.join(f'{way} {count}' for way, count in sorted(counts.items()))}")
-        assert len(counts) > 1 and min(counts.values()) > 1

@@ -11,6 +11,12 @@ import yaml
 from lab import playbooks
 from support.fleets.fleet import Run
 
+NO_ANSWER = {
+    "ping": {},
+    "delegate_to": "balancer",
+    "timeout": 300,
+    "vars": {"ansible_connection": "ssh", "ansible_ssh_executable": "{{ playbook_dir }}/ssh", "ansible_ssh_retries": 0},
+}
 NODES = {
     "fine": ([{"include_role": {"name": "balancer"}}], None),
     "listens": ([{"import_role": {"name": "balancer", "tasks_from": "topic"}}], None),
@@ -21,6 +27,8 @@ NODES = {
     "fails_hidden": ([{"fail": {"msg": "hunter2"}, "any_errors_fatal": True, "no_log": True}], "is hidden"),
     "runs_once": ([{"debug": {}, "run_once": True, "register": "once"}, {"assert": {"that": "once.msg > ''"}}], None),
     "fails_late": ([{"include_role": {"name": "balancer", "tasks_from": "broken"}}], "No reload"),
+    "gets_no_answer": ([NO_ANSWER], "balancer cannot be reached: "),
+    "needs_no_answer": ([{**NO_ANSWER, "ignore_unreachable": True}], None),
     "misses": ([{"debug": {}, "changed_when": True, "notify": "Page"}], "there is no handler 'Page'"),
     **{ending: ([{"meta": ending}], f"meta: {ending} is not") for ending in ("end_host", "end_batch", "end_play")},
 }
@@ -60,6 +68,8 @@ def ended(tmp_path_factory):
     for name, content in files.items():
         (folder / name).parent.mkdir(parents=True, exist_ok=True)
         (folder / name).write_text(yaml.safe_dump(content))
+    (folder / "ssh").write_text("#!/bin/sh\necho no route to host >&2\nexit 255\n")
+    (folder / "ssh").chmod(0o755)
     command = playbooks.command(folder / "hosts.yml", str(folder / "site.yml"), "--skip-tags", "risky")
     run = Run(folder / "run", command, (), {"ANSIBLE_TASK_TIMEOUT": "2"}).wait()
     assert run.ok, run.tail

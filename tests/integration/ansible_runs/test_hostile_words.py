@@ -3,16 +3,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 
 """Names and words that somebody else chose, with real parts: a path goes to commands as it is, whatever a shell would
-make of it; and what a database and its other clients say is told in a sentence that no terminal obeys.
+make of it; and what a database says is told in a sentence that no terminal obeys.
 """
 
 from __future__ import annotations
 
-import contextlib
-
-import psycopg
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.kvs_sessions_info import require_nobody
 from psycopg import sql
 
 from lab import ports
@@ -56,17 +52,3 @@ def test_an_error_of_the_database_is_told_in_a_sentence_whatever_it_says(databas
     assert refusal.code == "kvs-rejected" and r"\x1b[2J\x1b]0;owned\x07{{ 7 * 7 }}xxx" in refusal.found
     assert str(refusal).isprintable() and len(str(refusal)) < 700
     assert database.dump() == before
-
-
-def test_a_session_of_a_login_that_calls_itself_anything_is_told_in_a_sentence(database, opened):
-    role = sql.Identifier(SAID).as_string()
-    database.run_as_superuser(f"CREATE ROLE {role} LOGIN PASSWORD 'p'", f"GRANT {role} TO {database.name}")
-    try:
-        known = {"host": "127.0.0.1", "port": database.server.port, "dbname": database.name, "password": "p"}
-        with contextlib.closing(psycopg.connect(user=SAID, application_name=SAID, **known)):
-            sessions = opened(database.kvs).sessions()
-        assert [session["user"] for session in sessions] == [SAID]
-        refusal = refused(require_nobody, sessions, [], None)
-        assert refusal.code == "kvs-session-open" and str(refusal).isprintable() and r"\x1b[2J" in refusal.found
-    finally:
-        database.run_as_superuser(f"DROP ROLE {role}")

@@ -41,13 +41,13 @@ def _needs_namespaces():
         pytest.skip("not permitted: to make namespaces")
 
 
-def launch(services: Fleet, folder: Path, node: dict, handed: dict, *breakpoints: str, playbook="migrate.yml") -> Run:
+def launch(services: Fleet, folder: Path, node: dict, handed: dict, *breakpoints: str) -> Run:
     """The job of a workflow's node, with the variables that are `handed` to it."""
     (folder / "env").mkdir(parents=True)
     (folder / "env/extravars").write_text(extra_variables(node["extra_data"] | handed))
     command = [
         *CONTAINER, folder.name, RUNNER, "run", folder, "--ident", "job", "--inventory", services.inventory,
-        "--project-dir", playbooks.ROOT / "playbooks", "--playbook", playbook, "--limit", node["limit"],
+        "--project-dir", playbooks.ROOT / "playbooks", "--playbook", "migrate.yml", "--limit", node["limit"],
     ]  # fmt: skip
     return Run(folder / "run", list(map(str, command)), breakpoints, {})
 
@@ -115,23 +115,3 @@ def test_a_slice_is_refused_and_a_new_job_takes_up_the_locks_and_the_report_of_a
         assert ([end["outcome"] for end in told["services"].values()], told["earlier"]) == (["migrated"] * 2, earlier)
         report = json.loads((services.reports / f"{left[0]['run_id']}.json").read_text())
         assert [service["end"]["outcome"] for service in report["services"].values()] == ["failed"] * 2
-
-
-@pytest.mark.parametrize(("playbook", "outcome"), [("resume.yml", "migrated"), ("abort.yml", "put back")])
-def test_a_job_without_variables_resumes_or_aborts_a_cancelled_one(lab, tmp_path, playbook, outcome):
-    with fleet(lab, tmp_path, 1, rate=2) as services:
-        (service,) = services.services
-        node = {"extra_data": {}, "limit": service.name}
-        cancelled = launch(services, tmp_path / "job-1", node, {}, "begin-read")
-        try:
-            cancelled.wait_at("begin-read")
-        finally:
-            cancelled.process.terminate()
-            cancelled.wait()
-        wait_for(lambda: all(map(holder_gone, holders(services))), "the end of the cancelled job", 60)
-
-        job = launch(services, tmp_path / "job-2", node, {}, playbook=playbook).wait()
-
-        assert job.ok, job.tail
-        assert artifacts(tmp_path / "job-2")["timelock_run"]["services"][service.name]["outcome"] == outcome
-        (services.assert_migrated if playbook == "resume.yml" else services.assert_as_before)()

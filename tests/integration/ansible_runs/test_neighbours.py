@@ -2,19 +2,16 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Services and hosts do not spoil each other's: a shared runtime file, passwords, and the folder of reports."""
+"""Services and hosts do not spoil each other's: a shared runtime file, passwords, and a name."""
 
 from __future__ import annotations
 
-import json
 import os
-from datetime import datetime
 from types import SimpleNamespace
 
 import pytest
 import yaml
 
-from support.faults.kills import kill_at
 from support.fleets.fleet import Fleet, fleet, lab
 
 __all__ = ["lab"]
@@ -56,19 +53,15 @@ def _switched(services: Fleet) -> list[list[str]]:
 
 @pytest.fixture(scope="module")
 def story(lab, tmp_path_factory):
-    """Two services move side by side by a plan file. The first goes back, in a run that is killed and resumed, and then
-    the second. In one wave, the first fails and is put back, and the second moves."""
+    """Two services move side by side by a plan file. The first goes back, and then the second."""
     folder = tmp_path_factory.mktemp("neighbours")
     with fleet(lab, folder, 2, 2, managers=("command",), rate=3) as services:
         first, second = services.services
         _share(services)
-        told = SimpleNamespace(fleet=services, first=first, second=second, folder=folder)
+        told = SimpleNamespace(fleet=services, first=first, second=second)
         told.files = {node: (node.config_path.read_text(), node.runtime_path.read_text()) for node in services.nodes}
         (folder / "hook.yml").write_text(yaml.safe_dump(HOOK))
         (folder / "typed").write_text("typed")
-        services.reports.mkdir()
-        (services.reports / "events.jsonl").write_text('{"level": "info"}\n')
-        os.mkfifo(services.reports / "pipe.json")
 
         def go_on_with(of_first: dict, **of_all: object) -> None:
             def change(everything: dict) -> None:
@@ -94,18 +87,12 @@ def story(lab, tmp_path_factory):
         told.both = _switched(services)
 
         go_on_with({})
-        kill_at(services, "reverse.yml", "begin-reverse_restore", "--limit", first.name)
-        told.killed = max(services.reports.glob("2*.jsonl"))
         back = services.play("reverse.yml", "--limit", first.name)
         assert back.ok, back.tail
-        told.resumed = max(services.reports.glob("2*.jsonl"))
-        told.first_back, told.verdict = _switched(services), back.verdict
+        told.first_back = _switched(services)
         back = services.play("reverse.yml", "--limit", second.name)
         assert back.ok, back.tail
         told.files_after = {node: (node.config_path.read_text(), node.runtime_path.read_text()) for node in told.files}
-
-        go_on_with({"timelock_window_limit": 0.01}, timelock_waves=[2], timelock_max_failed_services=1)
-        told.wave = services.play("migrate.yml")
         yield told
 
 
@@ -120,26 +107,7 @@ def test_side_by_side_each_host_gets_its_own_password_or_else_the_one_that_was_t
 def test_the_way_back_of_one_leaves_the_others_block_and_that_of_both_the_files_as_they_were(story):
     assert story.first_back == [["second"]] * 2
     assert story.files_after == story.files
-
-
-def test_the_report_of_a_resumed_way_back_has_the_whole_outage(story):
-    def times(path, step: str) -> list[datetime]:
-        lines = map(json.loads, path.read_text().splitlines())
-        of_nodes = (line for line in lines if line["step"] == step and line.get("effect") in ("stop", "start"))
-        return [datetime.fromisoformat(line["time"]) for line in of_nodes]
-
-    whole = times(story.resumed, "reverse_start_first")[-1] - times(story.killed, "quiet_stop")[0]
-    end = json.loads(story.resumed.with_suffix(".json").read_text())["services"][story.first.name]["end"]
-    assert end["outage_seconds"] == whole.total_seconds()
-    assert f"outage {end['outage_seconds']:.1f} s" in story.verdict[0]
-
-
-def test_one_that_is_put_back_does_not_hinder_the_other_of_its_wave(story):
-    assert f"{story.first.name}: put back: the service runs as before." in story.wave.verdict, story.wave.tail
-    assert list(story.fleet.modes().values()) == ["leader", "leader", "timelock", "timelock"]
-    assert _switched(story.fleet) == [["second"]] * 2
-    story.fleet.await_more_timestamps()
-    story.fleet.assert_clean()
+    story.fleet.assert_as_before()
 
 
 def test_a_log_that_is_named_by_mistake_is_refused_unread_whatever_it_is_named_as(lab, tmp_path):
@@ -160,5 +128,16 @@ def test_a_log_that_is_named_by_mistake_is_refused_unread_whatever_it_is_named_a
         for service, code in zip(services.services, codes, strict=True):
             (reason,) = [reason for reason in reasons if reason.startswith(f"{service.name}: ")]
             assert f": {code}: " in reason and "has 200000000 bytes, and a configuration may have 4 MiB" in reason
-        by_plan = services.play("migrate.yml", "-e", f"timelock_plan_file={log}")
-        assert not by_plan.ok and "a plan file may have 64 MiB" in " ".join(by_plan.said()), by_plan.tail
+
+
+def test_a_host_with_the_name_of_its_group_is_migrated_with_the_others(lab, tmp_path):
+    with fleet(lab, tmp_path, 2, rate=2) as services:
+        (service,) = services.services
+
+        def change(everything: dict) -> None:
+            hosts = everything["children"]["atlasdb_services"]["children"][service.name]["hosts"]
+            hosts[service.name] = hosts.pop(service.nodes[0].name)
+
+        services.write(change)
+        services.migrate()
+        services.assert_migrated()

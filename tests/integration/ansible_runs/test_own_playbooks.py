@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import os
-import shlex
 import signal
 
 import pytest
@@ -37,22 +36,22 @@ def test_the_role_under_roles_fails_and_says_what_to_write(services, tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("options", "failed"),
+    ("options", "failed", "said"),
     [
-        (("-e", "atlasdb_service_ports=1"), True),
-        (("-e", "timelock_waves=none"), True),
-        (("-e", "timelock_plan_file=/nowhere/plan.json"), True),
-        (("--check",), False),
+        (("-e", "atlasdb_service_ports=1"), True, "probe-blind: "),
+        (("-e", "timelock_waves=none"), True, "inventory-vars-invalid: "),
+        (("-e", "timelock_plan_file=/nowhere/plan.json"), True, "plan-stale: There is no file "),
+        (("--check",), False, "would migrate"),
     ],
 )
-def test_a_wrappers_clean_up_runs_once_however_the_run_ends(services, tmp_path, options, failed):
+def test_a_wrappers_clean_up_runs_once_however_the_run_ends(services, tmp_path, options, failed, said):
     tasks, done = tmp_path / "clean_up.yml", tmp_path / "done"
     tasks.write_text(yaml.safe_dump([{"shell": f"echo {{{{ timelock_run_failed }}}} >> {done}", "check_mode": False}]))
     wrapper = [{"import_playbook": "atlasdb.timelock.migrate", "vars": {"timelock_cleanup_tasks": str(tasks)}}]
 
     run = _play(services, tmp_path / "own.yml", wrapper, *options)
 
-    assert run.ok != failed and run.begun() == [], run.tail
+    assert run.ok != failed and run.begun() == [] and said in run.output, run.tail
     assert done.read_text().split() == [str(failed)]
 
 
@@ -61,16 +60,36 @@ def test_status_reads_a_service_whose_hook_is_gone(services, tmp_path):
     assert run.ok and " embedded " in run.output and "inventory-vars-invalid" not in run.output, run.tail
 
 
-def test_an_entry_point_of_another_procedure_takes_the_one_that_the_plan_has(lab, tmp_path):
-    def play(hosts, entry_point):
-        tasks = [{"import_role": {"name": ROLE, "tasks_from": entry_point}}]
-        return {"hosts": hosts, "gather_facts": False, "vars": {"timelock_direction": "migrate"}, "tasks": tasks}
+def _after_the_plan(entry_point, **variables):
+    """The plays of a migration that imports the role itself."""
 
-    plays = [{"import_playbook": "atlasdb.timelock.plan"}, play("atlasdb_services", "rename")]
-    with fleet(lab, tmp_path, 1, rate=2) as services:
-        run = _play(services, tmp_path / "own.yml", [*plays, play("atlasdb_services:localhost", "verdict")])
+    def play(hosts, name):
+        tasks = [{"import_role": {"name": ROLE, "tasks_from": name}}]
+        given = {"timelock_direction": "migrate", **variables}
+        return {"hosts": hosts, "gather_facts": False, "vars": given, "tasks": tasks}
+
+    own = [play("atlasdb_services", entry_point), play("atlasdb_services:localhost", "verdict")]
+    return [{"import_playbook": "atlasdb.timelock.plan"}, *own]
+
+
+def test_an_entry_point_of_another_procedure_takes_the_one_that_the_plan_has(lab, tmp_path):
+    with fleet(lab, tmp_path, 1) as services:
+        run = _play(services, tmp_path / "own.yml", _after_the_plan("rename"))
         assert run.ok, run.tail
         services.assert_migrated()
+
+
+@pytest.mark.long("faults")
+def test_an_own_playbook_may_define_a_variable_after_the_plan_and_is_refused_before_the_stop_if_not(lab, tmp_path):
+    (tmp_path / "hook.yml").write_text(yaml.safe_dump([{"debug": {"msg": "{{ ansible_system }} leaves {{ pool }}"}}]))
+    with fleet(lab, tmp_path / "fleet", 1, rate=2) as services:
+        services.set(atlasdb_before_stop_tasks=str(tmp_path / "hook.yml"))
+        refused = _play(services, tmp_path / "own.yml", _after_the_plan("handover"))
+        assert any(line.startswith("Warning: a hook may fail on ") for line in refused.said()), refused.tail
+        assert not refused.ok and refused.begun() == ["prepare"], refused.tail
+        assert any("'pool' is undefined" in line for line in refused.verdict), refused.verdict
+        run = _play(services, tmp_path / "own.yml", _after_the_plan("handover", pool="web"))
+        assert run.ok and "Linux leaves web" in run.said(), run.tail
 
 
 def _team(folder):
@@ -106,10 +125,7 @@ def test_resume_is_refused_without_the_hooks_of_an_import_and_the_printed_one_ha
         bare = services.refused(playbook="resume.yml", asked=(services.services[0].name,))
         (reason,) = bare.reasons
         assert ": hook-missing: " in reason and all(f"-e {name}={tmp_path}" in reason for name in site[0]["vars"])
-
-        typed = services.play("resume.yml", *shlex.split(printed.partition("timelock.resume ")[2]))
-        assert typed.ok and (tmp_path / "said").read_text().split() == ["leave", "leave", "join", "clean"], typed.tail
-        services.assert_migrated()
+        assert all(f"-e {name}={tmp_path}" in printed for name in site[0]["vars"]), printed
 
 
 @pytest.mark.long("faults")

@@ -91,8 +91,7 @@ def story(lab, tmp_path_factory):
             _begun_until(services, killed, "begin-read_back", "invalidate")
         finally:
             killed.kill()
-        told.alone = services.migrate("--limit", mistaken.name)
-        services.migrate()
+        told.last = services.migrate()
         told.report, told.page = services.report()
         yield told
 
@@ -141,18 +140,13 @@ def test_the_plan_says_how_long_it_will_take_by_what_earlier_services_took_and_t
     assert f"(expected {format_duration(story.report['expected']['run_seconds'])})" in story.page
 
 
-def test_a_service_that_was_moved_beside_others_goes_on_alone_too(story):
-    (line,) = story.alone.verdict
-    assert line.startswith(f"{story.mistaken.name}: migrated, ")
-    assert _ended(story.alone) == []
-
-
 def test_its_outage_is_that_of_the_interrupted_run_the_killed_one_and_the_last_together(story):
     name = story.mistaken.name
     lines = [line for path in sorted(story.fleet.reports.glob("*.jsonl"))[1:] for line in _journal(path)]
     times = [line["time"] for line in lines if line["service"] == name and line.get("effect") in ("stop", "start")]
     whole = datetime.fromisoformat(times[-1]) - datetime.fromisoformat(times[0])
-    assert f"outage {whole.total_seconds():.1f} s" in story.alone.verdict[0]
+    (line,) = [line for line in story.last.verdict if line.startswith(f"{name}: migrated, ")]
+    assert f"outage {whole.total_seconds():.1f} s" in line
 
 
 def test_the_same_command_goes_on_after_an_interrupted_run_and_a_killed_one(story):

@@ -69,10 +69,6 @@ SITE = """
 """
 
 
-def _with_posix() -> dict[str, str]:
-    return {"ANSIBLE_COLLECTIONS_PATH": f"{os.environ['ANSIBLE_COLLECTIONS_PATH']}:{collections_path()}"}
-
-
 def _watched(services: Fleet, folder: Path, at_once: int) -> SimpleNamespace:
     """A migration by ansible-runner, and what each callback got. The services are called S0 and S1 in it."""
     import ansible_runner
@@ -81,9 +77,8 @@ def _watched(services: Fleet, folder: Path, at_once: int) -> SimpleNamespace:
     (folder / "site.yml").write_text(SITE)
     services.set(timelock_side_by_side=at_once, atlasdb_before_stop_tasks=str(folder / "hook.yml"))
     settings = playbooks.environment(
-        ANSIBLE_CALLBACK_PLUGINS=str(PLUGINS / "callback_plugins"), ANSIBLE_CALLBACKS_ENABLED="junit,json_file",
-        JUNIT_OUTPUT_DIR=str(folder / "junit"), JUNIT_HIDE_TASK_ARGUMENTS="true", JSON_FILE=str(folder / "plays.json"),
-        ANSIBLE_LOG_PATH=str(folder / "log"), ANSIBLE_NOCOLOR="1", **_with_posix(), **controller_python.environment(),
+        ANSIBLE_CALLBACKS_ENABLED="junit", JUNIT_OUTPUT_DIR=str(folder / "junit"), JUNIT_HIDE_TASK_ARGUMENTS="true",
+        ANSIBLE_LOG_PATH=str(folder / "log"), ANSIBLE_NOCOLOR="1", **controller_python.environment(),
     )  # fmt: skip
     run = ansible_runner.run(
         private_data_dir=str(folder), playbook=str(folder / "site.yml"), inventory=str(services.inventory),
@@ -101,7 +96,7 @@ def _watched(services: Fleet, folder: Path, at_once: int) -> SimpleNamespace:
     (junit,) = (folder / "junit").iterdir()
     return SimpleNamespace(
         fleet=services, output=output, log=alike((folder / "log").read_text()), junit=alike(junit.read_text()),
-        events=json.loads(alike(json.dumps(list(run.events)))), json=alike((folder / "plays.json").read_text()),
+        events=json.loads(alike(json.dumps(list(run.events)))),
     )  # fmt: skip
 
 
@@ -131,15 +126,6 @@ def _of_junit(run: SimpleNamespace) -> list[tuple]:
     return [(name[3], name[1], name[2], case.get("classname"), case.find("skipped") is None) for name, case in named]
 
 
-def _of_json(plays: list) -> list[tuple]:
-    return [
-        (task["task"]["name"], host, play["play"]["name"], result["action"], result.get("changed"))
-        for play in plays
-        for task in play["tasks"]
-        for host, result in task["hosts"].items()
-    ]
-
-
 def _of_runner(run: SimpleNamespace) -> list[tuple]:
     events = [(one["event"], one["event_data"]) for one in run.events if one["event"].startswith("runner_")]
     return [
@@ -153,7 +139,6 @@ GOT = {
     "default": lambda run: _printed(run.output),
     "log_path": lambda run: _printed(run.log),
     "junit": _of_junit,
-    "json": lambda run: _of_json(json.loads(run.json)),
     "ansible-runner": _of_runner,
 }
 
@@ -192,7 +177,7 @@ def test_later_plays_have_the_hosts_groups_and_facts_of_the_hooks(both_ways):
 
 def test_no_callback_fails_or_gets_what_no_log_hides_and_v_shows_results(both_ways):
     in_turn, run = both_ways
-    assert SECRET not in run.output + run.log + run.junit + run.json + json.dumps(run.events)
+    assert SECRET not in run.output + run.log + run.junit + json.dumps(run.events)
     warnings = [set(re.findall(r"WARNING\]: (.{30})", one.output)) for one in (run, in_turn)]
     assert warnings[0] <= warnings[1]
     assert '"drained_from": "pool"' in run.output
@@ -201,11 +186,13 @@ def test_no_callback_fails_or_gets_what_no_log_hides_and_v_shows_results(both_wa
 def test_the_output_of_the_json_callback_is_one_document_with_the_steps(both_ways):
     services = both_ways[1].fleet
     services.set(timelock_side_by_side=2, timelock_quiet_seconds=1)
-    quiet = {"ANSIBLE_DEPRECATION_WARNINGS": "0", **_with_posix()}
+    with_posix = f"{os.environ['ANSIBLE_COLLECTIONS_PATH']}:{collections_path()}"
+    quiet = {"ANSIBLE_DEPRECATION_WARNINGS": "0", "ANSIBLE_COLLECTIONS_PATH": with_posix}
     run = services.play("reverse.yml", ANSIBLE_STDOUT_CALLBACK="ansible.posix.json", **quiet)
     assert run.ok, run.tail
-    results = _of_json(json.loads(run.output)["plays"])
-    stopped = {host for _task, host, _play, action, changed in results if action.endswith("node_offline") and changed}
+    plays = json.loads(run.output)["plays"]
+    results = [one for play in plays for task in play["tasks"] for one in task["hosts"].items()]
+    stopped = {host for host, result in results if result["action"].endswith("node_offline") and result.get("changed")}
     assert stopped == {node.name for node in services.nodes}
 
 

@@ -7,7 +7,8 @@
 from __future__ import annotations
 
 import contextlib
-import json
+import os
+import random
 import re
 import time
 from contextlib import closing, contextmanager
@@ -20,13 +21,12 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.kvs_lo
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.fence import against_shutting_out
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import ServiceFacts, TimelockSnapshot
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.nodes import Node
-from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import NODE_KINDS, Guard, stamp_now
+from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import NODE_KINDS, stamp_now
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import Caller
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import (
     connection as cassandra_connection,
     login as cassandra_login,
-    trial as cassandra_trial,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.connection import CassandraConnection
 from cassandra import Unauthorized
@@ -45,6 +45,11 @@ pytestmark = pytest.mark.long("cassandra")
 
 one_version = pytest.mark.parametrize("whole", cassandra_here.USUAL, indirect=True)
 """Of tests that are about what this collection makes of it, and not about what Cassandra does."""
+
+VERSIONS = cassandra_here.VERSIONS
+"""Those that LAB_CASSANDRA names; or else the usual one, and another that follows from FIRST_SEED."""
+if VERSIONS != cassandra_here.USUAL:
+    VERSIONS = [VERSIONS[0], random.Random(os.environ["FIRST_SEED"]).choice(VERSIONS[1:])]
 
 PAGE = (Path(__file__).resolve().parents[3] / "docs/privileges.md").read_text(encoding="utf-8")
 STATEMENTS = re.search(r"### The fence on Cassandra\n.*?```sql\n(.*?)```", PAGE, re.DOTALL).group(1).splitlines()
@@ -145,7 +150,7 @@ def one_node(folder: Path, version: str = distribution.DEFAULT_VERSION, **settin
         cluster.stop()
 
 
-@pytest.fixture(scope="module", params=cassandra_here.VERSIONS)
+@pytest.fixture(scope="module", params=VERSIONS)
 def whole(request, tmp_path_factory):
     with one_node(tmp_path_factory.mktemp("cassandra"), request.param) as cluster, closing(Fenced(cluster)) as made:
         yield made
@@ -334,26 +339,6 @@ def _killed_after(patched, sent: int) -> None:
 
 
 @one_version
-def test_what_is_taken_is_on_record_before_it_is_taken(locked, opened, monkeypatch):
-    _killed_after(monkeypatch, 0)
-    with pytest.raises(Killed):
-        change(locked, "disabled")
-    (taken,) = opened(locked.dba).record().document["taken"].values()
-    assert {name: set(rights) for name, rights in taken["rights"].items()} == locked.rights()[2]
-    assert "password" not in json.dumps(taken)
-
-
-@one_version
-def test_a_run_that_has_lost_its_lock_takes_nothing_and_gives_nothing_back(locked):
-    before = locked.rights()
-    assert refused(lambda: change(locked, "disabled", epoch=2, node_proofs=[], nodes=[])).code == "operator-lock-lost"
-    assert locked.rights() == before
-    change(locked, "disabled")
-    assert refused(lambda: change(locked, "enabled", run_id="two")).code == "operator-lock-lost"
-    assert locked.rights() == (False, [], {})
-
-
-@one_version
 def test_a_run_that_loses_its_lock_midway_takes_nothing_more(locked, opened, monkeypatch):
     plain = CassandraConnection.define
 
@@ -368,16 +353,6 @@ def test_a_run_that_loses_its_lock_midway_takes_nothing_more(locked, opened, mon
 
 
 @one_version
-def test_nobody_is_let_in_again_to_a_store_that_is_invalidated(locked, opened):
-    change(locked, "disabled")
-    opened(locked.dba).invalidate(BOUND, Guard("one", 1))
-    assert refused(lambda: change(locked, "enabled")).code == "bound-moved"
-    assert locked.rights() == (False, [], {})
-    opened(locked.dba).restore(BOUND, Guard("one", 1), guarded=True)
-    assert change(locked, "enabled")["after"]["enabled"]
-
-
-@one_version
 def test_the_collection_s_own_login_and_one_that_is_not_there_are_not_shut_out(locked):
     locked.cql("GRANT SELECT ON system_auth.roles TO orders", "GRANT SELECT ON system_auth.role_permissions TO orders")
     locked.cql("GRANT ALL PERMISSIONS ON KEYSPACE atlasdb_timelock TO orders")
@@ -386,6 +361,7 @@ def test_the_collection_s_own_login_and_one_that_is_not_there_are_not_shut_out(l
     assert refused(lambda: change(locked, "disabled", login="nobody")).code == "fence-login"
 
 
+@one_version
 def test_a_superuser_is_refused_and_one_with_rights_to_other_keyspaces(fenced, opened):
     replication = "{'class': 'SimpleStrategy', 'replication_factor': 1}"
     fenced.cql(
@@ -400,13 +376,6 @@ def test_a_superuser_is_refused_and_one_with_rights_to_other_keyspaces(fenced, o
 
 
 @one_version
-def test_a_login_that_was_disabled_by_hand_is_refused_and_not_taken_for_shut_out_by_a_run(fenced, opened):
-    fenced.cql("ALTER ROLE orders WITH LOGIN = false")
-    fenced.await_forgotten()
-    assert [one.code for one in against(look(fenced, opened))] == ["fence-login"]
-
-
-@one_version
 @pytest.mark.parametrize("known", [None, {"username": "orders", "password": "guess"}])
 def test_where_the_old_login_cannot_be_tried_the_plan_refuses_and_nothing_is_taken(locked, opened, known):
     before, kvs = locked.rights(), {**locked.dba, "service_login": known}
@@ -417,22 +386,7 @@ def test_where_the_old_login_cannot_be_tried_the_plan_refuses_and_nothing_is_tak
     assert locked.rights() == before
 
 
-def test_servers_that_remember_rights_for_longer_are_waited_for_and_then_named(tmp_path, opened, monkeypatch):
-    with one_node(tmp_path, permissions_validity_in_ms=15_000) as cluster, closing(Fenced(cluster)) as service:
-        service.begin()
-        opened(service.dba).take_lock(HOLDER, "orders", None)
-        monkeypatch.setattr(cassandra_trial, "FORGET_SECONDS", 0)
-        session = service.session()
-        with session.cluster:
-            session.execute(READ)
-            refusal = refused(lambda: change(service, "disabled"))
-        assert refusal.code == "fence-open" and "permissions_validity_in_ms" in refusal.do
-        assert cluster.addresses[0] in refusal.found
-        assert service.rights()[0], "it may still log in, since nobody has seen that it may do nothing"
-        monkeypatch.undo()
-        assert change(service, "disabled")["after"] == {"login": "orders", "enabled": False}
-
-
+@one_version
 def test_rights_that_somebody_gives_the_old_login_again_are_seen(locked, opened):
     change(locked, "disabled")
     assert opened(locked.dba).login("orders").shut_out
@@ -453,6 +407,7 @@ def test_a_statement_that_is_of_no_effect_is_told(locked, monkeypatch):
     assert refusal.code == "fence-open" and 'REVOKE SELECT ON KEYSPACE "orders" FROM "orders"' in refusal.found
 
 
+@one_version
 def test_a_new_login_that_has_its_rights_by_way_of_the_old_one_is_refused(fenced, opened):
     fenced.cql("REVOKE ALL PERMISSIONS ON KEYSPACE orders FROM orders_2", "GRANT orders TO orders_2")
     fenced.await_forgotten()

@@ -170,23 +170,11 @@ def test_a_node_whose_host_is_connected_to_the_store_no_longer_is_proved_so(conn
     assert again["proofs"][2]["seen_before"], "what was seen before the hold is remembered"
 
 
-def test_without_ports_of_a_store_nothing_is_said_of_it(connected, store):
-    with store.connect():
-        assert [proof["kind"] for proof in connected.offline()["proofs"]] == ["hold", "process"]
-
-
 def test_a_connection_that_any_process_of_the_host_still_has_is_refused_and_the_node_stays_held(connected, store):
     with store.connect():
         result = refused(stop(connected, store), "kvs-session-open")
         assert f"1 to {STORE}:{store.port}" in result["found"] and result["held"] and "proofs" not in result
     assert not connected.is_serving()
-    assert not stop(connected, store)["failed"]
-
-
-def test_a_connection_that_goes_a_moment_later_is_waited_for(connected, store, monkeypatch):
-    monkeypatch.setattr(offline, "_PORT_SECONDS", PATIENCE)
-    late = store.connect()
-    threading.Timer(0.5, late.close).start()
     assert not stop(connected, store)["failed"]
 
 

@@ -8,16 +8,14 @@ from __future__ import annotations
 
 import contextlib
 import re
-from collections.abc import Iterator
-from pathlib import Path
 from types import SimpleNamespace
 
 import psycopg
 import pytest
 
-from lab import poolers, ports, processes
-from lab.service import Service
-from support.fleets.fleet import Fleet, Run, fleet, lab, wait_for
+from lab import poolers
+from support.databases.fence_logins import NEW_PASSWORD, for_a_fence
+from support.fleets.fleet import Fleet, Run, fleet, lab
 from support.machine.programs_here import require
 
 __all__ = ["lab"]
@@ -40,15 +38,8 @@ class World:
         self.fleet = services
         self.named = dict(zip(NODES, services.services, strict=True))
         self._server = server = services.lab.postgres
-        old = self.named["fenced"].name
-        self.new, self._dba = f"{old}_2", f"{old}_dba"
-        with server.connect() as session:
-            session.execute(
-                f"CREATE ROLE {self.new} LOGIN PASSWORD 'canary-new' IN ROLE {old};"
-                f" ALTER ROLE {self.new} SET role TO {old};"
-                f" CREATE ROLE {self._dba} LOGIN CREATEROLE PASSWORD 'canary-dba' IN ROLE {self.new};"
-                f" GRANT {old} TO {self._dba} WITH ADMIN OPTION"
-            )
+        self._fence = for_a_fence(services.lab, self.named["fenced"])
+        self.new = self._fence["atlasdb_kvs_new_login"]["username"]
         logins = {service.name: service.settings.password for service in services.services}
         modes = {"session": "session", "transaction": "transaction", "fenced": "transaction"}
         more = "min_pool_size = 2\nstats_users = " + self.named["listed"].name
@@ -71,10 +62,7 @@ class World:
         past = {"port": self._server.port}
         usual = {
             "session": {"atlasdb_kvs_overrides": past},
-            "fenced": {
-                "atlasdb_kvs_overrides": {**past, "user": self._dba, "password": "canary-dba"},
-                "atlasdb_kvs_new_login": {"username": self.new, "password": "canary-new"},
-            },
+            "fenced": self._fence | {"atlasdb_kvs_overrides": self._fence["atlasdb_kvs_overrides"] | past},
         }
 
         def change(everything: dict) -> None:
@@ -94,25 +82,6 @@ class World:
             host="127.0.0.1", port=port, dbname=service.name, user=service.name, password=service.settings.password,
             application_name=DRIVER, autocommit=True, prepare_threshold=None,
         )  # fmt: skip
-
-    @contextlib.contextmanager
-    def forgotten_node(self, service: Service, folder: Path) -> Iterator[None]:
-        """A process on a copy of a node's configuration."""
-        node, copy = service.nodes[0], folder / "forgotten.yml"
-        text = node.config_path.read_text()
-        copy.write_text(text.replace(f"port: {node.port}   #", f"port: {ports.free_port()}   #"))
-        before = self._sessions(service)
-        process = processes.identify(node.start_with(copy, copy.with_suffix(".log")).pid)
-        try:
-            wait_for(lambda: self._sessions(service) > before, "the forgotten node opens no session")
-            yield
-        finally:
-            processes.end([process], 1)
-
-    def _sessions(self, service: Service) -> int:
-        with self._server.connect() as session:
-            query = "SELECT count(*) FROM pg_stat_activity WHERE datname = %s"
-            return session.execute(query, [service.name]).fetchone()[0]
 
     def pids(self) -> list:
         return [node.process() for node in self.fleet.nodes]
@@ -135,14 +104,15 @@ def story(lab, tmp_path_factory):
         world.write(False, transaction={"timelock_ignore_sessions": [own], "timelock_accept_unproven": "a pooler"})
         told.plan = services.play("plan.yml")
 
-        world.bouncers["fenced"].add(world.new, "canary-new")
+        world.bouncers["fenced"].add(world.new, NEW_PASSWORD)
         world.write(True)
         with (
-            world.forgotten_node(world.named["session"], folder),
+            world.client("session", world.ports["session"]) as behind,
             world.client("transaction", lab.postgres.port),
             world.client("proxied", world.ports["proxied"]),
             world.client("listed", world.ports["listed"]),
         ):
+            behind.execute("SELECT * FROM _timestamp")
             told.known_before = services.play("migrate.yml", *world.limit(*FORGOTTEN))
             told.pids_then = world.pids()
 

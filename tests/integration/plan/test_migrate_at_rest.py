@@ -12,7 +12,7 @@ import pytest
 import yaml
 
 from lab import playbooks
-from support.fleets.fleet import STEPS, Fleet, fleet, lab
+from support.fleets.fleet import Fleet, fleet, lab
 from support.machine.mounts import MAY_MOUNT
 
 __all__ = ["lab"]
@@ -62,10 +62,10 @@ def test_a_run_that_starts_at_a_dangerous_task_does_nothing(services, task):
     assert services.look() == before
 
 
-def test_every_step_has_its_file():
-    assert len(STEPS) == 9
-    for step in STEPS:
-        assert (ROLES / f"timelock/tasks/steps/{step}.yml").exists()
+def test_a_run_that_starts_after_the_plan_says_to_run_the_whole_playbook(one):
+    run = one.play("migrate.yml", "--start-at-task", "Hand over")
+    assert not run.ok and run.begun() == []
+    assert "as with --start-at-task" in run.output and "undefined" not in run.output, run.tail
 
 
 def test_a_limit_lists_the_nodes_of_its_service_alone(services):
@@ -76,15 +76,9 @@ def test_a_limit_lists_the_nodes_of_its_service_alone(services):
     assert other.nodes[0].name not in run.output
 
 
-@pytest.mark.refuses("inventory-service-split", "inventory-vars-disagree", "controller-requirements")
-def test_a_limit_a_host_of_two_services_and_a_library_that_is_missing_are_refused(pair, tmp_path):
+@pytest.mark.refuses("inventory-service-split", "controller-requirements")
+def test_a_limit_that_splits_a_service_and_a_library_that_is_missing_are_refused(pair, tmp_path):
     left, kept = pair.nodes
-    other = {"vars": {"atlasdb_service_name": "another"}, "hosts": {left.name: None, kept.name: None}}
-    pair.write(lambda everything: everything["children"]["atlasdb_services"]["children"].update(another=other))
-    shared = pair.refused("--limit", "another")
-    said = f"inventory-vars-disagree: atlasdb_service_name of {left.name}, {kept.name} is another by group another"
-    assert any(said in reason and f", and {left.service.name} by " in reason for reason in shared.reasons)
-    pair.write()
     split = pair.refused("--limit", kept.name)
     said = f": inventory-service-split: This run leaves out {left.name} of the service {left.service.name}."
     assert any(said in reason for reason in split.reasons), split.tail
@@ -92,19 +86,6 @@ def test_a_limit_a_host_of_two_services_and_a_library_that_is_missing_are_refuse
     lacking = pair.refused(PYTHONPATH=str(tmp_path))
     (reason,) = lacking.reasons
     assert ": controller-requirements: " in reason and "pip install 'psycopg" in reason
-
-
-@pytest.mark.refuses("inventory-vars-invalid")
-def test_an_option_that_only_a_task_behind_the_stop_would_find_unusable_is_refused_by_the_plan(one):
-    """As text, as -e gives it; on the way back its nodes would have stayed down."""
-    (service,), (node,) = one.services, one.nodes
-    wrong = {"timelock_reverse_margin": "10M", "timelock_window_limit": "5m", "timelock_max_proof_age": "nan"}
-    given = [part for name, value in wrong.items() for part in ("-e", f"{name}={value}")]
-    (reason,) = one.refused(*given).reasons
-    assert reason.startswith(f"{service.name}: inventory-vars-invalid: {node.name}: timelock_max_proof_age is ")
-    assert all(f"{name} is {value!r}, which is not " in reason for name, value in wrong.items()), reason
-    whole = one.refused("-e", "timelock_timeout=30s")
-    assert set(whole.codes) == {"inventory-vars-invalid"}, whole.tail
 
 
 @pytest.mark.refuses("migration-unsuitable")

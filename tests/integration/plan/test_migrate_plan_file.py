@@ -7,6 +7,8 @@ from __future__ import annotations
 
 import json
 import os
+import socket
+from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
@@ -18,16 +20,28 @@ from support.fleets.fleet import fleet, lab
 __all__ = ["lab"]
 
 EDITED = "\n# changed after the plan\n"
+GATHER = "Gather facts for hooks and templates"
+TOLD_ELSEWHERE = {
+    "ANSIBLE_STRATEGY": "free",
+    "ANSIBLE_ANY_ERRORS_FATAL": "1",
+    "ANSIBLE_TASK_TIMEOUT": "1",
+    "ANSIBLE_ENABLE_TASK_DEBUGGER": "1",
+    "ANSIBLE_SKIP_TAGS": "always",
+    # Hours away from the nodes' clock, if either side took the other's zone for its own.
+    "TZ": "America/New_York",
+}
+"""Settings of the controller that must change nothing."""
 
 
-def _template(service: Service) -> str:
-    """The service's own template for its configuration: with TimeLock, and otherwise as it is."""
+def _template(service: Service, renderings: Path) -> str:
+    """The service's own template for its configuration: with TimeLock, and a comment. It counts its `renderings`."""
     text = service.nodes[0].config_path.read_text()
     text = text.replace("atlasdb:\n", 'atlasdb:\n  namespace: "{{ atlasdb_service_name }}"\n  timelock: {}\n', 1)
     servers = "  timelockRuntime:\n    serversList:\n      servers: {{ timelock_server_urls | to_json }}\n"
     ssl = "      sslConfiguration: {{ timelock_client_ssl | to_json }}\n"
     text = text.replace("atlasdb-runtime:\n", f"atlasdb-runtime:\n{servers}{ssl}", 1)
-    return f"{text}# {{{{ inventory_hostname }}}} has this from a template\n"
+    count = f"lookup('pipe', 'echo >> {renderings}')"
+    return f"# {{{{ ansible_facts.hostname }}}} at {{{{ template_run_date }}}}{{{{ {count} }}}}\n{text}"
 
 
 def _all_become(everything: dict) -> None:
@@ -40,18 +54,18 @@ def _all_become(everything: dict) -> None:
 
 @pytest.fixture(scope="module")
 def story(lab, tmp_path_factory):
-    """Of four planned services something is wrong with each when the plan is applied, then with two, then with none."""
+    """Something is wrong with each of four services when their plan is applied, then with three, then with none."""
     folder = tmp_path_factory.mktemp("plans")
-    with fleet(lab, folder / "fleet", 1, 1, 1, 1, rate=3) as services:
+    with fleet(lab, folder / "fleet", 2, 1, 1, 1, rate=3) as services:
         plain, templated, blind, late = services.services
         told = SimpleNamespace(fleet=services, plain=plain, templated=templated, blind=blind, late=late)
-        template = folder / "install.yml.j2"
-        right = _template(templated)
+        template, renderings = folder / "install.yml.j2", folder / "renderings"
+        right = _template(templated, renderings)
         template.write_text(right)
 
         def inventory(*changes) -> None:
             def change(everything: dict) -> None:
-                everything["vars"]["timelock_waves"] = [len(services.services)]
+                everything["vars"].update(timelock_waves=[len(services.services)], timelock_window_limit=600)
                 everything["vars"]["timelock_server_urls"] = [f"{url}/" for url in lab.timelock.urls]
                 group = everything["children"]["atlasdb_services"]["children"][templated.name]
                 group["vars"]["atlasdb_config_template"] = str(template)
@@ -67,17 +81,20 @@ def story(lab, tmp_path_factory):
             group = everything["children"]["atlasdb_services"]["children"][blind.name]
             group["hosts"][blind.nodes[0].name]["atlasdb_service_ports"] = [ports.free_port()]
 
+        def hurried(everything: dict) -> None:
+            group = everything["children"]["atlasdb_services"]["children"][plain.name]
+            group["vars"]["timelock_window_limit"] = 0.01
+
         services.rest()
         told.file = folder / "plan.json"
         here = os.path.relpath(told.file, playbooks.ROOT)
         applying = ("-e", f"timelock_plan_file={here}")
-        told.missing = services.play("migrate.yml", *applying)
         inventory(_all_become)
         told.planned = services.play("plan.yml", *applying)
         told.status_file = folder / "status.json"
         told.status = services.play("status.yml", "-e", f"timelock_status_file={told.status_file}")
 
-        inventory(blinded)
+        inventory(blinded, hurried)
         before = plain.nodes[0].config_path.read_text()
         plain.nodes[0].config_path.write_text(before + EDITED)
         template.write_text(right.replace("timelock_server_urls", "timelock_server_urls[:1]"))
@@ -91,29 +108,28 @@ def story(lab, tmp_path_factory):
         store.write_bound(told.bound)
 
         services.load(3)
-        # Hours away from the nodes' clock, if either side took the other's zone for its own.
-        options = (*applying, "-e", "timelock_skip_refused=true", "-e", "timelock_window_limit=600")
-        run = services.begin("migrate.yml", *options, breakpoints=("begin-prepare",), TZ="America/New_York")
+        renderings.write_text("")
+        urls = ",".join(url.partition("://")[2] for url in lab.timelock.urls)
+        options = (*applying, "-e", "timelock_skip_refused=true", "-e", f"timelock_server_urls={urls}")
+        run = services.begin("migrate.yml", *options, breakpoints=("begin-prepare",), **TOLD_ELSEWHERE)
         try:
             run.wait_at("begin-prepare")
             text = late.nodes[0].config_path.read_text()
             late.nodes[0].config_path.write_text(text + EDITED)
-            told.process, told.before = late.nodes[0].process(), services.look_at(late)
+            told.process, told.before = late.nodes[0].process(), {one: services.look_at(one) for one in (plain, late)}
             run.go_on("begin-prepare")
             told.applied = run.wait()
         finally:
             run.kill()
-        told.process_after, told.after = late.nodes[0].process(), services.look_at(late)
-        told.modes = services.modes()
+        told.process_after, told.after = late.nodes[0].process(), {one: services.look_at(one) for one in (plain, late)}
+        told.modes, told.renderings = services.modes(), len(renderings.read_text())
+        told.moved = templated.nodes[0].process()
         late.nodes[0].config_path.write_text(text)
 
         inventory()
         (folder / "file").write_text("no folder")
         unwritable = ("-e", f"timelock_report_dir={folder / 'file' / 'reports'}")
-        told.again = services.play("migrate.yml", *applying, *unwritable)
-        told.settled = {service: services.look_at(service) for service in services.services}
-        told.both = services.play("migrate.yml", "playbooks/reverse.yml")
-        told.settled_then = {service: services.look_at(service) for service in services.services}
+        told.again = services.play("migrate.yml", "playbooks/reverse.yml", *applying, *unwritable, **TOLD_ELSEWHERE)
         yield told
 
 
@@ -138,7 +154,6 @@ def test_the_controller_becomes_no_other_user_where_the_inventory_says_so_of_all
 
 @pytest.mark.refuses("plan-stale", "config-template", "probe-blind")
 def test_a_kept_plan_that_does_not_hold_any_more_is_refused(story):
-    assert not story.missing.ok and "plan-stale: There is no file " in story.missing.output, story.missing.tail
     changed = _reason(story, story.plain)
     assert changed.startswith("plan-stale: ") and "the content of its configuration files changed" in changed
     assert f"its bound is {story.bound - 1}, below {story.bound}" in _reason(story, story.late)
@@ -159,24 +174,36 @@ def test_what_a_run_finds_out_is_not_to_be_set(story):
 def test_a_service_that_changed_since_the_run_showed_its_plan_is_not_begun(story):
     said = f"{story.late.name}: in step 'prepare': plan-stale: "
     assert any(line.startswith(said) for line in story.applied.verdict), story.applied.tail
-    assert (story.process_after, story.after) == (story.process, story.before)
+    assert (story.process_after, story.after[story.late]) == (story.process, story.before[story.late])
+
+
+@pytest.mark.refuses("window-too-long")
+def test_a_service_is_put_back_when_its_time_is_used_up(story):
+    verdict, name = story.applied.verdict, story.plain.name
+    assert any(line.startswith(f"{name}: in step 'read': window-too-long: ") for line in verdict), story.applied.tail
+    assert f"{name}: put back: the service runs as before." in verdict
+    assert story.after[story.plain] == story.before[story.plain]
 
 
 def test_a_service_that_is_refused_can_be_left_out_and_one_with_a_template_of_its_own_is_moved(story):
     assert f"{story.blind.name}: left out (probe-blind)" in story.applied.verdict, story.applied.tail
     said = story.applied.said("Show what would be done")
     assert said[said.index(f"{story.blind.name} left out:") + 1].startswith(f"{story.blind.name}: probe-blind: ")
-    modes = {service.nodes[0].name: "timelock" for service in (story.plain, story.templated)}
-    modes |= {service.nodes[0].name: "embedded" for service in (story.blind, story.late)}
-    assert story.modes == modes
+    assert list(story.modes.values()) == ["leader", "leader", "timelock", "embedded", "embedded"]
+
+
+def test_a_template_with_the_time_in_a_comment_is_rendered_once_with_facts_of_its_node_alone(story):
     (node,) = story.templated.nodes
-    assert f"# {node.name} has this from a template" in node.config_path.read_text()
+    assert story.renderings == 1
+    assert node.config_path.read_text().startswith(f"# {socket.gethostname().partition('.')[0]} at 2")
+    gathered = [one["host"] for one in story.applied.events if one["event"] == "result" and one["task"] == GATHER]
+    assert gathered == [node.name]
 
 
 def test_the_same_plan_moves_the_others_later(story):
-    assert story.again.ok, story.again.tail
-    assert set(story.again.changed) == {service.nodes[0].name for service in (story.blind, story.late)}
-    story.fleet.assert_migrated()
+    for service in (story.plain, story.blind, story.late):
+        assert any(line.startswith(f"{service.name}: migrated, ") for line in story.again.verdict), story.again.tail
+    assert story.templated.nodes[0].process() == story.moved
 
 
 def test_a_report_is_no_condition_of_a_run(story):
@@ -186,33 +213,6 @@ def test_a_report_is_no_condition_of_a_run(story):
 @pytest.mark.refuses("plan-stale")
 def test_of_two_playbooks_in_one_call_the_second_does_nothing(story):
     """What Ansible remembers of the first would stand for what the second finds."""
-    assert not story.both.ok, story.both.tail
-    assert "plan-stale: Another playbook that changes services ran before this one" in story.both.output
-    assert story.settled_then == story.settled
-
-
-@pytest.mark.refuses("window-too-long")
-def test_a_service_is_put_back_when_its_time_is_used_up_and_what_ansible_is_told_elsewhere_changes_nothing(
-    lab, tmp_path
-):
-    with fleet(lab, tmp_path, 2) as services:
-        (service,) = services.services
-        config = {
-            "ANSIBLE_STRATEGY": "free",
-            "ANSIBLE_ANY_ERRORS_FATAL": "1",
-            "ANSIBLE_TASK_TIMEOUT": "1",
-            "ANSIBLE_ENABLE_TASK_DEBUGGER": "1",
-            "ANSIBLE_SKIP_TAGS": "always",
-            "TZ": "Asia/Tokyo",
-        }
-        urls = ("-e", f"timelock_server_urls={','.join(url.partition('://')[2] for url in lab.timelock.urls)}")
-        before = services.look_at(service)
-        slow = services.play("migrate.yml", *urls, "-e", "timelock_window_limit=0.01", **config)
-        assert not slow.ok and slow.codes == ["window-too-long"], slow.tail
-        assert slow.begun() == ["prepare", "stop", "read"]
-        assert any("put back: the service runs as before" in line for line in slow.verdict), slow.tail
-        assert services.look_at(service) == before
-        services.assert_as_before()
-        done = services.play("migrate.yml", *urls, **config)
-        assert done.ok, done.tail
-        services.assert_migrated()
+    assert not story.again.ok, story.again.tail
+    assert "plan-stale: Another playbook that changes services ran before this one" in story.again.output
+    story.fleet.assert_migrated()

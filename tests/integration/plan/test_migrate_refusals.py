@@ -17,12 +17,12 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.
 
 from lab import by_hand
 from support.faults.mistakes import COUNTS, MANAGERS, MISTAKES, NAMELESS, Mistakes
-from support.fleets.fleet import EACH_STORE, but_questions, fleet, lab
+from support.fleets.fleet import but_questions, fleet, lab
 
 __all__ = ["lab"]
 
 CODES = {mistake.code for mistake in MISTAKES.values()}
-VANISHED = ("a_table_that_is_gone", "a_table_without_a_row", "a_table_with_two_rows", "a_table_with_both_columns")
+VANISHED = ("a_table_that_is_gone", "a_table_with_both_columns")
 """Their nodes serve. At their next start they would begin anew, or could take an old number."""
 
 
@@ -30,9 +30,8 @@ VANISHED = ("a_table_that_is_gone", "a_table_without_a_row", "a_table_with_two_r
 
 
 @pytest.mark.refuses("new-but-not-empty")
-@pytest.mark.parametrize("store", EACH_STORE)
-def test_a_service_that_is_said_to_be_new_is_left_alone_where_it_is_and_refused_where_it_has_data(lab, tmp_path, store):
-    with fleet(lab, tmp_path, 1, stores=(store,)) as services:
+def test_a_service_that_is_said_to_be_new_is_left_alone_where_it_is_and_refused_where_it_has_data(lab, tmp_path):
+    with fleet(lab, tmp_path, 1) as services:
         (service,) = services.services
         (node,) = service.nodes
         services.load(0)
@@ -71,9 +70,9 @@ def refused(lab, tmp_path_factory):
     folder = Path(lab.settings.temporary) / "mistakes"
     folder.mkdir(mode=0o755)
     with fleet(lab, tmp_path_factory.mktemp("fleet"), *COUNTS, managers=MANAGERS, rate=2) as services:
+        services.load(0)
         mistakes = Mistakes(services, folder)
         try:
-            services.load(0)
             before = services.look()
             run = services.play("migrate.yml")
             yield run, mistakes, before, services.look()

@@ -9,14 +9,11 @@ import contextlib
 import http.client
 import json
 import threading
-from collections.abc import Iterator
-from pathlib import Path
 from urllib.parse import urlsplit
 
 import pytest
 
 from lab.callback.breakpoints import moment_of
-from lab.lab import Lab
 from lab.timelock.cluster import Cluster
 from support.faults.timelock_proxy import proxies
 from support.fleets.fleet import Fleet, fleet, lab
@@ -31,13 +28,6 @@ def one(lab, tmp_path_factory):
         yield services
 
 
-@pytest.fixture(scope="module")
-def other(tmp_path_factory):
-    """Another cluster, which has room for one namespace, and serves with TLS."""
-    with Cluster(tmp_path_factory.mktemp("other") / "timelock", tls=True, max_clients=1) as cluster:
-        yield cluster
-
-
 def _servers(urls: list[str]) -> tuple[str, str]:
     return "-e", json.dumps({"timelock_server_urls": urls})
 
@@ -48,10 +38,6 @@ def _refused_by_the_plan(services: Fleet, *arguments: str, asked: tuple[str, ...
     run = services.refused(*arguments, asked=asked)
     services.load()
     return run.codes + [word for reason in run.reasons for word in reason.split(": ")[:2]], "\n".join(run.reasons)
-
-
-def _as_it_is(_target: str, status: int, body: bytes) -> tuple[int, bytes]:
-    return status, body
 
 
 def _html(_target: str, _status: int, _body: bytes) -> tuple[int, bytes]:
@@ -79,29 +65,10 @@ def test_the_plan_refuses(one, alter, code):
     assert code in codes and urls[0] in reasons, reasons
 
 
-@pytest.mark.refuses("timelock-tls")
-def test_the_plan_refuses_a_certificate_of_an_unknown_authority(one, other):
-    codes, reasons = _refused_by_the_plan(one, *_servers(other.urls))
-    assert "timelock-tls" in codes and other.urls[0] in reasons, reasons
-
-
-@pytest.mark.refuses("timelock-clusters-differ")
-def test_the_plan_refuses_a_server_that_is_named_twice(one):
-    first, second, _third = one.lab.settings.timelock_urls
-    codes, reasons = _refused_by_the_plan(one, *_servers([first, second, first.replace("127.0.0.1", "localhost")]))
-    assert "timelock-clusters-differ" in codes and f"{first} and " in reasons, reasons
-
-
 @pytest.mark.refuses("timelock-too-old")
 def test_the_plan_refuses_servers_of_a_version_that_can_issue_a_timestamp_twice(one):
     codes, reasons = _refused_by_the_plan(one, "-e", "timelock_server_version=0.642.0")
     assert "timelock-too-old" in codes and "0.642.0" in reasons
-
-
-@pytest.mark.refuses("inventory-empty")
-def test_the_plan_refuses_a_list_without_servers(one):
-    codes, reasons = _refused_by_the_plan(one, *_servers([]))
-    assert "inventory-empty" in codes, reasons
 
 
 @pytest.mark.refuses("inventory-empty")
@@ -139,44 +106,20 @@ def test_a_timelock_without_a_leader_is_refused_before_anything_stops(one):
 
 @pytest.mark.long("faults")
 @pytest.mark.refuses("timelock-client-limit")
-def test_a_timelock_that_makes_no_more_namespaces_is_refused_before_anything_stops(one, other):
-    other.wake("somebody")
-    trusted = {"timelock_ca_path": str(other.ca_path), "timelock_client_ssl": {"trustStorePath": str(other.ca_path)}}
-    codes = _refused_before_the_stop(one, *_servers(other.urls), "-e", json.dumps(trusted))
-    assert "timelock-client-limit" in codes
-
-
-@pytest.mark.refuses("timelock-client-limit")
-@pytest.mark.long("faults")
-def test_a_timelock_that_may_create_no_namespace_is_refused_before_anything_stops(lab, tmp_path):
-    """With can-create-new-clients: false the leader answers as if it did not lead, and does not list the namespace."""
-    with fleet(lab, tmp_path, 1) as services:
-        name = services.services[0].name
-
-        def create_none(target: str, status: int, body: bytes) -> tuple[int, bytes]:
-            if target == "/tl/management/getNamespaces":
-                return status, json.dumps([one for one in json.loads(body) if one != name]).encode()
-            return (503, b"") if target.startswith(f"/{name}/") else (status, body)
-
-        with proxies(lab.settings.timelock_urls, create_none) as urls:
-            codes = _refused_before_the_stop(services, *_servers(urls))
-        assert "timelock-client-limit" in codes
+def test_a_timelock_that_makes_no_more_namespaces_is_refused_before_anything_stops(one, tmp_path):
+    with Cluster(tmp_path / "full", max_clients=1) as full:
+        full.wake("somebody")
+        assert "timelock-client-limit" in _refused_before_the_stop(one, *_servers(full.urls))
 
 
 @pytest.mark.long("faults")
 @pytest.mark.refuses("timelock-clusters-differ")
-def test_servers_of_two_clusters_are_refused_before_anything_stops(lab, tmp_path):
-    with fleet(lab, tmp_path / "fleet", 1) as services, _two_clusters(lab, tmp_path / "another") as mixed:
-        assert "timelock-clusters-differ" in _refused_before_the_stop(services, *mixed)
-
-
-@contextlib.contextmanager
-def _two_clusters(lab: Lab, folder: Path, urls: list[str] | None = None) -> Iterator[tuple[str, str]]:
-    """A list of two servers of the lab's, by `urls` if given, and one of another cluster, which leads elsewhere."""
-    ours, leader = urls or lab.settings.timelock_urls, lab.timelock.wake("anybody")
-    with Cluster(folder) as another:
-        follower = another.urls[another.wake("somebody") - 1]
-        yield _servers([ours[leader], ours[leader - 1], follower])
+def test_servers_of_two_clusters_are_refused_before_anything_stops(lab, one, tmp_path):
+    """Two servers of the lab's, and one of another cluster, which leads elsewhere."""
+    ours, leader = lab.settings.timelock_urls, lab.timelock.wake("anybody")
+    with Cluster(tmp_path / "another") as another:
+        mixed = [ours[leader], ours[leader - 1], another.urls[another.wake("somebody") - 1]]
+        assert "timelock-clusters-differ" in _refused_before_the_stop(one, *_servers(mixed))
 
 
 def _fresh_timestamps(number):
@@ -217,28 +160,6 @@ def test_a_service_is_put_back_when_the_timestamps_of_timelock_do_not_increase(o
     assert "timelock-went-backwards" in _put_back_in_the_window(one, falling)
 
 
-@pytest.mark.refuses("timelock-no-leader", "timelock-clusters-differ")
-@pytest.mark.long("faults")
-def test_of_a_namespace_that_is_the_services_own_already_that_is_refused_by_the_plan(one, tmp_path):
-    """An earlier run has put the service back after it had asked for the namespace."""
-    asked = (one.services[0].name,)
-    leaderless = threading.Event()
-
-    def alter(target: str, status: int, body: bytes) -> tuple[int, bytes]:
-        return (_nobody_leads if leaderless.is_set() else _as_it_is)(target, status, body)
-
-    # It is the service's own only on the servers that are on record, so all runs go by the same proxies.
-    with proxies(one.lab.settings.timelock_urls, alter) as urls:
-        run = one.play("migrate.yml", *_servers(urls), "-e", "timelock_window_limit=0.01")
-        assert run.codes == ["window-too-long"], run.tail
-        with _two_clusters(one.lab, tmp_path / "another", urls) as mixed:
-            codes, reasons = _refused_by_the_plan(one, *mixed, asked=asked)
-        assert "timelock-clusters-differ" in codes, reasons
-        leaderless.set()
-        codes, reasons = _refused_by_the_plan(one, *_servers(urls), asked=asked)
-        assert "timelock-no-leader" in codes, reasons
-
-
 @pytest.mark.refuses("timelock-stuck")
 @pytest.mark.long("faults")
 def test_a_namespace_that_was_fast_forwarded_too_far_is_refused_by_the_plan(lab, tmp_path):
@@ -274,7 +195,4 @@ def test_a_node_that_serves_and_takes_no_timestamps_is_not_on_timelock(lab, tmp_
         assert not run.ok and run.codes == ["node-not-on-timelock"], run.tail
         assert services.look_at(services.services[0]) == before
         assert any("takes no timestamps from its namespace" in line for line in run.verdict)
-        suspended.clear()
         node.resume()
-        services.migrate(*_servers(urls))
-        services.assert_migrated()

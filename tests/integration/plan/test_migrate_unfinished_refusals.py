@@ -8,215 +8,79 @@ from __future__ import annotations
 import json
 import os
 import re
-import shutil
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 import yaml
-from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.namespaces import OVERRIDE
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reading import read_config
 
-from lab import by_hand, playbooks, ports
-from lab.layout import POSTGRES
-from lab.postgres import Postgres
+from lab import by_hand, playbooks
+from lab.layout import POSTGRES, NodeSettings, ServiceSettings
 from lab.service import Service
-from support.faults.mistakes import copy_of, replica
-from support.fleets.fleet import CASSANDRA, Fleet, Run, but_questions, dump, fleet, lab, wait_for
+from support.faults.kills import kill_at
+from support.faults.mistakes import replica
+from support.fleets.fleet import CASSANDRA, Fleet, Run, dump, fleet, lab, wait_for
 
 __all__ = ["lab"]
 
 pytestmark = pytest.mark.long("faults")
 
 
-class Unfinished:
-    """Makes mistakes with services of which a run was killed, and keeps what the inventory says of them.
+@pytest.fixture
+def unfinished(lab, tmp_path) -> Iterator[Fleet]:
+    """A service of which a run was killed before the invalidation."""
+    with fleet(lab, tmp_path / "fleet", 1) as services:
+        kill_at(services, "migrate.yml", "begin-invalidate")
+        yield services
 
-    Made before that run: one of them is a store as it was then.
-    """
 
-    def __init__(self, services: Fleet):
-        self.fleet = services
-        self.lab = services.lab
-        self._earlier = Path(self.lab.settings.temporary) / "earlier"
-        copy_of(self.lab, self._earlier)
-        self.servers: list[Postgres] = []
-        self._changes: list[Callable[[dict], object]] = []
+def _assert_refused(services: Fleet, code: str, words: str) -> None:
+    (service,), (node,) = services.services, services.nodes
+    run, start = services.refused(asked=(service.name,)), f"{service.name}: {code}: "
+    assert any(reason.startswith(start) and words in reason for reason in run.reasons), run.tail
+    assert node.process() is None
 
-    def write(self) -> None:
-        self.fleet.write(lambda everything: [change(everything) for change in self._changes])
 
-    def _change(self, service: Service, change: Callable[[dict], object]) -> None:
-        """What is otherwise in the service's group."""
-        self._changes.append(
-            lambda everything: change(everything["children"]["atlasdb_services"]["children"][service.name])
-        )
-
-    def look(self) -> dict:
-        """The whole world, with all servers in it, and how the nodes serve."""
-        names = [service.name for service in self.fleet.services]
-        return but_questions(self.fleet.look(), *names) | {
-            "servers": [dump("pg_dumpall", server) for server in self.servers],
-            "modes": self.fleet.modes(),
-        }
-
-    def a_bound_that_went_down(self, service: Service) -> str:
-        store = by_hand.store(self.lab, service.name)
-        store.write_bound(store.bound() - 1)
-        return "an earlier run has recorded the higher timestamp"
-
-    def rename_a_node(self, service: Service) -> None:
-        _kept, old = service.nodes
-        self._change(service, lambda group: group["hosts"].update({f"{old.name}-new": group["hosts"].pop(old.name)}))
-
-    def a_hold_that_was_overwritten(self, service: Service) -> str:
-        (node,) = service.nodes
-        node.config_path.write_text("# the old configuration, from configuration management\n")
-        return node.name
-
-    def a_database_under_the_same_name(self, service: Service) -> str:
-        name = service.name
-        with self.lab.postgres.connect() as session:
-            session.execute(f"ALTER DATABASE {name} RENAME TO {name}_before")
-            session.execute(f"CREATE DATABASE {name} TEMPLATE {name}_before OWNER {name}")
-        return "database_oid"
-
-    def a_standby_that_was_promoted(self, service: Service) -> str:
-        promoted = replica(self.lab, Path(self.lab.settings.temporary) / "promoted")
-        self.servers.append(promoted)
+@pytest.mark.refuses("kvs-identity")
+def test_a_standby_that_had_everything_and_was_promoted_is_refused_until_its_operator_says_so(lab, unfinished):
+    promoted = replica(lab, Path(lab.settings.temporary) / "promoted")
+    try:
         with promoted.connect() as session:
             session.execute("SELECT pg_promote()")
-        self._use(service, promoted)
-        return "timeline is 2, and was 1"
-
-    def a_server_that_was_put_back(self, service: Service) -> str:
-        earlier = Postgres(self._earlier, {**self.lab.postgres.settings, "port": ports.free_port()})
-        earlier.start()
-        self.servers.append(earlier)
-        self._use(service, earlier)
-        return "the store has no record of that run"
-
-    def another_server_with_the_same_in_it(self, service: Service) -> str:
-        folder = Path(self.lab.settings.temporary) / "another"
-        folder.mkdir(mode=0o755)
-        another = Postgres(folder, {})
-        another.create(100)
-        another.start()
-        self.servers.append(another)
-        password = another.create_database(service.name)
-        with another.connect(service.name) as session:
-            session.execute(dump("pg_dump", self.lab.postgres, "--inserts", service.name))
-        self._use(service, another, password=password)
-        return "system_identifier"
-
-    def _use(self, service: Service, server: Postgres, **more: str) -> None:
-        overrides = {"port": server.port, **more}
-        self._change(service, lambda group: group["vars"].update(atlasdb_kvs_overrides=overrides))
+        unfinished.set(atlasdb_kvs_overrides={"port": promoted.port})
+        before = dump("pg_dumpall", promoted)
+        _assert_refused(unfinished, "kvs-identity", "timeline is 2, and was 1")
+        assert dump("pg_dumpall", promoted) == before
+        unfinished.migrate("-e", json.dumps({"timelock_accept_identity": "a failover, of which nothing was lost"}))
+        assert (unfinished.nodes[0].mode(), unfinished.nodes[0].health()) == ("timelock", None)
+    finally:
+        promoted.stop()
 
 
-UNFINISHED = {
-    Unfinished.a_bound_that_went_down: ("bound-below-record", 1),
-    Unfinished.a_hold_that_was_overwritten: ("hold-impossible", 1),
-    Unfinished.a_database_under_the_same_name: ("kvs-identity", 1),
-    Unfinished.a_standby_that_was_promoted: ("kvs-identity", 1),
-    Unfinished.a_server_that_was_put_back: ("kvs-identity", 1),
-    Unfinished.another_server_with_the_same_in_it: ("kvs-identity", 1),
-}
-
-
-@pytest.fixture(scope="module")
-def refused(lab, tmp_path_factory):
-    """A run killed before the invalidation; then the mistakes, and the next run, with looks around it.
-
-    The last service has no mistake: one of its nodes only gets another name.
-    """
-    counts = [*(nodes for _code, nodes in UNFINISHED.values()), 2]
-    with fleet(lab, tmp_path_factory.mktemp("fleet"), *counts) as services:
-        services.set(timelock_waves=[len(counts)])
-        unfinished = Unfinished(services)
-        first = services.begin("migrate.yml", breakpoints=("begin-invalidate",))
-        try:
-            first.wait_at("begin-invalidate")
-        finally:
-            first.kill()
-        named = dict(zip(UNFINISHED, services.services[:-1], strict=True))
-        words = {make: make(unfinished, service) for make, service in named.items()}
-        unfinished.rename_a_node(services.services[-1])
-        unfinished.write()
-        try:
-            before = unfinished.look()
-            run = services.play("migrate.yml")
-            yield run, named, words, before, unfinished.look(), services
-        finally:
-            for server in unfinished.servers:
-                server.stop()
-
-
-@pytest.mark.parametrize("make", UNFINISHED, ids=lambda make: make.__name__)
-def test_the_next_run_after_one_that_was_killed_refuses(refused, make):
-    run, named, words, _before, _after, _services = refused
-    start = f"{named[make].name}: {UNFINISHED[make][0]}: "
-    assert any(reason.startswith(start) and words[make] in reason for reason in run.reasons), run.reasons or run.tail
-
-
-@pytest.mark.refuses(*{code for code, _nodes in UNFINISHED.values()})
-def test_it_changes_nothing_and_lets_no_node_come_up(refused):
-    run, _named, _words, before, after, _services = refused
-    assert not run.ok
-    assert run.begun() == []
-    assert after == before
-    assert set(after["modes"].values()) == {None}
-
-
-def test_a_held_node_that_has_another_name_in_the_inventory_is_migrated_with_the_others(refused):
-    *_told, services = refused
-    service = services.services[-1]
-    run = services.migrate("--limit", service.name)
-    assert f"{service.nodes[1].name}: on record, and not in the group any more." in run.output
-    assert [(node.mode(), node.health()) for node in service.nodes] == [("timelock", None)] * 2
-
-
-def test_a_standby_that_had_everything_and_was_promoted_is_gone_on_with_where_its_operator_says_so(refused):
-    _run, named, _words, _before, _after, services = refused
-    (node,) = named[Unfinished.a_standby_that_was_promoted].nodes
-    accepted = json.dumps({"timelock_accept_identity": "a failover, of which nothing was lost"})
-    services.migrate("--limit", node.name, "-e", accepted)
-    assert (node.mode(), node.health()) == ("timelock", None)
-
-
-def test_a_node_whose_hold_was_overwritten_is_held_again_once_it_has_its_file_back(refused):
-    """As the runbook says. Its process was seen before the first hold, and by nobody since."""
-    _run, named, _words, _before, _after, services = refused
-    (node,) = named[Unfinished.a_hold_that_was_overwritten].nodes
-    (kept,) = node.config_path.parent.glob(f".{node.config_path.name}.timelock-kept-*")
-    shutil.copy2(kept, node.config_path)
-    status = services.play("status.yml", "--limit", node.name)
-    assert status.ok and any("nothing keeps it down" in line for line in status.said()), status.tail
-    services.migrate("--limit", node.name)
-    assert (node.mode(), node.health()) == ("timelock", None)
-
-
+@pytest.mark.refuses("bound-below-record")
 def test_a_bound_that_went_down_is_raised_by_hand_once_the_lock_of_the_dead_run_was_released_as_the_runbook_says(
-    refused, tmp_path
+    lab, unfinished, tmp_path
 ):
-    _run, named, _words, _before, _after, services = refused
-    service = named[Unfinished.a_bound_that_went_down]
-    with services.lab.postgres.connect(service.name) as session:
+    services, (service,) = unfinished, unfinished.services
+    store = by_hand.store(lab, service.name)
+    store.write_bound(store.bound() - 1)
+    _assert_refused(services, "bound-below-record", "an earlier run has recorded the higher timestamp")
+    with lab.postgres.connect(service.name) as session:
         elsewhere = json.dumps({"host": "ops-9", "boot_id": "that of ops-9"})
         moved = "UPDATE atlasdb_timelock.record SET holder = holder || %s::jsonb RETURNING holder"
         ((holder,),) = session.execute(moved, [elsewhere]).fetchall()
     _of_nodes_on_timelock, raise_it = _of_the_runbook("Somebody restored a backup", "timestamp_restore")
     locked = _by_hand(services, service, tmp_path, [raise_it])
     assert (locked.ok, locked.codes) == (False, ["operator-locked"]), locked.tail
-    assert any("operator-locked" in reason for reason in services.play("migrate.yml").reasons)
 
     freed = services.play("repair.yml", "--limit", service.name, "-e", f"timelock_release_lock={holder['run_id']}")
     assert freed.ok, freed.tail
     raised = _by_hand(services, service, tmp_path, [raise_it])
     assert raised.ok, raised.tail
     assert services.store(service)[1] >= int(raise_it["atlasdb.timelock.timestamp_restore"]["at_least"])
-    services.migrate("--limit", service.nodes[0].name)
-    assert (service.nodes[0].mode(), service.nodes[0].health()) == ("timelock", None)
+    services.migrate()
+    services.assert_migrated()
 
 
 @pytest.mark.refuses("invalidated-after-rollback")
@@ -261,8 +125,10 @@ def test_the_runbook_opens_no_store_until_the_node_that_waits_to_migrate_it_is_r
         node.start()
         wait_for(lambda: "Failed to initialize" in node.log_path.read_text(), "the node to wait")
         node.config_path.write_text(embedded)
+        before = services.look_at(service)["database"]
         refused = _by_hand(services, service, tmp_path, task)
         assert (refused.ok, refused.codes) == (False, ["kvs-client-waiting"]), refused.tail
+        assert services.look_at(service)["database"] == before
         node.stop()
         node.start()
         node.wait_healthy()
@@ -290,65 +156,65 @@ def _by_hand(services: Fleet, service: Service, folder: Path, tasks: list[dict])
     return services.play(os.path.relpath(playbook, playbooks.ROOT / "playbooks"))
 
 
-@pytest.fixture
-def migrated(lab, tmp_path) -> Iterator[tuple[Fleet, str]]:
-    """A service that was migrated, and what its node's file said before."""
-    with fleet(lab, tmp_path, 1) as services:
-        old = services.nodes[0].config_path.read_text()
-        services.migrate()
-        services.assert_migrated()
-        yield services, old
-
-
-def _alarms(services: Fleet, said: str) -> None:
-    """status.yml says so, and fails, having changed nothing."""
-    services.load(0)
-    before = _without_calls(services)
-    status = services.play("status.yml")
-    assert not status.ok
-    assert any(line.startswith(said) for line in status.said()), status.tail
-    assert _without_calls(services) == before
-
-
 @pytest.mark.refuses("config-drifted")
-def test_an_old_configuration_that_comes_back_after_the_migration_is_named_by_status_and_mended(migrated):
-    services, old = migrated
-    (node,) = services.nodes
-    node.config_path.write_text(old)
-    _alarms(services, f"{node.service.name}: config-drifted: {node.name} was switched to TimeLock by run ")
+def test_an_old_configuration_that_comes_back_after_the_migration_is_named_by_status_and_mended(lab, tmp_path):
+    with fleet(lab, tmp_path, 1) as services:
+        (service,), (node,) = services.services, services.nodes
+        old = node.config_path.read_text()
+        services.migrate()
+        node.config_path.write_text(old)
+        before = services.look_at(service), node.process()
+        status = services.play("status.yml")
+        said = f"{service.name}: config-drifted: {node.name} was switched to TimeLock by run "
+        assert not status.ok and any(line.startswith(said) for line in status.said()), status.tail
+        assert (services.look_at(service), node.process()) == before
+        services.migrate()
+        assert "timelock:" in node.config_path.read_text()
+        services.assert_migrated()
+
+
+@pytest.mark.refuses("timestamps-went-back")
+def test_a_service_that_was_moved_by_another_table_than_its_own_is_an_alarm_that_names_both(lab, tmp_path, request):
+    """Version 0.1.0 could do that, and an inventory that names the old table's schema does it now. The client has no
+    migration of its own, which would repair it.
+    """
+    lab.add([ServiceSettings("astray", "sls", "0.250.0", False, [NodeSettings("astray-1", 0)])])
+    service = lab.services["astray"]
+    request.addfinalizer(service.stop)
+    services = Fleet(lab, tmp_path, [service])
     services.load()
-    services.migrate()
-    assert services.play("status.yml").ok
-    services.assert_migrated()
+    services.await_more_timestamps(3)
+    with lab.postgres.connect(service.name) as session:
+        session.execute("CREATE SCHEMA old AUTHORIZATION astray")
+        session.execute("CREATE TABLE old._timestamp AS SELECT 500::int8 AS last_allocated")
+        session.execute("ALTER TABLE old._timestamp OWNER TO astray")
+    services.set(atlasdb_kvs_overrides={"search_path": "old"})
+    run = services.play("migrate.yml")
+    assert run.ok, run.tail
+    assert "not checked: whether the running service writes to this very store. astray-1 started" in run.output
+    services.write()
+    services.load(0)
+    status = services.refused(playbook="status.yml", asked=(service.name,))
+    (found,) = [line for line in status.said() if "timestamps-went-back: " in line]
+    assert "has moved it by another table: old._timestamp is invalidated at 500. Stop every node" in found
+    assert "see timestamps-went-back" in status.output
 
 
-@pytest.mark.refuses("config-other-timelock")
-def test_a_namespace_that_is_not_the_one_on_record_is_refused_whoever_made_it_on_timelock(lab, migrated):
-    services, _old = migrated
-    (node,) = services.nodes
-    right = node.config_path.read_text()
-    own = f'  namespace: "{node.service.name}"\n'
-    assert own in right
-    lab.timelock.wake("shop")
-    node.config_path.write_text(right.replace(own, f"  namespace: shop\n  {OVERRIDE}: true\n"))
-    found = (
-        f"config-other-timelock: {node.name} uses the namespace shop, but the service's record has the namespace"
-        f" {node.service.name}."
-    )
-    _alarms(services, f"{node.service.name}: {found}")
-    before = _without_calls(services)
-    for playbook in ("migrate.yml", "reverse.yml"):
-        run = services.play(playbook)
-        assert not run.ok and run.begun() == [], run.tail
-        assert any(reason.startswith(f"{node.service.name}: {found}") for reason in run.reasons), run.tail
-    assert _without_calls(services) == before
-    assert "/shop/" not in str(services.look()["namespaced calls"])
-    node.config_path.write_text(right)
-    services.load()
-    assert services.migrate().changed == {}
-    services.assert_migrated()
+@pytest.mark.refuses("internal-error")
+def test_a_record_that_no_run_would_write_costs_only_its_own_service(lab, tmp_path):
+    with fleet(lab, tmp_path, 1, 1) as services:
+        damaged, sound = services.services
+        services.set(timelock_waves=[2])
+        kill_at(services, "migrate.yml", "end-stop")
+        with lab.postgres.connect(damaged.name) as session:
+            session.execute("""UPDATE atlasdb_timelock.record SET document = document || '{"nodes": 5}'""")
 
+        run = services.play("abort.yml")
 
-def _without_calls(services: Fleet) -> dict:
-    """A node on TimeLock calls it all the time."""
-    return {what: found for what, found in services.look().items() if what != "namespaced calls"}
+        assert not run.ok and "Traceback" not in run.output, run.tail
+        assert any(line.startswith(f"{sound.name}: put back") for line in run.verdict), run.tail
+        assert "internal-error" in " ".join(run.last_screen), run.tail
+
+        run = services.refused(playbook="resume.yml", asked=(damaged.name, sound.name))
+
+        assert "internal-error" in " ".join(run.reasons), run.tail

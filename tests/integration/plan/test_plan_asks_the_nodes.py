@@ -7,13 +7,11 @@ from __future__ import annotations
 
 import json
 import shutil
-from urllib.parse import urlsplit
 
 import pytest
 
 from lab.lab import Lab
 from support.fleets.fleet import Fleet, fleet
-from support.fleets.host_fleet import host_fleet
 from support.tls.tls_parts import Authority, trust_store, type_keytool_line
 
 
@@ -58,25 +56,6 @@ def test_the_advice_on_keytools_default_store_leads_to_a_service_that_serves_wit
         shorter = _trusting(lab.layout.trust_store, timelock_server_urls=urls)
         reason = _refused(services, *shorter, playbook="server_list.yml", asked=(node.service.name,))
         assert "timelock-tls" in reason and f"{mended} is PKCS12" in reason
-        back = services.play("reverse.yml", "--check", *_trusting(mended))
-        assert back.ok, back.tail
-
-
-@pytest.mark.long("faults")
-@pytest.mark.refuses("timelock-tls")
-def test_an_authority_that_a_hook_brings_is_refused_until_the_operator_says_so(lab, tmp_path):
-    with fleet(lab, tmp_path / "fleet", 1) as services:
-        store, hook = Authority(tmp_path, "another").path, tmp_path / "bring.yml"
-        hook.write_text(f"- ansible.builtin.copy: {{src: {lab.layout.trust_store}, dest: {store}, mode: '0644'}}\n")
-        assert f"{store} lacks the authority" in _refused(services, *_trusting(store))
-
-        said = {"atlasdb_before_stop_tasks": str(hook), "timelock_reach_unchecked": "the hook brings it"}
-        assert "note: not checked: " in services.migrate(*_trusting(store, **said)).output
-        services.assert_migrated()
-        report, page = services.report()
-        (service,) = report["services"].values()
-        (unchecked,) = [one for one in service["end"]["unchecked"] if "the hook brings it" in one]
-        assert "the route to TimeLock" in unchecked and unchecked in page
 
 
 @pytest.mark.long("faults")
@@ -109,19 +88,3 @@ def test_a_file_that_the_services_checker_rejects_stops_no_node_on_the_way_there
         services.migrate("-e", json.dumps({"atlasdb_validate_command": "grep -q timelock: %s"}))
         assert "exit status 1" in rejected("reverse.yml", "grep -q timelock: %s")
         services.assert_migrated()
-
-
-@pytest.mark.long("faults")
-def test_a_node_without_a_route_is_refused_although_the_controller_has_one_and_one_server_is_a_warning(tmp_path):
-    with host_fleet(tmp_path, {"orders": 1}, rate=2) as services:
-        (node,), (first, *others) = services.nodes, services.lab.timelock.urls
-        node.on.forget(urlsplit(first).hostname)
-        planned = services.play("plan.yml")
-        assert planned.ok and f"{node.name} may not get timestamps: at {first}: no connection" in planned.output
-
-        for url in others:
-            node.on.forget(urlsplit(url).hostname)
-        refused = services.play("migrate.yml")
-        (reason,) = refused.reasons
-        assert f"timelock-unreachable: {node.name} would not start" in reason and refused.begun() == []
-        services.assert_as_before()

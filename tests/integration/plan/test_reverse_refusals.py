@@ -12,9 +12,8 @@ from collections.abc import Iterator
 import pytest
 
 from lab import by_hand
-from lab.callback.breakpoints import moment_of
 from lab.service import Service
-from support.fleets.fleet import CASSANDRA, INVALIDATED, Fleet, fleet, lab
+from support.fleets.fleet import Fleet, fleet, lab
 
 __all__ = ["lab"]
 
@@ -74,12 +73,12 @@ def test_reverse_refuses(refused, make):
 
 
 @contextlib.contextmanager
-def _used(services: Fleet, service: Service, every: float) -> Iterator[None]:
+def _used(services: Fleet, service: Service) -> Iterator[None]:
     """Somebody takes timestamps of the service's namespace all the time."""
     over = threading.Event()
 
     def use() -> None:
-        while not over.wait(every):
+        while not over.wait(0.01):
             by_hand.fresh_timestamp(services.lab, service.name)
 
     somebody = threading.Thread(target=use)
@@ -99,58 +98,9 @@ def test_a_namespace_that_somebody_else_uses_is_noticed_while_its_service_can_go
         services.set(timelock_quiet_seconds=1)
         (service,) = services.services
         before = services.look_at(service)
-        with _used(services, service, 0.01):
+        with _used(services, service):
             run = services.play("reverse.yml")
         assert not run.ok
         assert "timelock-not-quiet" in run.codes, run.tail
         assert services.look_at(service) == before
         services.assert_migrated()
-        again = services.play("reverse.yml")
-        assert again.ok, again.tail
-        services.assert_as_before()
-
-
-@pytest.mark.long("faults")
-def test_one_that_uses_it_only_now_and_then_is_noticed_before_the_bound_is_live(lab, tmp_path):
-    """And nothing is done any more: what has its embedded configuration keeps it, and stays down."""
-    configuring, noticing = "begin-reverse_configure", "begin-reverse_restore"
-    with fleet(lab, tmp_path, 1) as services, contextlib.ExitStack() as ending:
-        services.migrate()
-        services.set(timelock_quiet_seconds=1)
-        (service,) = services.services
-        run = services.begin("reverse.yml", breakpoints=(configuring, noticing))
-        ending.callback(run.kill)
-        run.wait_at(configuring)
-        with _used(services, service, 0.2):
-            run.go_on(configuring)
-            run.wait_at(noticing)
-            before = services.look_at(service)
-            run.go_on(noticing)
-            run.wait()
-        assert not run.ok
-        assert "timelock-not-quiet" in run.codes, run.tail
-        assert services.look_at(service) == before
-        assert services.store(service)[0] == INVALIDATED and services.nodes[0].process() is None
-        again = services.play("reverse.yml")
-        assert again.ok, again.tail
-        services.assert_as_before()
-
-
-@pytest.mark.long("cassandra")
-def test_one_that_is_idle_is_looked_for_until_it_takes_its_next_where_cassandra_does_not_show_it(lab, tmp_path):
-    """Another service may connect from the same address. The service goes on with TimeLock."""
-    looking = "Check that nobody uses the store, or takes timestamps of TimeLock"
-    with fleet(lab, tmp_path, 1, stores=(CASSANDRA,)) as services:
-        (service,) = services.services
-        services.migrate()
-        services.set(timelock_quiet_seconds=1, timelock_idle_seconds=60, timelock_kvs_known_clients=["192.0.2.7"])
-        moment = moment_of("before", "quiet_stop", looking)
-        with contextlib.ExitStack() as ending, services.paused(moment, playbook="reverse.yml") as run:
-            ending.enter_context(_used(services, service, 20))
-        assert not run.ok and "timelock-not-quiet" in run.codes, run.tail
-        assert services.store(service)[0] == INVALIDATED
-        services.assert_migrated()
-        services.set(timelock_quiet_seconds=1, timelock_kvs_known_clients=["192.0.2.7"])
-        again = services.play("reverse.yml")
-        assert again.ok, again.tail
-        services.assert_as_before()

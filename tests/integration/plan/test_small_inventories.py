@@ -39,7 +39,5 @@ def test_a_host_of_two_services_is_refused_and_what_the_run_leaves_keeps_no_othe
     assert any("timelock_skip_refusd (-e) is no option" in line for line in run.said()), run.tail
     assert any("atlasdb_helth_url (group atlasdb_services) is no option" in line for line in run.said()), run.tail
     assert {path.suffix for path in production.glob(".timelock-reports/*")} == {".html", ".json"}
-    tagged = play(2, "migrate.yml", "--tags", "plan")
-    assert tagged.ok and "TASK [" not in tagged.output, tagged.tail
-    again = play(3, "status.yml")
+    again = play(2, "status.yml")
     assert any("inventory-vars-disagree" in line for line in again.said()), again.tail

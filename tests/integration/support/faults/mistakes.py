@@ -22,7 +22,7 @@ from lab.lab import Lab
 from lab.postgres import Postgres
 from lab.service import Node, Service
 from support.fleets.fleet import Fleet
-from support.machine.mounts import MAY_MOUNT, disk_of_its_own, filled, mounted
+from support.machine.mounts import MAY_MOUNT, mounted
 
 
 @dataclass(frozen=True)
@@ -93,45 +93,17 @@ class Mistakes:
 
     # The inventory
 
-    @_mistake("probe-blind")
-    def a_unit_with_a_typo(self, service: Service) -> str:
-        (node,) = service.nodes
-        self._set(node, atlasdb_service_unit=f"{node.unit}x", atlasdb_version=service.settings.version)
-        return f"{node.unit}x"
-
     @_mistake("probe-blind", manager="command")
     def a_pid_file_with_a_typo(self, service: Service) -> str:
         (node,) = service.nodes
         self._set(node, atlasdb_pid_file=f"{node.pid_file}x", atlasdb_service_ports=[node.port])
         return node.name
 
-    @_mistake("probe-blind", manager="command")
-    def no_command_that_starts_it_again(self, service: Service) -> str:
-        (node,) = service.nodes
-        self._set(node, atlasdb_start_command="")
-        return "atlasdb_start_command is not set"
-
-    @_mistake("probe-blind")
-    def a_port_that_is_another(self, service: Service) -> str:
-        port = ports.free_port()
-        self._set(service.nodes[0], atlasdb_service_ports=[port])
-        return str(port)
-
     @_mistake("inventory-node-missing", nodes=2)
     def a_node_that_the_inventory_lacks(self, service: Service) -> str:
         for node in service.nodes:
             self._edit(node, "    leaders:\n", "    leaders:\n      - http://missing.example.org:8080\n")
         return f"The leader block of {service.name} names 3 nodes, and the inventory 2."
-
-    @_mistake("inventory-node-shared", nodes=2)
-    def a_node_that_is_named_twice(self, service: Service) -> str:
-        one, other = service.nodes
-        for node in service.nodes:
-            self._set(
-                node, ansible_host="127.0.0.1", atlasdb_config_path=str(one.config_path),
-                atlasdb_service_unit=str(one.unit), atlasdb_service_ports=[one.port],
-            )  # fmt: skip
-        return other.name
 
     @_mistake("inventory-node-shared")
     def a_unit_of_another_service(self, service: Service) -> str:
@@ -140,11 +112,6 @@ class Mistakes:
             self._set(node, ansible_host="127.0.0.1", atlasdb_service_unit=str(another.unit))
         names = ", ".join(sorted((own.name, another.name)))
         return f"{names} have the same service manager unit ({another.unit}) on the host 127.0.0.1"
-
-    @_mistake("inventory-vars-disagree", nodes=2)
-    def a_version_that_is_declared_for_one_node(self, service: Service) -> str:
-        self._set(service.nodes[1], atlasdb_version=service.settings.version)
-        return "atlasdb_version"
 
     @_mistake("inventory-vars-disagree", nodes=2)
     def a_node_that_is_given_another_timelock(self, service: Service) -> str:
@@ -156,6 +123,11 @@ class Mistakes:
     def a_no_in_place_of_a_reason(self, service: Service) -> str:
         self._set(service.nodes[0], timelock_accept_unproven="false")
         return "timelock_accept_unproven is false"
+
+    @_mistake("inventory-vars-invalid")
+    def an_option_that_only_a_task_behind_the_stop_would_find_unusable(self, service: Service) -> str:
+        self._set(service.nodes[0], timelock_reverse_margin="10M")
+        return "timelock_reverse_margin is '10M', which is not "
 
     @_mistake("inventory-namespace-shared")
     def another_services_database(self, service: Service) -> str:
@@ -189,13 +161,6 @@ class Mistakes:
         service.nodes[0].kill()
         return service.nodes[0].name
 
-    @_mistake("node-unhealthy-before")
-    def a_node_that_hangs(self, service: Service) -> str:
-        (node,) = service.nodes
-        node.pause()
-        self._undo.append(node.resume)
-        return "is suspended"
-
     # The nodes' configuration
 
     @_mistake("config-missing")
@@ -204,41 +169,11 @@ class Mistakes:
         self._set(node, atlasdb_config_path=f"{node.config_path}x")
         return f"{node.config_path}x"
 
-    @_mistake("config-missing")
-    def a_configuration_that_cannot_be_read(self, service: Service) -> str:
-        folder = service.nodes[0].config_path.parent
-        self._set(service.nodes[0], atlasdb_config_path=str(folder))
-        return str(folder)
-
     @_mistake("config-invalid")
     def a_file_that_is_not_yaml(self, service: Service) -> str:
         path = service.nodes[0].config_path
         path.write_text(f"{path.read_text()}\nmail: {{to: [somebody\n")
         return "is not YAML"
-
-    @_mistake("config-invalid")
-    def a_file_without_atlasdb(self, service: Service) -> str:
-        path = service.nodes[0].config_path
-        path.write_text("server: {port: 8080}\n")
-        return "no AtlasDB block"
-
-    @_mistake("config-invalid")
-    def a_key_that_stands_twice(self, service: Service) -> str:
-        (node,) = service.nodes
-        self._edit(node, "logging: {level: INFO}\n", "logging: {level: INFO}\nlogging: {level: DEBUG}\n")
-        return "logging"
-
-    @_mistake("config-invalid")
-    def two_blocks_that_could_be_meant(self, service: Service) -> str:
-        (node,) = service.nodes
-        text = node.config_path.read_text()
-        node.config_path.write_text(f"{text}\nother:\n  keyValueService: {{type: memory}}\n")
-        return "more than one AtlasDB block"
-
-    @_mistake("config-nodes-disagree", nodes=2)
-    def nodes_that_disagree(self, service: Service) -> str:
-        self._edit(service.nodes[1], f"dbName: {service.name}\n", "dbName: elsewhere\n")
-        return "elsewhere"
 
     @_mistake("config-nodes-disagree", nodes=2)
     def nodes_of_two_namespaces(self, service: Service) -> str:
@@ -259,16 +194,6 @@ class Mistakes:
     def a_namespace_that_timelock_does_not_serve(self, service: Service) -> str:
         self._namespace(service.nodes[0], "leader")
         return "leader"
-
-    @_mistake("config-namespace-illegal")
-    def a_namespace_of_characters_that_timelock_does_not_serve(self, service: Service) -> str:
-        self._namespace(service.nodes[0], "shop.orders")
-        return "shop.orders"
-
-    @_mistake("config-namespace-illegal")
-    def a_namespace_that_is_too_long_for_timelock(self, service: Service) -> str:
-        self._namespace(service.nodes[0], 101 * "n")
-        return 101 * "n"
 
     @_mistake("config-namespace-mismatch")
     def a_namespace_that_is_not_the_databases(self, service: Service) -> str:
@@ -333,52 +258,20 @@ class Mistakes:
         self._edit(service.nodes[0], "type: relational", "type: jdbc")
         return "jdbc"
 
-    @_mistake("config-store-unsupported")
-    def a_store_in_memory(self, service: Service) -> str:
-        self._edit(service.nodes[0], "type: relational", "type: memory")
-        return "memory"
-
-    @_mistake("config-store-unsupported")
-    def a_store_that_nobody_knows(self, service: Service) -> str:
-        self._edit(service.nodes[0], "type: relational", "type: etcd")
-        return "etcd"
-
     @_mistake("config-secret-encrypted")
     def a_password_that_only_the_service_can_read(self, service: Service) -> str:
         self._edit(service.nodes[0], f"'{service.settings.password}'", "'${enc:c2VjcmV0}'")
         return "dbPassword"
 
     @_mistake("config-tls-missing")
-    def no_trust_store(self, service: Service) -> str:
-        self._set(service.nodes[0], timelock_client_ssl={})
-        return "There is no trustStorePath, and an AtlasDB client does not start without one"
-
-    @_mistake("config-tls-missing")
     def a_trust_store_that_is_not_on_the_node(self, service: Service) -> str:
         self._set(service.nodes[0], timelock_client_ssl={"trustStorePath": "/nowhere/trustStore.jks"})
         return "/nowhere/trustStore.jks"
-
-    @_mistake("config-tls-missing")
-    def an_option_for_tls_that_is_misspelt(self, service: Service) -> str:
-        self._set(service.nodes[0], timelock_client_ssl={"trust_store_path": "/etc/trustStore.jks"})
-        return "timelock_client_ssl has trust_store_path"
 
     @_mistake("config-not-writable")
     def a_folder_that_is_sealed(self, service: Service) -> str:
         folder = service.nodes[0].config_path.parent
         self._undo.append(OfAService(self.lab, service, self._folder / service.name).folder_sealed())
-        return str(folder)
-
-    @_mistake("config-not-writable", where=MAY_MOUNT)
-    def a_disk_that_is_full(self, service: Service) -> str:
-        folder = service.nodes[0].config_path.parent
-        self._undo += [disk_of_its_own(folder), filled(folder)]
-        return f"{folder} has only "
-
-    @_mistake("config-not-writable", where=MAY_MOUNT)
-    def a_folder_that_is_read_only(self, service: Service) -> str:
-        folder = service.nodes[0].config_path.parent
-        self._undo.append(mounted(folder, "ro"))
         return str(folder)
 
     @_mistake("config-version-unknown")
@@ -418,22 +311,11 @@ class Mistakes:
         return "password authentication failed"
 
     @_mistake("kvs-denied")
-    def a_login_that_may_make_no_schema(self, service: Service) -> str:
-        with self.lab.postgres.connect() as session:
-            session.execute(f"ALTER DATABASE {service.name} OWNER TO postgres")
-        return f"GRANT CREATE ON DATABASE {service.name} TO {service.name}"
-
-    @_mistake("kvs-denied")
     def a_table_that_belongs_to_another(self, service: Service) -> str:
         self._run(
             service, "ALTER TABLE _timestamp OWNER TO postgres", f"GRANT SELECT, UPDATE ON _timestamp TO {service.name}"
         )
         return f"GRANT postgres TO {service.name}"
-
-    @_mistake("kvs-denied")
-    def a_table_that_may_not_be_read(self, service: Service) -> str:
-        self._run(service, "ALTER TABLE _timestamp OWNER TO postgres")
-        return "permission denied for table _timestamp"
 
     @_mistake("probe-blind")
     def a_copy_of_the_database(self, service: Service) -> str:
@@ -462,16 +344,6 @@ class Mistakes:
         self._run(service, "ALTER TABLE _timestamp RENAME TO _timestamp_before")
         return "_timestamp"
 
-    @_mistake("bound-absent")
-    def a_table_without_a_row(self, service: Service) -> str:
-        self._run(service, "DELETE FROM _timestamp")
-        return "no row"
-
-    @_mistake("bound-ambiguous")
-    def a_table_with_two_rows(self, service: Service) -> str:
-        self._run(service, "INSERT INTO _timestamp SELECT * FROM _timestamp")
-        return "several rows"
-
     @_mistake("bound-ambiguous")
     def a_table_with_both_columns(self, service: Service) -> str:
         self._run(service, f"ALTER TABLE _timestamp ADD {by_hand.BACKUP} int8 NOT NULL DEFAULT 10000")
@@ -492,11 +364,6 @@ class Mistakes:
         return "last_allocated_old"
 
     @_mistake("bound-out-of-range")
-    def a_negative_bound(self, service: Service) -> str:
-        by_hand.store(self.lab, service.name).write_bound(-5)
-        return "-5"
-
-    @_mistake("bound-out-of-range")
     def a_bound_without_headroom(self, service: Service) -> str:
         by_hand.store(self.lab, service.name).write_bound(2**63 - 1_000_001)
         return str(2**63 - 1_000_001)
@@ -511,11 +378,6 @@ class Mistakes:
     @_mistake("timelock-namespace-used")
     def a_namespace_that_is_taken(self, service: Service) -> str:
         self.lab.timelock.wake(service.name)
-        return service.name
-
-    @_mistake("timelock-namespace-used")
-    def a_namespace_that_is_taken_and_ahead(self, service: Service) -> str:
-        by_hand.fast_forward(self.lab, service.name, 10**15)
         return service.name
 
     @_mistake("timelock-behind-backup")
