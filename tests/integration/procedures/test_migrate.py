@@ -1,10 +1,10 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The playbooks as a user runs them, on two services under load, one on PostgreSQL and one on Cassandra: plan, look,
-migrate one, then the other, then again, go back, and forward once more.
+"""The playbooks as a user runs them, on two services under load, one on PostgreSQL and one on Cassandra: look,
+rehearse, migrate one, then the other, go back, and let the clients migrate themselves.
 
-It is one story, told once; the tests are what must be true of it.
+It is one story, told once; the tests are what must be true of it. The repair has services of its own.
 """
 
 from __future__ import annotations
@@ -28,8 +28,9 @@ from lab import by_hand
 from lab.layout import POSTGRES
 from lab.node.store import INITIAL_BOUND
 from lab.service import Node, Service
-from procedures.test_reverse import REFUSED
-from support.fleets.fleet import ACTIVE, CASSANDRA, INVALIDATED, STEPS, STORES, Fleet, Run, fleet, lab
+from procedures.test_automated import CLIENT_LOG
+from support.fleets.fleet import ACTIVE, CASSANDRA, STEPS, STORES, Fleet, fleet, lab
+from support.machine import cassandra_here
 from support.tls.tls_parts import Authority, key_store
 
 __all__ = ["lab"]
@@ -41,6 +42,9 @@ CANARIES = {name: f"canary-{name}-{secrets.token_hex(8)}" for name in ("removed"
 
 MARGIN = 10_000_000
 """How far above TimeLock's timestamps a service goes on that has gone back."""
+
+REFUSED = {POSTGRES: "last_allocated column still exists", CASSANDRA: "both backup and active timestamp bounds"}
+"""What a client says whose own migration does not go on with a closed store."""
 
 UNVERIFIED = {"timelock_validate_certs": False, "atlasdb_kvs_overrides": {"validate_certs": False}}
 """Settings by which nobody has to show who it is."""
@@ -59,7 +63,7 @@ def _put_canaries(services: Fleet) -> None:
     own = key_store(folder / "own.p12", Authority(folder, "authority").issue("node"), "node", CANARIES["written"])
 
     def with_key_store(everything: dict) -> None:
-        everything["vars"] |= UNVERIFIED
+        everything["vars"] |= {**UNVERIFIED, "timelock_quiet_seconds": 1}
         group = everything["children"]["atlasdb_services"]
         ssl = group["vars"]["timelock_client_ssl"]
         ssl |= {"keyStorePath": own, "keyStorePassword": CANARIES["written"]}
@@ -110,19 +114,20 @@ def story(lab, tmp_path_factory):
             by_hand.store(lab, service.name).punch(INITIAL_BOUND, seconds_ago=600)
         told = SimpleNamespace(fleet=services, looks=[], runs={}, log=services.inventory.with_name("ansible.log"))
         one, _other = services.services
+        together = ("-e", json.dumps({"timelock_waves": [2]}))
 
-        def play(name: str, *arguments: str, **settings: str) -> Run:
+        def play(name: str, *arguments: str, **settings: str) -> None:
             told.runs[name] = services.play(*arguments, **settings)
-            return told.runs[name]
+            assert told.runs[name].ok, told.runs[name].tail
 
         told.files = {node: node.config_path.read_bytes() for node in services.nodes}
         services.rest()
         told.looks.append(services.look())
-        play("plan", "plan.yml", "--diff")
-        told.looks.append(services.look())
         play("check", "migrate.yml", "--check", "--diff")
+        play("check rehearsal", "rehearse.yml", "--check")
         told.looks.append(services.look())
         services.load()
+        told.rehearsal = _rehearse(services)
         with _CommandLines() as command_lines:
             play("one", "migrate.yml", "--limit", one.name, "-vvv", ANSIBLE_LOG_PATH=str(told.log))
         told.command_lines = command_lines.seen
@@ -130,13 +135,14 @@ def story(lab, tmp_path_factory):
         play("all", "migrate.yml", ANSIBLE_STDOUT_CALLBACK="atlasdb.timelock.progress")
         play("again", "migrate.yml")
         play("status", "status.yml", "-e", "timelock_history_hours=1")
+        services.assert_migrated()
         told.stores = {service: services.store(service) for service in services.services}
         told.documents = {service: _document(services, service) for service in services.services}
 
         told.reports = shutil.copytree(services.reports, services.inventory.with_name("reports-until-here"))
 
         for_timelock = {service.nodes[1]: _read_files(service.nodes[1]) for service in services.services}
-        play("back", "reverse.yml")
+        play("back", "reverse.yml", *together)
         told.report_back = services.report()
         told.stores_back = {service: services.store(service) for service in services.services}
         told.files_back = {node: node.config_path.read_bytes() for node in services.nodes}
@@ -144,8 +150,27 @@ def story(lab, tmp_path_factory):
         play("back again", "reverse.yml", "-e", "timelock_reverse_opens_store=true")
         told.deployed_again = {node: _start_with(node, files, told.log.parent) for node, files in for_timelock.items()}
         services.await_more_timestamps()
-        play("forward", "migrate.yml")
+        told.logs = {node: node.log() for node in services.nodes}
+        for node in services.nodes:
+            with open(node.log_path, "a") as log:
+                log.write("AtlasDB doesn't yet support automated migration, said an older client at an earlier start\n")
+        automated = json.dumps({"timelock_migration": "automated", "timelock_client_log": CLIENT_LOG})
+        play("forward", "migrate.yml", "-e", automated, *together)
+        told.page_forward = services.report()[1]
         yield told
+
+
+def _rehearse(services: Fleet) -> SimpleNamespace:
+    """Its report is kept apart from those of the other runs."""
+    told = SimpleNamespace(before=[services.look_at(one) for one in services.services])
+    processes = {node.process() for node in services.nodes}
+    told.run = services.play("rehearse.yml", "-e", json.dumps({"timelock_waves": [2]}))
+    told.after = [services.look_at(one) for one in services.services]
+    told.not_restarted = processes & {node.process() for node in services.nodes}
+    told.calls = [call["target"] for call in services.lab.timelock.requests()]
+    told.report, told.page = services.report()
+    services.reports.rename(services.reports.with_name("reports-of-the-rehearsal"))
+    return told
 
 
 def _read_files(node: Node) -> dict[Path, bytes]:
@@ -172,38 +197,33 @@ def _document(services: Fleet, service: Service) -> dict | None:
     return document
 
 
-def test_a_plan_changes_not_one_byte(story):
-    assert story.runs["plan"].ok, story.runs["plan"].tail
+def test_check_mode_says_what_would_be_done_and_changes_not_one_byte(story):
+    for name, words in (("check", "would migrate"), ("check rehearsal", "would be rehearsed")):
+        assert all(f"{service.name}: {words}" in story.runs[name].verdict for service in story.fleet.services)
     assert story.looks[1] == story.looks[0]
-
-
-def test_migrate_in_check_mode_changes_not_one_byte(story):
-    assert story.runs["check"].ok, story.runs["check"].tail
-    assert story.looks[2] == story.looks[1]
-
-
-def test_a_plan_and_a_check_call_timelock_for_no_namespace(story):
-    assert story.looks[2]["namespaced calls"] == []
 
 
 def test_a_plan_shows_how_the_configuration_files_would_change(story):
     """In plain lines, once for all nodes whose files change alike."""
-    for name in ("plan", "check"):
-        lines = story.runs[name].said("Show what would be done")
-        lines = lines[[line[:3] for line in lines].index("---") - 1 :]
-        heads = [line.removesuffix(":") for line in lines if line[:1] not in "+-@ "]
-        assert sorted(node for head in heads for node in head.split(", ")) == [node.name for node in story.fleet.nodes]
-        assert [line for line in lines if line.startswith("+") and line.rstrip().endswith("timelockRuntime:")], lines
-        assert not [line for line in lines if "\n" in line]
+    lines = story.runs["check"].said("Show what would be done")
+    lines = lines[[line[:3] for line in lines].index("---") - 1 :]
+    heads = [line.removesuffix(":") for line in lines if line[:1] not in "+-@ "]
+    assert sorted(node for head in heads for node in head.split(", ")) == [node.name for node in story.fleet.nodes]
+    assert [line for line in lines if line.startswith("+") and line.rstrip().endswith("timelockRuntime:")], lines
+    assert not [line for line in lines if "\n" in line]
 
 
-def test_check_mode_says_what_would_be_migrated(story):
-    for service in story.fleet.services:
-        assert f"{service.name}: would migrate" in story.runs["check"].verdict
+def test_a_rehearsal_puts_services_back_leaves_timelock_alone_and_gives_the_plan_its_estimate(story):
+    told, planned = story.rehearsal, "\n".join(story.runs["all"].said() + story.runs["one"].said())
+    assert told.run.ok and told.after == told.before and not told.not_restarted, told.run.tail
+    assert "2 services rehearsed" in told.page
+    for name, service in told.report["services"].items():
+        assert not [target for target in told.calls if name in target]
+        assert service["end"]["ts"] and service["end"]["outage_seconds"]
+        assert re.search(rf"{name}: rehearsed at \S+, with an outage of [\d.]+ s\.", planned)
 
 
 def test_a_limit_to_one_service_migrates_that_one_alone(story):
-    assert story.runs["one"].ok, story.runs["one"].tail
     one, other = story.fleet.services
     assert story.modes == {node.name: "timelock" for node in one.nodes} | {node.name: "leader" for node in other.nodes}
 
@@ -218,12 +238,6 @@ def test_a_node_is_called_twice_while_its_service_is_down(story):
         assert len(calls) == 2, calls
 
 
-def test_services_of_both_managers_move_under_load(story):
-    assert story.runs["all"].ok, story.runs["all"].tail
-    assert story.runs["all"].changed
-    story.fleet.assert_migrated()
-
-
 def test_timelock_was_above_ts_before_any_node_started(story):
     """A client would fast-forward it too, at its start; that must not be what makes it so."""
     reports = [json.loads(path.read_text())["services"] for path in story.reports.glob("*.json")]
@@ -233,20 +247,9 @@ def test_timelock_was_above_ts_before_any_node_started(story):
         assert int(end["fresh_before_start"]) > int(end["ts"]) == story.stores[service][1]
 
 
-def test_a_client_on_cassandra_finds_the_work_of_its_own_migration_done(story):
-    for node in (node for node in story.fleet.nodes if node.service.store == CASSANDRA):
-        assert "Didn't backup, because there is already a valid backup of" in node.log()
-        assert "Backed up the value" not in node.log()
-
-
-def test_a_second_run_changes_nothing_on_any_host(story):
-    assert story.runs["again"].ok, story.runs["again"].tail
-    assert story.runs["again"].changed == {}
-
-
-def test_status_knows_every_service_as_migrated(story):
-    assert story.runs["status"].ok, story.runs["status"].tail
-    assert story.runs["status"].output.count("migrated") >= len(story.fleet.services)
+def test_a_second_run_changes_nothing_on_any_host_and_writes_no_journal_of_effects(story):
+    assert story.runs["all"].changed and story.runs["again"].changed == {}
+    assert [len(list(story.reports.glob(files))) for files in ("*.jsonl", "*.json")] == [2, 3]
 
 
 def test_status_tells_that_timestamps_only_rose_across_the_handover_where_that_was_asked_for(story):
@@ -310,7 +313,7 @@ def test_an_automation_controller_is_told_how_each_service_ended(story):
 
 def test_what_is_not_verified_is_said_in_the_plan_and_in_the_report(story):
     stores = [f"the store of {service.name}" for service in story.fleet.services]
-    for name in ("plan", "check", "one", "all"):
+    for name in ("check", "one", "all"):
         warned = "".join(story.runs[name].said("Show what would be done"))
         named = stores[:1] if name == "one" else stores
         assert f"certificates are not verified of {', '.join(['TimeLock', *named])} (" in warned, name
@@ -333,23 +336,20 @@ def test_progress_is_a_line_for_each_step_of_the_service_that_moves(story):
     assert not [line for line in story.runs["all"].output.splitlines() if line.startswith(("TASK", "ok:", "skipping:"))]
 
 
-def test_a_run_that_changes_nothing_writes_no_journal_of_effects(story):
-    with_effects = {path.stem for path in story.reports.glob("*.jsonl")}
-    assert len(with_effects) == 2
-    assert len(list(story.reports.glob("*.json"))) == 3
-
-
 def test_ansible_core_warns_of_nothing_that_it_will_take_away(story):
     for name, run in story.runs.items():
         assert "[DEPRECATION WARNING]" not in run.output, name
 
 
 def test_no_secret_is_in_any_output_log_diff_journal_report_record_or_command_line(story):
+    for node in story.fleet.nodes:
+        text = b"".join(_read_files(node).values()).decode()
+        assert CANARIES["kept"] in text and CANARIES["written"] in text and CANARIES["removed"] not in text
     known = [service.settings.password for service in story.fleet.services] + list(CANARIES.values())
     words = [word for secret in known for word in _spellings(secret)]
-    said = [run.output for run in story.runs.values()]
+    said = [run.output for run in (*story.runs.values(), story.rehearsal.run)]
     said += [path.read_text() for path in story.fleet.reports.iterdir()]
-    assert len(said) > len(story.runs)
+    assert len(said) > len(story.runs) + 1
     assert "Hold, stop, prove offline" in story.log.read_text()
     lab = story.fleet.lab
     folders = (lab.layout.services, lab.layout.timelock, *(cluster.folder for cluster in lab.cassandra.values()))
@@ -366,7 +366,6 @@ def test_no_secret_is_in_any_output_log_diff_journal_report_record_or_command_li
 
 
 def test_services_go_back_with_their_counters_and_their_old_files(story):
-    assert story.runs["back"].ok, story.runs["back"].tail
     assert story.files_back == story.files
     assert set(story.modes_back.values()) == {"leader"}
     for service in story.fleet.services:
@@ -390,7 +389,6 @@ def test_a_report_of_the_way_back_says_what_was_done_and_nothing_of_a_migration(
 
 
 def test_another_way_back_changes_nothing(story):
-    assert story.runs["back again"].ok, story.runs["back again"].tail
     assert story.runs["back again"].changed == {}
     assert "timelock_reverse_opens_store does not open it" in story.runs["back again"].verdict[-1]
 
@@ -402,19 +400,61 @@ def test_a_start_with_the_file_for_timelock_fails_after_the_rollback_as_its_last
         assert any(line.startswith(node.service.name) and error in line for line in story.runs["back"].verdict)
 
 
-def test_they_go_forward_again_and_no_timestamp_ever_went_back(story):
-    assert story.runs["forward"].ok, story.runs["forward"].tail
-    assert {state for state, _number in story.stores.values()} == {INVALIDATED}
+def test_clients_migrate_themselves_one_node_first_and_no_timestamp_ever_went_back(story):
+    events = story.runs["forward"].events
+    assert "own_migration" in [event["step"] for event in events if event["event"] == "task"]
+    effects = [event["task"] for event in events if event["event"] == "result" and event["changed"]]
+    assert not any("Invalidate the store at TS" in task for task in effects), effects
+    assert story.page_forward.count("Its namespace moves") == len(story.fleet.services)
+    assert "The old timestamp service was invalidated, on condition" not in story.page_forward
     story.fleet.assert_migrated()
 
 
-def test_the_secrets_are_where_they_belong(story):
-    """They were there to be told, in the files before and after."""
-    for node in story.fleet.nodes:
-        text = node.config_path.read_text()
-        runtime = node.runtime_path.read_text() if node.runtime_path else ""
-        assert CANARIES["kept"] in text and CANARIES["written"] in text + runtime
-        assert CANARIES["removed"] not in text
+def test_a_client_on_cassandra_makes_a_backup_only_where_it_is_the_first_to_migrate_itself(story):
+    for service in (service for service in story.fleet.services if service.settings.store == CASSANDRA):
+        for node in service.nodes:
+            assert "Didn't backup, because there is already a valid backup of" in story.logs[node]
+            assert "Backed up the value" not in story.logs[node]
+        assert [node for node in service.nodes if "Backed up the value" in node.log()] == service.nodes[:1]
+
+
+def test_status_knows_what_was_done_by_hand_and_a_repair_brings_that_to_timelock(lab, tmp_path):
+    cassandra_here.require()
+    with fleet(lab, tmp_path, 1, 1, 1, stores=(CASSANDRA, POSTGRES, CASSANDRA), rate=4) as services:
+        services.set(timelock_waves=[3])
+        documented, invalidated, begun = services.services
+        # As AtlasDB's document says, to the letter. The node does not start.
+        documented.stop()
+        store = by_hand.store(lab, documented.name)
+        by_hand.fast_forward(lab, documented.name, store.bound())
+        store.invalidate_as_documented()
+        by_hand.switch_to_timelock(lab, documented.nodes[0])
+        documented.start()
+        # Nobody has told TimeLock.
+        invalidated.stop()
+        by_hand.store(lab, invalidated.name).invalidate()
+        by_hand.store(lab, begun.name).write_manual_backup()
+
+        status = services.play("status.yml")
+        assert status.ok, status.tail
+        for service, note in ((documented, "migrated by hand, as AtlasDB's"), (invalidated, "invalidated by hand")):
+            row, *others = [line for line in status.said() if line.startswith(service.name)]
+            assert " by hand, down " in row and row.endswith("see proof-missing")
+            assert any("When that is fixed, type: " in line and line.endswith("repair.yml") for line in others), others
+            assert any(f"note: {note}" in line for line in others), others
+        assert any(f"{begun.name}: note: a migration by hand was begun" in line for line in status.said())
+
+        run = services.play("repair.yml", "-e", '{"timelock_accept_unproven": "I have looked on every host"}')
+        assert run.ok and f"{begun.name}: left alone" in run.verdict, run.tail
+        report, page = services.report()
+        assert (report["playbook"], report["refused"]) == ("repair.yml", False)
+        assert "2 of 3 services migrated" in page and page.count("Its namespace moves") == 2
+        assert store.cells()[b"ts"] == b"\x00" and store.cells()[b"oldTs"] == store.cells()[b"tr"]
+        Fleet(lab, tmp_path / "repaired", [documented, invalidated]).assert_migrated()
+        Fleet(lab, tmp_path / "left alone", [begun]).assert_as_before()
+
+        free = services.play("repair.yml", "-e", "timelock_release_lock=another", "--limit", invalidated.name)
+        assert free.ok and not free.changed and free.said("Say which locks are free"), free.tail
 
 
 def _spellings(secret: str) -> list[str]:

@@ -11,7 +11,6 @@ import base64
 import json
 from html import unescape
 from pathlib import Path
-from types import SimpleNamespace
 
 import pytest
 
@@ -34,11 +33,9 @@ def _data(text: object) -> str:
     return f"{{{{ '{base64.b64encode(str(text).encode()).decode()}' | b64decode }}}}"
 
 
-@pytest.fixture(scope="module")
-def story(lab, tmp_path_factory):
-    folder = tmp_path_factory.mktemp("fleet")
-    reports = folder / f"reports {NASTY}"
-    with fleet(lab, folder / "fleet", 2, rate=2) as services:
+def test_it_moves_and_goes_back_and_nothing_of_its_names_is_run_rendered_or_changed(lab, tmp_path):
+    reports = tmp_path / f"reports {NASTY}"
+    with fleet(lab, tmp_path / "fleet", 2, rate=2) as services:
         (service,) = services.services
 
         def rename(everything: dict) -> None:
@@ -46,17 +43,29 @@ def story(lab, tmp_path_factory):
             group = everything["children"]["atlasdb_services"]["children"][service.name]
             group["vars"]["atlasdb_service_name"] = _data(NASTY)
             hosts = zip(HOSTS, service.nodes, group["hosts"].values(), strict=True)
-            group["hosts"] = {name: {**variables, **_elsewhere(folder, node)} for name, node, variables in hosts}
+            group["hosts"] = {name: {**variables, **_elsewhere(tmp_path, node)} for name, node, variables in hosts}
 
         services.write(rename)
-        told = SimpleNamespace(fleet=services, folder=folder, reports=reports, runs={})
-        for name in ("plan", "migrate", "again", "status"):
-            playbook = "migrate.yml" if name == "again" else f"{name}.yml"
-            told.runs[name] = services.play(playbook, "--diff", **PROGRESS)
-        services.await_more_timestamps()
-        told.migrated = (services.modes(), services.store(service))
-        told.runs["reverse"] = services.play("reverse.yml", **PROGRESS)
-        yield told
+        for playbook in ("plan", "migrate", "status", "reverse"):
+            run = services.play(f"{playbook}.yml", "--diff", **PROGRESS)
+            assert run.ok and NASTY in run.output, run.tail
+            assert all(line.isprintable() for line in run.output.split("\n")), playbook
+            if playbook == "migrate":
+                services.assert_migrated()
+        services.assert_as_before()
+
+    for folder in (tmp_path, lab.layout.services, Path.cwd()):
+        assert not list(folder.rglob("pwned"))
+    paths = sorted(reports.glob("*.json"))
+    assert len(paths) == 2
+    for path in paths:
+        told = json.loads(path.read_text())
+        assert [*told["services"]] == [NASTY] and told["services"][NASTY]["nodes"] == HOSTS
+        assert told["by"]["user"].startswith(f"{OPERATOR}@")
+        page = path.with_suffix(".html").read_text()
+        assert NASTY not in page and NASTY in unescape(page)
+    lines = [json.loads(line) for path in reports.glob("*.jsonl") for line in path.read_text().splitlines()]
+    assert {line["service"] for line in lines} == {NASTY} and {line["node"] for line in lines} == {*HOSTS}
 
 
 def _elsewhere(folder: Path, node: Node) -> dict:
@@ -65,39 +74,3 @@ def _elsewhere(folder: Path, node: Node) -> dict:
     link.symlink_to(node.unit)
     config = link / node.config_path.relative_to(node.unit)
     return {"atlasdb_service_unit": _data(link), "atlasdb_config_path": _data(config)}
-
-
-@pytest.mark.parametrize("name", ["plan", "migrate", "again", "status", "reverse"])
-def test_every_playbook_does_its_work_for_it(story, name):
-    assert story.runs[name].ok, story.runs[name].tail
-
-
-def test_it_is_migrated_once_and_taken_back(story):
-    modes, (state, _number) = story.migrated
-    assert set(modes.values()) == {"timelock"} and state == "invalidated"
-    assert story.runs["again"].changed == {}
-    story.fleet.assert_as_before()
-
-
-def test_nothing_of_it_was_run(story):
-    for folder in (story.folder, story.fleet.lab.layout.services, Path.cwd()):
-        assert not list(folder.rglob("pwned"))
-
-
-def test_nothing_of_it_was_rendered_and_no_terminal_would_obey_it(story):
-    for name, run in story.runs.items():
-        assert NASTY in run.output, name
-        assert all(line.isprintable() for line in run.output.split("\n")), name
-
-
-def test_report_and_journal_call_it_what_it_is_called(story):
-    paths = sorted(story.reports.glob("*.json"))
-    assert len(paths) == 3
-    for path in paths:
-        told = json.loads(path.read_text())
-        assert [*told["services"]] == [NASTY] and told["services"][NASTY]["nodes"] == HOSTS
-        assert told["by"]["user"].startswith(f"{OPERATOR}@")
-        page = path.with_suffix(".html").read_text()
-        assert NASTY not in page and NASTY in unescape(page)
-    lines = [json.loads(line) for path in story.reports.glob("*.jsonl") for line in path.read_text().splitlines()]
-    assert {line["service"] for line in lines} == {NASTY} and {line["node"] for line in lines} == {*HOSTS}

@@ -5,8 +5,6 @@
 
 from __future__ import annotations
 
-from types import SimpleNamespace
-
 import pytest
 
 from lab import clusters
@@ -22,36 +20,17 @@ STORES = (POSTGRES, "cassandra-palantir", "cassandra-4.1")
 """One a service."""
 
 
-@pytest.fixture(scope="module")
-def story(lab, tmp_path_factory):
+def test_one_run_migrates_services_on_every_store_and_their_clients_find_the_work_done(lab, tmp_path):
     for store in {*STORES} - {POSTGRES}:
         cassandra_here.require(clusters.shape(store)["version"])
-    nodes = [2 if position % 2 else 1 for position in range(len(STORES))]
-    folder = tmp_path_factory.mktemp("fleet")
-    with fleet(lab, folder, *nodes, managers=("sls", "sls", "command"), stores=STORES, rate=2) as services:
+    with fleet(lab, tmp_path, 1, 2, 1, managers=("sls", "sls", "command"), stores=STORES, rate=2) as services:
         services.set(timelock_waves=[1, 2])
-        told = SimpleNamespace(fleet=services)
-        told.first = services.play("migrate.yml")
-        told.second = services.play("migrate.yml")
-        yield told
-
-
-def test_one_run_migrates_services_on_every_store(story):
-    assert story.first.ok, story.first.tail
-    assert story.first.begun() == STEPS
-    for service in story.fleet.services:
-        assert any(line.startswith(f"{service.name}: migrated") for line in story.first.verdict), story.first.verdict
-    story.fleet.assert_migrated()
-
-
-def test_a_second_run_changes_nothing_on_any_host(story):
-    assert story.second.ok, story.second.tail
-    assert story.second.changed == {}
-
-
-def test_each_client_on_cassandra_finds_the_work_of_its_own_migration_done(story):
-    clients = [node for node in story.fleet.nodes if node.service.store != POSTGRES]
-    assert {node.service.store for node in clients} == {*STORES} - {POSTGRES}
-    for node in clients:
-        assert "Didn't backup, because there is already a valid backup of" in node.log(), node.name
-        assert "Backed up the value" not in node.log(), node.name
+        run = services.migrate()
+        assert run.begun() == STEPS
+        for service in services.services:
+            assert any(line.startswith(f"{service.name}: migrated") for line in run.verdict), run.verdict
+        services.assert_migrated()
+        for node in (node for node in services.nodes if node.service.store != POSTGRES):
+            assert "Didn't backup, because there is already a valid backup of" in node.log(), node.name
+            assert "Backed up the value" not in node.log(), node.name
+        assert services.migrate().changed == {}

@@ -10,7 +10,6 @@ wrong table; and the controller's environment would lead each of PostgreSQL's ow
 from __future__ import annotations
 
 from pathlib import Path
-from types import SimpleNamespace
 
 import pytest
 
@@ -19,7 +18,7 @@ from lab.by_hand_cassandra import CassandraByHand
 from lab.layout import DEFAULT_VERSION, NodeSettings, ServiceSettings, write_whole
 from lab.postgres import SUPERUSER
 from lab.service import Node
-from support.fleets.fleet import ACTIVE, CASSANDRA, INVALIDATED, Fleet, lab
+from support.fleets.fleet import CASSANDRA, Fleet, lab
 from support.machine import cassandra_here
 
 __all__ = ["lab"]
@@ -39,8 +38,8 @@ LISTED = "listed"
 STANDBY = "127.0.0.2"
 
 
-@pytest.fixture(scope="module")
-def story(lab, tmp_path_factory):
+def test_services_are_migrated_by_the_tables_that_they_use_and_return_to_them(lab, tmp_path, tmp_path_factory):
+    """An old table is left alone, and a standby may be named first."""
     lab.add(
         [
             ServiceSettings(name, "sls", OLD_CLIENT, False, [NodeSettings(f"{name}-1", 0)], schema_by=by)
@@ -52,18 +51,20 @@ def story(lab, tmp_path_factory):
     standby = lab.postgres.standby(folder, STANDBY)
     try:
         _name_both_servers(lab.services[LISTED].nodes[0])
-        services = Fleet(lab, tmp_path_factory.mktemp("fleet"), [lab.services[name] for name in (*MOVED, LISTED)])
+        services = Fleet(lab, tmp_path, [lab.services[name] for name in (*MOVED, LISTED)])
         services.write(lambda everything: _give_logins(everything, lab.postgres.settings["password"]))
         services.load()
         services.await_more_timestamps(3)
         misleading = _misleading(tmp_path_factory.mktemp("home"))
-        told = SimpleNamespace(fleet=services, before={node: node.config_path.read_bytes() for node in services.nodes})
-        told.run = services.play("migrate.yml", **misleading)
-        services.await_more_timestamps()
-        told.stores = {name: services.store(lab.services[name]) for name in MOVED}
-        told.old_tables = {name: _old_table(services, name) for name in MOVED}
-        told.reverse = lambda: services.play("reverse.yml", **misleading)
-        yield told
+        before = services.read_configurations()
+        for playbook, check in (("migrate.yml", services.assert_migrated), ("reverse.yml", services.assert_as_before)):
+            run = services.play(playbook, **misleading)
+            assert run.ok, run.tail
+            check()
+            for name in MOVED:
+                assert services.store(lab.services[name])[1] > schemas.MOVED
+                assert _old_table(services, name) == [(schemas.OLD,)]
+        assert services.read_configurations() == before
     finally:
         standby.stop()
 
@@ -84,6 +85,7 @@ def _name_both_servers(node: Node) -> None:
 
 
 def _give_logins(everything: dict, password: str) -> None:
+    everything["vars"].update(timelock_waves=[len(MOVED) + 1], timelock_quiet_seconds=1)
     groups = everything["children"]["atlasdb_services"]["children"]
     for name in BY_AN_ADMINISTRATOR:
         groups[name]["vars"]["atlasdb_kvs_overrides"] = {"user": SUPERUSER, "password": password}
@@ -98,34 +100,13 @@ def _misleading(home: Path) -> dict[str, str]:
     }  # fmt: skip
 
 
-@pytest.mark.parametrize("name", MOVED, ids=MOVED.values())
-def test_a_service_is_migrated_by_the_table_that_it_uses_and_an_old_one_is_left_alone(story, name):
-    assert story.run.ok, story.run.tail
-    state, bound = story.stores[name]
-    assert state == INVALIDATED and bound > schemas.MOVED
-    assert story.old_tables[name] == [(schemas.OLD,)]
-
-
-def test_no_timestamp_goes_back_in_any_of_them_and_they_return_to_the_tables_that_they_came_from(story):
-    """Also where a standby is named first."""
-    story.fleet.assert_on_timelock()
-
-    run = story.reverse()
-    assert run.ok, run.tail
-    services = story.fleet
-    services.assert_as_before()
-    assert {node: node.config_path.read_bytes() for node in services.nodes} == story.before
-    for service in services.services:
-        state, bound = services.store(service)
-        assert state == ACTIVE and (service.name == LISTED or bound > schemas.MOVED)
-
-
 @pytest.mark.long("cassandra")
 def test_a_service_on_cassandra_is_migrated_on_its_install_file_s_servers_and_not_on_its_runtime_file_s(lab, tmp_path):
     other = f"cassandra-{cassandra_here.require()}"
     nodes = [NodeSettings("rows-1", 0)]
     lab.add([ServiceSettings("rows", "sls", DEFAULT_VERSION, False, nodes, store=CASSANDRA, runtime_store=other)])
     services = Fleet(lab, tmp_path, [lab.services["rows"]])
+    services.set(timelock_quiet_seconds=1)
     services.load()
     services.migrate()
     services.assert_migrated()

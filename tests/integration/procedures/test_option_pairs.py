@@ -8,6 +8,8 @@ from __future__ import annotations
 import contextlib
 import itertools
 import json
+import os
+import random
 import socket
 import subprocess
 import tempfile
@@ -31,6 +33,10 @@ from support.machine import cassandra_here
 __all__ = ["lab"]
 
 DRAWS = list(drawn.draws())
+_OTHERS = random.Random(int(os.environ["FIRST_SEED"])).sample(DRAWS[1:], 3)
+CHOSEN = [draw for draw in DRAWS if draw in (DRAWS[0], *_OTHERS) or os.environ.get("ALL_PAIRS")]
+"""The first fleet, which tries the most pairs, and three others that follow from FIRST_SEED; with ALL_PAIRS=1, all."""
+
 NODES = 3
 GATE = "127.0.0.1"
 
@@ -207,7 +213,7 @@ def _require(draw: drawn.Draw) -> None:
 
 
 @pytest.mark.long("pairs")
-@pytest.mark.parametrize("draw", [pytest.param(draw, id=f"fleet{number}") for number, draw in enumerate(DRAWS, 1)])
+@pytest.mark.parametrize("draw", CHOSEN, ids=lambda draw: f"fleet{DRAWS.index(draw) + 1}")
 def test_each_service_comes_to_its_end_or_is_refused_before_its_stop(lab: Lab, tmp_path: Path, draw: drawn.Draw):
     _require(draw)
     _fences, managers, stores = zip(*draw.services, strict=True)

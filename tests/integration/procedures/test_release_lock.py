@@ -19,12 +19,6 @@ def _record(services: Fleet) -> tuple[int, dict | None, dict]:
     return row
 
 
-def test_a_run_that_is_only_to_release_a_lock_needs_no_plan_and_changes_nothing_where_there_is_none(lab, tmp_path):
-    with fleet(lab, tmp_path, 1, rate=2) as services:
-        run = services.play("repair.yml", "-e", "timelock_release_lock=another")
-        assert run.ok and not run.changed and run.said("Say which locks are free"), run.tail
-
-
 @pytest.mark.long("faults")
 def test_the_lock_of_the_named_run_is_released_once_it_is_dead_and_its_service_stays_unfinished(lab, tmp_path):
     with fleet(lab, tmp_path, 1, rate=2) as services:
@@ -53,8 +47,7 @@ def test_the_lock_of_the_named_run_is_released_once_it_is_dead_and_its_service_s
 
         again = services.play(*release)
         assert again.ok and not again.changed and _record(services) == after, again.tail
-        row = services.play("status.yml").said("Show where every service is")[1]
+        status = services.play("status.yml")
+        assert any(": down since 20" in line for line in status.said()), status.tail
+        row = status.said("Show where every service is")[1]
         assert all(words in row for words in (" unfinished", " held ", " free ", "(died, lock released)")), row
-
-        services.migrate()
-        services.assert_migrated()

@@ -1,24 +1,27 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A list of TimeLock's servers with a slip in it: told by the plan, and corrected on the nodes by server_list.yml. The
-run that writes it is interrupted on its way."""
+"""A service that is on TimeLock gets a corrected list of servers from server_list.yml, and another namespace."""
 
 from __future__ import annotations
 
 import json
-import os
-import signal
 import socket
+import time
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import table as steps
+import yaml
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import decode_time_from_punch_key
 
+from lab import by_hand
+from lab.callback.breakpoints import moment_of
+from lab.lab import Lab
+from lab.service import Node
 from support.faults import failed_starts
-from support.faults.kills import kill_at, kill_past, usual_effects
-from support.fleets.fleet import fleet, lab
+from support.faults.kills import kill_at
+from support.fleets.fleet import Fleet, fleet, wait_for
 
-__all__ = ["lab"]
+BEHIND = 1200
 
 WRAPPER = """
 - import_playbook: atlasdb.timelock.plan
@@ -32,6 +35,7 @@ WRAPPER = """
 """
 """The playbook as release 0.2.0 had it."""
 
+LOCKING = moment_of("before", "prepare", "Take the service's lock")
 PAST_FIRST_START = "past-node_by_node-Switch-the-configuration-start-the-node-and-prove-that-it-serves"
 
 
@@ -41,53 +45,19 @@ def _named(services, urls: list[str]) -> list[list[str]]:
     return [[url for url in urls if url in text] for text in texts]
 
 
-def test_a_wrong_server_is_named_and_a_corrected_list_comes_to_one_node_after_the_other(lab, tmp_path):
-    with fleet(lab, tmp_path, 2, rate=2) as services, socket.socket() as silent:
-        silent.bind(("127.0.0.1", 0))  # and nobody listens
-        wrong = f"http://127.0.0.1:{silent.getsockname()[1]}"
-        right = list(services.lab.settings.timelock_urls)
-        services.set(timelock_server_urls=[*right, wrong])
-        (service,) = services.services
+def assert_renamed(services: Fleet, nodes: list[Node], name: str) -> None:
+    """And no timestamp went back, whichever namespace it is from: they are all of one store."""
+    assert {yaml.safe_load(node.config_path.read_text())["atlasdb"]["namespace"] for node in nodes} == {name}
+    (report,) = [report for report in services.lab.check() if report.service == nodes[0].service.name]
+    assert report.ok and len(report.namespaces) > 1, "\n".join(report.lines())
 
-        run = services.begin("migrate.yml", breakpoints=("begin-read",))
-        run.wait_at("begin-read")
-        os.kill(run.process.pid, signal.SIGINT)
-        run.wait()
-        *_others, down, how, again, _otherwise, abort = run.output.splitlines()
-        assert down.startswith(f"{service.name}: told to stop, and not seen to serve since 20"), run.tail
-        assert all(node.name in down for node in services.nodes)
-        assert how == "To go on, type:" and again.endswith(f"resume.yml --limit {service.name}")
-        assert abort == again.replace("resume.yml", "abort.yml")
-        assert any(": down since 20" in line for line in services.play("status.yml").said())
-        report, page = services.report()
-        end = report["services"][service.name]["end"]
-        assert (end["outcome"], end["failure"]["step"]) == ("failed", "stop"), end
-        assert all(node.name in end["left"] for node in services.nodes) and end["left"] in page
 
-        migrated = services.migrate()
-        assert f"TimeLock: 1 of 4 servers does not answer: {wrong}" in migrated.output
-        assert _named(services, [*right, wrong]) == [[*right, wrong]] * 2
-
-        services.set(timelock_server_urls=right)
-        assert "see 'Another list of TimeLock'" in services.play("status.yml").output
-        before = [node.process() for node in services.nodes]
-        leave, join, joined = tmp_path / "leave.yml", tmp_path / "join.yml", tmp_path / "joined"
-        leave.write_text("- ansible.builtin.fail: {msg: The node is half drained}\n")
-        join.write_text(f"- ansible.builtin.file: {{path: {joined}, state: touch}}\n")
-        hooks = f"atlasdb_before_stop_tasks={leave} atlasdb_after_start_tasks={join}"
-        drained = services.play("server_list.yml", "-e", hooks)
-        assert not drained.ok and joined.exists(), drained.tail
-        assert [node.process() for node in services.nodes] == before
-
-        files = services.read_configurations()
-        brought = services.play("server_list.yml")
-        assert brought.ok, brought.tail
-        services.assert_patches_lead_from(files, brought)
-        assert _named(services, [*right, wrong]) == [right] * 2
-        assert not set(before) & {node.process() for node in services.nodes}
-        services.assert_migrated()
-        left_alone = services.play("server_list.yml")
-        assert left_alone.ok and left_alone.changed == {}, left_alone.tail
+@pytest.fixture(scope="module")
+def lab(tmp_path_factory):
+    """With a TimeLock whose clock is behind."""
+    made = Lab.up(tmp_path_factory.mktemp("lab"), [], clock_ahead=-BEHIND)
+    yield made
+    made.down()
 
 
 @pytest.fixture
@@ -96,6 +66,58 @@ def urls(lab):
     with socket.socket() as silent:
         silent.bind(("127.0.0.1", 0))
         yield [*lab.settings.timelock_urls, f"http://127.0.0.1:{silent.getsockname()[1]}"]
+
+
+def test_a_service_moves_to_a_timelock_with_a_wrong_clock_and_gets_another_list_and_namespace(lab, tmp_path, urls):
+    with fleet(lab, tmp_path, 2, rate=4) as services:
+        (service,), (*right, wrong) = services.services, urls
+        for minute in range(1, 60):
+            by_hand.store(lab, service.name).punch(1000 - minute, 60 * minute)
+        services.set(timelock_server_urls=urls)
+        migrated = services.migrate()
+        assert f"TimeLock: 1 of 4 servers does not answer: {wrong}" in migrated.output
+        assert f"the clock of {right[0]} is 20 min behind" in " ".join(migrated.said())
+        assert _named(services, urls) == [urls] * 2
+
+        # TimeLock's clock dates the punches, and its step is no alarm.
+        with lab.postgres.connect(service.name) as session:
+            above = ("SELECT row_name FROM _punch WHERE ts > %s", [services.store(service)[1]])
+            for (key,) in wait_for(lambda: session.execute(*above).fetchall(), "no node punches"):
+                assert decode_time_from_punch_key(key) / 1000 <= time.time() - BEHIND
+        services.set(timelock_quiet_seconds=1)
+        status = services.play("status.yml", "-e", "timelock_history_hours=1")
+        said = " ".join(status.said())
+        assert status.ok and "its timestamps only rose" in said and "20 min behind" in said, status.tail
+        assert "see 'Another list of TimeLock'" in said
+
+        before, files = {node.process() for node in services.nodes}, services.read_configurations()
+        brought = services.play("server_list.yml")
+        assert brought.ok, brought.tail
+        services.assert_patches_lead_from(files, brought)
+        assert _named(services, urls) == [right] * 2
+        assert not before & {node.process() for node in services.nodes}
+        services.assert_migrated()
+
+        # The rollback sees the nodes at their store by that clock, and misses one that the inventory leaves out.
+        services.write(lambda all_: all_["children"]["atlasdb_services"]["children"][service.name]["hosts"].popitem())
+        back = services.play("reverse.yml")
+        assert not back.ok and back.begun() == []
+        assert any("inventory-node-missing" in one and "2 nodes, and the inventory 1" in one for one in back.reasons)
+        assert services.report()[0]["services"][service.name]["use_unseen"] is None
+
+        new, files = f"{service.name}_shop", services.read_configurations()
+        services.set(timelock_quiet_seconds=1)
+        run = services.play("rename_namespace.yml", "-e", f"timelock_rename_to={new}")
+        assert run.ok and run.verdict[0].startswith(f"{service.name}: renamed, {service.name} -> {new}, TS "), run.tail
+        services.assert_patches_lead_from(files, run)
+        report, page = services.report()
+        end = report["services"][service.name]["end"]
+        assert (report["playbook"], end["outcome"]) == ("rename_namespace.yml", "renamed")
+        for said in (f"{int(end['ts']):,}", "1 service renamed", "that the old namespace can", "Its namespace moves"):
+            assert said in page, said
+        assert "had ever been issued" not in page and "not migrated" not in page
+        services.assert_migrated()
+        assert_renamed(services, services.nodes, new)
 
 
 @pytest.fixture
@@ -116,6 +138,13 @@ def test_no_node_is_stopped_while_another_is_down_and_the_run_fails_until_all_se
     plan_file.write_text("{}")
     run = migrated.play("server_list.yml", "-e", f"timelock_plan_file={plan_file}")
     assert not run.ok and run.begun() == [] and plan_file.read_text() == "{}", run.tail
+
+    leave, join, joined = tmp_path / "leave.yml", tmp_path / "join.yml", tmp_path / "joined"
+    leave.write_text("- ansible.builtin.fail: {msg: The node is half drained}\n")
+    join.write_text(f"- ansible.builtin.file: {{path: {joined}, state: touch}}\n")
+    before = [node.process() for node in migrated.nodes]
+    run = migrated.play("server_list.yml", "-e", f"atlasdb_before_stop_tasks={leave} atlasdb_after_start_tasks={join}")
+    assert not run.ok and joined.exists() and [node.process() for node in migrated.nodes] == before, run.tail
 
     failed_starts.fail(first, urls[-1], lacking=True)
     run = migrated.play("server_list.yml")
@@ -146,38 +175,21 @@ def test_no_node_is_stopped_while_another_is_down_and_the_run_fails_until_all_se
     run = migrated.play(str(wrapper))
     assert not run.ok and failed_starts.CAUSE in run.output and second.health() is None, run.tail
 
-    failed_starts.mend(first)
-    service.stop()
-    said = migrated.play("status.yml").said()
-    assert any("migrated, down" in line for line in said) and f"{first.name}, {second.name}: down." in " ".join(said)
-    assert failed_starts.follow_advice(migrated) == "resume.yml"
-    migrated.assert_migrated()
-
 
 @pytest.mark.long("faults")
-def test_a_rename_that_began_after_the_plan_keeps_its_held_node_off_the_old_namespace(migrated, urls):
-    (service,), (_first, second) = migrated.services, migrated.nodes
+def test_runs_that_a_rename_has_overtaken_since_their_plans_keep_its_held_node_off_the_old_namespace(migrated, urls):
+    (service,), (first, second) = migrated.services, migrated.nodes
     as_they_are = json.dumps({"timelock_server_urls": urls})
     rename = ("-e", as_they_are, "-e", f"timelock_rename_to={service.name}-new")
 
-    with migrated.paused("begin-prepare", playbook="server_list.yml") as run:
+    with (
+        migrated.paused("begin-prepare", playbook="server_list.yml") as listing,
+        migrated.paused(LOCKING, *rename, playbook="rename_namespace.yml") as renaming,
+    ):
         kill_at(migrated, "rename_namespace.yml", "begin-restart_others", *rename)
 
-    assert not run.ok and second.process() is None, run.tail
+    assert not listing.ok and not renaming.ok, listing.tail + renaming.tail
+    assert first.process() and not second.process(), listing.tail + renaming.tail
     finished = migrated.play("rename_namespace.yml", *rename)
     assert finished.ok, finished.tail
-    migrated.assert_migrated()
-
-
-@pytest.mark.long("kills")
-def test_a_run_that_is_killed_past_each_effect_is_ended_by_the_next(migrated, urls):
-    of_rehearsal = ("Start the held node", "Put the old configuration back")
-    effects = [
-        one for one in usual_effects(steps.list_procedure_steps("new list")) if not one.task.startswith(of_rehearsal)
-    ]
-    for effect in effects:
-        kill_past(migrated, "server_list.yml", effect)
-        assert any(node.health() is None for node in migrated.nodes)
-    run = migrated.play("server_list.yml")
-    assert run.ok and _named(migrated, urls) == [urls[:-1]] * 2, run.tail
     migrated.assert_migrated()

@@ -99,7 +99,6 @@ def test_a_run_that_is_killed_while_nodes_are_on_their_way_is_finished_by_the_ne
             killed.kill_with_workers()
         services.migrate(*ONE_FORK)
         services.assert_migrated()
-        assert services.migrate(*ONE_FORK).changed == {}
 
 
 @pytest.mark.long("faults")

@@ -20,7 +20,6 @@ import yaml
 
 from lab import playbooks
 from lab.layout import DEFAULT_VERSION, NodeSettings, ServiceSettings
-from releases.test_left_by_the_release import mark_older_releases_long
 from support.fleets.fleet import Fleet, Run, lab
 
 __all__ = ["lab"]
@@ -129,8 +128,10 @@ SAID = {
 }
 """What the modules and hooks of each version's site.yml tell."""
 
+OLDER = [pytest.param(version, marks=pytest.mark.long("faults")) for version in list(SAID)[:-2]]
 
-@pytest.mark.parametrize("version", mark_older_releases_long(SAID))
+
+@pytest.mark.parametrize("version", [*OLDER, *list(SAID)[-2:]])
 def test_what_was_written_for_a_later_release_migrates_and_goes_back(services, tmp_path, version):
     user = User(services, tmp_path, version, "inventory.yml")
     assert sorted(user.play("site.yml").said("Say what they found", "Tell the load balancer")) == SAID[version]

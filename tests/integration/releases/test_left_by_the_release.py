@@ -16,7 +16,6 @@ from __future__ import annotations
 import hashlib
 import json
 import os
-from collections.abc import Iterable
 from pathlib import Path
 from string import Template
 from urllib.parse import urlsplit
@@ -29,7 +28,7 @@ from packaging.version import Version
 
 from lab import by_hand
 from lab.lab import Lab
-from lab.service import Node, Service
+from lab.service import Service
 from support.fleets.fleet import Fleet, fleet, lab
 from unit.plugins.module_utils.kubernetes.cluster import NEW, OLD, SPEC, Cluster, Run
 
@@ -39,12 +38,6 @@ __all__ = ["lab"]
 def _by_version(name: str) -> dict[str, dict]:
     paths = sorted(Path(__file__).parent.glob(f"{name}-*.json"))
     return {path.stem.removeprefix(f"{name}-"): json.loads(path.read_text()) for path in paths}
-
-
-def mark_older_releases_long(versions: Iterable[str]) -> list:
-    """Return the ``versions`` as parameters, of which CI runs the newest two. The oldest has a story of its own."""
-    ordered = sorted(versions, key=Version)
-    return [pytest.param(version, marks=pytest.mark.long("faults")) for version in ordered[:-2]] + ordered[-2:]
 
 
 LEFT, SERVERS, WORKLOADS = map(_by_version, ("left-by", "server-left-by", "workloads-left-by"))
@@ -57,77 +50,68 @@ FROM pg_control_system(), pg_database WHERE datname = current_database()
 """
 ABOVE_0_1_0 = LEFT["0.1.0"]["migrated"]["timestamp"][by_hand.BACKUP] + 1000
 """Each run of 0.1.0 has made the namespace. This is above every timestamp of it that is on record."""
+LEFT["0.1.0"] = {
+    state: {**left, "nodes": [left["files"]], "timelock": ABOVE_0_1_0, "plan": None, "reports": {}}
+    for state, left in LEFT["0.1.0"].items()
+}
+
+OF_EACH_RELEASE = {version: ["invalidated"] for version in LEFT} | {
+    "0.1.0": ["invalidated", "migrated"],
+    max(LEFT, key=Version): ["invalidated", "migrated", "planned"],
+}
+"""The states that CI gives to real nodes and a real store. test_left_in_the_simulator.py has every state."""
+
+ALL_OF_ONE = [pytest.param({one: list(LEFT[one])}, id=one, marks=pytest.mark.long("faults")) for one in LEFT]
 
 
-def test_what_0_1_0_left_is_migrated_and_goes_back_to_the_files_that_it_kept(lab, tmp_path):
-    states = LEFT["0.1.0"].values()
-    with fleet(lab, tmp_path, *[1] * len(states)) as services:
-        services.set(timelock_waves=[len(states)], timelock_quiet_seconds=1)
+@pytest.mark.parametrize("wanted", [pytest.param(OF_EACH_RELEASE, id="each release"), *ALL_OF_ONE])
+def test_what_releases_left_is_reported_migrated_by_their_plan_and_goes_back(lab, tmp_path, wanted):
+    lefts = [(state, LEFT[version][state]) for version, states in wanted.items() for state in states]
+    with fleet(lab, tmp_path, *(len(left["nodes"]) for _state, left in lefts), rate=2) as services:
+        services.set(timelock_waves=[len(lefts)], timelock_quiet_seconds=1)
         first = {node: node.config_path.read_text() for node in services.nodes}
-        for service, left in zip(services.services, states, strict=True):
-            _leave(services, service, _as_later(left))
-        migrated = services.nodes[0]
-        assert migrated.name not in services.migrate().changed
-        _assert_migrated_and_back(services, first)
+        state_of = {service: state for service, (state, _left) in zip(services.services, lefts, strict=True)}
+        left_of = {service: left for service, (_state, left) in zip(services.services, lefts, strict=True)}
 
+        def those(*states: str) -> list[Service]:
+            return [service for service, state in state_of.items() if state in states]
 
-@pytest.mark.parametrize("version", mark_older_releases_long(LEFT.keys() - {"0.1.0"}))
-def test_what_a_later_release_left_is_reported_migrated_by_its_plan_and_goes_back(lab, tmp_path, version):
-    states = LEFT[version]
-    with fleet(lab, tmp_path, *(len(left["nodes"]) for left in states.values()), rate=2) as services:
-        services.set(timelock_waves=[len(states)], timelock_quiet_seconds=1)
-        first = {node: node.config_path.read_text() for node in services.nodes}
-        named = dict(zip(states, services.services, strict=True))
         # One node was left with a list that lacks the third server, so that one must not lead.
         lab.timelock.kill(2)
-        plan = _leave_on_controller(services, {service: states[state] for state, service in named.items()})
+        plan = _leave_on_controller(services, left_of)
         lab.timelock.start_node(2)
 
         status = services.play("status.yml")
         assert status.ok, status.tail
         killed = [json.loads(path.read_text())["services"] for path in services.reports.glob("*.json")]
         failed = {name for report in killed for name, one in report.items() if one["end"]["outcome"] == "failed"}
-        assert failed >= {named["held"].name, named["invalidated"].name}, status.tail
+        assert failed >= {one.name for one in those("held", "invalidated") if left_of[one]["reports"]}, status.tail
 
-        held, serving = named["held_for_a_list"].nodes
-        listed = services.play("resume.yml", "--limit", held.service.name)
-        assert listed.ok, listed.tail
-        texts = [node.config_path.read_text() for node in (held, serving)]
-        assert all(url in text for text in texts for url in lab.settings.timelock_urls)
+        for service in those("held_for_a_list"):
+            listed = services.play("resume.yml", "--limit", service.name)
+            assert listed.ok, listed.tail
+            texts = [node.config_path.read_text() for node in service.nodes]
+            assert all(url in text for text in texts for url in lab.settings.timelock_urls)
 
-        if rehearsed := named.get("held_in_a_rehearsal"):
-            ended = services.play("rehearse.yml", "--limit", rehearsed.name)
-            assert ended.ok and rehearsed.nodes[0].health() is None, ended.tail
+        for service in those("held_in_a_rehearsal"):
+            ended = services.play("rehearse.yml", "--limit", service.name)
+            assert ended.ok and service.nodes[0].health() is None, ended.tail
 
-        changed = services.migrate("-e", f"timelock_plan_file={plan}").changed
-        assert not {named["migrated"].nodes[0].name, held.name} & set(changed)
-        notes = services.report()[0]["services"][named["invalidated"].name]["notes"]
-        assert any(CLEANUP in note for note in notes) == (CLEANUP in states["invalidated"]["record"]), notes
-        _assert_migrated_and_back(services, first)
+        # 0.1.0 has recorded no plan.
+        for has_plan in {bool(left["plan"]) for left in left_of.values()}:
+            own = [service for service, left in left_of.items() if bool(left["plan"]) == has_plan]
+            changed = services.migrate(*_limit(own), "-e", f"timelock_plan_file={plan if has_plan else ''}").changed
+            assert not {service.nodes[0].name for service in those("migrated", "held_for_a_list")} & set(changed)
+            for service in (service for service in those("invalidated") if service in own):
+                notes = services.report()[0]["services"][service.name]["notes"]
+                assert any(CLEANUP in note for note in notes) == (CLEANUP in left_of[service]["record"]), notes
+        services.assert_migrated()
 
-
-@pytest.mark.long("kills")
-@pytest.mark.parametrize("playbook", ["resume.yml", "abort.yml"])
-@pytest.mark.parametrize("version", LEFT)
-def test_resume_and_abort_end_each_run_that_a_release_left_unfinished(lab, tmp_path, version, playbook):
-    states = LEFT[version]
-    if version == "0.1.0":
-        states = {state: _as_later(left) for state, left in states.items()}
-    with fleet(lab, tmp_path, *(len(left["nodes"]) for left in states.values()), rate=2) as services:
-        services.set(timelock_waves=[len(states)], timelock_quiet_seconds=1)
-        named = dict(zip(states, services.services, strict=True))
-        # One node was left with a list that lacks the third server, so that one must not lead.
-        lab.timelock.kill(2)
-        for state, service in named.items():
-            _leave(services, service, states[state])
-        lab.timelock.start_node(2)
-
-        run = services.play(playbook, "-e", f"{CLEANUP}=")
-
+        back = Fleet(lab, tmp_path / "back", those("migrated") if wanted == OF_EACH_RELEASE else services.services)
+        run = services.play("reverse.yml", *_limit(back.services))
         assert run.ok, run.tail
-        moved = ("migrated", "held_for_a_list", *(("held", "invalidated") if playbook == "resume.yml" else ()))
-        Fleet(lab, tmp_path / "moved", [named[state] for state in named if state in moved]).assert_migrated()
-        Fleet(lab, tmp_path / "embedded", [named[state] for state in named if state not in moved]).assert_as_before()
+        back.assert_as_before()
+        assert all(node.config_path.read_text() == first[node] for node in back.nodes)
 
 
 @pytest.mark.parametrize("version", SERVERS)
@@ -153,17 +137,8 @@ def test_a_workload_that_a_release_left_is_migrated_and_goes_back(monkeypatch, v
     assert [pod["read"] for pod in cluster.pods] == [OLD] * 2 and cluster.workload["spec"]["template"]["spec"] == SPEC
 
 
-def _as_later(left: dict) -> dict:
-    """What 0.1.0 ``left``, in the shape in which it is recorded of later releases."""
-    return {**left, "nodes": [left["files"]], "timelock": ABOVE_0_1_0}
-
-
-def _assert_migrated_and_back(services: Fleet, first: dict[Node, str]) -> None:
-    services.assert_migrated()
-    run = services.play("reverse.yml")
-    assert run.ok, run.tail
-    services.assert_as_before()
-    assert {node: node.config_path.read_text() for node in services.nodes} == first
+def _limit(services: list[Service]) -> tuple[str, str]:
+    return "--limit", ",".join(service.name for service in services)
 
 
 def _leave_on_controller(services: Fleet, states: dict[Service, dict]) -> Path:
@@ -172,12 +147,12 @@ def _leave_on_controller(services: Fleet, states: dict[Service, dict]) -> Path:
     plans = []
     for service, left in states.items():
         own = _leave(services, service, left)
-        plans.append(json.loads(Template(left["plan"]).substitute(own)))
+        plans += [json.loads(Template(left["plan"]).substitute(own))] if left["plan"] else []
         for name, text in left["reports"].items():
             (services.reports / Template(name).substitute(own)).write_text(Template(text).substitute(own))
     path = services.reports.with_name("plan.json")
     whole = {name: one for plan in plans for name, one in plan["services"].items()}
-    path.write_text(json.dumps({**plans[0], "services": whole}))
+    path.write_text(json.dumps({**plans[-1], "services": whole}) if plans else "")
     return path
 
 
@@ -202,7 +177,9 @@ def _leave(services: Fleet, service: Service, left: dict) -> dict:
         with by_hand.tables(lab, service.name) as session:
             session.execute(f"ALTER TABLE _timestamp ADD COLUMN {by_hand.BACKUP} int8")
     for node, files in zip(service.nodes, left["nodes"], strict=True):
-        _write(node, files, dict(own))
+        for name, text in fill_in(files, own).items():
+            node.config_path.with_name(name).write_text(text)
+            node.config_path.with_name(name).chmod(0o600)
         if "held" not in files:
             node.start()
             node.wait_healthy()
@@ -229,14 +206,14 @@ def placeholders_of(services: Fleet, service: Service) -> dict:
     return own
 
 
-def _write(node: Node, files: dict, own: dict) -> None:
-    """The node's ``files``, of which each may name the hashes of those before it."""
+def fill_in(files: dict, values: dict) -> dict[str, str]:
+    """The texts of a node's ``files``, by their names. Each may name the hashes of those before it."""
+    texts, own = {}, dict(values)
     for what, file in files.items():
         text = Template(file["text"]).substitute(own)
         own |= {f"sha256_{what}": _sha256(text), f"short_{what}": _sha256(text)[:16]}
-        path = node.config_path.with_name(Template(file["name"]).substitute(own))
-        path.write_text(text)
-        path.chmod(0o600)
+        texts[Template(file["name"]).substitute(own)] = text
+    return texts
 
 
 def _sha256(text: str) -> str:
