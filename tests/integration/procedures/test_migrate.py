@@ -128,8 +128,12 @@ def story(lab, tmp_path_factory):
         told.looks.append(services.look())
         services.load()
         told.rehearsal = _rehearse(services)
+        # With the lab's Python at another path no module is forked, so each call has a command line and is logged.
+        python = told.log.with_name("python")
+        python.symlink_to(lab.layout.host_python)
+        usual = f"ansible_python_interpreter={python}"
         with _CommandLines() as command_lines:
-            play("one", "migrate.yml", "--limit", one.name, "-vvv", ANSIBLE_LOG_PATH=str(told.log))
+            play("one", "migrate.yml", "--limit", one.name, "-e", usual, "-vvv", ANSIBLE_LOG_PATH=str(told.log))
         told.command_lines = command_lines.seen
         told.modes = services.modes()
         play("all", "migrate.yml", ANSIBLE_STDOUT_CALLBACK="atlasdb.timelock.progress")
