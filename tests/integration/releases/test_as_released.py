@@ -24,6 +24,7 @@ from support.fleets.fleet import Fleet, Run, lab
 
 __all__ = ["lab"]
 
+AS_RELEASED = Path(__file__).with_name("as_released")
 NODES = ("orders-1", "orders-2", "users-1")
 
 
@@ -48,7 +49,7 @@ class User:
     """Somebody with the files of ``version`` in ``folder``, and the ``inventory`` among them."""
 
     def __init__(self, services: Fleet, folder: Path, version: str, inventory: str):
-        shutil.copytree(Path(__file__).with_name("as_released") / version, folder, dirs_exist_ok=True)
+        shutil.copytree(AS_RELEASED / version, folder, dirs_exist_ok=True)
         self.folder, self._inventory = folder, folder / inventory
         layout = services.lab.layout
         self._lab = {
@@ -64,7 +65,9 @@ class User:
         """A playbook in the folder, or else the collection's. It must succeed."""
         own = self.folder / playbook
         name = os.path.relpath(own, playbooks.ROOT / "playbooks") if own.exists() else playbook
-        command = playbooks.command(self._inventory, name, "-e", json.dumps({"lab": self._lab}), *arguments)
+        # The lab's nodes take a timestamp every few seconds, and one that is to die does so at once.
+        variables = {"lab": self._lab, "timelock_idle_seconds": 1, "timelock_steady_seconds": 2}
+        command = playbooks.command(self._inventory, name, "-e", json.dumps(variables), *arguments)
         run = Run(self.folder / f"run-{playbook}", command, (), {}).wait()
         assert run.ok, run.tail
         return run
@@ -128,15 +131,24 @@ SAID = {
 }
 """What the modules and hooks of each version's site.yml tell."""
 
-OLDER = [pytest.param(version, marks=pytest.mark.long("faults")) for version in list(SAID)[:-2]]
 
+def test_what_was_written_for_the_later_releases_migrates_and_goes_back(services, tmp_path):
+    """In one run, with the variables of all their inventories, and the module calls of each site.yml before it."""
+    *earlier, newest = SAID
+    user, folders = User(services, tmp_path, newest, "inventory.yml"), [AS_RELEASED / version for version in earlier]
+    plays = []
+    for folder in folders:
+        *calls, migration = yaml.safe_load((folder / "site.yml").read_text())
+        assert migration.items() <= yaml.safe_load((tmp_path / "site.yml").read_text())[-1].items()
+        plays += calls
+    (tmp_path / "all.yml").write_text(yaml.safe_dump([*plays, {"ansible.builtin.import_playbook": "site.yml"}]))
+    shutil.copy(AS_RELEASED / "0.4.0/join.yml", tmp_path)
+    inventories = [f"--inventory={shutil.copy(one / 'inventory.yml', tmp_path / f'{one.name}.yml')}" for one in folders]
 
-@pytest.mark.parametrize("version", [*OLDER, *list(SAID)[-2:]])
-def test_what_was_written_for_a_later_release_migrates_and_goes_back(services, tmp_path, version):
-    user = User(services, tmp_path, version, "inventory.yml")
-    assert sorted(user.play("site.yml").said("Say what they found", "Tell the load balancer")) == SAID[version]
+    told = user.play("all.yml", *inventories).said("Say what they found", "Tell the load balancer")
+    assert sorted(told) == sorted(line for lines in SAID.values() for line in lines)
     services.assert_migrated()
-    user.play("reverse.yml", "-e", json.dumps({"timelock_waves": [2]}))
+    user.play("reverse.yml", *inventories, "-e", json.dumps({"timelock_waves": [2]}))
     services.assert_as_before()
 
 
