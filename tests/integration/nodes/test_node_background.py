@@ -11,9 +11,11 @@ import os
 import signal
 
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.lock import is_wanted
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.names import Beside
 
 from nodes.test_node_modules import MANAGERS, NEWER, done, make, refused, soon_gone
-from support.node_parts.host import wait_for
+from support.node_parts.host import RUN, wait_for
 
 __all__ = ["make", "soon_gone"]
 
@@ -53,6 +55,7 @@ def test_a_node_is_held_and_on_its_way_down_and_the_call_that_waits_reports_and_
     refused(host.offline(lock_timeout=0, **NEWER), "operator-locked")
 
     waiting = host.begin("node_offline", lock_timeout=0, **gate.options)
+    assert wait_for(lambda: is_wanted(Beside(str(host.config)), RUN["epoch"] - 1)), "the call does not wait"
     gate.open()
     down = done(waiting.result())
     assert down["changed"] and [one["pid"] for one in down["seen"]["pids"]] == [pid] and gate.commands() == 1

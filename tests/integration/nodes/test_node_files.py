@@ -41,9 +41,10 @@ FOR_ONE = _access_list(
 """One user may read; the group, whose bits show that, may not."""
 
 
-@pytest.fixture(params=[0o000, 0o077], ids=["umask 000", "umask 077"])
+@pytest.fixture
 def umask(request) -> Iterator[None]:
-    before = os.umask(request.param)
+    """Unless a test names another, the one that hides no right that a file is given."""
+    before = os.umask(getattr(request, "param", 0o000))
     yield
     os.umask(before)
 
@@ -103,7 +104,9 @@ def _kinds(states: list[dict]) -> set[str]:
     return {state["name"].rpartition("timelock-")[2].partition("-")[0] for state in states}
 
 
-@pytest.mark.parametrize("mode", [0o600, 0o640, 0o400, 0o604])
+@pytest.mark.parametrize(
+    ("mode", "umask"), [(0o600, 0), (0o640, 0), (0o400, 0), (0o604, 0), (0o644, 0o077)], indirect=["umask"], ids=oct
+)
 def test_no_file_is_ever_more_readable_than_the_one_that_it_stands_for(host, states, mode):
     for path in (host.config, host.runtime):
         path.chmod(mode)

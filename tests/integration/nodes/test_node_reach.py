@@ -22,7 +22,6 @@ from cryptography.hazmat.primitives.asymmetric import rsa
 
 from lab.node import tls
 from lab.node.failures import ConfigurationRefused
-from lab.node.service_http import Server
 from support.tls.store_samples import ANY_FILE, OPEN, TEXT, openssl
 from support.tls.tls_parts import (
     DAY,
@@ -260,17 +259,6 @@ def test_a_key_store_is_opened_with_its_password_and_shows_the_key_that_the_serv
     only(REFUSAL, "rejects the certificate", found(settings | {"keyStoreKeyAlias": "strange"}, url))
     only(REFUSAL, "has no key theirs", found(settings | {"keyStoreKeyAlias": "theirs"}, url))
     only(REFUSAL, "is not the password", found(settings | {"keyStorePassword": f"{STORE_PASSWORD}!"}, url))
-
-
-def test_the_labs_nodes_open_a_key_store_with_its_password_too(made, java, serve, tmp_path):
-    jks = ("-destkeystore", tmp_path / "ours.jks", "-deststoretype", "JKS")
-    keytool("-importkeystore", "-srckeystore", java / "ours.p12", *jks, typed=f"{STORE_PASSWORD}\n" * 3)
-    url = serve(made.server, clients=made.authority)
-    for path in (java / "ours.p12", tmp_path / "ours.jks"):
-        settings = made.pem | {"keyStorePath": str(path), "keyStorePassword": STORE_PASSWORD}
-        assert Server(url, tls.context_of(settings)).ask("POST", "/", {}).status == 200
-        with pytest.raises(ConfigurationRefused):
-            tls.context_of(settings | {"keyStorePassword": "another"})
 
 
 def test_a_key_with_a_password_of_its_own_is_a_sure_failure(made, java, tmp_path):

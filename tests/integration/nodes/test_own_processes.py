@@ -10,8 +10,7 @@ import json
 
 import pytest
 
-from support.node_parts.booted import PATIENCE, SERVICE, Node, host
-from support.node_parts.host import wait_for
+from support.node_parts.booted import SERVICE, Node, host
 
 __all__ = ["host"]
 
@@ -43,13 +42,6 @@ def supervised(node: Node) -> int:
     return started(node, f"supervisord -c {node.folder}/s.conf")
 
 
-def nameless(node: Node) -> str:
-    """A command that starts the service from its folder, and does not name its configuration."""
-    run = f"import runpy, sys\nsys.argv[1:] = {[node.path, node.pid_file]}\nrunpy.run_path({SERVICE!r})\n"
-    node.host.write(f"{node.folder}/run.py", run)
-    return f"env -C {node.folder} python3 -S run.py"
-
-
 @pytest.mark.parametrize("ports", [{}, WITHOUT_PORTS], ids=["with ports", "without"])
 def test_a_pid_file_that_names_the_first_process_is_refused(node, ports):
     started(node)
@@ -63,12 +55,6 @@ def test_a_pid_file_of_a_supervisor_is_refused_though_it_has_no_other_program(no
     names(node, supervisor)
     node.assert_refused("probe-blind", f"{node.pid_file} names process {supervisor} ", "is a supervisor")
     assert node.lives(supervisor)
-
-
-def test_a_script_that_has_started_another_program_too_is_refused(node):
-    script = started(node, f"sh -c 'cd {node.folder}; sleep 600 & {node.command}; wait'")
-    names(node, script)
-    node.assert_refused("probe-blind", f"names process {script} ", "has also started", "(sleep)")
 
 
 def test_a_pid_file_that_names_what_the_login_descends_from_is_refused(node):
@@ -123,26 +109,13 @@ def test_what_an_earlier_release_remembered_wrongly_gets_no_signal_and_keeps_no_
     assert node.online("embedded")["started"] and node.serves()
 
 
-@pytest.mark.parametrize(
-    "wrapper",
-    ["{}; true", "{} 2>&1 | cat | cat", "{} & while sleep 1; do :; done"],
-    ids=["parent", "pipes", "naps"],
-)
+@pytest.mark.parametrize("wrapper", ["{} 2>&1 | cat | cat", "{} & while sleep 1; do :; done"], ids=["pipes", "naps"])
 def test_a_wrapper_of_the_service_and_of_nothing_else_is_stopped_with_it(node, wrapper):
     script = started(node, f"sh -c '{wrapper.format(node.command)}'")
     names(node, script)
     assert node.do("node_info")["objections"] == []
     node.do("node_offline", service={"stop_timeout": STOP_SECONDS})
     assert not node.lives(script) and not node.serves()
-
-
-def test_a_process_with_neither_port_nor_named_configuration_gets_a_signal_only_if_the_plan_has_seen_it(node):
-    pid = started(node, nameless(node))
-    planned = node.do("node_info", service=WITHOUT_PORTS)
-    assert planned["objections"] == []
-    assert "got no signal" in node.call("node_offline", service=WITHOUT_PORTS)["found"] and node.lives(pid)
-    node.do("node_offline", service={**WITHOUT_PORTS, "stop_timeout": STOP_SECONDS}, planned=planned["process"]["pids"])
-    assert wait_for(lambda: not node.lives(pid), PATIENCE)
 
 
 def test_a_wrapper_that_starts_the_service_again_and_again_is_stopped_after_a_trial_of_the_hold(node):

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import errno
+import gc
 import importlib
 import json
 import math
@@ -96,11 +97,13 @@ def begin(
     clock: Clock | None = None,
 ) -> Running:  # fmt: skip
     """Begin module ``name``; ``units`` stands for /etc/systemd/system."""
+    module = importlib.import_module(f"{MODULES}.{name}")
     answer, answer_writer = os.pipe()
     trace = os.fdopen(os.memfd_create("effects"), "w+b")
     pid = os.fork()
     if pid == 0:
         try:
+            gc.disable()  # it would copy every page of pytest's memory
             os.dup2(answer_writer, 1)
             os.dup2(trace.fileno(), 3)
             os.closerange(4, 10000)  # as a module has nothing open; least of all a lock of the test's
@@ -110,7 +113,6 @@ def begin(
             systemd.UNIT_FOLDER = units
             offline.time = online.time = clock or time
             _instrument(fault, 3)
-            module = importlib.import_module(f"{MODULES}.{name}")
             with patch_module_args({**options, "_ansible_check_mode": check, "_ansible_remote_tmp": "/tmp"}):
                 module.main()
         except SystemExit:
