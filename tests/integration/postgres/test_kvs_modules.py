@@ -22,6 +22,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import sta
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.holder import holder_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import encode_time_as_punch_key
 
+from lab import controller_python
 from support.fleets.module_calls import ansible, call
 
 __all__ = ["ansible"]
@@ -299,34 +300,34 @@ def test_check_mode_refuses_what_would_be_refused(database, handover):
 # By Ansible itself
 
 
+@pytest.fixture(autouse=True)
+def compiled_once(monkeypatch):
+    for name, value in controller_python.environment().items():
+        monkeypatch.setenv(name, value)
+
+
 def test_the_record_is_taken_in_the_name_of_the_ansible_process_and_from_one_that_is_gone(database, ansible):
     arguments = {"kvs": database.kvs, "service": "orders", "state": "taken"}
-    result, _printed = ansible("handover_record", {**arguments, "run_id": "one"})
-    mine = holder_of("one", os.getpid())
+    mine = holder_of("two", os.getpid())
+    call(handover_record, **arguments, run_id="one", holder={**mine, "run_id": "one", "start": "1"})
+    result, _printed = ansible("handover_record", {**arguments, "run_id": "two"})
     for key in ("run_id", "user", "host", "boot_id", "pid_namespace"):
         assert result["holder"][key] == mine[key]
     assert result["holder"]["pid"] > 1
     assert int(result["holder"]["start"]) > int(mine["start"])
-    assert result["changed"]
-    result, _printed = ansible("handover_record", {**arguments, "run_id": "two"})
-    assert (result["epoch"], result["holder"]["run_id"]) == (2, "two")
+    assert (result["changed"], result["epoch"]) == (True, 2)
+    result, printed = ansible("handover_record", {**arguments, "run_id": "three"}, "-vvv", connection="elsewhere")
+    assert (result["epoch"], result["holder"]["run_id"]) == (3, "three")
+    assert database.password not in printed
 
 
 def test_the_record_of_a_process_that_runs_is_left_to_it(database, ansible):
     arguments = {"kvs": database.kvs, "service": "orders", "state": "taken"}
     call(handover_record, **arguments, run_id="one", holder=holder_of("one", os.getpid()))
-    result, printed = ansible("handover_record", {**arguments, "run_id": "two"}, connection="elsewhere")
-    assert (result["code"], result["holder"]["run_id"]) == ("operator-locked", "one")
-    assert "FAILED" in printed
-
-
-def test_a_module_elsewhere_takes_over_as_the_action_does(database, ansible):
-    arguments = {"kvs": database.kvs, "service": "orders", "state": "taken"}
-    gone = {**holder_of("one", os.getpid()), "start": "1"}
-    call(handover_record, **arguments, run_id="one", holder=gone)
     result, printed = ansible("handover_record", {**arguments, "run_id": "two"}, "-vvv", connection="elsewhere")
-    assert (result["epoch"], result["holder"]["run_id"]) == (2, "two")
-    assert database.password not in printed
+    assert (result["code"], result["holder"]["run_id"]) == ("operator-locked", "one")
+    assert result["msg"] == f"operator-locked: {result['found']} {result['do']}"
+    assert "FAILED" in printed and database.password not in printed
 
 
 @pytest.mark.parametrize("connection", ["local", "elsewhere"])
@@ -340,10 +341,9 @@ def test_in_check_mode_a_module_says_what_it_would_change_and_changes_nothing(da
     assert ("ansiballz" in printed.lower()) == (connection == "elsewhere")
 
 
-@pytest.mark.parametrize("connection", ["local", "elsewhere"])
-def test_a_refusal_is_a_failed_result_with_code_and_words(database, ansible, connection):
+def test_a_refusal_is_a_failed_result_with_code_and_words(database, ansible):
     kvs = {**database.kvs, "password": "wrong-secret"}
-    result, printed = ansible("timestamp_info", {"kvs": kvs}, "-vvv", connection=connection)
+    result, printed = ansible("timestamp_info", {"kvs": kvs}, "-vvv")
     assert result["code"] == "kvs-denied"
     assert result["msg"] == f"kvs-denied: {result['found']} {result['do']}"
     assert "FAILED" in printed

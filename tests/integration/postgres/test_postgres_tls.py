@@ -121,18 +121,14 @@ def _refused(kvs: dict) -> Refusal:
     return raised.value
 
 
-def test_a_server_that_the_authority_vouches_for_is_trusted(server, tls):
-    assert _bound(server.kvs(ca_path=str(tls / certificates.AUTHORITY))) == 1010001
-
-
-def test_a_server_of_another_authority_is_refused(server, others):
-    refusal = _refused(server.kvs(ca_path=str(others / certificates.AUTHORITY)))
+def test_a_server_is_trusted_by_its_authority_and_its_name_unless_nothing_is_to_be_checked(server, tls, others):
+    ours, theirs = (str(folder / certificates.AUTHORITY) for folder in (tls, others))
+    assert _bound(server.kvs(ca_path=ours)) == 1010001
+    refusal = _refused(server.kvs(ca_path=theirs))
     assert refusal.code == "kvs-unreachable" and "certificate verify failed" in refusal.found
-
-
-def test_a_server_whose_certificate_has_another_name_is_refused(server, tls):
-    refusal = _refused(server.kvs(hosts=["localhost"], ca_path=str(tls / certificates.AUTHORITY)))
+    refusal = _refused(server.kvs(hosts=["localhost"], ca_path=ours))
     assert refusal.code == "kvs-unreachable" and "localhost" in refusal.found and "certificate" in refusal.found
+    assert _bound(server.kvs(hosts=["localhost"], ca_path=theirs, validate_certs=False)) == 1010001
 
 
 @pytest.mark.parametrize(
@@ -170,27 +166,15 @@ def test_a_file_of_the_node_that_the_controller_does_not_have_is_named_with_its_
     assert "no certificate authority is named" in _refused(server.kvs(sslmode="verify-ca")).found
 
 
-def test_what_it_is_not_asked_to_check_it_does_not_check(server, others):
-    kvs = server.kvs(hosts=["localhost"], ca_path=str(others / certificates.AUTHORITY), validate_certs=False)
-    assert _bound(kvs) == 1010001
+def test_a_server_that_asks_for_a_certificate_is_shown_one_and_takes_no_other(strict, tls, others):
+    def showing(folder: Path, key: str) -> dict:
+        return {**kvs, "client_cert": str(folder / certificates.CLIENT), "client_key": str(folder / key)}
 
-
-def test_a_server_that_asks_for_a_certificate_is_shown_one(strict, tls):
-    shown = {"client_cert": str(tls / certificates.CLIENT), "client_key": str(tls / "clients.key")}
-    assert _bound(strict.kvs(ca_path=str(tls / certificates.AUTHORITY), **shown)) == 1010001
-
-
-def test_a_server_that_asks_for_a_certificate_lets_nobody_in_without_one(strict, tls):
-    refusal = _refused(strict.kvs(ca_path=str(tls / certificates.AUTHORITY)))
+    kvs = strict.kvs(ca_path=str(tls / certificates.AUTHORITY))
+    assert _bound(showing(tls, "clients.key")) == 1010001
+    refusal = _refused(kvs)
     assert refusal.code == "kvs-denied" and "client certificate" in refusal.found
-
-
-def test_a_certificate_of_another_authority_is_not_taken(strict, tls, others):
-    shown = {
-        "client_cert": str(others / certificates.CLIENT),
-        "client_key": str(others / certificates.CLIENT_KEY),
-    }
-    refusal = _refused(strict.kvs(ca_path=str(tls / certificates.AUTHORITY), **shown))
+    refusal = _refused(showing(others, certificates.CLIENT_KEY))
     assert refusal.code in ("kvs-denied", "kvs-unreachable") and refusal.found
 
 

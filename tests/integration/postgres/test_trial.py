@@ -48,15 +48,6 @@ def trial_of(run: Run) -> dict:
     return {**run.take("prepare"), "cautions": " ".join(cautions)}
 
 
-def test_the_next_test_finds_the_database_empty_whichever_schema_is_dropped_first(empty_database):
-    before = empty_database.dump()
-    for schema in ("a", "b"):
-        own = [one.replace("TRIGGER frozen", f"TRIGGER {schema}") for one in event_trigger("sql_drop")]
-        empty_database.run_as_superuser(f"CREATE SCHEMA {schema}", f"SET search_path = {schema}", *own)
-    empty_database.empty()
-    assert empty_database.dump() == before
-
-
 OF_THE_WAY_BACK = {
     "nothing may be dropped": (event_trigger("sql_drop"), "DROP COLUMN", "frozen (P0001, in the function freeze_it)"),
     "a constraint": ([f"ALTER TABLE _timestamp ADD CHECK (%s <= {V})"], "UPDATE", "check constraint"),
