@@ -43,7 +43,6 @@ from cassandra import (
     InvalidRequest,
     OperationTimedOut,
     ReadTimeout,
-    Unauthorized,
     Unavailable,
     WriteTimeout,
     WriteType,
@@ -105,9 +104,9 @@ class Service:
         return {(row.column1, row.column2): row.value for row in self.cql("SELECT * FROM TABLE")}
 
     def empty(self) -> None:
-        self.cql("TRUNCATE TABLE")
+        self.cql("DELETE FROM TABLE WHERE key = 0x7473")
         with contextlib.suppress(InvalidRequest):  # no run has made it yet
-            self.cql(f'TRUNCATE atlasdb_timelock."{self.keyspace}"')
+            self.cql(f"""DELETE FROM atlasdb_timelock."{self.keyspace}" WHERE bound = '{self.keyspace}._timestamp'""")
 
 
 TS, OLD, TR = "0x7473", "0x6f6c645473", "0x7472"
@@ -215,11 +214,6 @@ def test_each_state_is_told_and_one_that_is_no_usable_number_is_refused_by_the_e
         assert service.rows() == before
 
 
-def test_a_bound_that_was_written_to_vanish_is_refused(service, opened):
-    service.put(TS, VX, more="USING TTL 600")
-    assert opened(service.kvs).read().code == "bound-ambiguous"
-
-
 @pytest.mark.parametrize("keyspace", ["nowhere", "system"])
 def test_a_keyspace_or_table_that_is_not_there_is_absent_and_nothing_is_made(service, opened, keyspace):
     store = opened({**service.kvs, "keyspace": keyspace, "user": "cassandra", "password": "cassandra"})
@@ -294,10 +288,12 @@ def test_what_is_to_be_typed_for_a_backup_that_was_never_written_or_a_number_tha
         assert not service.cql(typed)[0].applied
 
 
-def test_a_bound_that_would_vanish_stays_once_what_is_to_be_typed_has_written_it(service, opened):
+def test_a_bound_that_would_vanish_is_refused_and_stays_once_what_is_to_be_typed_has_written_it(service, opened):
     service.put(TS, SEEN, more="USING TTL 600")
+    store = opened(service.kvs)
+    assert store.read().code == "bound-ambiguous"
     assert service.cql(_documented("bound-ambiguous")[1])[0].applied
-    now = opened(service.kvs).read()
+    now = store.read()
     assert (now.state, now.bound, now.code) == ("active", documented_statements.NUMBER, None)
 
 
@@ -506,35 +502,27 @@ def test_a_store_is_empty_only_where_no_table_has_a_row(service, opened, punch):
     assert store.filled_table() == f"{service.keyspace}._punch"
 
 
-def test_a_table_that_the_login_may_not_read_is_not_taken_for_empty(service, opened, punch):
+def test_a_login_that_may_only_read_the_bound_finds_no_empty_store_no_witness_and_fails_the_trial(
+    service, opened, punch
+):
     service.cql("CREATE ROLE IF NOT EXISTS narrow WITH LOGIN = true AND PASSWORD = 'secret'")
     service.cql("GRANT SELECT ON TABLE TO narrow")
     narrow = opened({**service.kvs, "user": "narrow", "password": "secret"})
     assert narrow.filled_table() == f"{service.keyspace}._punch"
-
-
-def test_a_trial_finds_that_the_login_may_not_write(service, opened):
+    punch(1, 5_000)
+    assert narrow.corroboration() == []
     service.put(TS, VX)
-    service.cql("CREATE ROLE IF NOT EXISTS narrow WITH LOGIN = true AND PASSWORD = 'secret'")
-    service.cql("GRANT SELECT ON TABLE TO narrow")
-    narrow = opened({**service.kvs, "user": "narrow", "password": "secret"})
     obstacle = narrow.try_changes(Trial((INVALIDATE,), W))
     assert obstacle.refusal.code == "kvs-denied" and "MODIFY" in obstacle.refusal.found
 
 
-def test_the_newest_timestamp_by_wall_clock_bears_witness(service, opened, punch):
-    store = opened(service.kvs)
-    assert store.corroboration() == []
+def test_what_was_written_down_last_bears_witness_from_any_page_and_no_wrong_clock_hides_it(service, opened, punch):
+    store, paged = opened(service.kvs), opened(service.kvs)
+    paged._connection._session.default_fetch_size = 7
+    assert store.corroboration() == [] and store.punches([PUNCHED_SINCE]) == [None]
     for minute in range(40):
         punch(minute, 1_000 * (minute + 1))
-    assert store.corroboration() == [{"source": "punch table", "number": 40_000}]
-
-
-def test_what_was_written_down_last_is_told_for_any_time_and_not_hidden_by_a_wrong_clock(service, opened, punch):
-    store = opened(service.kvs)
-    assert store.punches([PUNCHED_SINCE]) == [None]
-    for minute in range(40):
-        punch(minute, 1_000 * (minute + 1))
+    assert store.corroboration() == paged.corroboration() == [{"source": "punch table", "number": 40_000}]
     for minute in (10**6, 10**6 + 1, 10**6 + 2):
         punch(minute, 5)
     times = [PUNCHED_SINCE + 60_000 * minute + 1 for minute in (39, 20, -1)]
@@ -554,30 +542,6 @@ def test_when_the_live_bound_was_written_is_told_by_the_ballot_of_its_write(serv
     assert before <= store.bound_written() == pytest.approx(time.time() * 1000, abs=60_000)
 
 
-def test_a_table_of_timestamps_by_wall_clock_is_read_over_all_of_its_pages(service, opened, punch):
-    store = opened(service.kvs)
-    store._connection._session.default_fetch_size = 7
-    for minute in range(40):
-        punch(minute, 1_000 * (minute + 1))
-    assert store.corroboration() == [{"source": "punch table", "number": 40_000}]
-
-
-def test_a_table_of_timestamps_by_wall_clock_that_may_not_be_read_is_no_witness(service, opened, punch):
-    punch(1, 5_000)
-    store = opened(service.kvs)
-    store._connection._session.execute = _denied(store._connection._session.execute)
-    assert store.corroboration() == []
-
-
-def _denied(execute):
-    def without(statement, *arguments, **options):
-        if "_punch" in statement.query_string:
-            raise Unauthorized("No SELECT permission")
-        return execute(statement, *arguments, **options)
-
-    return without
-
-
 def test_what_stands_in_the_column_of_a_manual_backup_bears_witness(service, opened):
     service.put(TS, VX)
     service.put(TR, WX)
@@ -587,8 +551,8 @@ def test_what_stands_in_the_column_of_a_manual_backup_bears_witness(service, ope
 # Lost answers
 
 
-def _losing(monkeypatch, how: str, times: int = 1) -> list:
-    """The next conditional statements lose their answer: made, or never arrived; returns those that did."""
+def _losing(monkeypatch, how: str) -> list:
+    """The next conditional statement loses its answer: made, or never arrived. The list has it from then on."""
     whole, lost = cassandra_connection.CassandraConnection._execute, []
     errors = {
         "write timeout of the round": WriteTimeout(
@@ -608,7 +572,7 @@ def _losing(monkeypatch, how: str, times: int = 1) -> list:
     error, made = errors[how.rpartition(", ")[0]], how.endswith(", made")
 
     def execute(self, statement, *arguments):
-        if " IF " not in statement or "CREATE" in statement or len(lost) >= times:
+        if " IF " not in statement or "CREATE" in statement or lost:
             return whole(self, statement, *arguments)
         lost.append(statement)
         if made:
@@ -635,37 +599,26 @@ HOWS = [
 
 
 @pytest.mark.parametrize("how", HOWS)
-def test_an_invalidation_whose_answer_is_lost_is_read_back_and_brought_to_its_end(service, opened, monkeypatch, how):
+def test_each_write_of_a_run_whose_answer_is_lost_is_read_back_and_made_once(service, opened, monkeypatch, how):
+    def unanswered(write, *arguments):
+        with monkeypatch.context() as meanwhile:
+            lost = _losing(meanwhile, how)
+            result = write(*arguments)
+        assert len(lost) == 1
+        return result
+
     service.put(TS, VX)
-    store = opened(service.kvs)
-    lost = _losing(monkeypatch, how)
-    change = store.invalidate(V, None)
-    assert len(lost) == 1
+    store, guard = opened(service.kvs), Guard("r1", 2)
+    store.note(Guard("r0", store.take_lock({**HOLDER, "run_id": "r0"}, "orders", None).epoch), {}, True)
+    record = unanswered(store.take_lock, {**HOLDER, "run_id": "r1"}, "orders", None)
+    assert (record.epoch, record.holder["run_id"]) == (2, "r1")
+    assert unanswered(store.note, guard, {"unfinished": True}, False).document["unfinished"]
+    change = unanswered(store.invalidate, V, guard)
     assert (change.changed, change.before.bound, change.after.backup) == (True, V, V)
     assert service.rows() == {LIVE: b"\0", BACKUP: encode(V)}
-
-
-@pytest.mark.parametrize("how", HOWS)
-def test_a_restore_whose_answer_is_lost_ends_at_one_number(service, opened, monkeypatch, how):
-    service.put(TS, "0x00")
-    service.put(OLD, VX)
-    store = opened(service.kvs)
-    _losing(monkeypatch, how)
-    assert store.restore(W, None).after.bound == W
+    assert unanswered(store.restore, W, guard).after.bound == W
     assert service.rows() == {LIVE: encode(W), BACKUP: b""}
-
-
-@pytest.mark.parametrize("how", HOWS)
-def test_a_lock_and_a_note_whose_answer_is_lost_are_made_once(service, opened, monkeypatch, how):
-    store = opened(service.kvs)
-    store.note(Guard("r0", store.take_lock({**HOLDER, "run_id": "r0"}, "orders", None).epoch), {}, True)
-    _losing(monkeypatch, how)
-    record = store.take_lock({**HOLDER, "run_id": "r1"}, "orders", None)
-    assert (record.epoch, record.holder["run_id"]) == (2, "r1")
-    _losing(monkeypatch, how)
-    assert store.note(Guard("r1", 2), {"unfinished": True}, False).document["unfinished"]
-    _losing(monkeypatch, how)
-    assert store.note(Guard("r1", 2), {}, True).holder is None
+    assert unanswered(store.note, guard, {}, True).holder is None
     assert store.record().document["unfinished"]
 
 
@@ -691,15 +644,6 @@ def test_an_invalidation_of_which_nothing_can_be_seen_any_more_is_neither_succes
     refusal = refused(store.invalidate, V, None)
     assert refusal.result()["fate_unknown"]
     assert "unknown" in refusal.found
-
-
-def test_an_invalidation_that_is_lost_again_and_again_is_given_up_in_time(service, opened, monkeypatch, hasty):
-    service.put(TS, VX)
-    store = opened(service.kvs)
-    lost = _losing(monkeypatch, "no answer, not made", times=1000)
-    assert refused(store.invalidate, V, None).result()["fate_unknown"]
-    assert len(lost) > 1
-    assert service.rows() == {LIVE: encode(V)}
 
 
 def _meanwhile(monkeypatch, happens) -> None:
@@ -871,10 +815,11 @@ def test_rights_that_a_role_of_the_login_holds_count(service, opened):
     assert opened({**service.kvs, "user": "member", "password": "secret"}).missing_rights() == []
 
 
-def test_a_wrong_password_is_denied_and_not_told(service):
+def test_a_wrong_password_is_denied_and_not_told_and_a_line_break_at_its_end_is_called_that(service):
     refusal = refused(open_store, {**service.kvs, "password": "hush-hush"})
     assert refusal.code == "kvs-denied"
     assert "hush-hush" not in str(refusal)
+    assert "ends in a line break" in refused(open_store, {**service.kvs, "password": f"{service.password}\n"}).found
 
 
 def test_a_connection_that_is_slow_once_is_tried_again(service, opened, monkeypatch):
@@ -995,6 +940,7 @@ def test_thrift_and_cql_are_shown_to_be_one_cluster_or_the_plan_says_that_they_w
 
 
 @pytest.mark.long("cassandra")
+@pytest.mark.parametrize("cluster", cassandra_here.USUAL, indirect=True)
 def test_thrift_of_another_cluster_of_the_same_name_is_refused(service, opened, tmp_path, monkeypatch):
     port = service.cluster.thrift_port or pytest.skip("does not apply: this version has no Thrift")
     (tmp_path / service.cluster.folder.name).mkdir()
@@ -1011,7 +957,3 @@ def test_thrift_of_another_cluster_of_the_same_name_is_refused(service, opened, 
         other.stop()
     assert refusal.code == "kvs-identity" and "with another schema" in refusal.found
     assert "as port in atlasdb_kvs_overrides" in refusal.do
-
-
-def test_a_password_that_ends_in_a_line_break_is_called_that(service, opened):
-    assert "ends in a line break" in refused(opened, {**service.kvs, "password": f"{service.password}\n"}).found

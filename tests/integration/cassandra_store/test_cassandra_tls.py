@@ -26,9 +26,11 @@ from support.machine import cassandra_here
 KEYSPACE = "orders"
 
 
-def _cluster(folder: Path, version: str, **options):
-    made = Cassandra(folder, {})
-    made.create(cassandra_here.require(version), **options)
+@pytest.fixture(scope="module", params=cassandra_here.USUAL)
+def cluster(request, tmp_path_factory):
+    """Asks its clients for a certificate. Where it is `shown`, none is asked for."""
+    made = Cassandra(tmp_path_factory.mktemp("cassandra"), {})
+    made.create(cassandra_here.require(request.param), tls=True, client_certificates=True)
     try:
         made.start()
         made.password = made.create_keyspace(KEYSPACE)
@@ -36,18 +38,6 @@ def _cluster(folder: Path, version: str, **options):
         yield made
     finally:
         made.stop()
-
-
-@pytest.fixture(scope="module", params=cassandra_here.OF_ATLASDB)
-def cluster(request, tmp_path_factory):
-    yield from _cluster(tmp_path_factory.mktemp("cassandra"), request.param, tls=True)
-
-
-@pytest.fixture(scope="module", params=cassandra_here.USUAL)
-def strict(request, tmp_path_factory):
-    """Asks its clients for a certificate."""
-    folder = tmp_path_factory.mktemp("cassandra")
-    yield from _cluster(folder, request.param, tls=True, client_certificates=True)
 
 
 @pytest.fixture
@@ -94,9 +84,13 @@ def refused(options: dict) -> Refusal:
     return raised.value
 
 
-def test_a_node_whose_authority_and_address_are_right_is_trusted(cluster):
-    assert state(verified(cluster)) == "absent"
-    assert state({**verified(cluster), "tls": False}) == "absent"  # an authority asks for TLS
+@pytest.mark.parametrize("cluster", cassandra_here.OF_ATLASDB, indirect=True)
+def test_a_node_whose_authority_and_address_are_right_is_trusted_and_wants_the_clients_certificate(cluster, others):
+    own = verified(cluster, **of_client(cluster.tls_files))
+    assert state(own) == "absent"
+    assert state({**own, "tls": False}) == "absent"  # an authority asks for TLS
+    for options in (kvs(cluster), verified(cluster), verified(cluster, **of_client(others))):
+        assert refused(options).found.startswith(f"No connection to {cluster.addresses[0]}")
 
 
 def test_a_node_of_another_authority_is_refused(cluster, others):
@@ -146,11 +140,7 @@ def test_a_nodes_own_certificate_may_stand_for_its_authority_as_in_a_trust_store
 
 def test_without_validation_any_certificate_will_do(cluster, others):
     untrusted = kvs(cluster, tls=True, ca_path=str(others / certificates.AUTHORITY), validate_certs=False)
-    assert state(untrusted) == "absent"
-
-
-def test_without_tls_a_server_that_wants_it_is_refused_in_time(cluster):
-    assert refused(kvs(cluster)).found.startswith(f"No connection to {cluster.addresses[0]}")
+    assert state({**untrusted, **of_client(cluster.tls_files)}) == "absent"
 
 
 def test_where_cql_is_not_found_on_its_usual_port_its_own_is_asked_for():
@@ -165,15 +155,6 @@ def test_where_cql_is_not_found_on_its_usual_port_its_own_is_asked_for():
 @pytest.mark.parametrize("option", ["ca_path", "client_cert"])
 def test_a_file_that_is_not_there_is_refused(cluster, option):
     assert "TLS files" in refused({**verified(cluster), option: "/nowhere/file.pem"}).found
-
-
-def test_a_server_that_asks_for_a_clients_certificate_gets_it(strict):
-    assert state(verified(strict, **of_client(strict.tls_files))) == "absent"
-
-
-def test_without_the_certificate_that_the_server_asks_for_it_is_refused(strict, others):
-    for options in (verified(strict), verified(strict, **of_client(others))):
-        assert refused(options).found.startswith(f"No connection to {strict.addresses[0]}")
 
 
 @contextlib.contextmanager

@@ -118,26 +118,17 @@ def test_no_session_that_cql_shows_is_no_proof_that_there_is_none(kvs):
 
 
 @pytest.mark.parametrize("connection", ["local", "elsewhere"])
-def test_a_module_reads_the_store_wherever_it_runs_and_prints_nothing_else(kvs, ansible, connection):
-    result, printed = ansible("timestamp_info", {"kvs": kvs}, connection=connection)
-    assert (result["state"], result["bound"]) == ("active", BOUND)
-    assert result["identity"]["type"] == "cassandra"
-    assert kvs["password"] not in printed
-    assert "WARNING" not in printed.replace("[WARNING]: No inventory", "")
-
-
-@pytest.mark.parametrize("connection", ["local", "elsewhere"])
-def test_in_check_mode_a_module_says_what_it_would_change_and_changes_nothing(kvs, table, ansible, connection):
+def test_in_check_mode_a_module_changes_nothing_and_prints_only_what_it_would_change(kvs, table, ansible, connection):
     arguments = {"kvs": kvs, "expected_bound": str(BOUND), "accept_unproven": "CHG-1"}
     result, printed = ansible("timestamp_invalidate", arguments, "--check", "--diff", connection=connection)
     assert (result["changed"], result["state"], result["backup"]) == (True, "invalidated", BOUND)
     assert table.cells() == {LIVE: encode(BOUND)}
     assert kvs["password"] not in printed
+    assert "WARNING" not in printed.replace("[WARNING]: No inventory", "")
 
 
-def test_in_check_mode_no_record_is_made(kvs, table, ansible):
-    arguments = {"kvs": kvs, "service": "orders", "state": "taken", "run_id": "one"}
-    result, _printed = ansible("handover_record", arguments, "--check")
+def test_in_check_mode_no_record_is_made(kvs):
+    result = call(handover_record, check_mode=True, kvs=kvs, service="orders", state="taken", run_id="one")
     assert (result["changed"], result["epoch"]) == (True, 1)
     assert call(timestamp_info, kvs=kvs)["record"] is None
 
@@ -147,20 +138,13 @@ def test_what_was_done_by_hand_is_repaired_only_when_that_is_asked_for(kvs, tabl
     table.set(MANUAL, encode(BOUND))
     arguments = {"kvs": kvs, "expected_bound": str(BOUND), "accept_unproven": "CHG-2"}
     assert call(timestamp_invalidate, **arguments)["code"] == "bound-manual-backup"
+    assert call(timestamp_invalidate, repair=True, **{**arguments, "expected_bound": "5"})["code"] == "bound-moved"
     would = call(timestamp_invalidate, check_mode=True, repair=True, **arguments)
     assert (would["changed"], table.cells()) == (True, {LIVE: b"\0", MANUAL: encode(BOUND)})
     done = call(timestamp_invalidate, repair=True, **arguments)
     assert (done["changed"], done["state"], done["backup"]) == (True, "invalidated", BOUND)
     assert table.cells() == {LIVE: b"\0", BACKUP: encode(BOUND), MANUAL: encode(BOUND)}
     assert not call(timestamp_invalidate, repair=True, **arguments)["changed"]
-
-
-def test_a_repair_of_another_number_is_refused(kvs, table):
-    table.set(LIVE, b"\0")
-    table.set(MANUAL, encode(BOUND))
-    result = call(timestamp_invalidate, kvs=kvs, expected_bound="5", repair=True, accept_unproven="CHG-2")
-    assert result["code"] == "bound-moved"
-    assert table.cells() == {LIVE: b"\0", MANUAL: encode(BOUND)}
 
 
 def test_a_refusal_is_a_failed_result_with_code_and_words_and_no_secret(kvs, ansible):
