@@ -23,6 +23,8 @@ VERSIONS = {POSTGRES: "0.252.0", clusters.DEFAULT: "0.31.0"}
 FAST = {"rate": 400, "span": 10_000}
 WELL_ABOVE = 500_000
 
+with_two_nodes = pytest.mark.parametrize("service", [2], indirect=True, ids=["two nodes"])
+
 
 @pytest.fixture(
     scope="module",
@@ -44,11 +46,11 @@ def lab(kind, tmp_path_factory):
 
 @pytest.fixture
 def started(lab, kind):
-    """Starts services of two nodes each, under load long enough to be well above a fresh TimeLock namespace."""
+    """Starts services, under load long enough to be well above a fresh TimeLock namespace."""
     services = []
 
-    def start(*names: str) -> list[Service]:
-        lab.add(services_named(list(names), 2, ["sls", "command"], VERSIONS[kind], stores=[kind]))
+    def start(*names: str, nodes: int = 1) -> list[Service]:
+        lab.add(services_named(list(names), nodes, ["sls", "command"], VERSIONS[kind], stores=[kind]))
         services.extend(lab.services[name] for name in names)
         for service in services:
             service.load(100, 10)
@@ -62,7 +64,8 @@ def started(lab, kind):
 
 @pytest.fixture
 def service(started, request):
-    (made,) = started(f"orders_{request.node.originalname.removeprefix('test_')}"[:30].strip("_"))
+    nodes = getattr(request, "param", 1)
+    (made,) = started(f"orders_{request.node.originalname.removeprefix('test_')}"[:30].strip("_"), nodes=nodes)
     return made
 
 
@@ -116,6 +119,7 @@ def assert_regression_is_named(report, old="leader", new="timelock"):
     assert f"process {violation.second.origin.pid}" in str(violation)
 
 
+@with_two_nodes
 def test_right(lab, service):
     """The control of the controls: every step done, and nothing is found."""
     bound = stop(lab, service)
@@ -134,6 +138,7 @@ def test_skipped_fast_forward(lab, service):
     assert_regression_is_named(verdict(lab, service))
 
 
+@with_two_nodes
 def test_one_node_left_running(lab, service):
     """Its leader goes on in its block, below what the others get from TimeLock."""
     service.need_no_quorum()
@@ -191,6 +196,7 @@ def test_two_services_swapped(lab, started):
     assert verdict(lab, users).ok
 
 
+@with_two_nodes
 def test_bound_put_back(lab, service):
     """A node that was left running revives when its very bound is put back, and issues what the others issue."""
     service.need_no_quorum()

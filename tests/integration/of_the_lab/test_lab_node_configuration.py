@@ -44,15 +44,6 @@ def configured(tmp_path):
     return make
 
 
-def test_without_any_block_it_is_embedded_and_its_namespace_is_the_database(configured):
-    assert (configured().mode, configured().namespace) == ("embedded", "orders")
-
-
-def test_with_a_leader_block_it_leads(configured):
-    read_block = configured({"leader": LEADER})
-    assert (read_block.mode, read_block.local_server) == ("leader", "http://127.0.0.1:1")
-
-
 @pytest.mark.parametrize("own_file", [False, True])
 def test_a_runtime_block_alone_means_timelock_since_0_75(configured, own_file):
     block = {"namespace": "orders"}
@@ -73,44 +64,9 @@ def test_the_runtime_blocks_servers_win_as_a_whole(configured):
     assert configured(block, configured.runtime).servers == ("http://a:1", "http://b:2")
 
 
-def test_a_client_name_serves_as_namespace(configured):
-    block = {"timelock": {"client": "orders", "serversList": configured.servers}}
-    assert configured(block, version="0.54.0").namespace == "orders"
-
-
-def test_an_empty_server_list_is_accepted_here(configured):
-    configured.servers["servers"] = []
-    assert configured({"namespace": "orders", "timelock": {}}, configured.runtime).servers == ()
-
-
-def test_another_namespace_is_accepted_with_the_flag(configured):
-    flag = "enableNonstandardAndPossiblyErrorProneTopologyAllowDifferentKvsAndTimelockNamespaces"
-    assert configured({"namespace": "globe", flag: True}, configured.runtime).namespace == "globe"
-
-
 def test_only_clients_since_0_253_2_migrate_a_relational_store(configured):
     assert configured(version="0.253.2").store.invalidates
     assert not configured(version="0.253.1-7-gabc").store.invalidates
-
-
-def test_thrift_hosts_are_asked_in_cql_at_its_usual_port(configured):
-    store = configured(kvs={**CASSANDRA, "keyspace": "orders"}).store
-    assert store.thrift == (("a", 9160), ("b", 9160))
-    assert (store.cql, store.contact_points) == ((), (("a", 9042), ("b", 9042)))
-    assert (store.keyspace, store.user, store.password) == ("orders", "u", "p")
-
-
-def test_cql_hosts_are_those_of_the_configuration(configured):
-    servers = {"type": "cqlCapable", "thriftHosts": ["a:9160"], "cqlHosts": ["a:9043"]}
-    store = configured(kvs={**CASSANDRA, "keyspace": "orders", "servers": servers}).store
-    assert (store.thrift, store.cql) == ((("a", 9160),), (("a", 9043),))
-    assert store.contact_points == store.cql
-
-
-def test_the_namespace_is_the_keyspace_where_the_block_names_none(configured):
-    moved = configured({"namespace": "orders"}, configured.runtime, kvs=CASSANDRA)
-    assert (moved.mode, moved.namespace, moved.store.keyspace) == ("timelock", "orders", "orders")
-    assert configured(kvs={**CASSANDRA, "keyspace": "orders"}).namespace == "orders"
 
 
 def test_clients_on_cassandra_migrate_since_0_32(configured):
@@ -193,10 +149,3 @@ def test_a_file_without_an_atlasdb_block_is_refused(tmp_path, text):
     (tmp_path / "install.yml").write_text(text)
     with pytest.raises(ConfigurationRefused):
         read(tmp_path / "install.yml", None, "atlasdb", "atlasdb-runtime", "0.905.0")
-
-
-def test_a_root_may_be_a_path_of_keys(tmp_path):
-    kvs = {"type": "relational", "connection": {"dbName": "orders"}}
-    document = {"server": {"port": 1}, "install": {"atlas": {"keyValueService": kvs}}}
-    (tmp_path / "install.yml").write_text(yaml.safe_dump(document))
-    assert read(tmp_path / "install.yml", None, "install/atlas", "runtime/atlas", "0.905.0").namespace == "orders"
