@@ -30,17 +30,18 @@ def test_no_rollout_that_a_run_sets_off_has_two_embedded_pods_however_late_it_co
         rolling = _strategy(late)
         services.set(timelock_waves=[2])
 
+        plan = services.succeed("plan.yml", "--limit", late.name)
         run = services.succeed("rehearse.yml", "--limit", soon.name)
 
+        assert "Its pods may take 3 s to end" in " ".join(plan.said()), plan.tail
         assert RECREATE in run.output, run.tail
         services.assert_as_before()
         assert services.writers[soon].writes and _strategy(soon) == {"type": RECREATE}
 
         # Its rollout comes when the run has ended. One that met the last reading would rightly fail the run.
         with services.writers[late].gate:
-            run = services.migrate()
+            services.migrate()
 
-        assert "Its pods may take 3 s to end" in " ".join(run.said()), run.tail
         services.assert_migrated()
         assert _strategy(late) == rolling
 
