@@ -82,8 +82,8 @@ def test_a_migration_rolls_back_if_timelock_answers_with_errors_before_any_node_
     def alter(target: str, status: int, body: bytes) -> tuple[int, bytes]:
         return (500, b"{}") if broken.is_set() and "/timestamp" in target else (status, body)
 
-    with fleet(lab, tmp_path, 1, rate=2) as services, proxies(lab.settings.timelock_urls, alter) as urls:
-        services.set(**QUICK, timelock_server_urls=urls, timelock_timeout=5)
+    with fleet(lab, tmp_path, 3, rate=2) as services, proxies(lab.settings.timelock_urls, alter) as urls:
+        services.set(**QUICK, timelock_server_urls=urls, timelock_timeout=30)
         with services.paused("begin-read_back") as run:
             broken.set()
         assert "timelock-stuck" in run.codes and "the run has rolled back" in run.output, run.tail

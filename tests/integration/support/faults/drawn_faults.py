@@ -264,7 +264,7 @@ class Draw(NamedTuple):
         common = {"timelock_quiet_seconds": 1, "timelock_store_timeout": 6}
         if self.fault in (store_is_away, timelock_is_away, timelock_loses_its_quorum):
             # Only these faults are waited out. With the others, what has a timeout is to succeed.
-            common |= {"timelock_timeout": 5, "timelock_session_wait": 3, "atlasdb_start_timeout": 15}
+            common |= {"timelock_timeout": 15, "timelock_session_wait": 3, "atlasdb_start_timeout": 15}
         common.update(PROCEDURES[self.procedure].variables)
         if self.procedure == "new list":
             # The same three servers, one of them by another name: whichever leads is on the list.

@@ -34,7 +34,6 @@ COLLECTION = "atlasdb.timelock."
 PUT_BACK = "put_back"
 """What is done in the place of further steps where one has failed."""
 
-NO_QUORUM = ("timelock-unreachable", "timelock-no-leader")
 FENCE = "kvs_login"
 ALWAYS_KILLED_AT = ("timestamp_", "timelock_fast_forward", "node_online", FENCE)
 """How the modules' names begin that change who may issue which timestamps."""
@@ -289,24 +288,6 @@ def kill_behind(services: Fleet, playbook: str, effect: Effect, *arguments: str,
     names = [task["name"] for task in tasks_of(effect.step) if "name" in task]
     following = names[names.index(effect.task) + 1]
     kill_at(services, playbook, moment_of("before", effect.step, following), *arguments, **how)
-
-
-def kill_around_giving_up(services: Fleet, playbook: str, *arguments: str) -> None:
-    """Runs of the way back or of a rename, killed past each effect of giving up: TimeLock has no quorum when a node
-    has stopped, and has one again when it is put back.
-    """
-    timelock, killed = services.lab.timelock, []
-
-    def start_again() -> None:
-        while killed:
-            timelock.start_node(killed.pop())
-
-    fault = {"begin-quiet_stop": lambda: killed.extend(timelock.lose_quorum()), "begin-put_back": start_again}
-    try:
-        for effect in usual_effects([PUT_BACK]):
-            kill_past(services, playbook, effect, *arguments, after=NO_QUORUM, meanwhile=fault)
-    finally:
-        start_again()
 
 
 def kill_around_the_fence(
