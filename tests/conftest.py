@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 import os
 import random
-from collections import Counter
+from collections import defaultdict
 from collections.abc import Generator
 from pathlib import Path
 
@@ -40,7 +40,7 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: p
     if terminalreporter.stats.keys() & {"failed", "error"}:
         terminalreporter.write_line(f"To draw the same cases again, set FIRST_SEED={SEED}.")
     if path := config.getoption("durations_to"):
-        seconds: Counter[str] = Counter()
+        seconds: dict[str, float] = defaultdict(float)
         for reports in terminalreporter.stats.values():
             for report in reports:
                 if isinstance(report, pytest.TestReport):
