@@ -46,7 +46,7 @@ LONG = 600
 
 
 def test_every_task_that_has_an_effect_is_one_of_a_step_at_which_runs_are_killed(monkeypatch):
-    monkeypatch.setenv("ALL_KILLS", "1")
+    monkeypatch.setenv("ALL_CASES", "1")
     steps = [*STEPS_OF_ALL_WAYS, kills.PUT_BACK]
     known = list(kills.effects(steps))
     assert {effect.module for effect in known} == set(EFFECTS)

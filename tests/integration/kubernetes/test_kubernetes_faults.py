@@ -24,9 +24,9 @@ __all__ = ["cluster", "lab"]
 
 pytestmark = pytest.mark.long("kubernetes")
 
-SEED, ALL_KILLS = int(os.environ["FIRST_SEED"]), bool(os.environ.get("ALL_KILLS"))
+SEED, ALL_CASES = int(os.environ["FIRST_SEED"]), bool(os.environ.get("ALL_CASES"))
 KINDS = [DEPLOYMENT, STATEFUL_SET]
-ONE_WRITE_IN = 1 if ALL_KILLS else 6
+ONE_WRITE_IN = 1 if ALL_CASES else 6
 """Runs are killed at each change of the store and of TimeLock, and at a share of the writes to the cluster.
 
 The units kill a workload's modules at every write.
@@ -166,7 +166,7 @@ def _kill_at_a_new_effect(services, playbook: str, moments: list[str], seen: set
     return True
 
 
-@pytest.mark.parametrize("kind", KINDS if ALL_KILLS else [KINDS[SEED % 2]])
+@pytest.mark.parametrize("kind", KINDS if ALL_CASES else [KINDS[SEED % 2]])
 def test_runs_that_are_killed_at_their_effects_end_as_one_that_is_not_and_leave_nothing(cluster, lab, tmp_path, kind):
     with workloads(cluster, lab, tmp_path, Shape(kind)) as services:
         (workload,) = services.workloads
@@ -181,6 +181,6 @@ def test_runs_that_are_killed_at_their_effects_end_as_one_that_is_not_and_leave_
             while _kill_at_a_new_effect(services, playbook, moments, seen):
                 services.assert_clean()
 
-            assert seen > set(moments) if ALL_KILLS else seen >= set(moments)
+            assert seen > set(moments) if ALL_CASES else seen >= set(moments)
             assert_done()
             assert workload.get(workload.unit)["spec"] == spec

@@ -34,8 +34,8 @@ __all__ = ["lab"]
 
 DRAWS = list(drawn.draws())
 _OTHERS = random.Random(int(os.environ["FIRST_SEED"])).sample(DRAWS[1:], 3)
-CHOSEN = [draw for draw in DRAWS if draw in (DRAWS[0], *_OTHERS) or os.environ.get("ALL_PAIRS")]
-"""The first fleet, which tries the most pairs, and three others that follow from FIRST_SEED; with ALL_PAIRS=1, all."""
+CHOSEN = [draw for draw in DRAWS if draw in (DRAWS[0], *_OTHERS) or os.environ.get("ALL_CASES")]
+"""The first fleet, which tries the most pairs, and three others that follow from FIRST_SEED; with ALL_CASES=1, all."""
 
 NODES = 3
 GATE = "127.0.0.1"

@@ -8,5 +8,5 @@ from __future__ import annotations
 
 PARTS = ("faults", "draws", "kills", "cassandra", "hosts", "kubernetes", "lab", "pairs")
 
-DEALT_SINGLY = ("draws", "kills", "pairs")
-"""Most of their time is spent in one file, whose tests must be dealt out singly to use all processors."""
+DEALT_SINGLY = ("draws", "kills", "kubernetes", "pairs")
+"""Most of their time is spent in a few files, whose tests must be dealt out singly to use all processors."""

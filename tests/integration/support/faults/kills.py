@@ -223,10 +223,10 @@ def effects_from_the_fence_on(steps: list[str]) -> list[Effect]:
 
 
 def some_of(every: list[Effect]) -> list[Effect]:
-    """Those of ALWAYS_KILLED_AT, the last, and two others that follow from FIRST_SEED; with ALL_KILLS=1, all."""
+    """Those of ALWAYS_KILLED_AT, the last, and two others that follow from FIRST_SEED; with ALL_CASES=1, all."""
     others = [effect for effect in every[:-1] if not effect.module.startswith(ALWAYS_KILLED_AT)]
     random.Random(f"{os.environ['FIRST_SEED']} {every}").shuffle(others)
-    return [effect for effect in every if os.environ.get("ALL_KILLS") or effect not in others[2:]]
+    return [effect for effect in every if os.environ.get("ALL_CASES") or effect not in others[2:]]
 
 
 def moments_of(steps: list[str]) -> list[str]:

@@ -44,7 +44,7 @@ NO_WAITS = {"timelock_steady_seconds": 0, "timelock_store_timeout": 0}
 
 CASSANDRA = "cassandra"
 STORES = (POSTGRES, CASSANDRA) if distribution.why_not(distribution.DEFAULT_VERSION) is None else (POSTGRES,)
-"""What services store in: on a machine without Java, where test_lab_cassandra says so, PostgreSQL alone."""
+"""What services store in: on a machine without Java, where test_cassandra_store says so, PostgreSQL alone."""
 
 EACH_STORE = [pytest.param(store, marks=() if store == POSTGRES else pytest.mark.long("cassandra")) for store in STORES]
 """Parameters of a test that the long command repeats on Cassandra."""
@@ -63,9 +63,6 @@ KEPT = re.compile(r"\.timelock-(lock|epoch|switched|kept-\w+)$")
 
 STEPS = steps.list_procedure_steps("migrate")
 """The steps of the handover. A unit holds these to the role."""
-
-AUTOMATED_STEPS = steps.list_procedure_steps("automated")
-"""Those in which the client migrates itself."""
 
 REVERSE_STEPS = steps.list_procedure_steps("reverse")
 """Those of the way back."""
