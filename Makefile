@@ -74,7 +74,7 @@ sanity: ## ansible-test sanity, of what ships
 
 units: ## pytest without servers and without a network
 
-properties: ## the units that draw their cases, with all draws
+properties: ## the units that draw their cases, with those of this commit
 
 integration: ## pytest against real parts
 

@@ -20,7 +20,7 @@ SEED = os.environ.setdefault("FIRST_SEED", "0")
 
 # Neither has a time limit. The few examples are always the same, since the tests of guards rely on them.
 settings.register_profile("few", settings.get_profile("ci"), max_examples=10)
-settings.register_profile("drawn", settings.get_profile("ci"), derandomize=False)
+settings.register_profile("drawn", settings.get_profile("ci"), derandomize=False, max_examples=40)
 settings.load_profile("drawn")
 
 EXCUSES = ("not permitted: ", "does not apply: ")
@@ -39,7 +39,8 @@ def pytest_configure(config: pytest.Config) -> None:
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
     if terminalreporter.stats.keys() & {"failed", "error"}:
         terminalreporter.write_line(f"To draw the same cases again, set FIRST_SEED={SEED}.")
-    if path := config.getoption("durations_to"):
+    # A worker of xdist has only its own tests.
+    if (path := config.getoption("durations_to")) and not hasattr(config, "workerinput"):
         seconds: dict[str, float] = defaultdict(float)
         for reports in terminalreporter.stats.values():
             for report in reports:

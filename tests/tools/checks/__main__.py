@@ -71,9 +71,10 @@ FILES = [
     then("documentation", style.documentation, "lint", reads=COLLECTION),
     then("docs", site.site, "lint", reads=(*COLLECTION, *PAGES)),
     then("ansible-lint", style.ansible_lint, "lint", reads=(*COLLECTION, ".ansible-lint", ".yamllint", "extensions/")),
-    then("sanity", sanity.sanity, reads=COLLECTION),
     Check("model", model.model, frozenset({"model", "long-model", "long"})),
 ]
+# A lane of its own, since after the other linters it would end long after all else.
+SANITY = [then("sanity", sanity.sanity, reads=COLLECTION)]
 STORES = [
     first("store", suites.store, "integration"),
     then("molecule", suites.molecule),
@@ -88,7 +89,7 @@ FLEETS = [
     *map(long, PARTS),
     Check("real", suites.real, frozenset({"real"})),
 ]
-LANES = (FILES, STORES, FLEETS)
+LANES = (FILES, SANITY, STORES, FLEETS)
 
 
 def chosen(names: list[str]) -> list[list[Check]]:
@@ -147,7 +148,7 @@ def main(names: list[str]) -> int:
     # Beside the integration tests, a lane that gives way would get next to nothing, and run alone after them.
     nice = 0 if REST in names else NICE
     with ThreadPoolExecutor() as lanes:
-        outcomes = sum(lanes.map(run, chosen(names), (nice, 0, 0), (names != [REST],) * len(LANES)), [])
+        outcomes = sum(lanes.map(run, chosen(names), (nice, nice, 0, 0), (names != [REST],) * len(LANES)), [])
     summarise(outcomes)
     if names == ["test"]:
         left = [each.name for lane in LANES for each in lane if REST in each.groups]

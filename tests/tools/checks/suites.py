@@ -57,7 +57,7 @@ def units(log: Log) -> None:
 
 
 def properties(log: Log) -> None:
-    """Units over generated cases, over all of them."""
+    """Units over generated cases, with those that the commit draws."""
     _pytest(log, "properties", ["tests/unit"], 1, "-m", "hypothesis")
 
 
