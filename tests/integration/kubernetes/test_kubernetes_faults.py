@@ -27,7 +27,7 @@ pytestmark = pytest.mark.long("kubernetes")
 SEED, ALL_CASES = int(os.environ["FIRST_SEED"]), bool(os.environ.get("ALL_CASES"))
 KINDS = [DEPLOYMENT, STATEFUL_SET]
 ONE_WRITE_IN = 1 if ALL_CASES else 6
-"""Runs are killed at each change of the store and of TimeLock, and at a share of the writes to the cluster.
+"""Runs are killed at each change of the store and of TimeLock, at the first write to the cluster, and at some others.
 
 The units kill a workload's modules at every write.
 """
@@ -150,7 +150,8 @@ def _kill_at_a_new_effect(services, playbook: str, moments: list[str], seen: set
             words = tuple(word.partition("/")[0] for word in file.read_text().split() if not word.startswith("-"))
             counts[write := (task["step"], task["name"], *words[:2])] += 1
             nth = (*write, counts[write])
-            if task["step"] and nth not in seen and random.Random(f"{SEED} {nth}").randrange(ONE_WRITE_IN) == 0:
+            is_chosen = seen <= set(moments) or random.Random(f"{SEED} {nth}").randrange(ONE_WRITE_IN) == 0
+            if task["step"] and nth not in seen and is_chosen:
                 return nth
             file.unlink()
         return next(filter(run.waits_at, waiting), None) or run.process.poll() is not None
@@ -181,6 +182,6 @@ def test_runs_that_are_killed_at_their_effects_end_as_one_that_is_not_and_leave_
             while _kill_at_a_new_effect(services, playbook, moments, seen):
                 services.assert_clean()
 
-            assert seen > set(moments) if ALL_CASES else seen >= set(moments)
+            assert seen > set(moments)
             assert_done()
             assert workload.get(workload.unit)["spec"] == spec
