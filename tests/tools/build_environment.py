@@ -75,7 +75,7 @@ def read_index_settings(python: str) -> dict[str, str]:
 
 
 def install(stage: str, environment: Path, log: Path, lock: int) -> None:
-    """pip installs only uv, which needs a tenth of its time for the rest."""
+    """pip installs only uv, which installs the rest in a fraction of the time."""
     say(f"Installing what {' and '.join(STAGES[stage])} name")
     unfinished = environment / f"{UNFINISHED}{stage}"
     unfinished.touch()

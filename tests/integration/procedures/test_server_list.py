@@ -15,11 +15,10 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch impo
 
 from lab import by_hand
 from lab.callback.breakpoints import moment_of
-from lab.lab import Lab
 from lab.service import Node
 from support.faults import failed_starts
 from support.faults.kills import kill_at
-from support.fleets.fleet import Fleet, fleet, wait_for
+from support.fleets.fleet import Fleet, fleet, new_lab, wait_for
 
 BEHIND = 1200
 
@@ -55,9 +54,8 @@ def assert_renamed(services: Fleet, nodes: list[Node], name: str) -> None:
 @pytest.fixture(scope="module")
 def lab(tmp_path_factory):
     """With a TimeLock whose clock is behind."""
-    made = Lab.up(tmp_path_factory.mktemp("lab"), [], clock_ahead=-BEHIND)
-    yield made
-    made.down()
+    with new_lab(tmp_path_factory.mktemp("lab"), clock_ahead=-BEHIND) as made:
+        yield made
 
 
 @pytest.fixture

@@ -10,6 +10,7 @@ import pickle
 
 import pytest
 
+from failures.test_histories import as_told
 from histories.controller import simulating
 from histories.history import Command, Event, History
 from histories.known import MIGRATE, RENAME, THREE, TWO, killed
@@ -27,10 +28,7 @@ def _in_the_simulator():
 
 
 def after(*entries: Command | Event, options: tuple[str, ...] = ()) -> Simulation:
-    simulation = Simulation(History((), options=options))
-    simulation.replay(entries)
-    assert simulation.history.entries == entries, "A fault has not happened."
-    return simulation
+    return as_told(History(entries, options=options))
 
 
 def assert_at_rest_on(simulation: Simulation, namespace: str | None) -> None:

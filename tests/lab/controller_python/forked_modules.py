@@ -44,7 +44,7 @@ def use_in(connection: Any) -> None:
 
 
 def _is_lab_python(path: str) -> bool:
-    """Whether it is what `host_python.write` has written. A test's own wrapper must run."""
+    """Whether it lies in a lab's folder. A test's own wrapper lies elsewhere, and must run."""
     return os.path.exists(os.path.join(os.path.dirname(path), "lab.json"))
 
 

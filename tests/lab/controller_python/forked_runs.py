@@ -56,7 +56,7 @@ class ForkedRun:
 
 
 class _Server:
-    """It ends when this object does. Its runs go on."""
+    """It ends when this object does. Its runs go on. `_network` only tells servers apart in the cache."""
 
     def __init__(self, program: str, environment: frozenset[tuple[str, str]], _network: str):
         self.requests, other = socket.socketpair(type=socket.SOCK_SEQPACKET)

@@ -212,8 +212,8 @@ class Cluster:
 def cluster_for_a_while(folder: Path, owner: int | None = None) -> Iterator[Cluster]:
     """That in `folder`, or that of the lab which LAB_KUBERNETES names; the block runs in its network.
 
-    Of the processes that name one folder, the first starts the cluster and the last ends it. It also ends with `owner`,
-    by default this process. Raises as `up` does.
+    Processes that name the same folder share one cluster, which runs until the last of them leaves it. The cluster also
+    stops when the process `owner` exits, by default this one. Raises as `up` does.
     """
     with contextlib.ExitStack() as stack:
         if lab := os.environ.get("LAB_KUBERNETES"):

@@ -598,9 +598,9 @@ _NUMBERS = itertools.count(1000)
 
 
 @contextlib.contextmanager
-def new_lab(folder: Path) -> Iterator[Lab]:
-    """PostgreSQL and TimeLock, for fleets that come and go."""
-    made = Lab.up(folder, [])
+def new_lab(folder: Path, **timelock: object) -> Iterator[Lab]:
+    """PostgreSQL and TimeLock, for fleets that come and go. `timelock` is passed to `Lab.up`."""
+    made = Lab.up(folder, [], **timelock)
     try:
         yield made
     finally:

@@ -24,8 +24,6 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.bound_chan
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.record import HandoverRecord
 from hypothesis import given, strategies as st
 
-# A machine that is busy with other tests is slow, and no mistake of ours.
-
 NUMBERS = st.integers(0, LARGEST_BOUND - 1)
 
 

@@ -18,8 +18,6 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.lock impor
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.record import HandoverRecord
 from hypothesis import given, strategies as st
 
-# A machine that is busy with other tests is slow, and no mistake of ours.
-
 ALICE = {"run_id": "one", "user": "alice", "host": "controller", "pid": 7, "since": "noon"}
 
 

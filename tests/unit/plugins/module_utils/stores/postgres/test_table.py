@@ -13,8 +13,6 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres.s
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres.table import Place, choose, classify
 from hypothesis import given, strategies as st
 
-# A machine that is busy with other tests is slow, and no mistake of ours.
-
 LIVE, LEGACY = "last_allocated", "legacy_last_allocated"
 VALUES = st.one_of(
     st.none(),
