@@ -60,10 +60,14 @@ def block(**ssl):
 
 
 @given(TEXTS.filter(written), NAMES.filter(written), NAMES.filter(written), NAMES.filter(written))
+@example("x", "@", "orders", "o")
 def test_what_a_configuration_says_is_read_as_it_is(more, host, database, login):
     """But for host and dbName where they have syntax of a URL, which AtlasDB makes of them."""
     assume("${" not in host + database + login + more and not re.search("[][/?%+&,:]", host + database))
     kvs = read_config(install(f"{SECRET}{more}", database, host, login), version=VERSION).kvs
+    if "@" in host:
+        assert kvs is None, "a login before the host would be shown as a host"
+        return
     told = (kvs["hosts"], kvs["database"], kvs["user"], kvs["password"])
     assert told == ([host], database, login, f"{SECRET}{more}")
 
