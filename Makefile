@@ -38,8 +38,8 @@ races: ## two operators race for one service, COUNT times on each store (1000)
 
 WITH_FLEETS := PYTHONPATH="$$ANSIBLE_COLLECTIONS_PATH:tests:tests/integration" python -m
 
-histories: ## histories of several runs, in the simulator: COUNT (500), FROM a seed
-	@$(ENTER) test && $(WITH_FLEETS) histories $(COUNT:%=--count %) $(FROM:%=--from %)
+histories: ## histories of several runs, in the simulator: COUNT (500), FROM a seed, PLANNER=hostile
+	@$(ENTER) test && $(WITH_FLEETS) histories $(COUNT:%=--count %) $(FROM:%=--from %) $(PLANNER:%=--planner %)
 
 mutants: ## after how many histories the simulator misses each mend, or with ONLY=guards each guard: COUNT (2000), TRIES
 	@$(ENTER) test && $(WITH_FLEETS) histories.mutants $(or $(ONLY),mends) $(COUNT:%=--count %) $(TRIES:%=--tries %)

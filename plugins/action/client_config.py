@@ -10,6 +10,7 @@ import base64
 
 from ..module_utils.client_config.node_facts import NodeConfig, diff_to_show, info_of
 from ..module_utils.client_config.reading import TIMELOCK
+from ..module_utils.node.files.disk import sha256
 from ..module_utils.operations.client_config import ARGUMENT_SPEC, RUN
 from ..module_utils.operations.client_config_info import CONFIG, TARGET
 from ..module_utils.run.operation import went_wrong
@@ -74,4 +75,5 @@ class ActionModule(Journalled, Rendering, NodeAction):
             "diff": {"prepared": diff_to_show(new.diff_redacted, probe)},
             "before": {"mode": before.mode, "namespace": before.namespace},
             "after": {"mode": "embedded" if embedded else "timelock", "namespace": namespace or before.namespace},
+            "sha256": sha256(new.install_text.encode("utf-8")),
         }

@@ -40,7 +40,8 @@ def _collect_registered_results(task_vars: dict[str, Any]) -> dict[str, Any]:
     Results hold no template, so they are read as they are: templating would walk through each of them again.
     """
     settings, hostvars = task_vars["timelock_settings"], task_vars["hostvars"]
-    nodes = [task_vars, *map(hostvars.raw_get, settings["nodes"][1:])]
+    own = task_vars["inventory_hostname"]
+    nodes = [task_vars if name == own else hostvars.raw_get(name) for name in settings["nodes"]]
     others = (hostvars.raw_get(host) for host in task_vars["ansible_play_batch"] if host not in settings["nodes"])
     return {
         **gather_step_arguments(settings, nodes, others),

@@ -33,6 +33,7 @@ from ..module_utils.node.managers.scripts import SLS_SCRIPT
 from ..module_utils.planning import waves
 from ..module_utils.planning.action_plan import MIGRATE
 from ..module_utils.planning.checks import task_files
+from ..module_utils.planning.confirmation import parse_node_names
 from ..module_utils.planning.nodes import FleetNode
 from ..module_utils.planning.outputs import document, status, steadiness, time_estimates, verdict
 from ..module_utils.planning.outputs.plan_lines import format_plan_lines
@@ -173,7 +174,7 @@ def fleet_nodes(hosts, hostvars) -> list[FleetNode]:
                 "adopt_namespace": _said(variables, "timelock_adopt_namespace"),
                 "accept_unproven": str(variables.get("timelock_accept_unproven") or ""),
                 "accept_identity": str(variables.get("timelock_accept_identity") or ""),
-                "confirmed_down": _names(variables.get("timelock_confirmed_down")),
+                "confirmed_down": parse_node_names(variables.get("timelock_confirmed_down")),
                 "migration": str(variables.get("timelock_migration", "manual")),
                 "is_new": _said(variables, "atlasdb_service_is_new"),
                 **_task_files(host, given, hostvars),
@@ -294,12 +295,6 @@ def _text(variables, name):
     """A variable as text, even a number such as 42. A list gives no text, and the look at the node refuses it."""
     value = variables.get(name)
     return "" if value is None or isinstance(value, (bool, list, Mapping)) else str(value)
-
-
-def _names(given: object) -> list[str]:
-    """Return the names in a list, or in text with commas, as -e gives it."""
-    names = given if isinstance(given, list) else str(given or "").split(",")
-    return [str(name).strip() for name in names if name]
 
 
 def _said(variables, name):

@@ -10,7 +10,7 @@ import hashlib
 import re
 from collections.abc import Collection
 
-from ..election import LeaderBlock
+from ..gate.election import LeaderBlock
 from ..timelock.servers import majority
 from .documents import Mapping
 from .store_settings import with_placeholders

@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import dataclass, field, replace
 
-from ..election import LeaderBlock
 from ..findings import Finding
+from ..gate.election import LeaderBlock
 from ..node.files.names import is_hold
 from ..refusal import Refusal
 from ..snapshot import ServicePostgresSettings, SharedServiceSettings

@@ -9,9 +9,11 @@ Workloads with one file are switched together, by the call for whichever comes f
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
+from ..gate.epochs import OWN, STAGED, require_permit
 from ..node.files.disk import sha256
 from ..node.files.epoch import Run
 from ..node.files.switching import PUT_BACK, REVERSED, SWITCHED
@@ -44,14 +46,14 @@ def stage_config(
         workload.changed = True
 
 
-def switch_to_staged_config(workload: Workload, run: Run, inspected: Files | None) -> None:
+def switch_to_staged_config(workload: Workload, run: Run, inspected: Files | None, permit: Mapping[str, Any]) -> None:
     """Write the staged configuration files in the place of the hold.
 
     Without a hold, ``inspected`` are the files that the run has read. They stay, whoever has put them there, unless
     they are an embedded configuration that has come back and one for TimeLock is staged.
     """
     if workload.saved.hold is None and inspected:
-        _repair_drifted_config(workload, run, inspected)
+        _repair_drifted_config(workload, run, inspected, permit)
         return
     if (
         workload.saved.hold is None
@@ -64,6 +66,7 @@ def switch_to_staged_config(workload: Workload, run: Run, inspected: Files | Non
     if staged is None or staged.source != workload.original_config_hashes:
         found = f"No new configuration is staged for the files that {workload.name} has now."
         raise Refusal("config-changed", found, "Nothing is to be fixed: the next run stages it anew.")
+    require_permit(permit, run.guard, staged.new.install, STAGED)
     earlier = workload.saved.switch
     leaves_embedded = not (staged.embedded or staged.from_timelock)
     embedded = staged.source if leaves_embedded else earlier.embedded if earlier else None
@@ -98,7 +101,7 @@ def _has_new_pod(workload: Workload) -> bool:
     return any(pod.uid not in workload.saved.given_up for pod in workload.live_pods)
 
 
-def _repair_drifted_config(workload: Workload, run: Run, inspected: Files) -> None:
+def _repair_drifted_config(workload: Workload, run: Run, inspected: Files, permit: Mapping[str, Any]) -> None:
     """Write the TimeLock configuration again after a deployment has reverted it, without stopping any pod.
 
     The staged files replace only an embedded configuration, and nothing is held. Any other files stay, and must be
@@ -113,6 +116,7 @@ def _repair_drifted_config(workload: Workload, run: Run, inspected: Files) -> No
         raise Refusal("config-changed", found)
     if staged is None or staged.source != inspected or staged.embedded or staged.from_timelock:
         return
+    require_permit(permit, run.guard, staged.new.install, STAGED)
     for member in (workload, *refresh_config_siblings(workload)):
         earlier, replaced_at = member.saved.switch, find_overwrite_time(member)
         if earlier is None or replaced_at is None:
@@ -126,7 +130,7 @@ def _repair_drifted_config(workload: Workload, run: Run, inspected: Files) -> No
     _write_config_files(workload, staged.new)
 
 
-def restore_config(workload: Workload, run: Run, allow_timelock: bool) -> None:
+def restore_config(workload: Workload, run: Run, allow_timelock: bool, permit: Mapping[str, Any]) -> None:
     """Restore the original configuration of a workload that a run has kept from starting.
 
     With ``allow_timelock``, the original may be a configuration for TimeLock.
@@ -137,6 +141,7 @@ def restore_config(workload: Workload, run: Run, allow_timelock: bool) -> None:
         workload.changed = workload.changed or saved.staged is not None
         workload.save_state(replace(workload.saved, staged=None))
         return
+    require_permit(permit, run.guard, saved.hold.sha256, OWN)
     group = [workload, *(sibling for sibling in refresh_config_siblings(workload) if sibling.saved.hold)]
     for sibling in workload.siblings:
         if sibling not in group:

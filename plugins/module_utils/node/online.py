@@ -7,9 +7,11 @@
 from __future__ import annotations
 
 import time
+from collections.abc import Mapping
 from functools import partial
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
+from ..gate.epochs import OWN, STAGED, require_permit
 from ..refusal import FailedStart, Refusal
 from ..snapshot import (
     ConfigHashes,
@@ -72,20 +74,10 @@ class _Missing(NamedTuple):
     kind: str = kinds.NOT_SERVING
 
 
-def require_handover(handover: dict, run: Run) -> None:
-    """Raise Refusal proof-missing unless the handover that was read back belongs to this run."""
-    if not handover or str(handover.get("epoch")) != str(run.epoch) or handover.get("run_id") != run.run_id:
-        raise Refusal(
-            "proof-missing",
-            f"The node got no proof from this run ({run.run_id}, epoch {run.epoch}) that it may use its new file."
-            f" The proof that it got is of run {handover.get('run_id')}, epoch {handover.get('epoch')}.",
-            hold.AGAIN,
-        )
-
-
 def switch_in(
-    node: LocalNode, run: Run, effects: bool, looked_at: ConfigHashes | None = None, restarts: Restarts | None = None
-) -> bool:
+    node: LocalNode, run: Run, effects: bool, looked_at: ConfigHashes | None = None, restarts: Restarts | None = None,
+    permit: Mapping[str, Any] | None = None,
+) -> bool:  # fmt: skip
     """Put the staged files in place, and return whether that was needed.
 
     Without ``effects``, only check, with the same refusals. ``looked_at`` has the hashes of TimeLock files that are in
@@ -102,13 +94,17 @@ def switch_in(
     if _await_end(node, marker, effects, restarts or Restarts(node)):
         # The files may have changed during the wait.
         about, runtime = switching.plan_switch(node, offline.require_held(node, marker))
+    require_permit(permit or {}, run.guard, about["sha256"], STAGED)
     if effects:
         switching.switch(node, run, marker, about, runtime)
         switching.clear(node)
     return True
 
 
-def put_back(node: LocalNode, run: Run, effects: bool, kept: bool = False, restarts: Restarts | None = None) -> bool:
+def put_back(
+    node: LocalNode, run: Run, effects: bool, kept: bool = False, restarts: Restarts | None = None,
+    permit: Mapping[str, Any] | None = None,
+) -> bool:  # fmt: skip
     """Restore the kept file, and return whether that was needed. A node that is not held needs nothing.
 
     With ``kept``, the file may be a TimeLock configuration that was switched in before the hold.
@@ -130,6 +126,7 @@ def put_back(node: LocalNode, run: Run, effects: bool, kept: bool = False, resta
             raise Refusal("hold-impossible", found, hold.WHO_REMOVED_IT)
         return _clear(node, effects)
     _require_hold_or_original(node, marker)
+    require_permit(permit or {}, run.guard, marker["sha256"], OWN)
     if not switching.is_done(node.install, record, (switching.PUT_BACK,), marker):
         never_held = hold.is_original(node.install, marker) and node.probe.look(marker["seen"]).running
         if not never_held and _await_end(node, marker, effects, restarts or Restarts(node)):

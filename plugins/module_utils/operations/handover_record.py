@@ -7,17 +7,23 @@
 from __future__ import annotations
 
 from contextlib import closing
+from typing import cast
 
 from ..arguments import KVS
+from ..gate.changes import Observations, Start, as_entry, begin, decide_write
+from ..gate.epochs import describe, require_guard
 from ..identity import Identity, later_identity
-from ..proofs import Guard
+from ..proofs import Guard, stamp_now
 from ..refusal import Refusal
+from ..route import get_current_route
 from ..run.holder import holder_gone, holder_lives, refuse_suspended
 from ..run.operation import Caller, Result, operation
+from ..stores.bound_changes import read_for_gate
 from ..stores.interface import Store
-from ..stores.lock import Claim, describe, must_take, noted, released_by, require_guard, taken
+from ..stores.lock import Claim, must_take, noted, released_by, taken
 from ..stores.opening import open_store
 from ..stores.record import HandoverRecord, NodeTimestampSources, RecordedRunState, RunLockHolder
+from ..timelock.servers import is_same_cluster
 
 ARGUMENT_SPEC = {
     "kvs": KVS,
@@ -33,6 +39,8 @@ ARGUMENT_SPEC = {
     "planned_sides": {"type": "dict"},
     "changes": {"type": "dict", "default": {}},
     "kvs_identity": {"type": "dict"},
+    "observations": {"type": "dict"},
+    "start": {"type": "dict"},
 }
 RULES = {"required_if": [("state", "noted", ["epoch"]), ("state", "released", ["epoch"])]}
 
@@ -54,17 +62,21 @@ def handover_record(
     planned_sides: NodeTimestampSources | None = None,
     changes: RecordedRunState | None = None,
     kvs_identity: Identity | None = None,
+    observations: Result | None = None,
+    start: Result | None = None,
 ) -> Result:
     """Bring the record into ``state``; see the module's RETURN.
 
-    Raises Refusal: OperatorLocked, ``operator-lock-lost``, ``plan-stale``, ``kvs-denied``, ``kvs-identity``.
+    Raises Refusal: OperatorLocked, ``operator-lock-lost``, ``plan-stale``, ``kvs-denied``, ``kvs-identity``, and as
+    the gate does.
     """
     with closing(open_store(kvs)) as store:
         if kvs_identity is not None:
             later_identity(kvs_identity, store.identity())
-        before = store.record()
+        before, seen = store.record(), Observations.from_data(observations) if observations else None
         if state == "taken":
             holder = {**(holder or {}), "run_id": run_id}
+            sides = _read_sides(store, seen) if seen else sides
             claim = Claim(sides, planned_sides) if sides else None
             if not caller.check_mode:
                 return _result(before, store.take_lock(holder, service, take_over, obeyed_epoch, planned_epoch, claim))
@@ -73,12 +85,22 @@ def handover_record(
             return _result(before, taken(before, holder, obeyed_epoch, claim))
         if state == "freed":
             return _free(store, before, run_id, caller.check_mode)
-        guard = Guard(run_id, epoch)
-        release = state == "released"
-        if not caller.check_mode:
-            return _result(before, store.note(guard, changes, release))
-        require_guard(before, guard)
-        return _result(before, noted(before, guard, changes, release))
+        guard, release, granted = Guard(run_id, epoch), state == "released", {}
+        if caller.check_mode or start:
+            require_guard(before, guard)
+        if seen:
+            grant = decide_write(read_for_gate(store), seen, changes, start and Start(**start), guard, stamp_now())
+            changes, granted = grant.changes, {"permits": grant.permits, "left_out": grant.left_out}
+        after = noted(before, guard, changes, release) if caller.check_mode else store.note(guard, changes, release)
+        return {**_result(before, after), **granted}
+
+
+def _read_sides(store: Store, seen: Observations) -> NodeTimestampSources:
+    """Return the record of the nodes with which the gate lets a run begin. The lock gives it its epoch."""
+    reading = read_for_gate(store)
+    servers = reading.record.get("servers")
+    is_same = not servers or is_same_cluster(servers, seen.servers, get_current_route().resolve_host)
+    return cast(NodeTimestampSources, as_entry(begin(reading, seen, is_same), 0, reading.identity.get("timeline")))
 
 
 def _free(store: Store, before: HandoverRecord | None, dead: str, check_mode: bool) -> dict:

@@ -10,11 +10,14 @@ from collections.abc import Sequence
 from contextlib import closing
 
 from ..arguments import KVS
-from ..proofs import NODE_KINDS, Guard, guard_of, require_each
+from ..gate.bound_rules import require_embedded_service
+from ..gate.epochs import require_guard
+from ..gate.proof_rules import Proofs, guard_of, require_each
+from ..proofs import NODE_KINDS, Guard, stamp_now
 from ..refusal import Refusal
 from ..run.operation import Caller, Result, operation
+from ..stores.bound_changes import read_for_gate
 from ..stores.interface import LoginChange, Store
-from ..stores.lock import require_guard
 from ..stores.opening import open_store
 from ..stores.session_names import describe_sessions
 
@@ -60,6 +63,8 @@ def kvs_login(
                 "fence-denied",
                 f"The collection itself uses the login {login}, and cannot shut out its own login.",
             )
+        if enabled and not found.enabled:
+            require_embedded_service(read_for_gate(store), guard)
         if not caller.check_mode:
             return _result(login, store.put_login(login, enabled, guard))
         before = found.counts_as_enabled(enabled)
@@ -70,8 +75,7 @@ def _require_gone(nodes: Sequence[str], proofs: Sequence[Result], max_age: float
     """A login is not disabled while nodes still use it."""
     if guard_of(proofs) not in (None, guard):
         raise Refusal("operator-lock-lost", "The proofs that the nodes are gone belong to another run.")
-    for kind in NODE_KINDS:
-        require_each(kind, nodes, proofs, max_age, waived=False)
+    require_each(Proofs(nodes, proofs, None, None, max_age, stamp_now()), *NODE_KINDS)
 
 
 def _foreseen(store: Store, login: str, before: bool, enabled: bool, guard: Guard) -> LoginChange:

@@ -11,8 +11,9 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ..gate.epochs import OWN, STAGED, is_denied, require_handover, require_permit
 from ..node.commands import saved_environment
-from ..node.files import hold, switching
+from ..node.files import disk, hold, switching
 from ..node.files.epoch import Run, obey, require_current
 from ..node.files.lock import WARNINGS
 from ..node.files.rewriting import REWRITE_ADJECTIVES
@@ -20,7 +21,7 @@ from ..node.module_base import Operation, effect_arguments, locked, run_of
 from ..node.moved_link import check_release_link_not_moved
 from ..node.node import LocalNode
 from ..node.offline import PAUSE_IT, Restarts
-from ..node.online import Starting, prove_configured, put_back, require_handover, switch_in, wants_start
+from ..node.online import Starting, prove_configured, put_back, switch_in, wants_start
 from ..refusal import Refusal
 
 ARGUMENT_SPEC = {
@@ -45,7 +46,7 @@ def node_online(module: AnsibleModule, result: dict[str, Any]) -> None:
     parameters = module.params
     node, run = LocalNode.from_parameters(parameters), run_of(parameters)
     if parameters["state"] == "timelock":
-        require_handover(parameters["handover"], run)
+        require_handover(parameters["handover"], run.guard)
     if moved := check_release_link_not_moved(node, run.run_id):
         raise moved
     restarts = Restarts(node)
@@ -67,7 +68,10 @@ def node_online(module: AnsibleModule, result: dict[str, Any]) -> None:
             result["held"] = marker is not None and hold.is_intact(node.install, marker)
             raise
         result.update({"started": False, "proof": None, "proofs": [], WARNINGS: []})
-        if parameters["start"] and wants_start(node, parameters["state"]):
+        # A restore needs no permit for a node that it has not held, and leaves that as it is.
+        is_left_alone = parameters["state"] != "timelock" and is_denied(parameters["handover"])
+        if parameters["start"] and wants_start(node, parameters["state"]) and not is_left_alone:
+            require_permit(parameters["handover"], run.guard, disk.sha256(disk.read(node.install.path)), OWN, STAGED)
             _start_and_await_service(node, parameters, began, result, restarts)
             saved_environment.move_to_tmpfs(node)
             switching.note_served(node.install, run)
@@ -86,8 +90,8 @@ def _switch_or_restore_config(
     node: LocalNode, run: Run, parameters: dict[str, Any], restarts: Restarts, effects: bool
 ) -> bool:
     if parameters["state"] == "timelock":
-        return switch_in(node, run, effects, parameters["looked_at"], restarts)
-    return put_back(node, run, effects, parameters["state"] == "kept", restarts)
+        return switch_in(node, run, effects, parameters["looked_at"], restarts, parameters["handover"])
+    return put_back(node, run, effects, parameters["state"] == "kept", restarts, parameters["handover"])
 
 
 def _start_and_await_service(

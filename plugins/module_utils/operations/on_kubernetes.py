@@ -16,6 +16,7 @@ from typing import Any
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
 from ..client_config.patch import write_patch
+from ..gate.epochs import OWN, STAGED, is_denied, require_handover, require_permit
 from ..kubernetes import offline, online, switching
 from ..kubernetes.chart_patch import list_chart_changes
 from ..kubernetes.dry_run.admission import check_admission
@@ -30,7 +31,6 @@ from ..kubernetes.workload import Workload, WorkloadNotFound, WorkloadSettings
 from ..node.files.epoch import Run
 from ..node.files.switching import PUT_BACK
 from ..node.module_base import run_of
-from ..node.online import require_handover
 from ..refusal import Refusal
 from ..run.journal import patch_file
 from ..run.operation import Result
@@ -198,20 +198,21 @@ def _run_node_offline(workload: Workload, run: Run, parameters: ModuleParameters
 
 def _run_node_online(workload: Workload, run: Run, parameters: ModuleParameters, result: Result) -> None:
     forward, was_held = parameters["state"] == "timelock", workload.saved.hold is not None
+    permit, inspected = parameters["handover"], parameters["looked_at"] and Files(**parameters["looked_at"])
     with lock_shared_config(workload):
         if forward:
-            require_handover(parameters["handover"], run)
-            switching.switch_to_staged_config(
-                workload, run, parameters["looked_at"] and Files(**parameters["looked_at"])
-            )
+            require_handover(permit, run.guard)
+            switching.switch_to_staged_config(workload, run, inspected, permit)
         else:
-            switching.restore_config(workload, run, parameters["state"] == "kept")
+            switching.restore_config(workload, run, parameters["state"] == "kept", permit)
+    is_restored = switching.get_last_switch_kind(workload) == PUT_BACK and not is_denied(permit)
     result.update(proof=None, proofs=[], started=result.get("started", False))
     was_held = was_held or bool(workload.siblings and workload.saved.was_switched_by(run))
     result["switched"] = result.get("switched") or was_held
     if forward and not parameters["start"]:
         result["proofs"] = [switching.prove_configured(workload)]
-    elif parameters["start"] and (forward or switching.get_last_switch_kind(workload) == PUT_BACK):
+    elif parameters["start"] and (forward or is_restored):
+        require_permit(permit, run.guard, workload.current_config_hashes.install, OWN, STAGED)
         result["started"] |= _start_pods(workload, at_least=int(forward))
         _wait_until_ready_and_clean_up(workload, run, result)
     else:

@@ -77,5 +77,6 @@ def timelock_info(
     if earlier:
         require_namespace_idle(earlier, found)
     proof = build_fresh_timestamp_proof(timelock, namespace, given, found["fresh_timestamp"], taken)
+    proof = proof and {**proof, "was_idle": bool(earlier)}
     quiet_from = earlier["quiet_from"] if earlier else stamp_now()
     return {"changed": False, **found, "quiet_from": quiet_from, "timelock_proof": proof}

@@ -8,11 +8,11 @@ from __future__ import annotations
 
 from typing import Any
 
+from ..gate.epochs import OperatorLocked, describe
 from ..run.holder import holder_gone, refuse_suspended
 from ..run.operation import Caller, Result, operation
 from ..server.lock import LOCK_SUBJECT
 from ..server.plan import plan
-from ..stores.lock import OperatorLocked, describe
 from ..timelock.exchange import require_requests_library
 
 ARGUMENT_SPEC = {

@@ -11,23 +11,17 @@ from contextlib import closing
 
 from ..arguments import KVS, PROOFS
 from ..bound import ACTIVE, INVALIDATED, StoreState, parse_number
+from ..gate.bound_rules import another_number, require_handover_of_bound, require_usable
+from ..gate.epochs import require_guard
+from ..gate.proof_rules import Proofs
 from ..identity import later_identity
 from ..planning.checks.numbers import witness_above
 from ..planning.service_record import StoredRunHistory
+from ..proofs import stamp_now
 from ..refusal import Refusal
 from ..run.operation import Caller, Result, operation
-from ..stores.bound_changes import (
-    Proofs,
-    already_made,
-    another_number,
-    change_result,
-    require_in_time,
-    require_proofs,
-    require_standbys,
-    require_usable,
-)
+from ..stores.bound_changes import already_made, change_result, read_for_gate, require_in_time, require_standbys
 from ..stores.interface import Change, Store
-from ..stores.lock import require_guard
 from ..stores.opening import open_store
 
 ARGUMENT_SPEC = {
@@ -65,7 +59,7 @@ def timestamp_invalidate(
     state's own code.
     """
     expected = parse_number(expected_bound, "expected_bound")
-    proofs = Proofs(nodes, offline_proofs, timelock_proof, accept_unproven, max_proof_age)
+    proofs = Proofs(nodes, offline_proofs, timelock_proof, accept_unproven, max_proof_age, stamp_now())
     with closing(open_store(kvs)) as store:
         before = store.read()
         misplaced = repair and before.code == "bound-manual-backup"
@@ -81,7 +75,7 @@ def timestamp_invalidate(
             raise another_number(number, expected)
         if before.state == INVALIDATED and not misplaced:
             return change_result(already_made(store, before, caller.check_mode), proofs)
-        guard = require_proofs(store, proofs, expected)
+        guard = require_handover_of_bound(read_for_gate(store, before), proofs)
         fresh = None if misplaced else _given_out(store, fresh_timestamp, timelock_proof, expected)
         wrong = witness_above(expected, store.corroboration(), fresh)
         if wrong:

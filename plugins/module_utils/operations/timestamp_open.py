@@ -11,9 +11,11 @@ from contextlib import closing
 
 from ..arguments import KVS, PROOFS
 from ..bound import parse_number
-from ..proofs import SERVICE_KIND, has_each
+from ..gate.bound_rules import another_number, require_handover_of_bound, require_usable
+from ..gate.proof_rules import Proofs
+from ..proofs import SERVICE_KIND, has_each, stamp_now
 from ..run.operation import Caller, Result, operation
-from ..stores.bound_changes import Proofs, already_made, another_number, change_result, require_proofs, require_usable
+from ..stores.bound_changes import already_made, change_result, read_for_gate
 from ..stores.opening import open_store
 from ..stores.waiting_clients import IDLE_SECONDS, Clients, open_closed_store
 from .kvs_sessions_info import usual_session_names
@@ -45,7 +47,7 @@ def timestamp_open(
     An invalidated store stays as it is.
     """
     expected = parse_number(expected_bound, "expected_bound")
-    proofs = Proofs(nodes, offline_proofs, timelock_proof, accept_unproven, max_proof_age)
+    proofs = Proofs(nodes, offline_proofs, timelock_proof, accept_unproven, max_proof_age, stamp_now())
     with closing(open_store(kvs)) as store:
         before = store.read()
         require_usable(before)
@@ -54,7 +56,7 @@ def timestamp_open(
             raise another_number(number, expected)
         if not before.guarded:
             return change_result(already_made(store, before, caller.check_mode), proofs)
-        guard = require_proofs(store, proofs, expected)
+        guard = require_handover_of_bound(read_for_gate(store, before), proofs)
         clients = Clients(
             tuple(nodes), are_proved=has_each("process", nodes, offline_proofs),
             is_nobody_connected=has_each(SERVICE_KIND, [None], offline_proofs), session_names=usual_session_names(kvs),

@@ -11,21 +11,21 @@ from contextlib import closing
 
 from ..arguments import KVS, PROOFS
 from ..bound import ACTIVE, StoreState, out_of_range, parse_number
-from ..proofs import CONFIGURED, SERVING, Guard, guard_of, has_each, require_each
-from ..refusal import Refusal
-from ..run.operation import Caller, Result, operation
-from ..stores.bound_changes import (
-    Proofs,
-    already_made,
-    change_result,
+from ..gate.bound_rules import (
     is_restored,
     next_bound,
+    require_embedded_service,
     require_proofs,
+    require_reactivation,
     require_restorable,
-    require_standbys,
 )
+from ..gate.epochs import require_guard
+from ..gate.proof_rules import Proofs, guard_of, require_each
+from ..proofs import CONFIGURED, SERVING, Guard, has_each, stamp_now
+from ..refusal import Refusal
+from ..run.operation import Caller, Result, operation
+from ..stores.bound_changes import already_made, change_result, read_for_gate, require_standbys
 from ..stores.interface import Change
-from ..stores.lock import require_guard
 from ..stores.opening import open_store
 from ..stores.waiting_clients import IDLE_SECONDS, Clients, open_closed_store
 from .kvs_sessions_info import usual_session_names
@@ -69,13 +69,14 @@ def timestamp_restore(
     problem = out_of_range(minimum)
     if problem:
         raise Refusal("bound-out-of-range", problem)
-    proofs = Proofs(nodes, offline_proofs, timelock_proof, accept_unproven, max_proof_age)
+    proofs = Proofs(nodes, offline_proofs, timelock_proof, accept_unproven, max_proof_age, stamp_now())
     with closing(open_store(kvs)) as store:
         before = store.read()
         # The bound is never raised under nodes that are said to serve.
         only_raises = raise_only or not (node_proofs or is_restored(before, minimum, guarded))
         if before.guarded and not (guarded or only_raises):
-            guard = _require_serving(before, minimum, node_proofs, proofs)
+            guard = _require_serving(before, minimum, proofs._replace(offline=node_proofs))
+            require_embedded_service(read_for_gate(store), guard)
             clients = Clients(
                 tuple(nodes), are_proved=has_each(SERVING, nodes, node_proofs), is_nobody_connected=False,
                 session_names=usual_session_names(kvs), idle_seconds=idle_seconds,
@@ -86,10 +87,12 @@ def timestamp_restore(
             return change_result(already_made(store, before, caller.check_mode), proofs)
         if guarded:
             # When the store becomes live, no node may have a file for TimeLock, not even a kept one.
-            require_each(CONFIGURED, nodes, node_proofs, max_proof_age, bool(accept_unproven))
-        # Outside a rollback nobody has used TimeLock while the store is active, so a raise asks nothing of TimeLock.
-        unasked = (before.state == ACTIVE and not guarded) or timelock_lost
-        guard = require_proofs(store, proofs, None if unasked else before.backup or 0)
+            require_each(proofs._replace(offline=node_proofs), CONFIGURED)
+        if before.state == ACTIVE:
+            # Outside a rollback nobody has used TimeLock while the store is active, so a raise asks nothing of that.
+            guard = require_proofs(read_for_gate(store, before), proofs, 0 if guarded and not timelock_lost else None)
+        else:
+            guard = require_reactivation(read_for_gate(store, before), proofs, minimum, timelock_lost)
         if guarded and guard_of(node_proofs) not in (None, guard):
             raise Refusal("operator-lock-lost", "The proofs of the nodes belong to another run.")
         if timelock_proof:
@@ -102,11 +105,11 @@ def timestamp_restore(
         return change_result(store.restore(minimum, guard, raise_only, guarded), proofs)
 
 
-def _require_serving(before: StoreState, at_least: int, serving: Sequence[Result], proofs: Proofs) -> Guard | None:
+def _require_serving(before: StoreState, at_least: int, proofs: Proofs) -> Guard | None:
     """Refuse to open a guarded store unless every node is proved to serve on it; return the lock of those proofs."""
     if before.bound < at_least:
         raise Refusal("bound-moved", f"The store's bound is {before.bound}, below the required minimum {at_least}.")
     if not proofs.nodes and not proofs.accept_unproven:
         raise Refusal("proof-missing", "No node is named, so none is proved to serve.")
-    require_each(SERVING, proofs.nodes, serving, proofs.max_age, bool(proofs.accept_unproven))
-    return guard_of(serving)
+    require_each(proofs, SERVING)
+    return guard_of(proofs.offline)

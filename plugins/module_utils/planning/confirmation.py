@@ -9,12 +9,18 @@ probe has seen it run. If it is seen to run, the confirmation counts for nothing
 
 from __future__ import annotations
 
-import re
 from collections.abc import Collection
 from dataclasses import replace
 
 from ..findings import Finding, build_accepted_risk_note
+from ..gate.sources import list_confirmed
 from .facts import ServiceFacts
+
+
+def parse_node_names(given: object) -> list[str]:
+    """Return the names in a list, or in text with commas, as -e gives it."""
+    names = given if isinstance(given, list) else str(given or "").split(",")
+    return [str(name).strip() for name in names if name]
 
 
 def mark_nodes_confirmed_down(
@@ -26,11 +32,8 @@ def mark_nodes_confirmed_down(
 
     Names of other services' nodes are ignored. ``left_out`` are nodes of this one that an earlier plan has left out.
     """
-    nodes, recorded = {node.name: node for node in service.nodes}, service.recorded_timestamp_sources
-    names = {name for name in named if name in (*nodes, *recorded, *left_out)}
-    names |= {name for name in recorded if name not in nodes and _is_node_named_in_waiver(service, name)}
-    names |= find_nodes_confirmed_down_earlier(service)
-    names -= {name for name, node in nodes.items() if node.running or node.serves_unseen}
+    own = [name for name in named if name in (*service.readings, *service.recorded_timestamp_sources, *left_out)]
+    names = list_confirmed(service.store_reading, service.readings, own, service.request.accept_unproven)
     remaining = tuple(node for node in service.nodes if (node.config and not node.is_absent) or node.name not in names)
     if not (names and remaining) or (service.readable_nodes and not any(node.config for node in remaining)):
         return service
@@ -38,22 +41,8 @@ def mark_nodes_confirmed_down(
 
 
 def find_nodes_confirmed_down_earlier(service: ServiceFacts) -> set[str]:
-    """Return the nodes that the operator declared down in the unfinished run, if no run can have started them.
-
-    Their confirmation still counts.
-    """
-    recorded = service.trusted_node_sources_record if service.record.has_unfinished_run else {}
-    held = [node.name for node in service.nodes if node.hold]
-    return {name for name in recorded.get("confirmed_down", ()) if name not in recorded["nodes"] or name in held}
-
-
-def _is_node_named_in_waiver(service: ServiceFacts, name: str) -> bool:
-    """Return whether the operator's reason for waiving proofs (timelock_accept_unproven) mentions the node ``name``.
-
-    That confirms a node to be down that has left the inventory.
-    """
-    reason = service.request.accept_unproven or ""
-    return bool(re.search(rf"(?<![\w.-]){re.escape(name)}(?![\w-]|\.\w)", reason))
+    """Return the nodes whose confirmation for the unfinished run still counts."""
+    return list_confirmed(service.store_reading, service.readings, (), None)
 
 
 def list_nodes_to_confirm_down(service: ServiceFacts) -> list[str]:
@@ -79,7 +68,8 @@ def describe_confirmed_down(confirmed: Collection[str], nodes: Collection[str]) 
 
 def note_confirmed_down(service: ServiceFacts) -> list[Finding]:
     """Return the plan's note on the nodes that the operator has confirmed to be down, if there are any."""
-    is_in_reason = any(_is_node_named_in_waiver(service, name) for name in service.nodes_dropped_from_record)
-    reason = service.request.accept_unproven if is_in_reason else "timelock_confirmed_down"
+    waiver = service.request.accept_unproven
+    is_in_reason = any(name in (waiver or "") for name in service.nodes_dropped_from_record)
+    reason = waiver if is_in_reason else "timelock_confirmed_down"
     confirmed = describe_confirmed_down(service.confirmed_down, service.node_names)
     return [build_accepted_risk_note(reason, confirmed)] if service.confirmed_down else []

@@ -6,18 +6,29 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any, Callable, List, Mapping
 
 from ..bound import ACTIVE, INVALIDATED
-from ..election import judge_election
 from ..findings import Finding, build_accepted_risk_note
+from ..gate.changes import Observations, after_stop, begin
+from ..gate.election import judge_election
+from ..gate.sources import (
+    NodeReading,
+    Readings,
+    Sources,
+    StoreReading,
+    format_timelock_source,
+    get_recorded_sources,
+    get_trusted_entry,
+)
 from ..node.files import switching
 from ..refusal import Refusal
 from ..snapshot import NodeConfigSummary
-from ..stores.record import NodeTimestampSources, RunLockHolder
-from ..timelock.servers import in_common, places
+from ..stores.record import RunLockHolder
+from ..timelock.servers import is_same_cluster
 from .nodes import HELD, TIMELOCK, Node
 from .procedure import MIGRATION, Procedure, select_procedure
 from .service_record import StoredRunHistory
@@ -33,11 +44,16 @@ from .service_state import (
     classify_service_between_runs,
     classify_service_mid_run,
 )
-from .starts import format_timelock_source
 from .store_snapshot import StoreSnapshot, is_timestamp_table_empty
 
 Findings = List[Finding]
 """The result of a check: a list of refusals and notes."""
+
+AWAY = (
+    "timelock-unreachable", "timelock-no-leader", "timelock-many-leaders", "timelock-stuck", "timelock-client-limit",
+    "timelock-tls", "timelock-not-timelock",
+)  # fmt: skip
+"""The codes of a TimeLock that issues no timestamps."""
 
 
 @dataclass(frozen=True)
@@ -136,6 +152,7 @@ class ServiceFacts:
     absent: tuple[str, ...] = ()
     confirmed_down: tuple[str, ...] = ()
     """The nodes that the operator has confirmed to be down, in place of a proof: see confirmation.py."""
+    absent_readings: Readings = field(default_factory=dict)
 
     @cached_property
     def record(self) -> StoredRunHistory:
@@ -191,26 +208,36 @@ class ServiceFacts:
         return [node.mode for node in self.nodes]
 
     @cached_property
-    def trusted_node_sources_record(self) -> NodeTimestampSources:
-        """The recorded data on which timestamp source each node uses; empty if it is missing or may be stale.
+    def store_reading(self) -> StoreReading:
+        return StoreReading.from_result(self.store)
 
-        It is the record's entry ``sides``. A failover may have lost a later write. And an earlier release takes the
-        lock without writing the entry: it then counts only if nodes are still held, and none has obeyed that run.
-        """
-        entry = self.record.document.get("sides") or NodeTimestampSources()
-        if not entry or entry.get("timeline") != (self.store.get("identity") or {}).get("timeline"):
-            return {}
-        is_untouched = any(node.hold for node in self.nodes) and self.record.has_unfinished_run
-        is_untouched = is_untouched and max(node.obeyed_epoch for node in self.nodes) == entry.get("epoch")
-        return entry if entry.get("epoch") == self.record.epoch or is_untouched else {}
+    @cached_property
+    def readings(self) -> Readings:
+        """What the gate gets to know of each node of the inventory."""
+        absent = {name: self.absent_readings.get(name, NodeReading()) for name in self.absent}
+        return {**{node.name: node.reading for node in self.nodes}, **absent}
+
+    @cached_property
+    def sources(self) -> Sources:
+        """The record of the nodes with which the gate would let a run begin now."""
+        seen = Observations(self.readings, confirmed_down=self.confirmed_down)
+        return begin(
+            self.store_reading, seen, not self.record.document.get("servers") or self.uses_recorded_timelock_cluster
+        )
+
+    def foresee_stop(self, names: Collection[str]) -> Sources:
+        """Return ``sources`` as they will be once a run has proved these nodes stopped."""
+        return after_stop(self.sources, self.store_reading, self.readings, names)
+
+    @cached_property
+    def trusted_node_sources_record(self) -> Mapping[str, Any]:
+        """The record's entry ``sides``; empty if it is missing or may be stale."""
+        return get_trusted_entry(self.store_reading, self.readings)
 
     @cached_property
     def recorded_timestamp_sources(self) -> Mapping[str, str]:
-        """The timestamp source that each node may be using according to the record, by the node's name.
-
-        ``timestamp_sources.find_node_timestamp_sources`` narrows that by what was read.
-        """
-        sources = self.trusted_node_sources_record.get("nodes") or self.record.timestamp_sources_after_last_run
+        """Each node's timestamp source according to the record alone. ``sources`` adds what was read."""
+        sources = get_recorded_sources(self.store_reading, self.trusted_node_sources_record)
         return {name: source for name, source in sources.items() if name not in self.nodes_dropped_from_record}
 
     @cached_property
@@ -443,15 +470,22 @@ class ServiceFacts:
 
     @cached_property
     def uses_recorded_timelock_cluster(self) -> bool:
-        """Whether the TimeLock cluster in the service's record is the one that the inventory lists.
+        """Whether the TimeLock cluster in the service's record is the one that the inventory lists."""
+        return is_same_cluster(self.record.document.get("servers") or [], self.request.servers, self.request.resolve)
 
-        One server in common is enough: they are replaced one by one. It may go by another name for the same address.
-        """
-        lists = self.record.document.get("servers") or [], list(self.request.servers)
-        return bool(in_common(*lists) or set.intersection(*map(self._resolve_endpoints, lists)))
-
-    def _resolve_endpoints(self, urls: list[str]) -> set[tuple[str, int, str]]:
-        return {(address, port, path) for host, port, path in places(urls) for address in self.request.resolve(host)}
+    @property
+    def why_timelock_is_away(self) -> str | None:
+        """Why TimeLock cannot tell what it has issued to the service; None if nothing says that it cannot."""
+        answer = self.timelock.get_timestamp_or_refusal(self.namespace)
+        refusals = [*self.timelock.refusals, *([answer] if isinstance(answer, Refusal) and answer.code in AWAY else [])]
+        lacks_namespace = self.namespace not in self.timelock.namespaces
+        return (
+            refusals[0].found
+            if refusals
+            else f"TimeLock has no namespace {self.namespace}."
+            if lacks_namespace
+            else None
+        )
 
     @cached_property
     def blocking_lock_holder(self) -> RunLockHolder | None:
@@ -479,23 +513,19 @@ class ServiceFacts:
     @cached_property
     def is_rename_target_fast_forwarded(self) -> bool:
         """Whether the new namespace of an unfinished rename is known to be fast-forwarded above the old one."""
-        if self.unfinished_rename_target is None:
-            return False
-        entry = self.record.document.get("sides") or NodeTimestampSources()
-        is_on_record = format_timelock_source(self.unfinished_rename_target) in (
-            entry.get("open"),
-            *entry.get("nodes", {}).values(),
-        )
-        return bool(self.renamed_node_names or self.record.document.get("renames_back") or is_on_record)
+        entry = self.store_reading.entry
+        on_record = entry.get("open"), *entry.get("nodes", {}).values()
+        is_on_record = format_timelock_source(self.unfinished_rename_target) in on_record
+        is_known = self.renamed_node_names or self.record.document.get("renames_back") or is_on_record
+        return self.unfinished_rename_target is not None and bool(is_known)
 
     @cached_property
     def may_have_used_rename_target(self) -> bool:
         """Whether any node may have used the new namespace of an unfinished rename, even a node that has since left."""
-        if self.unfinished_rename_target is None:
-            return False
-        if self.is_rename_target_fast_forwarded or self.trusted_node_sources_record:
-            return self.is_rename_target_fast_forwarded or bool(self.trusted_node_sources_record.get("renamed"))
-        return not set(self.record.document["nodes"]) <= {node.name for node in self.readable_nodes}
+        target = self.unfinished_rename_target
+        return bool(target) and (
+            self.is_rename_target_fast_forwarded or format_timelock_source(target) in self.sources.used
+        )
 
     @property
     def requests_undo_of_rename(self) -> bool:

@@ -19,11 +19,11 @@ from .checks.record_checks import refuse_locked_service
 from .confirmation import find_nodes_confirmed_down_earlier, list_nodes_to_confirm_down, mark_nodes_confirmed_down
 from .facts import ServiceFacts
 from .nodes import EMBEDDED_MODES, HELD, Node
-from .resume_abort import ABORT, RESUME, Choice, asking, choose, number_to_vouch_for, timelock_is_away
+from .resume_abort import ABORT, RESUME, Choice, asking, choose, number_to_vouch_for
 from .service import plan_service
 from .service_plan import ServicePlan
 from .service_state import ServiceState
-from .timestamp_sources import find_sources_except_retired_nodes, get_configured_source, get_original_source
+from .timestamp_sources import check_way_back, get_original_source
 
 MIGRATE_FLEET_COMMAND = "migrate.yml"
 """The next command of a service that no run has begun with. It is the same for the whole fleet."""
@@ -214,7 +214,7 @@ def _list_fallback_commands(
     yield _build_rollback_command(service)
     # A TimeLock that only the controller does not reach is not lost.
     is_used = any(node.runs_on_timelock and node.healthy for node in service.nodes)
-    if preferred.choice.highest_issued is None and timelock_is_away(service) and not is_used:
+    if preferred.choice.highest_issued is None and service.why_timelock_is_away and not is_used:
         yield _build_rollback_command(service, "")
         yield _build_rollback_command(service, NUMBER_PLACEHOLDER)
 
@@ -228,29 +228,26 @@ def _list_down_nodes_blocking_plan(service: ServiceFacts, refusals: Sequence[Map
 
 
 def _list_restartable_nodes(service: ServiceFacts) -> list[Node]:
-    """Return the stopped nodes that may safely be started on the timestamp source from before the unfinished run.
+    """Return the stopped nodes that may be started by hand on the timestamp source from before the unfinished run.
 
-    A run restores only the nodes that were running.
+    A run restores only the nodes that were running. The record must have each on that source, and none may be held.
     """
-    origin, fence = get_original_source(service), service.store.get("fence") or {}
-    is_fenced = (login := fence.get("state")) and not login["enabled"]
-    is_shut_out = is_fenced and any(node.config["login"] == fence["old"] for node in service.readable_nodes)
+    procedure, recorded, fence = (
+        service.record.procedure,
+        service.recorded_timestamp_sources,
+        service.store.get("fence"),
+    )
+    origin, present = get_original_source(service, procedure), [node for node in service.nodes if not node.is_absent]
+    is_fenced = fence and (login := fence.get("state")) and not login["enabled"]
+    is_shut_out = fence and is_fenced and any(node.config["login"] == fence["old"] for node in service.readable_nodes)
+    if is_shut_out or service.blocking_lock_holder or not service.record.has_unfinished_run:
+        return []
+    if any(node.hold or recorded.get(node.name, origin) != origin for node in present):
+        return []
     # A node that has joined since the run began is in nobody's way, if the service serves where it was.
-    serves_at_origin = any(node.serves and get_configured_source(node) == origin for node in service.readable_nodes)
-    joined = [
-        node.name for node in service.nodes if node.is_absent and node.name not in service.recorded_timestamp_sources
-    ]
-    sources = {
-        source
-        for name, source in find_sources_except_retired_nodes(service).items()
-        if not (serves_at_origin and name in joined)
-    }
-    if origin is None or is_shut_out or service.blocking_lock_holder or sources - {origin, HELD}:
-        return []
-    present = [node for node in service.nodes if not node.is_absent]
-    if any(node.hold or service.recorded_timestamp_sources.get(node.name, origin) != origin for node in present):
-        return []
-    return [node for node in present if not node.running]
+    serves_at_origin = any(node.serves and node.reading.source == origin for node in service.nodes)
+    joined = [node.name for node in service.nodes if serves_at_origin and node.is_absent and node.name not in recorded]
+    return [] if check_way_back(service, procedure, joined) else [node for node in present if not node.running]
 
 
 def _build_resume_or_abort_command(service: ServiceFacts, resume_or_abort: str) -> CandidateCommand | None:

@@ -8,10 +8,13 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from functools import cached_property
 from typing import Any, NamedTuple, TypedDict
 
-from ..election import LeaderBlock, Voter
+from ..addresses import split
 from ..findings import NAMED_NODE, Finding
+from ..gate.election import LeaderBlock, Voter
+from ..gate.sources import EMBEDDED, HELD as HELD, NodeReading, format_timelock_source
 from ..node.files import switching
 from ..refusal import Refusal
 from ..snapshot import (
@@ -24,10 +27,10 @@ from ..snapshot import (
     SocketEndpoints,
     WorkloadInfo,
 )
+from ..timelock.servers import places
 
 EMBEDDED_MODES = ("embedded", "leader")
 TIMELOCK = "timelock"
-HELD = "held"
 NOT_WRITABLE = "config-not-writable"
 
 _START_SECONDS = 120.0
@@ -324,6 +327,40 @@ class Node:
     def has_old_file_deployed(self) -> bool:
         """Whether it is a workload whose file for TimeLock a deployment has replaced with an embedded one."""
         return self.was_switched_back and bool(self.workload.get("replaced"))
+
+    @property
+    def is_connected_to_timelock(self) -> bool:
+        """Whether it has a connection to one of TimeLock's ports. Its own list may have other names for the hosts."""
+        ports = {port for _host, port, _path in places(self.facts.get("servers") or [])}
+        return any(split(pair["remote"])[1] in ports for pair in self.process.sockets)
+
+    @cached_property
+    def reading(self) -> NodeReading:
+        """What the gate gets to know of it. No plan has a part in that."""
+        is_unread = (
+            bool(self.probe) and not self.is_held_and_down and (not self.config or (self.hold and self.is_absent))
+        )
+        seen = NodeReading(
+            obeyed_epoch=self.obeyed_epoch, has_marker=bool(self.hold), is_held_and_down=self.is_held_and_down,
+            is_running=self.running or self.serves_unseen, is_down=self.is_down and not self.running,
+            serves=self.serves, is_absent=self.is_absent, has_unread_file=bool(is_unread), has_no_file=self.has_no_file,
+        )  # fmt: skip
+        if not self.config:
+            return seen
+        is_for_timelock, switched = self.own_mode == TIMELOCK, self.switched
+        install = self.facts.get("content", {}).get("files", {}).get("install", {})
+        return seen._replace(
+            source=format_timelock_source(self.namespace) if is_for_timelock else EMBEDDED,
+            sha256=(self.hold if self.mode == HELD else install).get("sha256"),
+            voter=self.voter.as_data(),
+            is_held=self.mode == HELD,
+            may_use_former_file=is_for_timelock and self.process.older_than_file and not self.is_connected_to_timelock,
+            is_reverted=self.has_old_file_deployed,
+            was_on_timelock=is_for_timelock
+            or bool(switched.get("embedded"))
+            or switched.get("how") not in (None, switching.PUT_BACK),
+            was_running=self.running or bool(self.hold.get("was_running")),
+        )
 
     def refusal(self, finding: Finding) -> Refusal:
         """Return a ``finding`` of its look as a refusal that names it."""

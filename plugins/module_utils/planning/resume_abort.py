@@ -13,12 +13,13 @@ from ..findings import Finding, build_note
 from ..node.files.epoch import SERVER_LIST
 from ..timelock.servers import in_order
 from .action_plan import MIGRATE, NEW_SERVER_LIST, RENAME, ROLL_BACK
-from .checks.first_start import has_migration_finished, has_served_on_timelock
+from .checks.first_start import has_migration_finished
 from .checks.timelock_checks import find_proven_highest_timestamp
 from .facts import ServiceFacts
 from .nodes import HELD
-from .procedure import Procedure, select_procedure
+from .procedure import ROLLBACK, Procedure, select_procedure
 from .service_state import ServiceState
+from .timestamp_sources import check_way_back
 
 RESUME, ABORT = "resume", "abort"
 
@@ -77,7 +78,7 @@ def _to_turn_around(service: ServiceFacts) -> Choice | None:
     """Return the procedure that joins an absent node where it may live; None if putting the others back does that."""
     if service.state is ServiceState.RENAMING:
         return Choice(RENAME, rename_to=service.record.document.get("renamed_from"))
-    return None if _is_still_on_timelock(service) else Choice()
+    return None if _can_undo_rollback(service) else Choice()
 
 
 def _to_resume(service: ServiceFacts, highest_issued: str | None) -> Choice | None:
@@ -111,7 +112,7 @@ def _to_abort(service: ServiceFacts, highest_issued: str | None) -> Choice | Non
         return _rollback(service, highest_issued)
     if service.state is ServiceState.ROLLING_BACK:
         rollback = _rollback(service, highest_issued)
-        can_be_undone = rollback.highest_issued is None and _is_still_on_timelock(service)
+        can_be_undone = rollback.highest_issued is None and _can_undo_rollback(service)
         return rollback._replace(puts_back=can_be_undone)
     if service.state is ServiceState.RENAMING:
         if service.is_rename_target_fast_forwarded and not record.document.get("renames_back"):
@@ -128,7 +129,7 @@ def _to_abort(service: ServiceFacts, highest_issued: str | None) -> Choice | Non
 
 def _rollback(service: ServiceFacts, highest_issued: str | None) -> Choice:
     """It does without a TimeLock that is away where nobody has to vouch for a number."""
-    if not highest_issued and timelock_is_away(service) and not number_to_vouch_for(service):
+    if not highest_issued and service.why_timelock_is_away and not number_to_vouch_for(service):
         highest_issued = _number_on_record(service) or (
             highest_issued if find_proven_highest_timestamp(service) is None else ""
         )
@@ -145,7 +146,9 @@ def number_to_vouch_for(service: ServiceFacts) -> str | None:
         service.readable_nodes
     )
     return (
-        _number_on_record(service) if timelock_is_away(service) and not (service.is_bound_live or is_proved) else None
+        _number_on_record(service)
+        if service.why_timelock_is_away and not (service.is_bound_live or is_proved)
+        else None
     )
 
 
@@ -154,24 +157,11 @@ def _number_on_record(service: ServiceFacts) -> str | None:
     return str(number) if number and service.state is ServiceState.ROLLING_BACK else None
 
 
-def timelock_is_away(service: ServiceFacts) -> bool:
-    """Whether TimeLock does not answer as it should, or lacks the service's namespace."""
-    return bool(service.timelock.refusals) or service.namespace not in service.timelock.namespaces
-
-
-def _is_still_on_timelock(service: ServiceFacts) -> bool:
-    """Whether a rollback has changed neither store nor file of a service that had been migrated to the end."""
+def _can_undo_rollback(service: ServiceFacts) -> bool:
+    """Whether the nodes can go back to TimeLock. A rollback that gives up an unfinished migration is not undone."""
     bound = service.record.recorded_timestamps.get("bound")
-    undoes_a_migration = (
-        bound is not None and int(bound) == service.store.get("backup") and not has_migration_finished(service)
-    )
-    # An operator who was told to write the former login into a file has changed it too.
-    fence = service.record.document.get("fence")
-    if fence and any(node.config["login"] == fence["old"] for node in service.readable_nodes):
-        return False
-    return not (service.is_bound_live or service.embedded_node_names or undoes_a_migration) and has_served_on_timelock(
-        service
-    )
+    has_same_bound = bound is not None and int(bound) == service.store.get("backup")
+    return (has_migration_finished(service) or not has_same_bound) and not check_way_back(service, ROLLBACK)
 
 
 def _list_begun(service: ServiceFacts) -> list[str] | None:

@@ -10,8 +10,9 @@ from dataclasses import replace
 from types import ModuleType
 from typing import Iterable, cast
 
-from ..election import judge_election
 from ..findings import Finding
+from ..gate.sources import check_one_source
+from ..gate.starts import LEFT_SOURCE
 from ..refusal import Refusal
 from ..stores.record import FenceOldAndNewLogins
 from . import timestamp_sources
@@ -31,13 +32,14 @@ from .action_plan import (
 )
 from .checks import first_start, node_checks, store_checks, timelock_checks, wall_clock_checks
 from .checks.configuration_checks import is_on_another_timelock, list_used_and_wanted_servers
-from .checks.election_checks import find_split_election, list_voters_of_restore
+from .checks.election_checks import find_split_election
 from .checks.manual_migration import get_requested_repair
 from .checks.reach_checks import check_nodes_reach_timelock
 from .checks.replaced_files import add_pod_details_to_refusals, find_reverted_workloads, note_config_fix_without_outage
 from .checks.second_service import find_second_timestamp_service
 from .checks.templates import check_pods_match_templates
 from .checks.timestamp_source_checks import find_unsafe_drift, note_config_rewritten_at_start
+from .checks.unlisted_nodes import find_nodes_elsewhere
 from .checks.workloads import check_workloads
 from .confirmation import note_confirmed_down
 from .facts import Findings, OperatorRequest, ServiceFacts
@@ -71,6 +73,8 @@ def plan_service(service: ServiceFacts, inventory_refusals: Iterable[Finding]) -
     by_inventory = list(inventory_refusals)
     sound = service.store_state is not None and not _unsound([*by_inventory, *findings])
     refusals = _once([*by_inventory, *node_checks.check_nodes_ready(present, course, sound), *findings])
+    # The gate refuses this after the stop. The other checks have better advice, if they see it too.
+    refusals = refusals or _once([check_one_source(find_nodes_elsewhere(present, course))])
     if service.request.repair and service.store_state is not None and not service.required_repair_kind:
         refusals = []
     notes = [finding for finding in (*by_inventory, *findings) if not finding.is_refusal]
@@ -180,7 +184,7 @@ def _seen(service: ServiceFacts) -> ServicePlan:
         resuming=service.record.has_unfinished_run,
         record=service.record.document or None,
         namespace=service.namespace,
-        sides=timestamp_sources.find_node_timestamp_sources(service),
+        sides=service.sources.nodes,
         accounted_for=timestamp_sources.list_nodes_needing_no_stop_proof(service),
         is_open=timestamp_sources.may_start_on_target_source(service),
         opened_side=timestamp_sources.get_source_approved_for_starts(service),
@@ -198,7 +202,7 @@ def _with_run(plan: ServicePlan, service: ServiceFacts, course: ActionPlan, todo
     corrected = [node.name for node in first_start.find_nodes_to_reconfigure(service)]
     without_new_file = {*course.left_out, *(set(service.node_names) - set(course.stop) if todo == START else ())}
     in_the_way = other_sessions.find_blocking_sessions(service, course)
-    voters = list_voters_of_restore(service)
+    way_back = timestamp_sources.check_way_back(service, service.request.procedure) if todo in RUN_ACTIONS else None
     return plan._replace(
         todo=todo,
         nodes_to_stop=list(course.stop),
@@ -221,7 +225,7 @@ def _with_run(plan: ServicePlan, service: ServiceFacts, course: ActionPlan, todo
         absent=list(service.absent),
         nodes_left_out={name: why.result() for name, why in course.left_out.items()},
         only_back=course.only_back,
-        split_voters=[voter.as_data() for voter in voters] if judge_election(voters).split else [],
+        has_left_source=bool(way_back and way_back.concerns == LEFT_SOURCE),
         quorum=timestamp_sources.get_quorum_to_continue(service),
     )
 

@@ -229,8 +229,8 @@ class ServicePlan(NamedTuple):
     """0.6.0: The -e options that give a printed command the ``task_files``, and those of the unfinished run."""
     quorum: int = 1
     """0.5.0: How many nodes it takes for the run to go on."""
-    split_voters: Sequence[Mapping[str, Any]] = ()
-    """1.0.0: The nodes that a restore would start, as election.Voter, if one election does not cover them all."""
+    has_left_source: bool = False
+    """1.0.0: Whether an unfinished run has gone so far that a failure of this one is not to restore the nodes."""
 
     @classmethod
     def from_result(cls, plan: Mapping[str, Any] | None) -> ServicePlan:

@@ -13,7 +13,6 @@ from ..stores.record import FlatHandoverRecord, HighestSeenTimestamps, RunLockHo
 from .action_plan import MIGRATE, MIGRATED, REHEARSED, RENAMED, ROLLED_BACK, WAS_RESTORED
 from .old_texts import classify_legacy_outcome_text
 from .procedure import Procedure, get_procedure
-from .starts import EMBEDDED, UNKNOWN, format_timelock_source
 
 
 @dataclass(frozen=True)
@@ -104,20 +103,6 @@ class StoredRunHistory:
         return not self.has_unfinished_run and (
             outcome == ROLLED_BACK or (self.procedure.starts_embedded and outcome not in (None, MIGRATED))
         )
-
-    @property
-    def timestamp_sources_after_last_run(self) -> dict[str, str]:
-        """Each node's timestamp source, inferred from how the last run ended; UNKNOWN where that does not tell.
-
-        This is the fallback for a record whose entry ``sides`` does not count.
-        """
-        document = self.document
-        final_source = EMBEDDED if self.last_run_ended_embedded else format_timelock_source(document.get("namespace"))
-        sources = dict.fromkeys((document.get("sides") or {}).get("nodes", ()), UNKNOWN)
-        return {
-            **sources,
-            **dict.fromkeys(document.get("nodes", ()), UNKNOWN if self.has_unfinished_run else final_source),
-        }
 
     @property
     def client_may_self_migrate(self) -> bool:

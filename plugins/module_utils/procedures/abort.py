@@ -14,11 +14,11 @@ from dataclasses import replace
 from ..planning.action_plan import WAS_RESTORED
 from ..refusal import Refusal
 from .checks.migration import require_node_success_proofs
-from .coordinator import StepModuleCaller, release_service_lock, update_stored_run_state
+from .coordinator import StepModuleCaller, release_service_lock
 from .failure.decision import RESTORE
 from .failure.messages import describe_left
-from .failure.recover import decide, list_restore_results
-from .node_progress import build_node_sources_update, prove_nodes_stopped
+from .failure.recover import decide, list_restore_results, permit_restore
+from .node_progress import prove_nodes_stopped
 from .results import LockReleaseResult, RecoveryDecision, StepFailure
 from .step_input import StepInput
 
@@ -34,11 +34,7 @@ def check_restorable(caller: StepModuleCaller, inputs: StepInput) -> RecoveryDec
     if decision.way != RESTORE:
         reason = describe_left(decision.way, context.nodes, inputs.offline, []).words
         raise Refusal("plan-stale", f"The service is not as it was planned: {reason}.", "See what its status is now.")
-    if not context.procedure.keeps_namespace:
-        update_stored_run_state(
-            caller, context, build_node_sources_update(inputs, decision.nodes, context.original_source)
-        )
-    return decision
+    return permit_restore(caller, inputs, decision)
 
 
 def abort_report(caller: StepModuleCaller, inputs: StepInput) -> LockReleaseResult:

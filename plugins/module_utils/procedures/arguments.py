@@ -11,11 +11,12 @@ from typing import TypedDict, cast
 
 from ..planning.action_plan import MIGRATE, RESTORE_NODES, ROLLING
 from ..planning.checks.client_migration import AUTOMATED
+from ..planning.confirmation import parse_node_names
 from ..planning.node_state import NodeState, get_node_states
 from ..planning.nodes import HELD, Node
 from ..planning.procedure import get_procedure
 from ..planning.service_plan import PlanResult, ServicePlan
-from ..proofs import age
+from ..proofs import age, stamp_now
 from ..refusal import Refusal
 from ..run.operation import Result
 from ..snapshot import NodeSnapshot
@@ -66,14 +67,23 @@ def gather_step_arguments(
     results: Result = {name: coordinator.get(RESULT_VARIABLES[name]) for name in RESULT_CLASSES}
     results.update(_gather_node_results(settings, nodes))
     stops = _collect_stop_results(settings, nodes, plan)
-    stops.update(
-        {node: _accept_operator_confirmed_stop(stop) for node, stop in stops.items() if node in plan.confirmed_down}
-    )
+    confirmed = LockResult.from_registered(results["lock"]).document.get("sides", {}).get("confirmed_down", ())
+    stops.update({node: _accept_operator_confirmed_stop(stop) for node, stop in stops.items() if node in confirmed})
     results["offline"] = [stops.get(name, stop) for name, stop in zip(settings["nodes"], results["offline"])]
     # A rollback has answered the failure, which its first step still finds among the variables.
     if not coordinator.get("timelock_has_failed"):
         results["failure"] = None
+    by_name = dict(zip(settings["nodes"], nodes))
+    results["readings"] = {name: _read_node(name, node) for name, node in by_name.items()}
+    results["hosts"] = {name: node.get("ansible_host", name) for name, node in by_name.items()}
+    named = (node.get("timelock_settings", settings).get("confirmed_down") for node in nodes)
+    context["confirmed_down"] = sorted({name for given in named for name in parse_node_names(given)})
     return {**results, "context": context}
+
+
+def _read_node(name: str, variables: HostVariables) -> Result:
+    host = "localhost" if _is_local_connection(variables) else str(variables.get("ansible_host", name))
+    return Node.of({"name": name, "look": _get_node_snapshot(variables), "host": host}).reading._asdict()
 
 
 def _gather_node_results(settings: RoleSettings, nodes: Sequence[HostVariables]) -> dict[str, list[Result]]:
@@ -255,7 +265,9 @@ def build_node_results(settings: RoleSettings, nodes: Sequence[HostVariables]) -
         "started_first": starts[:first],
         "started_later": starts[first:],
         "all": all_results,
-        "proof_age": max((age(proof["taken"]) for stop in stops for proof in stop.get("proofs", [])), default=0),
+        "proof_age": max(
+            (age(one["taken"], stamp_now()) for stop in stops for one in stop.get("proofs", [])), default=0
+        ),
     }
 
 
@@ -296,6 +308,10 @@ def collect_socket_snapshots(
     return [_build_socket_snapshot(item, hostvars[item["item"]]) for item in items]
 
 
+def _is_local_connection(variables: HostVariables) -> bool:
+    return str(variables.get("ansible_connection")).rpartition(".")[2] == "local"
+
+
 def _build_socket_snapshot(item: Result, variables: HostVariables) -> HostSocketSnapshot:
     host = item["item"]
     has_failed = item.get("failed") or item.get("unreachable") or item.get("skipped")
@@ -306,6 +322,6 @@ def _build_socket_snapshot(item: Result, variables: HostVariables) -> HostSocket
             snapshot[key] = item[key]
     if POOLERS in variables.get("group_names", []):
         snapshot["pooler"], snapshot["servers"] = True, item.get("servers", [])
-        if str(variables.get("ansible_connection")).rpartition(".")[2] == "local":
+        if _is_local_connection(variables):
             snapshot["is_local"] = True
     return snapshot

@@ -7,21 +7,22 @@
 from __future__ import annotations
 
 from ..bound import ACTIVE
+from ..gate.bound_rules import another_number
 from ..operations.timestamp_info import timestamp_info
 from ..operations.timestamp_open import timestamp_open
-from .checks.migration import prove_client_may_self_migrate, require_outage_within_limit
-from .checks.start_proofs import Evidence
+from .checks.migration import get_bound_or_backup, require_outage_within_limit
 from .coordinator import (
     StepModuleCaller,
     get_lock_arguments,
     get_outage_seconds,
     poll_store_until,
-    prove_service_offline,
     query_timelock,
+    require_no_other_sessions,
 )
 from .leave_namespace import build_new_idle_period, read_store_and_client_writes
 from .migrate import allow_first_start, restart_first
-from .node_progress import exclude_dropped_nodes
+from .node_progress import exclude_dropped_nodes, prove_nodes_stopped
+from .permits import collect_observations
 from .results import FirstStartResult, SelfMigrationApproval
 from .step_input import StepInput
 
@@ -31,21 +32,28 @@ def let_migrate(caller: StepModuleCaller, inputs: StepInput) -> SelfMigrationApp
 
     That takes all proofs that an invalidation needs. The service can be restored until this step. The client pings
     TimeLock, invalidates its store and fast-forwards, in this order. TimeLock is above TS already, so no timestamp goes
-    back even if the client does less. The client's node needs ``first_handover`` to start.
+    back even if the client does less.
     """
     context, before, result = inputs.context, inputs.bound.store, caller.track_result(SelfMigrationApproval())
-    result.proofs = prove_service_offline(caller, inputs)
+    stops, sessions = prove_nodes_stopped(inputs), require_no_other_sessions(caller, inputs)
+    result.proofs = [*stops, *filter(None, [sessions["proof"]])]
     fresh = query_timelock(caller, context, kvs_identity=before["identity"], **get_lock_arguments(context))
     result.fresh_timestamp, result.leader = fresh["fresh_timestamp"], fresh["leader"]
-    # The store is read again, since the sessions were checked at a later position than TS was read at.
     result.store = read_store_and_client_writes(caller, context, fresh)
     result.idle = build_new_idle_period(fresh, result.store)
     require_outage_within_limit(inputs.plan, get_outage_seconds(context), context.window_limit)
-    plan = inputs.plan._replace(nodes=exclude_dropped_nodes(inputs, context.nodes))
-    start = prove_client_may_self_migrate(plan, Evidence.of(context, result, fresh["timelock_proof"]), before)
-    result.nodes = allow_first_start(caller, inputs, {"own_migration": True})
-    result.first_handover, result.accepted_unproven = start
+    if (number := get_bound_or_backup(result.store)) != int(inputs.bound.ts):
+        raise another_number(number, int(inputs.bound.ts))
+    seen = collect_observations(inputs, sessions, fresh["timelock_proof"])
+    allow_first_start(caller, inputs, result, seen, own_migration=True)
+    result.first_handover = {
+        "run_id": context.run_id,
+        "epoch": context.epoch,
+        "namespace": context.namespace,
+        "ts": inputs.bound.ts,
+    }
     result.timelock_proof = fresh["timelock_proof"]
+    result.accepted_unproven = context.accept_unproven if result.store["state"] == ACTIVE else None
     return result
 
 

@@ -17,6 +17,7 @@ from ..operations.handover_record import handover_record
 from ..operations.kvs_sessions_info import kvs_sessions_info
 from ..operations.timelock_info import timelock_info
 from ..operations.timestamp_info import timestamp_info
+from ..proofs import stamp_now
 from ..run.journal import EFFECTS
 from ..run.operation import Call, Caller, Result, went_wrong
 from ..stores.interface import STORE_AWAY
@@ -31,7 +32,8 @@ _MIN_RETRY_SECONDS, _MAX_RETRY_SECONDS = 0.5, 2.0
 class StepModuleCaller(Caller):
     """Runs the module calls of one step, retries while the database is unavailable, and rejects unplanned changes.
 
-    Calls are passed on to the caller of the ``task``. Of the modules that change something, only ``effect`` is allowed.
+    Calls are passed on to the caller of the ``task``. Of the modules that change something, only ``effect`` is allowed,
+    and with it the record.
     An unavailable store is waited for, for ``store_timeout`` seconds in all. Its restart has cut off every client, so a
     forgotten one then gets ``reconnect_seconds`` to show its session again.
     """
@@ -48,7 +50,7 @@ class StepModuleCaller(Caller):
         self.result_so_far = StepResult()
 
     def perform(self, call: Call) -> Result:
-        if call.module in EFFECTS and call.module != self._effect:
+        if call.module in EFFECTS and call.module not in (self._effect, self._effect and handover_record.__name__):
             raise ValueError(f"{call.module} is not the effect of this step")
         result = self._retry_while_unavailable(call._replace(step=self.attributed_step))
         if not went_wrong(result):
@@ -111,16 +113,20 @@ class StepModuleCaller(Caller):
 
 
 def prove_service_offline(caller: Caller, inputs: StepInput) -> list[Result]:
-    """Return proofs that every node is held and stopped and no other client has a database session, or refuse."""
-    return prove_nodes_stopped(inputs) + prove_no_other_sessions(caller, inputs)
+    """Return proofs that every node is held and stopped and no other client has a database session, or refuse.
+
+    One of them names the run's lock, so that no effect is without it whatever the operator has waived.
+    """
+    stops, sessions = prove_nodes_stopped(inputs), require_no_other_sessions(caller, inputs)["proof"]
+    return [*stops, sessions or {"kind": "lock", **get_lock_arguments(inputs.context), "taken": stamp_now()}]
 
 
-def prove_no_other_sessions(caller: Caller, inputs: StepInput) -> list[Result]:
-    """Refuse if another client has a database session; return the proof that none has, if it can be proved."""
+def require_no_other_sessions(caller: Caller, inputs: StepInput) -> Result:
+    """Return the result of kvs_sessions_info; refuse if a client has a session that cannot be a serving node's."""
     result = read_store_sessions(caller, inputs, refuse=inputs.context.outage_context.all_are_down)
     if result["sessions"] and _may_sessions_use_old_namespace(caller, inputs.context):
         result = read_store_sessions(caller, inputs, refuse=True)
-    return [result["proof"]] if result["proof"] else []
+    return result
 
 
 def read_store_sessions(caller: Caller, inputs: StepInput, refuse: bool) -> Result:

@@ -8,13 +8,18 @@ from __future__ import annotations
 
 from typing import Any
 
-from ..planning.procedure import get_procedure
+from ..gate.sources import EMBEDDED, HELD, Sources, StoreReading, format_timelock_source
+from ..gate.starts import check_start
+from ..planning.procedure import MIGRATION, get_procedure
 from ..planning.service_plan import ServicePlan
+from ..planning.service_state import MISPLACED_BACKUP_CODE
+from ..refusal import Refusal
 from ..run.operation import Caller, Result, operation
 from ..timelock.servers import in_order
 from .checks import migration, rollback, start_proofs
 from .checks.start_proofs import Evidence
 from .failure import decision, messages
+from .node_progress import was_task_sent
 from .results import LockResult
 
 
@@ -51,11 +56,24 @@ def _migrated_itself(plan: ServicePlan, params: dict) -> dict:
     return {"handover": handover}
 
 
+def _rename_at(plan: ServicePlan, params: dict) -> dict:
+    rollback.require_above_known(plan, _fresh(params), "timelock-behind-backup")
+    return {"ts": str(_fresh(params))}
+
+
 def _way(plan: ServicePlan, params: dict) -> dict:
+    """Ask the gate about a failed migration, with the sources that the options show."""
     store, expected, raised = (params[key] or {} for key in ("store", "expected", "raised"))
-    lock = LockResult.from_registered(params["lock"])
-    latest = raised if raised.get("failed") else store
-    return {"way": decision.choose_recovery_by_store_state(plan, lock, latest, expected, params["starts"])}
+    if not LockResult.from_registered(params["lock"]).succeeded:
+        return {"way": decision.UNTOUCHED}
+    if store.get("failed") or raised.get("failed") or store["code"] not in (None, MISPLACED_BACKUP_CODE):
+        return {"way": decision.UNKNOWN}
+    reading = StoreReading.from_result(store)
+    has_left = any(map(was_task_sent, params["starts"])) or migration.was_any_node_on_timelock(plan)
+    used = [EMBEDDED, *([format_timelock_source(plan.namespace)] if has_left or reading.record.get("own_migration") else [])]
+    read = max(int(number or 0) for number in (plan.bound, plan.backup, expected.get("bound"), expected.get("backup")))
+    refusal = check_start(Sources({}, used, {}, bound=read), reading._replace(witnesses=(), record={}), {}, EMBEDDED)
+    return {"way": decision.name_recovery(refusal, MIGRATION, reading.record)}
 
 
 def _left(_plan: ServicePlan, params: dict) -> dict:
@@ -65,9 +83,22 @@ def _left(_plan: ServicePlan, params: dict) -> dict:
 
 
 def _retreat(plan: ServicePlan, params: dict) -> dict:
-    lock, planned = LockResult.from_registered(params["lock"]), plan if params["plan"] else None
-    procedure = get_procedure(params["direction"])
-    return {"way": decision.choose_recovery_by_failed_step(planned, lock, params["step"], procedure)}
+    """Judge a failed rollback or rename whose caller keeps no record of the nodes, by the step in which it has failed."""
+    lock = LockResult.from_registered(params["lock"])
+    seen, locked = (
+        {key: value for key, value in record.items() if key not in ("epoch", "holder", "sides")}
+        for record in (plan.record or {}, lock.document)
+    )
+    # Until every node obeys this run, all that is known of them is what the plan has seen.
+    is_stale = params["step"] == "prepare" and (seen != locked or (locked.get("unfinished") and HELD in plan.modes.values()))
+    has_begun = plan.live or plan.renamed or plan.may_be_renamed or (plan.resuming and (plan.embedded or not plan.has_served))
+    may_restore = params["plan"] and params["step"] in _STEPS_BEFORE_NEW_FILES and not (is_stale or has_begun)
+    refusal = None if may_restore else Refusal("plan-stale", "A node may have its new file.")
+    way = decision.name_recovery(refusal, get_procedure(params["direction"]), lock.document)
+    return {"way": way if lock.succeeded else decision.UNTOUCHED}
+
+
+_STEPS_BEFORE_NEW_FILES = ("prepare", "quiet_stop", "rename_read", "fast_forward", "rename_read_back", "go_back", "back_report")
 
 
 def _given_back(plan: ServicePlan, params: dict) -> dict:
@@ -89,7 +120,7 @@ _CHECKS = {
     },
     "may_migrate_itself": lambda plan, params: migration.prove_client_may_self_migrate(
         plan, _evidence(params), params["expected"]
-    )._asdict(),
+    ),
     "migrated_itself": _migrated_itself,
     "way": _way,
     "left": _left,
@@ -100,10 +131,10 @@ _CHECKS = {
     },
     "given_back": _given_back,
     "uses_bound": _uses_bound,
-    "rename_at": lambda plan, params: {"ts": str(start_proofs.rename_at(plan, _fresh(params)))},
+    "rename_at": _rename_at,
     "renamed": lambda plan, params: start_proofs.renamed(
-        plan, _evidence(params), plan.nodes, _fresh(params), params["earlier"], params["later"]
-    )._asdict(),
+        plan, _evidence(params), _fresh(params), params["earlier"], params["later"]
+    ),
     "other_servers": lambda _plan, params: {"other_servers": in_order(params["used"]) != in_order(params["servers"])},
     "one_cluster": lambda _plan, params: migration.require_same_timelock_cluster(
         params["nodes"][0], params["used"], params["later"]

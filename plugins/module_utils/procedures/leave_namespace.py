@@ -11,25 +11,15 @@ from __future__ import annotations
 
 from typing import Any
 
+from ..gate.changes import Start
 from ..operations.timestamp_info import timestamp_info
 from ..planning.checks.numbers import highest_of_rename
 from ..run.operation import Result
 from ..timelock.cluster import get_clock_offsets, is_namespace_idle
 from .checks.migration import are_proofs_recent
-from .coordinator import (
-    StepModuleCaller,
-    get_lock_arguments,
-    prove_no_other_sessions,
-    query_timelock,
-    update_stored_run_state,
-)
-from .node_progress import (
-    build_node_sources_update,
-    build_update_to_target_source,
-    choose_nodes_to_start,
-    find_first_node_failure,
-    prove_nodes_stopped,
-)
+from .coordinator import StepModuleCaller, get_lock_arguments, prove_service_offline, query_timelock
+from .node_progress import choose_nodes_to_start, find_first_node_failure, prove_nodes_stopped
+from .permits import record_nodes, request_permits
 from .results import NamespaceIdlePeriod
 from .step_input import ServiceContext, StepInput
 
@@ -40,22 +30,19 @@ def quiet_stop(caller: StepModuleCaller, inputs: StepInput) -> NamespaceIdlePeri
     The idle period ends here, so that an idle client too is found while the service can still be restored. A step that
     is taken again goes on with the period.
     """
-    context, idle = inputs.context, caller.track_result(NamespaceIdlePeriod(nodes=inputs.idle.nodes))
-    stop_proofs = prove_nodes_stopped(inputs)
+    context, idle = inputs.context, caller.track_result(NamespaceIdlePeriod())
+    prove_nodes_stopped(inputs)
     began = inputs.idle if inputs.idle.succeeded else _begin_idle_period(caller, context)
-    idle.written, idle.proofs = began.written, stop_proofs + prove_no_other_sessions(caller, inputs)
+    idle.written, idle.proofs = began.written, prove_service_offline(caller, inputs)
     # A busy client does not cost the whole period.
     idle.left = query_old_namespace(caller, context, quiet_since=began.left, quiet_seconds=0)
-    idle.nodes = _choose_nodes_to_configure(inputs)
-    # A rollback gives the nodes their files next. A rename does so after its read back.
-    changes = (
-        build_update_to_target_source(inputs)
-        if context.procedure.reactivates_bound
-        else build_node_sources_update(inputs)
-    )
-    update_stored_run_state(caller, context, changes)
+    nodes = _choose_nodes_to_configure(inputs)
+    record_nodes(caller, inputs, {})
     idle.left = take_final_namespace_timestamp(caller, context, idle)
-    idle.young = are_proofs_recent(idle.proofs, context.max_proof_age)
+    idle.nodes, idle.young = nodes, are_proofs_recent(idle.proofs, context.max_proof_age)
+    # A rollback gives the nodes their files next, once this step is not taken again. A rename reads back first.
+    if context.procedure.reactivates_bound and (idle.young or inputs.idle.succeeded):
+        idle.permits = request_permits(caller, inputs, Start(context.target_source, nodes, may_change=True))["permits"]
     return idle
 
 

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from ..gate.changes import Observations, Start
 from ..operations.timelock_fast_forward import timelock_fast_forward
 from ..operations.timestamp_info import timestamp_info
 from ..operations.timestamp_invalidate import timestamp_invalidate
@@ -17,21 +18,20 @@ from .coordinator import (
     StepModuleCaller,
     get_lock_arguments,
     get_outage_seconds,
-    prove_no_other_sessions,
     prove_service_offline,
     query_timelock,
     release_service_lock,
-    update_stored_run_state,
+    require_no_other_sessions,
 )
 from .leave_namespace import build_new_idle_period, extend_idle_period, read_store_and_client_writes
 from .node_progress import (
-    build_node_sources_update,
-    build_update_to_target_source,
     choose_nodes_to_start,
     exclude_dropped_nodes,
     find_first_node_failure,
+    prove_nodes_stopped,
     was_task_sent,
 )
+from .permits import collect_observations, record_nodes, request_permits
 from .results import (
     FastForwardResult,
     FirstStartResult,
@@ -49,16 +49,16 @@ def read(caller: StepModuleCaller, inputs: StepInput) -> HandoverBound:
     """Prove that nobody uses the store, then read the handover bound (TS), verify it, and write it into the record."""
     context, bound = inputs.context, caller.track_result(HandoverBound())
     with caller.attribute_to_step("stop"):
-        bound.proofs = prove_service_offline(caller, inputs)
-    bound.store = timestamp_info(caller, kvs=context.kvs)
+        stops, sessions = prove_nodes_stopped(inputs), require_no_other_sessions(caller, inputs)
+    bound.proofs, bound.store = [*stops, *filter(None, [sessions["proof"]])], timestamp_info(caller, kvs=context.kvs)
     checks.require_outage_within_limit(inputs.plan, get_outage_seconds(context), context.window_limit)
     ts = checks.verify_handover_bound(inputs.plan, bound.store)
-    if inputs.plan.bound not in (None, ts):
+    if bound.store["bound"] and str(ts) != inputs.lock.document.get("sides", {}).get("bound"):
         # Mostly an election during the stop has taken that block. But so may a client that came after the check.
-        prove_no_other_sessions(caller, inputs)
+        sessions = require_no_other_sessions(caller, inputs)
     bound.ts, bound.ts_above = str(ts), str(ts + 1)
-    changes: RecordedRunState = {"numbers": {"bound": bound.ts}, **build_node_sources_update(inputs)}
-    update_stored_run_state(caller, context, changes, kvs_identity=bound.store["identity"])
+    seen = collect_observations(inputs, sessions)
+    record_nodes(caller, inputs, {"numbers": {"bound": bound.ts}}, seen=seen, kvs_identity=bound.store["identity"])
     return bound
 
 
@@ -101,38 +101,44 @@ def invalidate(caller: StepModuleCaller, inputs: StepInput) -> InvalidationResul
 
 
 def read_back(caller: StepModuleCaller, inputs: StepInput) -> VerifiedHandoverResult:
-    """Read the store and TimeLock again to verify the handover, and return the proof that lets nodes start."""
+    """Read the store and TimeLock again to verify the handover, and have the first nodes permitted."""
     result = caller.track_result(VerifiedHandoverResult())
-    handover = verify_store_and_timelock(caller, inputs, result)
+    handover, seen = verify_store_and_timelock(caller, inputs, result)
     # If a client was to migrate itself and has failed, the run has invalidated the store in its place.
-    changes: RecordedRunState = {"own_migration": False} if inputs.first_start.next else {}
-    result.nodes, result.handover = allow_first_start(caller, inputs, changes), handover
+    allow_first_start(caller, inputs, result, seen, **({"own_migration": False} if inputs.first_start.next else {}))
+    result.handover = handover
     return result
 
 
-def allow_first_start(caller: StepModuleCaller, inputs: StepInput, changes: RecordedRunState) -> list[str]:
-    """Record that nodes may now start on the target timestamp source, and return the first nodes to start.
+def allow_first_start(
+    caller: StepModuleCaller, inputs: StepInput, result: StateBeforeFirstStart, seen: Observations, **changes: bool
+) -> None:
+    """Have the gate change to the target timestamp source, and put the first nodes to start into the ``result``."""
+    nodes = choose_nodes_to_start(inputs).now
+    start = Start(inputs.context.target_source, nodes, may_change=True)
+    result.permits, result.nodes = request_permits(caller, inputs, start, seen, **changes)["permits"], nodes
 
-    ``changes`` are written in the same update.
-    """
-    update_stored_run_state(caller, inputs.context, {**changes, **build_update_to_target_source(inputs, is_open=True)})
-    return choose_nodes_to_start(inputs).now
 
-
-def verify_store_and_timelock(caller: StepModuleCaller, inputs: StepInput, result: StateBeforeFirstStart) -> Result:
+def verify_store_and_timelock(
+    caller: StepModuleCaller, inputs: StepInput, result: StateBeforeFirstStart
+) -> tuple[Result, Observations]:
     """Verify that the store's bound is invalidated, TimeLock is above that bound, and no other client is connected.
 
-    Returns the handover proof, and fills in ``result`` with what was read.
+    Returns the handover proof and the observations for the gate, and fills in ``result`` with what was read.
     """
     result.store = read_store_and_client_writes(
         caller, inputs.context, NamespaceIdlePeriod.from_registered(inputs.context.idle).left
     )
-    fresh = query_timelock(caller, inputs.context)
+    fresh = query_timelock(
+        caller, inputs.context, kvs_identity=result.store["identity"], **get_lock_arguments(inputs.context)
+    )
     result.fresh_timestamp, result.leader = fresh["fresh_timestamp"], fresh["leader"]
     result.idle = build_new_idle_period(fresh, result.store)
     handover = checks.prove_timestamp_handover(inputs.plan, result.store, inputs.bound.store, fresh["fresh_timestamp"])
-    result.proofs = prove_no_other_sessions(caller, inputs)
-    return handover
+    sessions = require_no_other_sessions(caller, inputs)
+    result.proofs = list(filter(None, [sessions["proof"]]))
+    left = (inputs.bound.left or {}).get("timelock_proof")
+    return handover, collect_observations(inputs, sessions, fresh["timelock_proof"], left)
 
 
 def restart_first(caller: StepModuleCaller, inputs: StepInput) -> FirstStartResult:
@@ -161,6 +167,9 @@ def restart_first(caller: StepModuleCaller, inputs: StepInput) -> FirstStartResu
     first.fresh_timestamp, first.leader = fresh["fresh_timestamp"], fresh["leader"]
     if serving:
         checks.require_namespace_used(serving[0], fresh["moved"], fresh)
+    if starts.now:
+        first.permits = request_permits(caller, inputs, Start(context.target_source, starts.now))["permits"]
+    if serving:
         first.nodes = starts.now
     else:
         first.next, first.idle = starts.now, extend_idle_period(context._replace(idle=before.idle), fresh).as_dict()

@@ -4,7 +4,7 @@
 
 """Derives each node's state during a run from its task results so far.
 
-That state decides which nodes may start (planning/starts.py), and which timestamp sources go on record.
+That state decides which nodes to start next (planning/starts.py).
 """
 
 from __future__ import annotations
@@ -13,14 +13,12 @@ import re
 from collections.abc import Iterable, Sequence
 
 from ..node.failed_start.kinds import NODE_LOCAL_KINDS
-from ..planning.nodes import HELD, NOT_WRITABLE
-from ..planning.service_plan import ServicePlan
-from ..planning.starts import EMBEDDED, UNKNOWN, NodeStartFacts, StartDecision, decide_nodes_to_start
+from ..planning.nodes import NOT_WRITABLE
+from ..planning.starts import NodeStartFacts, StartDecision, decide_nodes_to_start
 from ..refusal import Refusal
 from ..run.operation import Result, went_wrong
-from ..stores.record import NodeTimestampSources, RecordedRunState
 from .checks.migration import check_node_result, require_node_success_proofs, require_nodes_succeeded
-from .step_input import ServiceContext, StepInput
+from .step_input import StepInput
 
 _HOST_FAILURE_CODES = (None, NOT_WRITABLE)
 """The codes of failures of one node's host or disk, which leave its hold valid. None stands for no answer."""
@@ -73,17 +71,6 @@ def _is_switched_to_target(inputs: StepInput, node: str) -> bool:
     return node in inputs.plan.accounted_for and inputs.plan.sides.get(node) == inputs.context.target_source
 
 
-def list_nodes_dropped_before_staging(inputs: StepInput) -> list[str]:
-    """Return the nodes that dropped out of the run before a new configuration file was staged on them.
-
-    They may have obeyed an earlier run since the plan was made.
-    """
-    staged = inputs.key_results_by_node(inputs.staged)
-    return [
-        node for node in find_nodes_dropped_from_run(inputs) if node in inputs.plan.absent or went_wrong(staged[node])
-    ]
-
-
 def exclude_dropped_nodes(inputs: StepInput, nodes: Iterable[str]) -> list[str]:
     """Return the ``nodes`` except the absent or failed ones that the run continues without."""
     dropped = find_nodes_dropped_from_run(inputs)
@@ -131,41 +118,16 @@ def find_first_node_failure(inputs: StepInput, results: Sequence[Result]) -> Ref
     return next(filter(None, (check_node_result(node, result) for node, result in ordered)), None)
 
 
-def compute_node_sources(inputs: StepInput) -> dict[str, str]:
-    """Return the timestamp source that each node may be using, from the plan and this run's results so far."""
-    target, sources = (
-        inputs.context.target_source,
-        {**dict.fromkeys(inputs.context.nodes, UNKNOWN), **inputs.plan.sides},
-    )
-    for node, stop in inputs.key_results_by_node(inputs.offline).items():
-        has_exited = any(proof["kind"] == "process" and proof.get("seen_before") for proof in stop.get("proofs") or [])
-        if has_exited and node not in list_nodes_dropped_before_staging(inputs):
-            sources[node] = HELD
-    for results in (inputs.configured, inputs.online):
-        for node, result in inputs.key_results_by_node(results).items():
-            if was_task_sent(result):
-                is_held = sources[node] == HELD and result.get("held")
-                harmless = (*_HOST_FAILURE_CODES, _UNHEALTHY_CODE, *(_DAMAGED_FILE_CODES if is_held else ()))
-                sources[node] = UNKNOWN if went_wrong(result) and result.get("code") not in harmless else target
-    return sources
+def has_failed_by_itself(result: Result) -> bool:
+    """Return whether a task has failed for another reason than its node's host or disk."""
+    return went_wrong(result) and result.get("code") not in _HOST_FAILURE_CODES
 
 
-def collect_node_start_facts(inputs: StepInput) -> dict[str, NodeStartFacts]:
-    """Return each node's timestamp source, serving state and failure, for deciding which nodes may start.
-
-    The stop must have been judged: each node is then stopped, accounted for, or on the target source already.
-    """
-    sources, assessed = compute_node_sources(inputs), {}
-    configured, started = inputs.key_results_by_node(inputs.configured), inputs.key_results_by_node(inputs.online)
-    for node, result in zip(inputs.context.nodes, fill_in_earlier_failures(inputs, inputs.online)):
-        failure = check_node_result(node, result) if went_wrong(result) else None
-        assessed[node] = NodeStartFacts(
-            source=sources[node] if was_task_sent(configured[node]) or was_task_sent(started[node]) else HELD,
-            serves=was_task_sent(result) and not failure,
-            fault=failure.summary if failure else None,
-            symptom=_normalize_start_failure(result),
-        )
-    return assessed
+def is_in_doubt(configured: Result, start: Result) -> bool:
+    """Return whether a node's switch or start has failed in a way after which nobody knows what runs."""
+    last = start if was_task_sent(start) else configured
+    harmless = (_UNHEALTHY_CODE, *(_DAMAGED_FILE_CODES if last.get("held") else ()))
+    return has_failed_by_itself(last) and last["code"] not in harmless
 
 
 def _normalize_start_failure(start: Result) -> str | None:
@@ -179,64 +141,15 @@ def _normalize_start_failure(start: Result) -> str | None:
 
 
 def choose_nodes_to_start(inputs: StepInput) -> StartDecision:
-    """Return which nodes may get their new configuration and start with it now, and why the others must wait."""
-    context = inputs.context
-    return decide_nodes_to_start(
-        context.target_source, collect_node_start_facts(inputs), context.has_staggered_start, context.plan.quorum
-    )
-
-
-def build_planned_node_sources(plan: ServicePlan) -> NodeTimestampSources:
-    """Return each node's timestamp source according to the ``plan``, as it is recorded when the lock is taken."""
-    return {
-        "nodes": dict(plan.sides),
-        "open": plan.opened_side,
-        "timeline": plan.identity.get("timeline"),
-        "confirmed_down": list(plan.confirmed_down),
-        "renamed": plan.may_be_renamed,
-    }
-
-
-def build_node_sources_update(
-    inputs: StepInput, nodes: Iterable[str] = (), source: str = HELD, is_open: bool = False
-) -> RecordedRunState:
-    """Return the record update with each node's timestamp source, to write before ``nodes`` start on ``source``.
-
-    ``is_open`` says that all proofs for a start on the target source have been taken.
-    """
-    context = inputs.context
-    sources = compute_node_sources(inputs)
-    sources.update(
-        {node: context.target_source for node in _list_nodes_with_target_config(context) if sources[node] == HELD}
-    )
-    sources.update(dict.fromkeys(nodes, source))
-    opened = (
-        context.target_source
-        if is_open or context.plan.is_open or inputs.read_back.nodes or inputs.raised.nodes
-        else None
-    )
-    renamed = context.plan.may_be_renamed or (context.procedure.enters_new_namespace and opened is not None)
-    changes: NodeTimestampSources = {"nodes": sources, "open": opened, "epoch": context.epoch, "renamed": renamed}
-    return {"sides": {**build_planned_node_sources(context.plan), **changes}}
-
-
-def _list_nodes_with_target_config(context: ServiceContext) -> Sequence[str]:
-    """Return the nodes whose own configuration file is already for the run's target timestamp source.
-
-    None of them is HELD on record, which would let the others be restored. Such a node may have taken timestamps there,
-    and a later run that cannot read it would not know. A rehearsal starts it.
-    """
-    plan = context.plan
-    if context.procedure.enters_new_namespace:
-        return plan.renamed if (plan.record or {}).get("rename_to") == context.namespace else ()
-    read = [] if plan.embedded is None else [node for node in context.nodes if node not in plan.absent]
-    return [node for node in read if (node in (plan.embedded or ())) == (context.target_source == EMBEDDED)]
-
-
-def build_update_to_target_source(inputs: StepInput, is_open: bool = False) -> RecordedRunState:
-    """Return the record update that assigns the target timestamp source to every node that this run may switch."""
-    nodes = [
-        node for node in exclude_dropped_nodes(inputs, inputs.context.nodes) if node not in inputs.plan.nodes_left_out
-    ]
-    # The next node to try may have been dropped since it was named, and gets its start all the same.
-    return build_node_sources_update(inputs, [*nodes, *inputs.first_start.next], inputs.context.target_source, is_open)
+    """Return which nodes are to get their new configuration and start with it now, and why the others must wait."""
+    context, nodes = inputs.context, {}
+    configured, started = inputs.key_results_by_node(inputs.configured), inputs.key_results_by_node(inputs.online)
+    for node, result in zip(context.nodes, fill_in_earlier_failures(inputs, inputs.online)):
+        failure = check_node_result(node, result) if went_wrong(result) else None
+        nodes[node] = NodeStartFacts(
+            serves=was_task_sent(result) and not failure,
+            fault=failure.summary if failure else None,
+            symptom=_normalize_start_failure(result),
+            is_in_doubt=is_in_doubt(configured[node], started[node]),
+        )
+    return decide_nodes_to_start(nodes, context.has_staggered_start, context.plan.quorum)

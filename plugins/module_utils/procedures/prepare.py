@@ -8,13 +8,11 @@ from __future__ import annotations
 
 import time
 
-from ..findings import ELECTION
 from ..operations.kvs_sessions_info import kvs_sessions_info
 from ..operations.timestamp_info import timestamp_info
 from ..operations.timestamp_trial import timestamp_trial
 from ..planning.action_plan import RESTORE_NODES
 from ..planning.checks.client_migration import AUTOMATED
-from ..planning.checks.second_service import SECOND_SERVICE_CODE
 from ..planning.service_plan import ServicePlan
 from ..planning.service_record import StoredRunHistory
 from ..stores.clients.sessions import HOSTS
@@ -23,16 +21,12 @@ from ..stores.record import RecordedRunState
 from ..timelock.servers import in_order
 from .checks.migration import require_plan_not_refused, require_timelock_above_issued
 from .checks.rollback import require_same_procedure
-from .coordinator import StepModuleCaller, query_timelock, update_stored_run_state
+from .coordinator import StepModuleCaller, query_timelock
 from .leave_namespace import extend_idle_period, fetch_max_timestamp_of_namespaces
-from .node_progress import (
-    build_node_sources_update,
-    build_planned_node_sources,
-    build_update_to_target_source,
-    exclude_dropped_nodes,
-    require_task_success_proofs,
-)
+from .node_progress import exclude_dropped_nodes, require_task_success_proofs
+from .permits import look_for_second_service, record_nodes
 from .results import ConfigsStagedResult, LockResult, PrepareResult
+from .rollback import get_vouched_number
 from .rolling import prepare_server_list_change
 from .step_input import NodeWorkAssignment, ServiceContext, StepInput
 
@@ -42,15 +36,9 @@ def lock(caller: StepModuleCaller, inputs: StepInput) -> LockResult:
     context, record = inputs.context, inputs.plan.record or {}
     require_plan_not_refused(inputs.plan)
     _require_no_blocking_sessions(caller, context)
-    # A rolling restart on TimeLock needs no proof before it starts a node, even one that was held.
-    sources = (
-        build_update_to_target_source(inputs)["sides"]
-        if context.procedure.keeps_namespace
-        else build_planned_node_sources(inputs.plan)
-    )
-    taken = update_stored_run_state(
-        caller, context, {}, "taken", take_over=context.take_over, obeyed_epoch=context.obeyed_epoch,
-        planned_epoch=record.get("epoch", 0), sides=sources, planned_sides=record.get("sides"),
+    taken = record_nodes(
+        caller, inputs, {}, "taken", take_over=context.take_over, obeyed_epoch=context.obeyed_epoch,
+        planned_epoch=record.get("epoch", 0), planned_sides=record.get("sides"),
     )  # fmt: skip
     return LockResult.from_registered(taken)
 
@@ -87,15 +75,8 @@ def _prepare_abort(caller: StepModuleCaller, inputs: StepInput, intent: PrepareR
     The intent on record stays that of the unfinished run.
     """
     context = inputs.context
-    changes: RecordedRunState = {
-        "aborted": True,
-        **_build_initial_bound_update(inputs.plan),
-        **build_node_sources_update(inputs),
-    }
-    changes.update(_build_fenced_second_service_entry(context))
-    intent.document = update_stored_run_state(caller, context, {} if context.procedure.keeps_namespace else changes)[
-        "document"
-    ]
+    changes: RecordedRunState = {"aborted": True, **_forget_fenced_service(context)}
+    intent.document = record_nodes(caller, inputs, {} if context.procedure.keeps_namespace else changes)["document"]
     if context.procedure.leaves_namespace:
         require_timelock_above_issued(
             inputs.plan, query_timelock(caller, context, context.left_namespace)["fresh_timestamp"]
@@ -110,10 +91,12 @@ def _prepare_outage(caller: StepModuleCaller, inputs: StepInput, intent: Prepare
     A rehearsal asks TimeLock nothing, and so claims no namespace.
     """
     context, plan = inputs.context, inputs.plan
-    sources = build_node_sources_update(inputs, (node for turn in plan.turns for node in turn), context.original_source)
-    intent.document = update_stored_run_state(caller, context, {**_build_run_intent_to_store(context), **sources})[
-        "document"
-    ]
+    # The fence would hide a second timestamp service, so the gate notes one now.
+    seen = look_for_second_service(caller, inputs, timestamp_info(caller, kvs=context.kvs)) if context.fenced else None
+    changes, vouched = _build_run_intent_to_store(context), get_vouched_number(inputs)
+    changes["highest_issued"] = plan.highest_issued and (vouched or plan.highest_issued)
+    changes["highest_proved"] = bool(plan.highest_issued and not vouched)
+    intent.document = record_nodes(caller, inputs, changes, seen=seen)["document"]
     if context.procedure.changes_bound:
         _run_store_preflight(caller, context)
     if plan.rehearsal:
@@ -165,12 +148,11 @@ def _build_run_intent_to_store(context: ServiceContext) -> RecordedRunState:
         "service": context.service,
         "nodes": plan.nodes,
         "identity": plan.identity,
-        **_build_initial_bound_update(plan),
         "sessions_seen": [*plan.sessions_seen, *_list_removed_nodes_seen_connected(plan)],
         "sessions_recalled": plan.sessions_recalled,
         "pooler": plan.view.get("pooler"),
         "fence": plan.fence,
-        **_build_fenced_second_service_entry(context),
+        **_forget_fenced_service(context),
         "own_migration": plan.own_begun,
         "task_files": plan.task_files,
         "repair": plan.repair,
@@ -178,8 +160,6 @@ def _build_run_intent_to_store(context: ServiceContext) -> RecordedRunState:
         "rename_to": context.namespace if context.procedure.enters_new_namespace else None,
         "renamed_from": plan.renamed_from,
         "renames_back": bool(plan.renames_back),
-        "highest_issued": plan.highest_issued,
-        "highest_proved": plan.highest_proved,
         **(RecordedRunState(skipped=skipped) if skipped else RecordedRunState()),
         **(RecordedRunState() if plan.rehearsal else claimed),
     }
@@ -191,21 +171,10 @@ def _list_removed_nodes_seen_connected(plan: ServicePlan) -> list[str]:
     return [name for name in seen if name in plan.sides and name not in plan.nodes]
 
 
-def _build_fenced_second_service_entry(context: ServiceContext) -> RecordedRunState:
-    """Return the record update that notes, or clears, a second timestamp service locked out by the login fence."""
-    plan = context.plan
-    alarms = [finding for finding in plan.drifted if finding.get("concerns") != ELECTION]
-    if found := next((finding["found"] for finding in alarms if finding["code"] == SECOND_SERVICE_CODE), None):
-        return {"fenced_service": found}
-    # The plan lets the old login in again only if the operator says that this service has ended.
-    lets_in = context.procedure.reactivates_bound or (
-        context.procedure.may_fence_old_login and plan.todo == RESTORE_NODES
-    )
-    return {"fenced_service": None} if (plan.record or {}).get("fenced_service") and (lets_in or not plan.fence) else {}
-
-
-def _build_initial_bound_update(plan: ServicePlan) -> RecordedRunState:
-    return {"bound_before": None if plan.bound is None else str(plan.bound)}
+def _forget_fenced_service(context: ServiceContext) -> RecordedRunState:
+    """Return the record update by which a run that lifts the fence asks the gate to forget a service behind it."""
+    lets_in = context.procedure.reactivates_bound or context.plan.todo == RESTORE_NODES
+    return {"fenced_service": None} if (context.plan.record or {}).get("fenced_service") and lets_in else {}
 
 
 def _build_node_assignment(node: str, context: ServiceContext) -> NodeWorkAssignment:

@@ -9,7 +9,6 @@ from __future__ import annotations
 import time
 from collections.abc import Sequence
 
-from ..operations.timestamp_info import timestamp_info
 from ..planning.action_plan import REHEARSED, ROLLING
 from ..refusal import Refusal
 from ..run.operation import Result
@@ -17,28 +16,19 @@ from ..stores.record import RecordedRunState
 from .arguments import get_seconds_served_after_stop
 from .checks.migration import require_node_success_proofs
 from .coordinator import StepModuleCaller, get_outage_seconds, release_service_lock
-from .failure.decision import RESTORE, choose_nodes_to_restore, choose_recovery_by_store_state
-from .failure.recover import check_second_timestamp_service
+from .failure.decision import RESTORE
+from .failure.recover import permit_restore
 from .results import LockReleaseResult, RecoveryDecision
 from .rolling import require_all_restarted
 from .step_input import StepInput
 
 
 def as_before(caller: StepModuleCaller, inputs: StepInput) -> RecoveryDecision:
-    """Verify in a rehearsal that no held node could start and the store is unchanged; return the nodes to restart."""
-    context = inputs.context
+    """Verify in a rehearsal that no held node could start; return the nodes that the gate permits to restart."""
+    nodes = list(inputs.context.nodes)
     with caller.attribute_to_step("try_hold"):
-        require_node_success_proofs(context.nodes, inputs.tried)
-    store = timestamp_info(caller, kvs=context.kvs)
-    if refusal := check_second_timestamp_service(caller, inputs, store):
-        raise refusal
-    if choose_recovery_by_store_state(inputs.plan, inputs.lock, store, inputs.bound.store, starts=[]) != RESTORE:
-        found = (
-            f"The bound after the stop (TS) was {inputs.bound.ts}, and the store is {store['state']} now, with the"
-            f" bound {store['bound']}."
-        )
-        raise Refusal("bound-moved", found)
-    return RecoveryDecision(way=RESTORE, nodes=choose_nodes_to_restore(inputs).now)
+        require_node_success_proofs(nodes, inputs.tried)
+    return permit_restore(caller, inputs, RecoveryDecision(nodes, way=RESTORE))
 
 
 def rehearsal_report(caller: StepModuleCaller, inputs: StepInput) -> LockReleaseResult:

@@ -10,7 +10,8 @@ Its handover bound (TS) is the last timestamp of the old namespace.
 from __future__ import annotations
 
 from ..operations.timestamp_info import timestamp_info
-from .checks.start_proofs import Evidence, rename_at, renamed
+from ..timelock.cluster import require_namespace_idle
+from .checks.rollback import require_above_known
 from .coordinator import StepModuleCaller, update_stored_run_state
 from .leave_namespace import (
     fetch_max_timestamp_of_namespaces,
@@ -19,7 +20,7 @@ from .leave_namespace import (
     take_final_namespace_timestamp,
 )
 from .migrate import allow_first_start, verify_store_and_timelock
-from .node_progress import exclude_dropped_nodes, prove_nodes_stopped
+from .node_progress import prove_nodes_stopped
 from .results import HandoverBound, VerifiedHandoverResult
 from .step_input import StepInput
 
@@ -30,26 +31,19 @@ def rename_read(caller: StepModuleCaller, inputs: StepInput) -> HandoverBound:
     bound = caller.track_result(HandoverBound(store=timestamp_info(caller, kvs=context.kvs)))
     bound.left = take_final_namespace_timestamp(caller, context, inputs.idle.require_proved_idle())
     highest = fetch_max_timestamp_of_namespaces(caller, context, get_highest_issued_timestamp(context, bound.left))
-    bound.ts, bound.proofs = str(rename_at(inputs.plan, highest)), inputs.idle.require_proved_idle().proofs
+    require_above_known(inputs.plan, highest, "timelock-behind-backup")
+    bound.ts, bound.proofs = str(highest), inputs.idle.require_proved_idle().proofs
     update_stored_run_state(caller, context, {"numbers": {"fresh": bound.ts}})
     return bound
 
 
 def rename_read_back(caller: StepModuleCaller, inputs: StepInput) -> VerifiedHandoverResult:
-    """Read the store and both namespaces to verify a rename, and return the proof that lets nodes start.
-
-    A node needs the resulting ``handover`` to start on the new namespace. It proves that the new namespace is above TS,
-    and that the old one has issued no timestamp meanwhile.
-    """
+    """Verify that the new namespace is above TS, and the old one has issued nothing since; have nodes permitted."""
     context, result = inputs.context, caller.track_result(VerifiedHandoverResult())
-    verify_store_and_timelock(caller, inputs, result)
+    handover, seen = verify_store_and_timelock(caller, inputs, result)
     result.proofs += prove_nodes_stopped(inputs)
-    later = query_old_namespace(caller, context)
-    # The store is read again, since the sessions were checked at a later position than the previous read.
-    result.store = timestamp_info(caller, kvs=context.kvs)
-    evidence = Evidence.of(context, result, inputs.forwarded.timelock_proof)
-    offline = exclude_dropped_nodes(inputs, context.nodes) if context.outage_context.all_are_down else None
-    start = renamed(inputs.plan, evidence, offline, result.fresh_timestamp or 0, inputs.bound.left or {}, later or {})
-    result.nodes = allow_first_start(caller, inputs, {})
-    result.handover, result.accepted_unproven = start
+    require_namespace_idle(inputs.bound.left or {}, query_old_namespace(caller, context) or {})
+    allow_first_start(caller, inputs, result, seen)
+    result.handover = {**handover, "namespace": context.namespace, "ts": inputs.bound.ts}
+    result.accepted_unproven = context.accept_unproven if context.outage_context.all_are_down else None
     return result

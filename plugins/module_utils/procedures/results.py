@@ -52,6 +52,14 @@ class StepResult:
 
 
 @dataclass
+class PermittedNodes(StepResult):
+    """A step's result with the ``nodes`` that are to get a file or to start next, and the gate's ``permits``."""
+
+    nodes: list[str] = field(default_factory=list)
+    permits: Result = field(default_factory=dict)
+
+
+@dataclass
 class LockResult(StepResult):
     epoch: int = 0
     holder: RunLockHolder = field(default_factory=RunLockHolder)
@@ -109,10 +117,9 @@ class InvalidationResult(StepResult):
 
 
 @dataclass
-class StateBeforeFirstStart(StepResult):
+class StateBeforeFirstStart(PermittedNodes):
     """The state of the store and of TimeLock, as last read before the first ``nodes`` start."""
 
-    nodes: list[str] = field(default_factory=list)
     store: Result = field(default_factory=dict)
     fresh_timestamp: int | None = None
     leader: str | None = None
@@ -133,7 +140,7 @@ class SelfMigrationApproval(StateBeforeFirstStart):
 
 
 @dataclass
-class FirstStartResult(StepResult):
+class FirstStartResult(PermittedNodes):
     """The outcome of starting the first nodes with the new configuration, and which nodes to start next.
 
     ``starts`` are the results so far. If one node serves, ``nodes`` are the others to start; if none does, ``next`` are
@@ -141,7 +148,6 @@ class FirstStartResult(StepResult):
     """
 
     starts: dict[str, Result] = field(default_factory=dict)
-    nodes: list[str] = field(default_factory=list)
     next: list[str] = field(default_factory=list)
     leader: str | None = None
     idle: Result | None = None
@@ -158,14 +164,13 @@ class LockReleaseResult(StepResult):
 
 
 @dataclass
-class NamespaceIdlePeriod(NodeStateProofs):
+class NamespaceIdlePeriod(NodeStateProofs, PermittedNodes):
     """The evidence that no client still uses the service's old TimeLock namespace, or writes to its database.
 
     ``left`` is TimeLock's answer for that namespace, and ``written`` the store with its clients' latest writes.
     ``nodes`` may get their new file.
     """
 
-    nodes: list[str] = field(default_factory=list)
     left: Result | None = None
     written: Result | None = None
 
@@ -184,8 +189,7 @@ class BoundReactivationResult(StepResult):
 
 
 @dataclass
-class BoundRaiseResult(StepResult):
-    nodes: list[str] = field(default_factory=list)
+class BoundRaiseResult(PermittedNodes):
     bound: str = ""
     set_to: str = ""
     given_out: str = ""
@@ -200,7 +204,7 @@ class MigrationGuardRemovalResult(StepResult):
 
 
 @dataclass
-class RollingRestartTurnResult(StepResult):
+class RollingRestartTurnResult(PermittedNodes):
     turn: int = 0
 
 
@@ -214,14 +218,14 @@ class StepFailure(StepResult):
 
 
 @dataclass
-class RecoveryDecision(StepResult):
+class RecoveryDecision(PermittedNodes):
     """The decision on how to recover a service after a failed step: restore it, roll it back, or leave it held.
 
     ``way`` is a constant of failure/decision.py. ``nodes`` are restored; with ``turns_back`` the run rolls back.
     """
 
     way: str = ""
-    nodes: list[str] = field(default_factory=list)
+    left_out: dict[str, Result] = field(default_factory=dict)
     turns_back: bool = False
     accepted_unproven: str | None = None
 

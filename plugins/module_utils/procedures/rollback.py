@@ -6,9 +6,9 @@
 
 from __future__ import annotations
 
+from ..gate.changes import Start
 from ..operations.timestamp_info import timestamp_info
 from ..operations.timestamp_restore import timestamp_restore
-from ..proofs import require_offline
 from ..run.operation import Result
 from ..stores.record import HighestSeenTimestamps, RecordedRunState
 from .checks import rollback as checks
@@ -22,6 +22,7 @@ from .node_progress import (
     find_first_node_failure,
     require_task_success_proofs,
 )
+from .permits import look_for_second_service, request_permits
 from .results import (
     BoundRaiseResult,
     BoundReactivationResult,
@@ -39,31 +40,28 @@ def reverse_restore(caller: StepModuleCaller, inputs: StepInput) -> BoundReactiv
     """
     context, plan = inputs.context, inputs.plan
     with caller.attribute_to_step("reverse_configure"):
-        configured = _prove_embedded_config(caller, inputs)
+        configured = _prove_embedded_config(inputs)
     last = take_final_namespace_timestamp(caller, context, inputs.idle.require_proved_idle())
     at_least = checks.reverse_to(plan, get_highest_issued_timestamp(context, last), context.margin)
     restored = caller.track_result(BoundReactivationResult(configured=configured, bound=plan.bound))
     if plan.live:
         timestamp_info(caller, kvs=context.kvs, await_standbys=True)
     else:
-        result = _reactivate_bound(caller, inputs, configured, last, at_least, guarded=True)
+        vouched = get_vouched_number(inputs)
+        at_least = (
+            max(at_least, checks.reverse_to(plan, int(vouched), context.margin)) if vouched and not last else at_least
+        )
+        result = _reactivate_bound(caller, inputs, configured, last, at_least, True, bool(vouched))
         restored.bound, restored.accepted_unproven = result["bound"], result["accepted_unproven"]
     return restored
 
 
-def _prove_embedded_config(caller: StepModuleCaller, inputs: StepInput) -> list[Result]:
-    """Return the proofs that the nodes which are to start have their embedded configuration, or refuse.
-
-    Any other node must be proved stopped, and may only get that configuration.
-    """
-    context, starting = inputs.context, choose_nodes_to_start(inputs).now
-    stopped = exclude_dropped_nodes(inputs, inputs.plan.nodes_to_stop)
+def _prove_embedded_config(inputs: StepInput) -> list[Result]:
+    """Return the proofs that the nodes which are to start have their embedded configuration, or refuse."""
+    starting = choose_nodes_to_start(inputs).now
     if not starting and (failure := find_first_node_failure(inputs, inputs.configured)):
         raise failure
-    if not inputs.plan.live and not set(stopped) <= set(starting):
-        identity = timestamp_info(caller, kvs=context.kvs)["identity"]
-        proofs = inputs.idle.require_proved_idle().proofs
-        require_offline(stopped, proofs, identity, context.max_proof_age, bool(context.accept_unproven))
+    stopped = exclude_dropped_nodes(inputs, inputs.plan.nodes_to_stop)
     return require_task_success_proofs(inputs, [node for node in stopped if node in starting], inputs.configured)
 
 
@@ -78,12 +76,22 @@ def reverse_raise(caller: StepModuleCaller, inputs: StepInput) -> BoundRaiseResu
     result.fresh_timestamp = fresh["fresh_timestamp"] if fresh else None
     raise_to = _verify_reactivated_bound(caller, inputs, result, was_raised=False)
     if raise_to is not None:
-        raised = _reactivate_bound(caller, inputs, inputs.restored.configured, fresh, raise_to, result.store["guarded"])
+        raised = _reactivate_bound(
+            caller, inputs, inputs.restored.configured, fresh, raise_to, result.store["guarded"], True
+        )
         result.set_to = str(raised["bound"])
         _verify_reactivated_bound(caller, inputs, result, was_raised=True)
         result.accepted_unproven = raised["accepted_unproven"]
-    result.bound, result.nodes = str(result.store["bound"]), choose_nodes_to_start(inputs).now
+    nodes, seen = choose_nodes_to_start(inputs).now, look_for_second_service(caller, inputs, result.store)
+    result.permits = request_permits(caller, inputs, Start(inputs.context.target_source, nodes), seen)["permits"]
+    result.bound, result.nodes = str(result.store["bound"]), nodes
     return result
+
+
+def get_vouched_number(inputs: StepInput) -> str | None:
+    """Return the operator's number for a lost TimeLock. One who names none stands by that of the unfinished rollback."""
+    named, document = inputs.context.highest_issued, inputs.lock.document
+    return named if named != "" else None if document.get("highest_proved") else document.get("highest_issued")
 
 
 def _reactivate_bound(
@@ -93,6 +101,7 @@ def _reactivate_bound(
     last: Result | None,
     at_least: int,
     guarded: bool,
+    may_lack_timelock: bool,
 ) -> Result:
     """Reactivate the store's bound at ``at_least`` or above, or raise a bound that is already active.
 
@@ -103,7 +112,7 @@ def _reactivate_bound(
         caller, kvs=context.kvs, at_least=str(at_least), guarded=guarded, raise_only=not guarded,
         nodes=choose_nodes_to_start(inputs).now, node_proofs=configured,
         offline_proofs=inputs.idle.require_proved_idle().proofs,
-        timelock_proof=last and last["timelock_proof"], timelock_lost=last is None,
+        timelock_proof=last and last["timelock_proof"], timelock_lost=last is None and may_lack_timelock,
         accept_unproven=context.accept_unproven, max_proof_age=context.max_proof_age,
     )  # fmt: skip
 

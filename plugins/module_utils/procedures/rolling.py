@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from itertools import chain
 
+from ..gate.changes import Start
 from ..planning.action_plan import NEW_SERVER_LIST
 from ..refusal import Refusal
 from ..run.operation import Result
@@ -21,7 +22,8 @@ from .checks.migration import (
     require_timelock_above_issued,
 )
 from .coordinator import StepModuleCaller, query_timelock, release_service_lock, update_stored_run_state
-from .results import LockReleaseResult, PrepareResult, RollingRestartTurnResult
+from .permits import request_permits
+from .results import LockReleaseResult, PermittedNodes, PrepareResult, RollingRestartTurnResult
 from .step_input import StepInput
 
 _UNHEALTHY_NODES_ADVICE = (
@@ -54,7 +56,14 @@ def turn(caller: StepModuleCaller, inputs: StepInput) -> RollingRestartTurnResul
     probed = _verify_finished_restarts(caller, inputs, turns[: inputs.turn])
     if any(probed[node]["serves"] for node in turns[inputs.turn]):
         _require_nodes_serving(inputs, probed)
-    return RollingRestartTurnResult(turn=inputs.turn)
+    nodes = list(turns[inputs.turn])
+    permits = request_permits(caller, inputs, Start(inputs.context.target_source, nodes))["permits"]
+    return RollingRestartTurnResult(nodes, permits, inputs.turn)
+
+
+def permit_former_list(caller: StepModuleCaller, inputs: StepInput) -> PermittedNodes:
+    """Have the gate renew the permits, for a node that has staged its former list of servers again."""
+    return PermittedNodes([], request_permits(caller, inputs, Start(inputs.context.target_source, []))["permits"])
 
 
 def require_all_restarted(caller: StepModuleCaller, inputs: StepInput) -> None:

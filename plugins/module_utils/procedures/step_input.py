@@ -10,9 +10,9 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
+from ..gate.sources import EMBEDDED, format_timelock_source
 from ..planning.procedure import Procedure, select_procedure
 from ..planning.service_plan import EMPTY_DICT, ServicePlan
-from ..planning.starts import EMBEDDED, format_timelock_source
 from ..run.operation import Result
 from ..snapshot import ConfigSharingWorkload
 from ..stores.clients.poolers import HostSocketSnapshot
@@ -74,6 +74,9 @@ class ServiceContext(NamedTuple):
     """The longest atlasdb_start_timeout of its nodes. The default is for a caller that gives its own context."""
     take_over: str | None = None
     accept_unproven: str | None = None
+    confirmed_down: Sequence[str] = ()
+    highest_issued: str | None = None
+    """The operator's number for a lost TimeLock. It is empty if TimeLock is said to be lost, and None if it is not."""
     ignore_sessions: Sequence[SessionUserAndApp] = ()
     other_clients: Sequence[str] = ()
     reverse_on_failure: bool = False
@@ -165,6 +168,9 @@ class StepInput(CoordinatorResults, NodeResults):
     context: ServiceContext
     turn: int
     host_looks: Sequence[HostSocketSnapshot]
+    readings: Mapping[str, Result]
+    """What the probes have read of each node before the lock, as a gate.sources.NodeReading."""
+    hosts: Mapping[str, str]
 
     @classmethod
     def from_arguments(cls, arguments: Result) -> StepInput:
@@ -173,6 +179,7 @@ class StepInput(CoordinatorResults, NodeResults):
             name: result_class.from_registered(arguments.get(name)) for name, result_class in RESULT_CLASSES.items()
         }
         results.update({name: arguments.get(name) or [] for name in (*NODE_RESULT_NAMES, "host_looks")})
+        results.update({name: arguments.get(name) or {} for name in ("readings", "hosts")})
         return cls(context=ServiceContext.from_dict(arguments["context"]), turn=arguments.get("turn") or 0, **results)
 
     @property

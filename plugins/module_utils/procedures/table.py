@@ -55,7 +55,7 @@ class StepTask(NamedTuple):
 
     function: Callable[[StepModuleCaller, StepInput], StepResult | None]
     effect: str | None = None
-    """The only module through which the task may change anything."""
+    """The only module through which the task may change anything, besides the record."""
     waits_for: str | ProgressWaitDescription | None = None
     """The task's longest wait, or the module in which that wait occurs. By default this is its ``effect``."""
 
@@ -97,10 +97,10 @@ STEPS = {
     "fast_forward": StepSpec("Fast-forward", (StepTask(migrate.fast_forward, _FORWARD),)),
     "invalidate": StepSpec("Invalidate", (StepTask(migrate.invalidate, _INVALIDATE),)),
     "read_back": StepSpec("Read back", (StepTask(migrate.read_back, _RECORD, _SESSIONS),)),
-    "restart_first": StepSpec("Restart one", (StepTask(migrate.restart_first, waits_for=_TIMELOCK_USE_WAIT),)),
+    "restart_first": StepSpec("Restart one", (StepTask(migrate.restart_first, _RECORD, _TIMELOCK_USE_WAIT),)),
     "own_migration": StepSpec("Own migration", (
         StepTask(automated.let_migrate, _RECORD, _SESSIONS), StepTask(automated.open_for_client, _OPEN),
-        StepTask(automated.migrated, waits_for=_TIMELOCK_USE_WAIT),
+        StepTask(automated.migrated, _RECORD, _TIMELOCK_USE_WAIT),
     )),
     "restart_others": StepSpec("Restart others"),
     "report": StepSpec("Report", (StepTask(migrate.report, _RECORD),)),
@@ -121,10 +121,10 @@ STEPS = {
     "rename_read_back": StepSpec("Read back", (StepTask(rename.rename_read_back, _RECORD, _SESSIONS),)),
     "rename_report": StepSpec("Report"),
 
-    "node_by_node": StepSpec("Node by node", (StepTask(rolling.turn),)),
+    "node_by_node": StepSpec("Node by node", (StepTask(rolling.turn, _RECORD), StepTask(rolling.permit_former_list, _RECORD))),
     "list_report": StepSpec("Report", (StepTask(rolling.list_report, _RECORD),)),
     "try_hold": StepSpec("Try the hold"),
-    "start_as_before": StepSpec("Start as before", (StepTask(rehearsal.as_before, waits_for=_STORE),)),
+    "start_as_before": StepSpec("Start as before", (StepTask(rehearsal.as_before, _RECORD, _STORE),)),
     "rehearsal_report": StepSpec("Report", (StepTask(rehearsal.rehearsal_report, _RECORD),)),
     "go_back": StepSpec("Start as before", (StepTask(abort.check_restorable, _RECORD),)),
     "back_report": StepSpec("Report", (StepTask(abort.abort_report, _RECORD),)),

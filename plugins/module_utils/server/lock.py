@@ -15,8 +15,9 @@ import json
 import os
 from collections.abc import Iterator
 
+from ..gate.epochs import describe
 from ..refusal import Refusal
-from ..stores.lock import describe, must_take, next_epoch
+from ..stores.lock import must_take, next_epoch
 from ..stores.record import HandoverRecord, RunLockHolder
 from .record import write
 

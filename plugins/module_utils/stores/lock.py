@@ -8,30 +8,11 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
+from ..gate.changes import require_transition
+from ..gate.epochs import OperatorLocked, describe
 from ..proofs import Guard
 from ..refusal import Refusal
 from .record import HandoverRecord, NodeTimestampSources, PastLockHolder, RecordedRunState, RunLockHolder
-
-
-class OperatorLocked(Refusal):
-    """Another run has the lock: ``holder`` says which."""
-
-    def __init__(self, found: str, holder: RunLockHolder):
-        super().__init__("operator-locked", found)
-        self.holder = holder
-
-    def result(self) -> dict:
-        return {**super().result(), "holder": self.holder}
-
-
-def describe(holder: RunLockHolder | None) -> str:
-    """Who holds the lock, as words."""
-    if not holder:
-        return "nobody"
-    return (
-        f"run {holder.get('run_id')} of {holder.get('user')} on {holder.get('host')}"
-        f" (process {holder.get('pid')}) since {holder.get('since')}"
-    )
 
 
 def must_take(
@@ -83,22 +64,9 @@ def taken(record: HandoverRecord | None, holder: RunLockHolder, above: int, clai
     if document.get("sides") != claim.planned:
         found = "The run that held the service has gone on with it since the plan."
         raise Refusal("plan-stale", found, "See that no run works on it.")
-    return HandoverRecord(epoch, holder, {**document, "sides": {**claim.sides, "epoch": epoch}})
-
-
-def require_guard(record: HandoverRecord | None, guard: Guard | None) -> None:
-    """Refuse an effect unless ``guard`` has the lock. Without a guard, refuse it if any run has the lock."""
-    holder = record.holder if record else None
-    if guard is None:
-        if holder:
-            raise OperatorLocked(f"The service is held by {describe(holder)}.", holder)
-        return
-    if not holder or record.epoch != guard.epoch or holder.get("run_id") != guard.run_id:
-        now = f"it is at epoch {record.epoch}" if record else "there is no record"
-        raise Refusal(
-            "operator-lock-lost",
-            f"Run {guard.run_id} with epoch {guard.epoch} does not hold the service: {describe(holder)} does; {now}.",
-        )
+    sides: NodeTimestampSources = {**claim.sides, "epoch": epoch}
+    require_transition(claim.planned or {}, sides)
+    return HandoverRecord(epoch, holder, {**document, "sides": sides})
 
 
 def released_by(guard: Guard) -> PastLockHolder:
@@ -118,6 +86,7 @@ def noted(record: HandoverRecord, guard: Guard | None, changes: RecordedRunState
     for name, number in changes.get("numbers", {}).items():
         numbers[name] = str(max(int(number), int(numbers.get(name, 0))))
     document = {**document, **changes, "numbers": numbers}
+    require_transition(record.document.get("sides") or {}, document.get("sides") or {})
     if guard:
         document["released"] = released_by(guard) if release else None
     return HandoverRecord(record.epoch, None if release else record.holder, document)

@@ -116,7 +116,15 @@ class NodeTimestampSources(TypedDict, total=False):
     confirmed_down: list[str]
     """The nodes that the operator has confirmed to be down until the unfinished run ends. Since 0.6.0."""
     renamed: bool
-    """Whether any node may have used the new namespace of the unfinished rename. Since 0.6.0."""
+    """Whether any node may have used the new namespace of the unfinished rename. Only in 0.6.0."""
+    used: list[str]
+    """The sources that may have issued the highest timestamp. Since 1.0.0."""
+    permitted: dict[str, str]
+    """The source of each node that has a permit of this epoch. Since 1.0.0."""
+    retired: list[str]
+    """The embedded nodes that have left the inventory, and that only their sessions give away. Since 1.0.0."""
+    bound: str
+    """The last bound that the nodes themselves can have set; 0 from an invalidation on. Since 1.0.0."""
 
 
 class TimestampsConsumedByPlans(TypedDict):
@@ -203,7 +211,7 @@ class RecordedRunState(TypedDict, total=False):
     new_list: list[str] | None
     """A new list of TimeLock servers that not every node has yet. Its run is not ``unfinished``. Since 0.3.0."""
     bound_before: str | None
-    """The live bound when the run began. Since 0.6.0."""
+    """The live bound when the run began. Only in 0.6.0."""
     task_files: TaskFiles
     """The paths of the run's hook and clean-up task files. Since 0.6.0."""
     skipped: list[list[str]]

@@ -16,11 +16,11 @@ from datetime import datetime, timezone
 from typing import NamedTuple
 
 from ..bound import ACTIVE, StoreState
+from ..gate.epochs import require_guard
 from ..proofs import Guard
 from ..refusal import Refusal
 from .bound_changes import require_standbys
 from .interface import Change, Store
-from .lock import require_guard
 from .punch import PunchTimeAndTimestamp
 from .session_names import SessionUserAndApp
 

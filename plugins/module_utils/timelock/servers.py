@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import re
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from urllib.parse import urlsplit
 
@@ -103,6 +104,15 @@ def in_common(urls: list, others: list) -> set:
     Entries that are no URL are left out. The scheme does not count.
     """
     return places(urls) & places(others)
+
+
+def is_same_cluster(urls: Sequence[str], others: Sequence[str], resolve: Callable[[str], list[str]]) -> bool:
+    """Return whether two lists have a server in common, if only under another name. Servers are replaced one by one."""
+
+    def resolved(given: Sequence[str]) -> set[tuple[str, int, str]]:
+        return {(address, port, path) for host, port, path in places(list(given)) for address in resolve(host)}
+
+    return bool(in_common(list(urls), list(others)) or resolved(urls) & resolved(others))
 
 
 def places(urls: list) -> set:

@@ -52,7 +52,8 @@ class JournalingOperationCaller(Caller):
             holder["life_sign"] = journal.life_sign() if journal else None
             arguments["holder"] = holder
         # The summary is for readers who can reach the store, but not this machine.
-        if journal and arguments.get("changes") and (summary := journal.summary()) is not None:
+        has_news = arguments.get("changes") or (arguments.get("observations") and arguments["state"] != "taken")
+        if journal and has_news and (summary := journal.summary()) is not None:
             arguments["changes"] = {**arguments["changes"], **RecordedRunState(journal=summary)}
         result = self._run(call._replace(arguments=arguments))
         other: RunLockHolder | None = result.get("holder") if result.get("code") == "operator-locked" else None

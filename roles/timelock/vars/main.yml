@@ -84,6 +84,8 @@ timelock_settings: >-
     'take_over': timelock_take_over_run or none,
     'ignore_sessions': [timelock_ignore_sessions] | flatten | select | list,
     'accept_unproven': timelock_accept_unproven or none,
+    'confirmed_down': timelock_confirmed_down,
+    'highest_issued': timelock_highest_issued | string if timelock_is_lost else none,
     'session_wait': timelock_session_wait,
     'store_timeout': timelock_store_timeout,
     'steady_seconds': timelock_steady_seconds,
@@ -125,13 +127,9 @@ timelock_stops: "{{ timelock_part.stops and not atlasdb_staged.unreachable | def
 # The coordinator's steps name the nodes that may start: see module_utils/planning/starts.py.
 timelock_starts_first: "{{ inventory_hostname in timelock_of_coordinator.timelock_read_back.nodes | default([]) }}"
 timelock_next_nodes: "{{ timelock_of_coordinator.timelock_first_start.next | default([]) }}"
-# The proof that store and TimeLock were read back, without which a node refuses its new file. A client that is to
-# migrate itself gets the proofs that an invalidation would require. In a rollback the node has its file already.
-timelock_handover: >-
-  {{ timelock_part.run if (timelock_settings.direction | atlasdb.timelock.get_procedure).reactivates_bound
-     else timelock_of_coordinator.timelock_client_migration.handover
-       | default(timelock_of_coordinator.timelock_read_back.handover)
-       | default(timelock_of_coordinator.timelock_read_back.first_handover) | default({}) }}
+# A node gets a file, or starts, only with the permit from the result of the step that timelock_permitting_step names.
+timelock_permit: >-
+  {{ timelock_of_coordinator[timelock_permitting_step].permits[inventory_hostname] | default({'files': {}}) }}
 
 # The nodes divide the store's hosts among them, to probe them in parallel.
 timelock_store_probe:

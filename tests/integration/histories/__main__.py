@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import argparse
 import collections
+import functools
 import gc
 import multiprocessing
 import os
@@ -19,11 +20,11 @@ from .search import Draw, shrink
 _MIGRATED = {}
 
 
-def judge(seed):
-    """Return the seed, how many runs its history had, and its Finding or None."""
-    draw = Draw(seed, _MIGRATED)
+def judge(is_hostile, seed):
+    """Return the seed, the counts of its history's runs, and its Finding or None."""
+    draw = Draw(seed, _MIGRATED, is_hostile)
     finding = draw.judge()
-    return seed, draw.simulation.world.runs, finding
+    return seed, draw.simulation.counts, finding
 
 
 def main():
@@ -32,21 +33,24 @@ def main():
     of_commit = int(os.environ.get("FIRST_SEED", "0")) * 1000
     parser.add_argument("--from", dest="first", type=int, default=of_commit, help="the first seed")
     parser.add_argument("--jobs", type=int, default=os.cpu_count(), help="how many processes")
+    parser.add_argument("--planner", choices=("honest", "hostile"), default="honest")
     options = parser.parse_args()
-    began, runs, found = time.monotonic(), 0, collections.defaultdict(dict)
+    seeds = range(options.first, options.first + options.count)
+    began, runs, found = time.monotonic(), collections.Counter(), collections.defaultdict(dict)
     gc.freeze()
     gc.set_threshold(100_000)
     with simulating(), multiprocessing.get_context("fork").Pool(options.jobs) as pool:
-        for seed, its_runs, finding in pool.imap(judge, range(options.first, options.first + options.count), 10):
+        for seed, its_runs, finding in pool.imap(functools.partial(judge, options.planner == "hostile"), seeds, 10):
             runs += its_runs
             if finding:
                 found[finding.kind][seed] = finding
         shortest = [min(by_seed.values(), key=lambda finding: len(finding.story)) for by_seed in found.values()]
         for by_seed, finding in zip(found.values(), pool.imap(shrink, shortest), strict=True):
             print(f"{len(by_seed)} histories, such as those of the seeds {list(by_seed)[:8]}:\n{finding.story}")
-            print(f"To repeat one: make histories COUNT=1 FROM={next(iter(by_seed))}\n")
+            print(f"To repeat one: make histories PLANNER={options.planner} COUNT=1 FROM={next(iter(by_seed))}\n")
     failed = sum(map(len, found.values()))
-    searched = f"{options.count} histories from the seed {options.first}, with {runs} runs"
+    searched = f"{options.count} {options.planner} histories from the seed {options.first}"
+    searched += f", with {runs['runs']} runs, of which {runs['acted']} have acted"
     print(f"{searched}, in {time.monotonic() - began:.0f} s; {failed} went wrong")
     return bool(failed)
 

@@ -18,6 +18,7 @@ from ansible_collections.atlasdb.timelock.plugins.action import client_config, c
 from ansible_collections.atlasdb.timelock.plugins.filter import calls, fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils import addresses, proofs
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config import node_facts
+from ansible_collections.atlasdb.timelock.plugins.module_utils.gate import bound_rules, changes, epochs
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import hold_check, module_base
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import (
     fleet_plan,
@@ -26,7 +27,12 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import
     node_online,
     node_stage,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import internal_errors
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import (
+    fleet as fleet_planner,
+    internal_errors,
+    next_command,
+)
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.action_plan import RUN_ACTIONS
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.failed_services import (
     format_plain_command_hint,
 )
@@ -40,6 +46,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import c
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.servers import parse_server
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions import task_caller
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.proving_action import ProvingAction
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output import command_line
 
 from .machine import PORT, Machine, PowerCut
 from .playbooks import Interpreter, arguments_of
@@ -60,10 +67,10 @@ _INVENTORY = {
     "timelock_report_dir": "/reports", "timelock_store_timeout": 4, "timelock_session_wait": 2,
     "ansible_forks": 5,
 }  # fmt: skip
-_PURE = {
-    function.__name__: functools.lru_cache(4096)(function)
-    for function in (parse_server, addresses.split, dataclasses.fields)
-}
+_RULES_OF_GATE = (
+    changes.decide_write, changes.check_start, changes.require_transition, epochs.require_permit,
+    bound_rules.require_handover_of_bound, bound_rules.require_reactivation, bound_rules.require_embedded_service,
+)  # fmt: skip
 ENVIRONMENT.filters.update(
     (f"atlasdb.timelock.{name}", function)
     for name, function in {**fleet.FilterModule().filters(), **calls.FilterModule().filters()}.items()
@@ -139,20 +146,53 @@ def _parsing_once():
     return [(node_facts.NodeConfig, name, _remembering(getattr(node_facts.NodeConfig, name), key_of)) for name in names]
 
 
+def _noting_refusal(rule):
+    """Return the gate's ``rule``, which tells the current run when it refuses."""
+
+    def noting(*arguments):
+        try:
+            outcome = rule(*arguments)
+        except Refusal as refusal:
+            CLOCK.run.refused_by_gate.append((CLOCK.run.step, refusal))
+            raise
+        CLOCK.run.refused_by_gate += [(CLOCK.run.step, outcome)] * isinstance(outcome, Refusal)
+        return outcome
+
+    return noting
+
+
+def _advise_if_shown(service, plan, findings):
+    """Choose the next command only for a plan whose advice a screen shows. That halves the time of a run."""
+    is_shown = CLOCK.run.shows_advice(plan)
+    return next_command.choose_next_command(service, plan, findings) if is_shown else next_command.NextCommandAdvice()
+
+
+def replace_in(modules, functions, wrap):
+    """Return the replacements that give the ``modules`` each of these ``functions`` as ``wrap`` makes it."""
+    return [
+        (module, function.__name__, wrap(function))
+        for function in functions
+        for module in modules
+        if vars(module).get(function.__name__) is function
+    ]
+
+
+def list_product_modules(folder=""):
+    return [module for name, module in sys.modules.items() if name.startswith(f"{proofs.__package__}.{folder}")]
+
+
 @contextlib.contextmanager
 def simulating():
     """Within this block, the product reaches the world of the current Run in place of the real one."""
-    product = [module for name, module in sys.modules.items() if name.startswith(proofs.__package__)]
+    product = list_product_modules()
     assert hold_check in product, "node_offline imports it late, and it must get the clock too"
     replacements = [
         *MACHINE.replacements(),
         *_parsing_once(),
-        *(
-            (module, name, cached)
-            for name, cached in _PURE.items()
-            for module in product
-            if vars(module).get(name) is cached.__wrapped__
-        ),
+        *replace_in(product, (parse_server, addresses.split, dataclasses.fields), functools.lru_cache(4096)),
+        *replace_in([module for module in product if ".gate" not in module.__name__], _RULES_OF_GATE, _noting_refusal),
+        (fleet_planner, "choose_next_command", _advise_if_shown),
+        (command_line, "find_ansible_environment", lambda _folders: []),
         *((module, "time", CLOCK) for module in (*product, fleet) if getattr(module, "time", None) is time),
         *((module, "boot_id", lambda: "boot") for module in (proofs, fleet_plan)),
         *((module, "holder_gone", lambda _holder: True) for module in (task_caller, fleet_plan)),
@@ -203,7 +243,7 @@ class Run(Interpreter):
         super().__init__({host.name: {**common, "ansible_host": f"127.0.1.{host.number}"} for host in world.listed})
         self.world, self._before_call, self._hosts = world, before_call, {host.name: host for host in world.listed}
         self.step = self.module = self.target = self.fate = self.reported_verdict = None
-        self._effects = []
+        self._effects, self.refused_by_gate, self.wants_advice = [], [], True
         MACHINE.world, CLOCK.run = world, self
 
     def perform(self, task, host, value_of):
@@ -214,6 +254,12 @@ class Run(Interpreter):
         if task.action in ("node_offline", "node_online"):
             return self._prove_on_node(task.action, host, arguments)
         return getattr(self, f"_{task.action}")(host, arguments)
+
+    def shows_advice(self, plan):
+        """Return whether a screen shows the next command of this ``plan``: that of a refusal, or of a last reading."""
+        known = self.hostvars["localhost"]
+        is_first = "timelock_plan" not in known and self.playbook != "status.yml"
+        return self.wants_advice and not self.step and not (is_first and plan.todo in RUN_ACTIONS)
 
     def _fail(self, _host, arguments):
         return {"failed": True, **arguments}
@@ -284,7 +330,7 @@ class Run(Interpreter):
         ansible = SimpleNamespace(params=params, check_mode=False, exit_json=_exit, fail_json=_exit)
 
         def make():
-            outer, MACHINE.host = MACHINE.host, host
+            outer, MACHINE.host, before = MACHINE.host, host, (dict(host.files), host.client)
             try:
                 if host.is_reachable:
                     module_base.run_module(ansible, functools.partial(work.work, ansible))
@@ -294,6 +340,7 @@ class Run(Interpreter):
                 host.is_on, host.client = False, None
             finally:
                 MACHINE.host, MACHINE.renames_until_power_cut = outer, None
+                _check_call(host, module, params, has_changed=before != (host.files, host.client))
             return dict(_UNREACHABLE)
 
         return self._call(module, host, make)
@@ -322,6 +369,16 @@ class Run(Interpreter):
         action = SimpleNamespace(_task=SimpleNamespace(args=arguments))
         stamped = ProvingAction.stamped(action, result, taken, {"inventory_hostname": host})
         return {**result, **stamped, "seconds": self.world.now - began["wall"]}
+
+
+def _check_call(host, module, params, has_changed):
+    """Raise Violation if a call of the roles has gone round the gate, or has touched a node of a later run."""
+    if module == "node_online" and "files" not in params["handover"]:
+        raise Violation("a node is told to start without a permit")
+    if has_changed and module != "node_info":
+        if params["epoch"] < host.epoch:
+            raise Violation("a stale run touches a node", f"{module} changes {host.name}")
+        host.epoch = params["epoch"]
 
 
 def _report_crash(_service, error):

@@ -90,9 +90,14 @@ def start_from_outside(world, host, run, is_idle=False):
         return
     if namespace and _is_unknown(host) and not (_serves_on(world, namespace, run) or world.is_rolled_back):
         return
-    is_further_leader = configuration and not namespace and configuration.quorum == 1 and host.number > world.size
-    if not (is_further_leader and _is_unknown(host)):
+    is_further_leader = configuration and not namespace and not _fits_election(world, host)
+    if not (is_further_leader and _is_unknown(host) and world.store != INVALIDATED):
         world.start(host, is_idle)
+
+
+def _fits_election(world, host):
+    """Return whether the leader block in the file of ``host`` is the one that the service has for that host."""
+    return host.number <= world.size and parse(host.content).leaders == parse(world.embedded_file(host)).leaders
 
 
 def _serves_on(world, namespace, run):
@@ -146,7 +151,7 @@ def time_out(world, _host, run):
     run.fate = delay
 
 
-@fault("the call that was under way arrives", 40, when=lambda world, *_: world.late)
+@fault("the call that was under way arrives", 15, when=lambda world, *_: world.late)
 def arrive(world, _host, _run):
     world.late.pop(0)()
 
@@ -195,6 +200,14 @@ def fail_over(world, _host, _run):
 @fault("ten minutes pass", 3)
 def wait(world, _host, _run):
     world.pass_time(600)
+
+
+@fault("a burst of load uses up the current block of timestamps", 5)
+def use_up_block(world, _host, _run):
+    for client in (host.client for host in world.connected if host.client.last_of_block is not None):
+        client.last_of_block = client.end_of_block
+    if world.source and any(map(world.serves, world.hosts)):
+        world.namespaces[world.source] += BLOCK
 
 
 # The hosts.
@@ -299,6 +312,15 @@ def rebuild(world, host, _run):
 def reimage(world, host, _run):
     destroy(world, host, None)
     _build(world, host.name, host.number, world.embedded_file(host), host.is_confirmed_down)
+
+
+@fault(
+    "the host of {} is rebuilt from an image of the time when the service had fewer nodes", 2, BETWEEN,
+    lambda world, host, run: _has_seat(world, host, run) and host.number < world.size - 1 and _serves_on(world, world.source, run),
+)  # fmt: skip
+def reimage_from_smaller(world, host, _run):
+    destroy(world, host, None)
+    _build(world, host.name, host.number, world.embedded_file(host, size=world.size - 2), host.is_confirmed_down)
 
 
 @fault("the host of {} is replaced by one with another name, from the old image", 3, BETWEEN, _has_seat)

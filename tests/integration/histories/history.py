@@ -26,10 +26,14 @@ class Event(NamedTuple):
 
 
 class Command(NamedTuple):
-    """What the operator types: a playbook with its options. ``events`` happen while it runs."""
+    """What the operator types: a playbook with its options. ``events`` happen while it runs.
+
+    ``sabotage`` is the seed of what a hostile planner does to the run, or 0.
+    """
 
     text: str
     events: tuple[Event, ...] = ()
+    sabotage: int = 0
 
 
 class History(NamedTuple):
@@ -40,12 +44,18 @@ class History(NamedTuple):
     options: tuple[str, ...] = ()
     names_itself: bool = False
     """Whether a single node has a leader block, which names only that node."""
+    waits: bool = False
+    """Whether the nodes have initializeAsync."""
+    is_hostile: bool = False
+    """Whether runs may be sabotaged. Only what happens to the world is then judged, and not what a run says."""
 
     def shorter(self):
         """Yield each history that lacks one thing of this one."""
         for at, entry in reversed(list(enumerate(self.entries))):
             before, after = self.entries[:at], self.entries[at + 1 :]
             yield self._replace(entries=(*before, *after))
+            if isinstance(entry, Command) and entry.sabotage:
+                yield self._replace(entries=(*before, entry._replace(sabotage=0), *after))
             for events in _without_one(entry.events) if isinstance(entry, Command) else ():
                 yield self._replace(entries=(*before, entry._replace(events=events), *after))
         yield from (self._replace(options=options) for options in _without_one(self.options))

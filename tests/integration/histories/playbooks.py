@@ -42,6 +42,7 @@ class Task:
         [action] = written.keys() - _KEYWORDS
         self.action, self.given, self.role = action.rpartition(".")[2], written[action] or {}, role
         self.full_action, self.parent, self.register = action, parent, written.get("register")
+        self.name = written.get("name")
         self.variables = {**(parent.variables if parent else {}), **compile_variables(written.get("vars"))}
         self.when = [*(parent.when if parent else []), *_conditions(written.get("when", []))]
         own = compile_variables({key: written[key] for key in _INHERITED if key in written})
@@ -122,7 +123,7 @@ class Interpreter:
     """One call of ansible-playbook, on one service. A subclass does what the modules do."""
 
     def __init__(self, inventory):
-        self.nodes, self.failed, self.pending = list(inventory), set(), []
+        self.nodes, self.failed, self.pending, self.playbook = list(inventory), set(), [], None
         self.hostvars = {
             name: {**own, "inventory_hostname": name} for name, own in {**inventory, "localhost": {}}.items()
         }
@@ -141,6 +142,7 @@ class Interpreter:
 
     def play(self, playbook):
         """Run the ``playbook``, with a --limit to the service."""
+        self.playbook = playbook
         for pattern, block in plays_of(playbook):
             hosts = pattern(self._scope(block, self.nodes[0]))
             hosts = [host for host in (self.nodes if isinstance(hosts, str) else hosts) if host in self.nodes]

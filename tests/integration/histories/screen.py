@@ -126,7 +126,8 @@ def check_words(screen, world, was_touched):
 def check_record(world, host):
     """Raise Violation if a run starts ``host`` while the record says that it is held, or lives elsewhere."""
     configuration = parse(host.content)
-    noted = world.record.document.get("sides", {}).get("nodes", {}).get(host.name, "unknown")
+    on_record = world.record.document["sides"]["nodes"]
+    noted = next((on_record[name] for name in reversed(host.names) if name in on_record), "unknown")
     if configuration and noted not in (
         "unknown",
         f"timelock:{configuration.namespace}" if configuration.namespace else "embedded",

@@ -65,13 +65,14 @@ class Draw:
     for one state of the code share.
     """
 
-    def __init__(self, seed, migrated):
+    def __init__(self, seed, migrated, is_hostile=False):
         self._migrated = migrated
         self._random = chance = random.Random(seed)
         self._faults = [name for name in FAULTS if FAULTS[name].weight and (chance.random() < 0.6 or name == "kill")]
         options = tuple(option for option in OPTIONS if chance.random() < _CHANCES.get(option, 0.15))
-        nodes = 1 if chance.random() < 0.1 else 3
-        self.simulation = Simulation(History((), nodes, options, names_itself=nodes == 1 and seed % 2 == 1))
+        nodes = chance.choices((1, 2, 3, 5), (15, 15, 62, 8))[0]
+        names_itself, waits = nodes == 1 and seed % 2 == 1, chance.random() < 0.25
+        self.simulation = Simulation(History((), nodes, options, names_itself, waits, is_hostile))
 
     def judge(self):
         """Return the Finding of this history; None if nothing goes wrong."""
@@ -84,11 +85,24 @@ class Draw:
             self._migrate()
         self._between(chance.choice((0, 0, 1, 2) if is_migrated else (0, 0, 0, 1)))
         for _run in range(runs):
-            command = self._command()
-            simulation.type(command, self._inside())
-            if simulation.screen.refused and chance.random() < 0.2:
+            command, is_sabotaged = self._command(), simulation.history.is_hostile and chance.random() < 0.8
+            simulation.type(command, self._inside(), chance.randrange(1, 10**9) if is_sabotaged else 0)
+            if simulation.screen.refused and chance.random() < 0.1:
                 simulation.type(command)
-            self._between(chance.choice((0, 0, 1, 1, 2)))
+            if simulation.screen.refused and chance.random() < 0.8:
+                self._remove_obstacle()
+            else:
+                self._between(chance.choice((0, 0, 1, 1, 2)))
+
+    def _remove_obstacle(self):
+        """Do what lets the next run act, unless a command is printed that does."""
+        simulation = self.simulation
+        if not any(
+            offer.is_a_run and not offer.needs_a_fix and simulation.is_honest(offer.command)
+            for offer in simulation.screen.offers
+        ):
+            simulation.follow_advice()
+            simulation.repair_hosts()
 
     def _migrate(self):
         """Begin with a migration without faults. It is the same for many seeds, and so is run once."""
@@ -100,17 +114,22 @@ class Draw:
 
     def _command(self):
         chance, world = self._random, self.simulation.world
-        printed = [offer.command for offer in self.simulation.screen.offers if offer.is_a_run]
-        if printed and chance.random() < 0.6:
-            return chance.choice(printed)
+        offers = [offer for offer in self.simulation.screen.offers if offer.is_a_run]
+        offers = [offer for offer in offers if self.simulation.is_honest(offer.command)]
+        if offers and chance.random() < (0.9 if self.simulation.screen.refused else 0.6):
+            return chance.choice([offer for offer in offers if not offer.needs_a_fix] or offers).command
         if not world.has_timelock and chance.random() < 0.7:
             return f"{'abort' if faults.is_unfinished(world) else 'reverse'}.yml {_WITHOUT_TIMELOCK}"
         usual = _OF_MIGRATED if world.store == INVALIDATED else _OF_EMBEDDED
         command = chance.choice(
-            _ANYTHING if chance.random() < 0.1 else _OF_UNFINISHED if faults.is_unfinished(world) else usual
+            _ANYTHING
+            if chance.random() < (0.3 if self.simulation.history.is_hostile else 0.05)
+            else _OF_UNFINISHED
+            if faults.is_unfinished(world)
+            else usual
         )
         down = [*world.destroyed, *(host.name for host in world.hosts if not host.is_on)]
-        if down and chance.random() < 0.4:
+        if down and chance.random() < 0.6:
             return f"{command} -e timelock_confirmed_down={','.join(down)}"
         vouches = chance.random() < (0.3 if down else 0.03)
         return command + VOUCHING if vouches else command

@@ -9,8 +9,10 @@ import json
 from dataclasses import replace
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils import bound
+from ansible_collections.atlasdb.timelock.plugins.module_utils.gate import bound_rules
+from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.epochs import require_guard
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores import bound_changes, interface, lock
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores import interface, lock
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import PunchTimeAndTimestamp
 
 from .world import CLOSED, INVALIDATED, OPEN, Violation
@@ -45,7 +47,7 @@ class Store(interface.Store):
         return bound.StoreState(bound.ACTIVE, bound=world.bound, guarded=world.store == CLOSED)
 
     def corroboration(self):
-        return [{"source": interface.PUNCH_TABLE, "number": self._world.punches[0][1]}]
+        return [{"source": interface.PUNCH_TABLE, "number": max(number for _at, number in self._world.punches)}]
 
     def punches(self, times):
         return [
@@ -81,7 +83,7 @@ class Store(interface.Store):
 
     def _admit(self, guard):
         """Apply the product's rule for the lock, and raise Violation if that admits a run which has lost it."""
-        lock.require_guard(self.record(), guard)
+        require_guard(self.record(), guard)
         # A plan's note of a TimeLock that is behind has no lock.
         if guard and guard.run_id != self._world.last_to_lock:
             raise Violation("a run that has lost its lock changes the store")
@@ -95,19 +97,19 @@ class Store(interface.Store):
 
     def invalidate(self, expected_bound, guard):
         if self._world.bound != expected_bound:
-            raise bound_changes.another_number(self._world.bound, expected_bound)
+            raise bound_rules.another_number(self._world.bound, expected_bound)
         change = self._change(guard, INVALIDATED, expected_bound)
         self._world.is_rolled_back = False
         return change
 
     def restore(self, at_least, guard, raise_only=False, guarded=False):
         before = self.read()
-        bound_changes.require_restorable(before, raise_only, guarded)
+        bound_rules.require_restorable(before, raise_only, guarded)
         state = CLOSED if guarded or before.guarded else OPEN
-        return self._change(guard, state, bound_changes.next_bound(before, at_least, self.record()))
+        return self._change(guard, state, bound_rules.next_bound(before, at_least, self.record()))
 
     def open_up(self, guard):
-        bound_changes.require_openable(self.read())
+        bound_rules.require_openable(self.read())
         return self._change(guard, OPEN, self._world.bound)
 
     def record(self):
@@ -135,7 +137,7 @@ class Store(interface.Store):
     def put_login(self, login, enabled, guard):
         self._admit(guard)
         if enabled:
-            bound_changes.require_openable(self.read())
+            bound_rules.require_openable(self.read())
         before, self._world.old_login_works = self._world.old_login_works, enabled
         return interface.LoginChange(before, enabled, [])
 

@@ -6,6 +6,8 @@
 from __future__ import annotations
 
 import collections
+import contextlib
+import pickle
 import re
 import shlex
 import traceback
@@ -14,8 +16,9 @@ from . import faults
 from .controller import Killed, Run
 from .faults import FAULTS
 from .history import Command, Event
+from .hostile import HostileRun
 from .screen import Screen, check_words
-from .world import ACCEPTS_FAILOVER, INVALIDATED, OPENS_STORE, OPTIONS, SERVERS, Violation, World
+from .world import ACCEPTS_FAILOVER, CLOSED, INVALIDATED, OPENS_STORE, OPTIONS, SERVERS, SERVICE, Violation, World
 
 PRINTED_COMMANDS = 2
 VOUCHING = " -e timelock_accept_unproven=checked"
@@ -31,15 +34,27 @@ def _named_as_down(text):
     return _variables_in(text).get("timelock_confirmed_down", "").split(",")
 
 
+def _count_confirmations(commands):
+    return len({name for text in commands for name in _named_as_down(text) if name})
+
+
 class Simulation:
     """A world, with the ``history`` that it has had so far, and the ``story`` of that in sentences."""
 
     def __init__(self, history):
-        self.world = World(history.nodes, history.options, history.names_itself)
+        self.world = World(history.nodes, history.options, history.names_itself, history.waits)
         self.history = history._replace(entries=())
-        shape = "three nodes" if history.nodes == 3 else "one node" + " with a leader block" * history.names_itself
-        self.story = [f"The service has {', and '.join([shape, *history.options])}."]
-        self.screen, self._typed, self._is_as_shown = Screen(), None, False
+        shape = (
+            f"{history.nodes} nodes"
+            if history.nodes > 1
+            else "one node" + " with a leader block" * history.names_itself
+        )
+        self.story = [
+            f"The service has {', and '.join([shape, *['initializeAsync'] * history.waits, *history.options])}."
+        ]
+        self.counts = collections.Counter()
+        """How many of its "runs" were not of the status, and how many of those have "acted": they took the lock."""
+        self.screen, self._typed, self._is_as_shown, self.wants_advice = Screen(), None, False, not history.is_hostile
 
     def replay(self, entries):
         """Let the ``entries`` of a history happen. One that is not possible any more is left out."""
@@ -49,7 +64,7 @@ class Simulation:
             else:
                 self.type(entry.text, lambda run, call, events=entry.events: [
                     event for event in events if (event.step, event.call) == (run.step, call)
-                ])  # fmt: skip
+                ], entry.sabotage)  # fmt: skip
 
     def is_possible(self, event, run):
         fault, host = FAULTS[event.fault], self.world.host(event.host)
@@ -60,7 +75,9 @@ class Simulation:
         if not self.is_possible(event, run):
             return
         entries = self.history.entries
-        entries = (*entries[:-1], Command(entries[-1].text, (*entries[-1].events, event))) if run else (*entries, event)
+        entries = (
+            (*entries[:-1], entries[-1]._replace(events=(*entries[-1].events, event))) if run else (*entries, event)
+        )
         self.history, self._is_as_shown = self.history._replace(entries=entries), False
         self.story.append(f"{'  ' * bool(run)}{event.tell()}")
         FAULTS[event.fault].happen(self.world, self.world.host(event.host), run)
@@ -81,11 +98,11 @@ class Simulation:
             return False
         return not ("timelock_lost" in text and self.world.has_timelock)
 
-    def type(self, text, events_at=lambda _run, _call: ()):
+    def type(self, text, events_at=lambda _run, _call: (), sabotage=0):
         """Run the command ``text``. ``events_at`` gives the events before a call of the run's current step."""
         if not self.is_honest(text):
             return
-        self.history = self.history._replace(entries=(*self.history.entries, Command(text)))
+        self.history = self.history._replace(entries=(*self.history.entries, Command(text, (), sabotage)))
         self.story.append(f"The operator types {text}.")
         shown, was_typed = self.screen if self._is_as_shown else Screen(), self._typed == text
         world, before, on_record = self.world, self._snapshot(), self._names_on_record()
@@ -96,15 +113,18 @@ class Simulation:
         world.failed_starts.clear()
         for host in self._confirmed_in(text):
             host.is_confirmed_down = True
-        self.screen, self._typed = Screen(), text
+        self.screen, self._typed, last_to_lock = Screen(), text, world.last_to_lock
         try:
-            self.screen = self._run(text, events_at)
+            self.screen = self._run(text, events_at, sabotage)
         except Killed:
             return
         finally:
             self._is_as_shown = world.store_answers and world.timelock_answers
             world.store_answers, world.timelock_answers, world.works_only_on = True, True, ()
+            self.counts.update(runs=text != "status.yml", acted=world.last_to_lock != last_to_lock)
         self._check_record_forgets_none(on_record)
+        if self.history.is_hostile:
+            return
         only_looks = self.screen.refused or text.startswith(("status.yml", "rehearse.yml"))
         if only_looks and set(world.namespaces) != namespaces and not self.history.entries[-1].events:
             raise Violation("a run that only looks at TimeLock has made a namespace")
@@ -148,7 +168,7 @@ class Simulation:
         world = self.world
         return world.store, world.record and world.record.epoch, [(host.client, host.content) for host in world.hosts]
 
-    def _run(self, text, events_at):
+    def _run(self, text, events_at, sabotage):
         world, playbook, calls = self.world, text.split()[0], collections.Counter()
 
         def before_call(run):
@@ -164,15 +184,30 @@ class Simulation:
             world.options.remove(ACCEPTS_FAILOVER)
         variables = {name: value for option in world.options for name, value in OPTIONS[option].items()}
         variables.update(_variables_in(text.replace("=NUMBER", f"={faults.safe_number(world)}")))
+        if sabotage:
+            return self._run_sabotaged(HostileRun(world, variables, before_call, sabotage, self.story), playbook)
         run = Run(world, variables, before_call)
+        run.wants_advice = self.wants_advice
         try:
             run.play(playbook)
             screen = Screen.of(run, playbook)._replace(repeated=VOUCHING if VOUCHING in text else "")
         except Exception as error:
             raise Violation(f"the run has crashed: {error!r}", traceback.format_exc()) from error
+        # What follows a failure is in no plan.
+        refusals = [refusal for step, refusal in run.refused_by_gate if step != "put_back"]
+        if refusals and not (self.history.entries[-1].events or self.history.is_hostile):
+            raise Violation(f"the gate refuses what the plan has accepted: {refusals[0].code}", refusals[0].found)
         if re.search("^orders: reversed, TS|not migrated: the run has rolled it back", screen.text):
             world.is_rolled_back = OPENS_STORE not in world.options
         return screen
+
+    def _run_sabotaged(self, run, playbook):
+        """Let the ``run`` do what it can. If it crashes, it has ended as a killed one has."""
+        world, was_invalidated = self.world, self.world.store == INVALIDATED
+        with contextlib.suppress(Exception):
+            run.play(playbook)
+        world.is_rolled_back |= was_invalidated and world.store == CLOSED and not faults.is_unfinished(world)
+        return Screen()
 
     def recover(self):
         """End the faults in two stages, and raise Violation unless printed commands bring up each node that can serve.
@@ -186,9 +221,7 @@ class Simulation:
             while world.late:
                 self.happen(Event("arrive"))
             self._bring_up()
-            for fault in ("repair", "come_back", "list_again"):
-                for host in world.hosts:
-                    self.happen(Event(fault, host.name))
+            self.repair_hosts()
             self._bring_up()
             for host in world.hosts:
                 faults.reboot(world, host, None)
@@ -196,8 +229,13 @@ class Simulation:
         finally:
             self.history = history
 
+    def repair_hosts(self):
+        for fault in ("repair", "come_back", "list_again"):
+            for host in self.world.hosts:
+                self.happen(Event(fault, host.name))
+
     def _missing(self):
-        """Return the nodes that could serve safely, and do not. It takes two of three, and none that runs unseen."""
+        """Return the nodes that could serve safely, and do not. It takes a majority, and none that runs unseen."""
         world = self.world
         sound = [host for host in world.listed if host.is_reachable and not (host.defect or host.has_full_disk)]
         sound = [host for host in sound if host.number <= world.size or world.store == INVALIDATED]
@@ -205,21 +243,73 @@ class Simulation:
         return [host for host in sound if not world.serves(host)] if has_quorum else []
 
     def _bring_up(self):
-        typed = []
+        if self.history.is_hostile:
+            return
         for host in self.world.hosts if self._missing() else ():
             # Only its power switch proves a node gone that is out of reach, and that no run has seen as it is now.
             is_new = host.is_in_doubt or host.former_names or host.is_confirmed_down or not self.world.record
             if is_new and not (host.is_listed and host.is_reachable):
                 self.happen(Event("die", host.name))
+        if not self._list_down():
+            return
+        self.world.pass_time(600)
+        before = pickle.dumps(self)
+        typed = self._follow_status()
+        if missing := self._missing():
+            cause = " ".join(sorted(set(re.findall(r"^orders: ([a-z]+-[a-z-]+): ", self.screen.text, re.MULTILINE))))
+            raise Violation(f"nodes stay down that could serve: {cause}", ", ".join(host.name for host in missing))
+        if self._list_down() or _count_confirmations(typed):
+            self._check_no_command_is_better(before, typed)
+
+    def _list_down(self):
+        return [
+            host for host in self.world.listed if host.is_reachable and not (host.defect or self.world.serves(host))
+        ]
+
+    def _count_serving(self):
+        return sum(map(self.world.serves, self.world.listed))
+
+    def _list_every_command(self):
+        """Return each playbook, and the same with all that the operator could truly confirm."""
+        world, document = self.world, self.world.record.document if self.world.record else {}
+        names = sorted({SERVICE, *filter(None, map(document.get, ("namespace", "rename_to", "renamed_from")))})
+        commands = [f"{name}.yml" for name in ("resume", "abort", "migrate", "reverse", "repair", "rehearse")]
+        commands += [f"rename_namespace.yml -e timelock_rename_to={name}" for name in names]
+        dead = [*world.destroyed, *(name for host in world.hosts if not host.is_on for name in host.names)]
+        dead = [name for name in dead if name in self._names_on_record() or world.host(name)]
+        return commands + [f"{command} -e timelock_confirmed_down={','.join(dead)}" for command in commands if dead]
+
+    def _check_no_command_is_better(self, before, typed):
+        """Try every command on a copy of the world as it was ``before`` the operator ``typed`` the printed ones."""
+        printed = self._count_serving(), -_count_confirmations(typed)
+        for command in pickle.loads(before)._list_every_command():
+            if (printed[0] + len(self._list_down()), -_count_confirmations([command])) <= printed:
+                continue
+            copy = pickle.loads(before)
+            serving, copy.wants_advice = copy._count_serving(), False
+            try:
+                copy.type(command)
+                if (
+                    serving < copy._count_serving()
+                    and (copy._count_serving(), -_count_confirmations([command])) > printed
+                ):
+                    raise Violation(f"a command does better than the printed ones: {command.split()[0]}", command)
+            except Violation:
+                self.story += ["In place of all since the last fault:", *copy.story[len(pickle.loads(before).story) :]]
+                raise
+
+    def _follow_status(self):
+        """Do what the status says until every node serves that can, and return the commands that this has taken."""
+        typed = []
         for _look in range(4 * PRINTED_COMMANDS):
-            if not self._missing():
-                return
+            if not self._list_down():
+                break
             if not (self._is_as_shown and self._typed == "status.yml"):
                 self.world.pass_time(600)
                 self.type("status.yml")
             offers = [offer for offer in self.screen.offers if offer.is_a_run and self.is_honest(offer.command)]
             ready = [offer for offer in offers if not offer.needs_a_fix]
-            if (not ready or "It stays held" in self.screen.text) and self._follow_advice():
+            if (not ready or "It stays held" in self.screen.text) and self.follow_advice():
                 continue
             if not offers or len(typed) == PRINTED_COMMANDS:
                 break
@@ -227,9 +317,7 @@ class Simulation:
             self.type(typed[-1])
             if self._stop_unread_clients():
                 typed.pop()
-        if missing := self._missing():
-            cause = " ".join(sorted(set(re.findall(r"^orders: ([a-z]+-[a-z-]+): ", self.screen.text, re.MULTILINE))))
-            raise Violation(f"nodes stay down that could serve: {cause}", ", ".join(host.name for host in missing))
+        return typed
 
     def _stop_unread_clients(self):
         """Stop the nodes out of reach whose sessions the run has refused, and return whether there were any."""
@@ -239,7 +327,7 @@ class Simulation:
             self.happen(Event("stop_stray") if host is self.world.stray else Event("crash", host.name))
         return bool(named)
 
-    def _follow_advice(self):
+    def follow_advice(self):
         """Do by hand what the status says, and return whether there was something."""
         text, told = self.screen.text, len(self.story)
         if "Stop that client now" in text:

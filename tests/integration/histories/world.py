@@ -9,6 +9,7 @@ A client behaves as those of the lab do (lab/node). Every timestamp that one tak
 from __future__ import annotations
 
 import functools
+import json
 import re
 from dataclasses import dataclass, field
 from typing import NamedTuple
@@ -20,6 +21,7 @@ OLD_LOGIN, NEW_LOGIN = "orders", "orders_new"
 SERVERS = [f"https://127.0.9.{number}:8421" for number in (1, 2, 3)]
 OPEN, CLOSED, INVALIDATED = "open", "closed", "invalidated"
 BLOCK, PUNCH_SECONDS = 1_000_000, 60
+WENT_BACK = "a timestamp went back"
 FENCE, OWN_MIGRATION, OPENS_STORE = "a fence", "the client's own migration", "a rollback that opens the store"
 ACCEPTS_FAILOVER = "leave to go on after a failover"
 OPTIONS = {
@@ -50,16 +52,21 @@ atlasdb:
 """
 _LEADER = """\
   leader:
-    quorumSize: 2
-    leaders: ["http://127.0.1.1:8080", "http://127.0.1.2:8080", "http://127.0.1.3:8080"]
-    localServer: http://127.0.1.{}:8080
+    quorumSize: {}
+    leaders: {}
+    localServer: {}
 """
-_LONE_LEADER = """\
-  leader:
-    quorumSize: 1
-    leaders: ["http://localhost:8080"]
-    localServer: http://localhost:8080
-"""
+_ITSELF = "http://localhost:8080"
+
+
+def _url_of(number):
+    return f"http://127.0.1.{number}:8080"
+
+
+def leader_block(number, size):
+    """Return the leader block of the node with this ``number``, in a service of ``size`` nodes."""
+    leaders = [_url_of(other) for other in range(1, size + 1)] if size > 1 else [_ITSELF]
+    return _LEADER.format(size // 2 + 1, json.dumps(leaders), _url_of(number) if size > 1 else _ITSELF)
 
 
 class Violation(BaseException):
@@ -77,9 +84,12 @@ class Configuration(NamedTuple):
     """What AtlasDB takes from its file. Without a ``namespace`` of TimeLock, the timestamps are embedded."""
 
     namespace: str | None
-    has_leader: bool
     login: str
-    quorum: int = 1
+    waits: bool
+    """Whether it has initializeAsync: it then stays up if its store turns it away, and tries again."""
+    quorum: int
+    leaders: tuple[str, ...]
+    local_server: str | None
 
 
 @functools.lru_cache(maxsize=1024)
@@ -90,7 +100,9 @@ def parse(content):
     block = yaml.load(content, yaml.CSafeLoader)["atlasdb"]
     namespace = block["timelock"].get("client", block["namespace"]) if "timelock" in block else None
     login = block["keyValueService"]["connection"]["dbLogin"]
-    return Configuration(namespace, "leader" in block, login, block.get("leader", {}).get("quorumSize", 1))
+    leader = block.get("leader", {})
+    election = leader.get("quorumSize", 1), tuple(leader.get("leaders", ())), leader.get("localServer")
+    return Configuration(namespace, login, block.get("initializeAsync", False), *election)
 
 
 @dataclass(eq=False)
@@ -104,6 +116,11 @@ class Client:
     punched: float = 0.0
     last_of_block: int | None = None
     """The last timestamp that it has issued from its block, while it is the embedded timestamp service."""
+    end_of_block: int = 0
+    backers: tuple = ()
+    """The clients whose votes have made it the leader."""
+    is_waiting: bool = False
+    """Whether it has a file for TimeLock, and has not yet been able to migrate the store."""
 
 
 @dataclass(eq=False)
@@ -130,6 +147,8 @@ class Host:
     has_foreign_file: bool = False
     """Whether its file has come from outside since a run last changed that."""
     is_confirmed_down: bool = False
+    epoch: int = 0
+    """That of the latest run which has changed anything on it."""
 
     @property
     def names(self):
@@ -147,8 +166,8 @@ class Host:
 class World:
     """One service with embedded timestamps, and all that it depends on."""
 
-    def __init__(self, nodes, options, names_itself=False):
-        self.leader_block = _LEADER if nodes > 1 else _LONE_LEADER if names_itself else ""
+    def __init__(self, nodes, options, names_itself=False, waits=False):
+        self.has_leader_block, self.file = nodes > 1 or names_itself, _FILE + "  initializeAsync: true\n" * waits
         self.now, self.size, self.runs, self.pids = 1_800_000_000.0, nodes, 0, 100
         self.store, self.bound, self.record, self.punches = OPEN, 10_000, None, []
         self.store_answers = self.timelock_answers = self.old_login_works = True
@@ -171,14 +190,15 @@ class World:
             self.start(host)
         self.pass_time(3600)
 
-    def embedded_file(self, host, namespace=SERVICE):
+    def embedded_file(self, host, namespace=SERVICE, size=None):
         """Return the embedded file of ``host``. That of the stray client has no leader block."""
-        text = _FILE
+        text = self.file
         if namespace != SERVICE:
             text = re.sub(r"(?m)^  timelock:\n(    .*\n)*", "", self.chart[namespace].decode()).replace(
                 NEW_LOGIN, OLD_LOGIN
             )
-        return (text + ("" if host is self.stray else self.leader_block.format(host.number))).encode()
+        has_block = self.has_leader_block and host is not self.stray
+        return (text + leader_block(host.number, size or self.size) * has_block).encode()
 
     def host(self, name):
         return next((host for host in self.hosts if host.name == name), None)
@@ -228,10 +248,9 @@ class World:
             self.failed_starts.add((host.number, host.log))
             return
         self.now, self.pids = self.now + 0.1, self.pids + 1
-        if namespace := configuration.namespace:
-            self.store, self.last_for_timelock = INVALIDATED, host.content
-            self.namespaces[namespace] = max(self.namespaces.get(namespace, 0), self.bound)
-        host.client = Client(configuration, self.pids, self.now, is_idle)
+        if configuration.namespace:
+            self.last_for_timelock = host.content
+        host.client = Client(configuration, self.pids, self.now, is_idle, is_waiting=bool(configuration.namespace))
         self.work()
 
     def _why_start_fails(self, host, configuration):
@@ -243,22 +262,51 @@ class World:
             return "Could not connect to TimeLock"
         if self.works_only_on and configuration.namespace not in self.works_only_on:
             return "SSLHandshakeException"
+        if configuration.waits:
+            return ""
         if configuration.namespace:
             return "Timestamp table is poisoned" if self.store == CLOSED else ""
-        return "No bound" if self.store == INVALIDATED and not configuration.has_leader else ""
+        return "No bound" if self.store == INVALIDATED and not configuration.leaders else ""
+
+    def _list_voters(self, client, connected):
+        """Return the ``client`` itself, and the embedded clients that answer at the other URLs of its leader block."""
+        own = client.configuration
+        others = [host for host in connected if own.local_server != _url_of(host.number) in own.leaders]
+        return [
+            client,
+            *(host.client for host in others if host.client.configuration.leaders and host.client is not client),
+        ]
+
+    def _elect(self, client, connected):
+        """Return the leader that the embedded ``client`` reaches, after an election if need be; or None.
+
+        A leader keeps as few votes as it needs. So two are elected whenever the leader blocks have room for that.
+        """
+        voters = self._list_voters(client, connected)
+        leader = next((voter for voter in voters if voter.last_of_block is not None), client)
+        others = [
+            host.client for host in connected if host.client.last_of_block is not None and host.client is not leader
+        ]
+        given = [backer for other in others for backer in other.backers]
+        free = [voter for voter in self._list_voters(leader, connected) if voter is leader or voter not in given]
+        quorum = leader.configuration.quorum
+        if len(free) < quorum:
+            leader.last_of_block, leader.backers = None, ()
+            return None
+        leader.backers = tuple(sorted(free, key=lambda voter: voter not in leader.backers)[:quorum])
+        return leader
 
     def _timestamp_service(self, client, connected):
-        """Return the client whose block serves the embedded ``client``, after an election if need be; or None."""
-        voters = [client]
-        if client.configuration.quorum > 1:
-            voters = [host.client for host in connected if host.client.configuration.quorum > 1]
-            if len(voters) < client.configuration.quorum:
-                client.last_of_block = None
+        """Return the client whose block serves the embedded ``client``; or None.
+
+        A new leader takes a block. One whose block has run out takes the next only if nobody has changed the bound.
+        """
+        leader = self._elect(client, connected)
+        if leader and leader.last_of_block in (None, leader.end_of_block):
+            if self.store == INVALIDATED or leader.last_of_block not in (None, self.bound):
                 return None
-        leader = next((voter for voter in voters if voter.last_of_block is not None), None)
-        if leader is None and self.store != INVALIDATED:
-            leader = voters[0]
             leader.last_of_block, self.bound = self.bound, self.bound + BLOCK
+            leader.end_of_block = self.bound
         return leader
 
     def serves(self, host):
@@ -266,7 +314,7 @@ class World:
         if host not in connected:
             return False
         if host.client.configuration.namespace:
-            return self.has_timelock
+            return self.has_timelock and not host.client.is_waiting
         return bool(self._timestamp_service(host.client, connected))
 
     def pass_time(self, seconds):
@@ -279,18 +327,23 @@ class World:
         for host in connected:
             client = host.client
             punches, namespace = self.now - client.punched >= PUNCH_SECONDS, client.configuration.namespace
-            if (client.is_idle and not punches) or (namespace and not self.has_timelock):
+            if client.is_waiting and self.has_timelock and self.store != CLOSED:
+                self.store, client.is_waiting = INVALIDATED, False
+                self.namespaces[namespace] = max(self.namespaces.get(namespace, 0), self.bound)
+            if ((client.is_idle or client.is_waiting) and not punches) or (namespace and not self.has_timelock):
                 continue
             if namespace:
-                taken = self.namespaces[namespace] = self.namespaces[namespace] + 1
+                taken = self.namespaces[namespace] = self.namespaces.get(namespace, 0) + 1
             elif leader := self._timestamp_service(client, connected):
                 taken = leader.last_of_block = leader.last_of_block + 1
             else:
                 continue
-            if taken <= self.highest:
-                detail = f"{host.name} got {taken} from {namespace or 'the store'}, after {self.issuer} had got"
-                raise Violation("a timestamp went back", f"{detail} {self.highest} from {self.source or 'the store'}")
-            self.highest, self.issuer, self.source = taken, host.name, namespace
             if punches:
                 client.punched = self.now
-                self.punches = [(int(self.now * 1000), taken), *self.punches[:5]]
+                self.punches = [(int(self.now * 1000), taken), *self.punches[:9]]
+            if client.is_waiting:  # It gives its application no timestamp.
+                continue
+            if taken <= self.highest:
+                detail = f"{host.name} got {taken} from {namespace or 'the store'}, after {self.issuer} had got"
+                raise Violation(WENT_BACK, f"{detail} {self.highest} from {self.source or 'the store'}")
+            self.highest, self.issuer, self.source = taken, host.name, namespace

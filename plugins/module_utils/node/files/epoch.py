@@ -8,6 +8,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from ...gate.epochs import require_latest
+from ...proofs import Guard
 from ...refusal import Refusal
 from ...snapshot import RunIdAndLockEpoch
 from . import disk
@@ -26,6 +28,10 @@ class Run:
     run_id: str
     operator: str
     playbook: str = MIGRATE
+
+    @property
+    def guard(self) -> Guard:
+        return Guard(self.run_id, self.epoch)
 
     def noted(self) -> RunIdAndLockEpoch:
         return {"service": self.service, "epoch": self.epoch, "run_id": self.run_id}
@@ -52,12 +58,7 @@ def is_new_run(found: RunIdAndLockEpoch | None, run: Run, where: str) -> bool:
             f"If that is the same service, call it {found['service']} again in atlasdb_service_name. If not, give each "
             "a configuration file of its own.",
         )
-    if found["epoch"] > run.epoch or (found["epoch"] == run.epoch and found["run_id"] != run.run_id):
-        raise Refusal(
-            "operator-lock-lost",
-            f"The node has taken orders from run {found['run_id']} with epoch {found['epoch']}; "
-            f"this is run {run.run_id} with epoch {run.epoch}.",
-        )
+    require_latest(Guard(found["run_id"], found["epoch"]), run.guard)
     return found["epoch"] < run.epoch
 
 

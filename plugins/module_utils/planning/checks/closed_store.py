@@ -10,13 +10,13 @@ Sources of the client's messages: AtlasDB InvalidationRunner.java and CassandraT
 from __future__ import annotations
 
 from ...findings import CLOSED_STORE, build_note
+from ...gate.sources import EMBEDDED
 from ...node.files.switching import SWITCHED
 from ...refusal import Refusal
 from ..action_plan import MIGRATED, RENAMED, ROLLED_BACK, ActionPlan
 from ..facts import Findings, ServiceFacts
 from ..nodes import HELD
 from ..service_state import ServiceState
-from ..starts import EMBEDDED
 from .client_migration import AUTOMATED, unsuitable
 
 _POSTGRES_START_ERROR = "last_allocated column still exists"

@@ -8,16 +8,16 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Sequence
 
-from ...election import LeaderBlock, Voter, choose_one_election, judge_election
 from ...findings import ELECTION, build_note, build_unchecked_note
+from ...gate.election import LeaderBlock, Voter, choose_one_election, judge_election
+from ...gate.sources import EMBEDDED
+from ...gate.starts import SECOND_SERVICE_CODE
 from ...refusal import Refusal
 from ..action_plan import MIGRATE, ActionPlan
 from ..facts import Findings, ServiceFacts
 from ..nodes import HELD, Node
 from ..service_state import ServiceState
-from ..starts import EMBEDDED
-from ..timestamp_sources import find_node_timestamp_sources, find_sources_of_removed_nodes
-from .second_service import SECOND_SERVICE_CODE
+from ..timestamp_sources import find_sources_of_removed_nodes
 
 _ROLLBACK_CODE, _WORKLOAD_CODE = "reverse-multi-node", "workload-unsupported"
 _SEE_RUNBOOK = "see 'Several elections' in the runbook."
@@ -53,8 +53,8 @@ def list_voters_of_restore(service: ServiceFacts) -> list[Voter]:
     is_too_late = service.is_bound_invalidated or service.state is ServiceState.ROLLING_BACK
     if is_too_late or not service.request.procedure.starts_embedded:
         return []
-    nodes = sorted(service.embedded_clients, key=lambda node: not (node.running or node.hold.get("was_running")))
-    sources = find_node_timestamp_sources(service)
+    nodes = sorted(service.embedded_clients, key=lambda node: not node.reading.was_running)
+    sources = service.sources.nodes
     unread = [name for name in (*service.absent, *find_sources_of_removed_nodes(service)) if sources.get(name) != HELD]
     return [node.voter for node in nodes] + _list_unread_voters(unread)
 
@@ -74,7 +74,7 @@ def list_voters_of_rollback(service: ServiceFacts, left_out: Collection[str]) ->
 def list_unlisted(service: ServiceFacts) -> list[str]:
     """Return the nodes that have left the inventory, and may run with an embedded file according to the record."""
     listed = (*service.node_names, *service.absent)
-    sources = find_node_timestamp_sources(service)
+    sources = service.sources.nodes
     return [name for name, source in sources.items() if source == EMBEDDED and name not in listed]
 
 

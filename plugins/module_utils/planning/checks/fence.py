@@ -10,13 +10,14 @@ from collections.abc import Sequence
 from typing import Mapping
 
 from ...findings import Finding, build_note, build_unchecked_note
+from ...gate.starts import check_fenced_service
 from ...identity import Identity, same_kvs
 from ...refusal import Refusal
 from ...stores.clients.messages import select_sessions_matching_nodes
 from ...stores.record import FenceOldAndNewLogins, FlatHandoverRecord
 from ...stores.session_names import describe_sessions
 from ..action_plan import ActionPlan
-from ..facts import Findings, ServiceFacts
+from ..facts import ServiceFacts
 from ..nodes import TIMELOCK, Node
 from ..service_state import BoundHandoverEvidence
 from ..store_snapshot import LoginFenceSnapshot, StoreSnapshot, StoreSnapshots
@@ -100,16 +101,10 @@ def lets_the_old_login_in(service: ServiceFacts, course: ActionPlan) -> list:
         or not course.changes_store
     ):
         return []
-    return _against_letting_in(service, look, fence) + _check_fenced_service_ended(service, fence)
-
-
-def _check_fenced_service_ended(service: ServiceFacts, fence: FenceOldAndNewLogins) -> Findings:
-    """Refuse to let a second timestamp service in again. No run can see whether it has ended behind the fence."""
-    if not (seen := service.record.document.get("fenced_service")):
-        return []
-    found = f"A second timestamp service would be let in again with the login {fence['old']}. A run found: {seen}"
-    do = "Stop that client, see that its process is gone, and say so in timelock_accept_unproven."
-    return [service.request.refuse_unless_accepted(Refusal("proof-missing", found, do))]
+    fenced = check_fenced_service(service.store_reading)
+    return _against_letting_in(service, look, fence) + (
+        [service.request.refuse_unless_accepted(fenced)] if fenced else []
+    )
 
 
 def _against_letting_in(service: ServiceFacts, look: LoginFenceSnapshot, fence: FenceOldAndNewLogins) -> list[Refusal]:

@@ -6,9 +6,7 @@
 
 from __future__ import annotations
 
-from ...addresses import split
 from ...findings import Finding, build_note
-from ...timelock.servers import places
 from ..action_plan import ActionPlan
 from ..facts import Findings, ServiceFacts
 from ..nodes import HELD, TIMELOCK, Node
@@ -25,18 +23,8 @@ def has_served_on_timelock(service: ServiceFacts) -> bool:
     ):
         return True
     return any(
-        node.mode == TIMELOCK and node.serves and _is_connected_to_timelock(service, node)
-        for node in service.readable_nodes
+        node.mode == TIMELOCK and node.serves and node.is_connected_to_timelock for node in service.readable_nodes
     )
-
-
-def _is_connected_to_timelock(service: ServiceFacts, node: Node) -> bool:
-    """Return whether ``node`` has a connection to one of TimeLock's ports.
-
-    Hosts are not compared, since its own list may have other names than the inventory's.
-    """
-    ports = {port for _host, port, _path in places(list(service.request.servers))}
-    return any(split(pair["remote"])[1] in ports for pair in node.process.sockets)
 
 
 def has_migration_finished(service: ServiceFacts) -> bool:

@@ -11,7 +11,7 @@ from typing import Callable
 
 from ...bound import INVALIDATED
 from ...findings import WHOLE_FLEET, Finding, build_note
-from ...node.files.switching import PUT_BACK
+from ...gate.sources import EMBEDDED
 from ...refusal import Refusal
 from ...run.journal import CHANGED, EFFECTS
 from ...server.configuration import SMALLEST_CLUSTER
@@ -19,7 +19,7 @@ from ...stores.record import JournalEntrySummary, RunLockHolder
 from ...timelock.servers import in_common
 from ..action_plan import RENAME, ActionPlan
 from ..facts import ServiceFacts
-from ..nodes import HELD, TIMELOCK, FleetNode, Node
+from ..nodes import TIMELOCK, FleetNode, Node
 from ..service_record import StoredRunHistory
 from ..store_snapshot import StoreSnapshot, StoreSnapshots
 from .configuration_checks import has_config_from_unrecorded_run
@@ -70,25 +70,14 @@ _INVALIDATE_EFFECT = EFFECTS["timestamp_invalidate"]
 def find_proven_highest_timestamp(service: ServiceFacts) -> int | None:
     """Return the largest timestamp that the service may have been given; None if that cannot be proved.
 
-    It is the backup, if the recorded run has invalidated the store with every node held, and still holds them all. No
-    other number in store or record may be higher, and the record may have no timestamp from TimeLock.
+    It is the backup, if the gate knows that no namespace was used, and the recorded run has invalidated the store.
     """
-    store, record = service.store, service.record
-    backup = store.get("backup")
-    if (
-        backup is None
-        or not service.is_bound_invalidated
-        or store["code"]
-        or record.recorded_timestamps != {"bound": str(backup)}
-    ):
+    store, document = service.store_reading, service.record.document
+    is_backup_highest = service.is_bound_invalidated and not service.store["code"] and store.highest == store.number
+    is_unused = is_backup_highest and list(service.foresee_stop(service.node_names).used) == [EMBEDDED]
+    if not is_unused or document.get("repair") or service.record.recorded_timestamps != {"bound": str(store.number)}:
         return None
-    alone = sorted(record.document.get("nodes") or []) == sorted(service.node_names) and not record.document.get(
-        "repair"
-    )
-    below = all(int(entry["number"]) <= backup for entry in store["corroboration"])
-    held = all(_is_still_held_by_run(node, record.epoch) for node in service.nodes)
-    journal = record.document.get("journal") or []
-    return backup if alone and below and held and _was_bound_invalidated_safely(journal, service.node_names) else None
+    return store.number if _was_bound_invalidated_safely(document.get("journal") or [], service.node_names) else None
 
 
 def _was_bound_invalidated_safely(journal: list[JournalEntrySummary], names: list[str]) -> bool:
@@ -100,20 +89,6 @@ def _was_bound_invalidated_safely(journal: list[JournalEntrySummary], names: lis
     before = list(takewhile(lambda step: step[0] != _INVALIDATE_EFFECT, done))
     forwarded = _FAST_FORWARD_EFFECT in [effect for effect, _node in before]
     return len(before) < len(done) and forwarded and all((_STOP_EFFECT, name) in before for name in names)
-
-
-def _is_still_held_by_run(node: Node, epoch: int) -> bool:
-    """Return whether the run numbered ``epoch`` still keeps ``node`` stopped, and the node was never on TimeLock.
-
-    It must be held with its embedded configuration, untouched by later runs, and must never have got a file for
-    TimeLock from any run.
-    """
-    if node.mode != HELD or node.own_mode == TIMELOCK:
-        return False
-    never_switched = node.switched.get("how") in (None, PUT_BACK) and not node.switched.get("embedded")
-    by_that_run = node.hold.get("epoch") == node.obeyed_epoch == epoch
-    stopped = node.process.seen and not node.running
-    return by_that_run and never_switched and node.probe["hold_intact"] and stopped
 
 
 def check_timelock_answers(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:

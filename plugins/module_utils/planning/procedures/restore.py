@@ -8,12 +8,13 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from ...gate.starts import LEFT_SOURCE
 from ...refusal import Refusal
 from ..action_plan import MIGRATE, NEW_SERVER_LIST, RENAME, ROLL_BACK, ActionPlan
 from ..checks import fence
-from ..checks.first_start import has_served_on_timelock
 from ..facts import Findings, ServiceFacts
-from ..nodes import HELD, TIMELOCK
+from ..nodes import HELD
+from ..timestamp_sources import check_way_back
 from . import migrate, rename, rollback, server_list
 from .rehearsal import TIMELOCK_CHECKS
 
@@ -44,16 +45,9 @@ def run_checks_of_aborted_procedure(service: ServiceFacts, action_plan: ActionPl
 
 
 def check_can_restore(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
-    """Refuse to restart nodes with their previous configuration if the store alone does not show that to be safe."""
-    procedure, name = service.request.procedure, service.name
-    is_switched = any(node.own_mode == TIMELOCK for node in service.readable_nodes)
-    if procedure.starts_embedded and (service.record.client_may_self_migrate or is_switched):
-        found = f"The store of {name} is active, but a node was given its file for TimeLock, and may have used it."
-        return [Refusal("reverse-not-migrated", found, "Finish the migration. It can be rolled back then.")]
-    if procedure.enters_new_namespace and not has_served_on_timelock(service):
-        found = f"No node of {name} is known to have served with the namespace that its rename began with."
-        return [Refusal("rename-unfinished", found, "Finish the rename.")]
-    return []
+    """Refuse to restore nodes on a source that the service has left. Other checks name the other obstacles better."""
+    refusal = check_way_back(service, service.request.procedure) if service.store_state else None
+    return [refusal] if refusal and refusal.concerns == LEFT_SOURCE else []
 
 
 CHECKS = (run_checks_of_aborted_procedure, check_can_restore)

@@ -37,12 +37,6 @@ from ..service_plan import ServicePlan
 from ..service_state import ServiceState
 from ..sessions import visibility as session_visibility
 
-AWAY = (
-    "timelock-unreachable", "timelock-no-leader", "timelock-many-leaders", "timelock-stuck", "timelock-client-limit",
-    "timelock-tls", "timelock-not-timelock",
-)  # fmt: skip
-"""The codes of a TimeLock that issues no timestamps."""
-
 ONE_NODE_ONLY = (0, 910, 0)
 """From this version on, a client refuses a leader block with more than one node (release notes 0.910.0)."""
 
@@ -157,11 +151,8 @@ def complete_plan(plan: ServicePlan, service: ServiceFacts, present: ServiceFact
 
 def without_timelock(service: ServiceFacts) -> ServiceFacts:
     """The service as an automatic rollback takes it: without TimeLock, if that fails and no node was on it."""
-    timelock = service.timelock
-    refusals = [*timelock.refusals, timelock.get_timestamp_or_refusal(service.namespace)]
-    is_away = any(isinstance(one, Refusal) and one.code in AWAY for one in refusals)
-    is_away = is_away or service.namespace not in timelock.namespaces
-    if not service.request.procedure.reactivates_bound or not is_away or find_proven_highest_timestamp(service) is None:
+    is_away = service.request.procedure.reactivates_bound and service.why_timelock_is_away
+    if not is_away or find_proven_highest_timestamp(service) is None:
         return service
     return replace(service, request=replace(service.request, highest_issued=""))
 

@@ -17,6 +17,7 @@ from ..checks import (
     store_checks,
     timelock_checks,
     timestamp_source_checks,
+    unlisted_nodes,
 )
 from ..facts import ServiceFacts
 from ..nodes import HELD
@@ -99,6 +100,7 @@ CHECKS = (
     check_fully_on_timelock,
     timestamp_source_checks.check_restarted_since_switch,
     record_checks.check_store_matches_earlier_runs,
+    unlisted_nodes.check_unlisted_nodes,
     record_checks.check_service_not_locked,
     timelock_checks.check_timelock_answers,
     timelock_checks.check_timelock_ready,

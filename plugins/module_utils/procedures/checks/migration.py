@@ -11,6 +11,8 @@ from typing import cast
 
 from ...bound import ACTIVE, INVALIDATED
 from ...findings import NAMED_NODE
+from ...gate.bound_rules import another_number
+from ...gate.epochs import describe
 from ...identity import later_identity
 from ...planning.action_plan import REFUSED, RESTORE_NODES
 from ...planning.ansible_errors import describe_become_timeout, find_advice_for_error
@@ -20,15 +22,14 @@ from ...planning.checks.numbers import behind, contradiction, of_left_namespace
 from ...planning.service_plan import ServicePlan
 from ...planning.service_state import MISPLACED_BACKUP_CODE
 from ...planning.store_snapshot import StoreSnapshot, is_timestamp_table_empty
-from ...proofs import age
+from ...proofs import age, stamp_now
 from ...refusal import CODES, FailedStart, Refusal
 from ...run.operation import Result
-from ...stores.bound_changes import another_number, require_in_time
-from ...stores.lock import describe
+from ...stores.bound_changes import require_in_time
 from ...stores.record import get_stored_lock_and_run_state
 from ...timelock.servers import in_common
 from .rollback import SEE_LOG_OR_WAIT_LONGER, require_answer
-from .start_proofs import Evidence, Start, proved
+from .start_proofs import Evidence, proved
 
 
 def require_plan_not_refused(plan: ServicePlan) -> None:
@@ -166,7 +167,7 @@ def are_proofs_recent(proofs: Sequence[Result], max_age: float) -> bool:
     In a large wave the first proofs are near expiry when the last are taken.
     """
     limit = max(max_age - _PROOF_MARGIN_SECONDS, max_age / 2)
-    return all(0 <= age(proof["taken"]) <= limit for proof in proofs)
+    return all(0 <= age(proof["taken"], stamp_now()) <= limit for proof in proofs)
 
 
 def prove_timestamp_handover(plan: ServicePlan, store: Result, expected: Result, fresh: int) -> Result:
@@ -201,7 +202,7 @@ def prove_timestamp_handover(plan: ServicePlan, store: Result, expected: Result,
     return {"run_id": run_id, "epoch": epoch, "namespace": record.get("namespace"), "ts": str(ts)}
 
 
-def prove_client_may_self_migrate(plan: ServicePlan, evidence: Evidence, expected: Result) -> Start:
+def prove_client_may_self_migrate(plan: ServicePlan, evidence: Evidence, expected: Result) -> Result:
     """Return the proof that the AtlasDB client may safely start and migrate to TimeLock by itself, or refuse.
 
     The store must still be at the handover bound (TS).
@@ -211,7 +212,7 @@ def prove_client_may_self_migrate(plan: ServicePlan, evidence: Evidence, expecte
     number, ts = get_bound_or_backup(evidence.store), get_bound_or_backup(expected)
     if number != ts:
         raise another_number(number, ts)
-    return proved(plan, evidence, plan.nodes if evidence.store["state"] == ACTIVE else None, ts)
+    return proved(plan, evidence, evidence.store["state"] == ACTIVE, ts)
 
 
 def prove_client_self_migrated(plan: ServicePlan, store: Result, expected: Result, fresh: int) -> Result:

@@ -7,13 +7,13 @@
 from __future__ import annotations
 
 from ...bound import ACTIVE, parse_number
+from ...gate.epochs import describe
 from ...planning.action_plan import MIGRATE
 from ...planning.checks.numbers import issued, of_left_namespace
 from ...planning.checks.record_checks import refuse_other_unfinished_run
 from ...planning.service_plan import ServicePlan
 from ...refusal import Refusal
 from ...run.operation import Result
-from ...stores.lock import describe
 from ...stores.record import RecordedRunState, get_stored_lock_and_run_state
 
 SEE_LOG_OR_WAIT_LONGER = "Fix what the node's log says. If it only starts slowly, raise atlasdb_start_timeout."

@@ -2,21 +2,21 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The proofs needed to start a node after a rename, or for a client's own migration. No effect checks them there."""
+"""The checks of handover_check before a node starts after a rename, or migrates itself. The roles ask the gate."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from ...gate.proof_rules import Proofs, guard_of, require_offline
+from ...gate.sources import StoreReading, format_timelock_source
+from ...gate.starts import require_above
 from ...planning.service_plan import ServicePlan
-from ...proofs import TAKE_AGAIN, Guard, guard_of, require_offline, require_timelock
+from ...proofs import Guard, stamp_now
 from ...refusal import Refusal
 from ...run.operation import Result
 from ...timelock.cluster import require_namespace_idle
-from ..results import StateBeforeFirstStart
-from ..step_input import ServiceContext
-from .rollback import require_above_known
 
 
 class Evidence(NamedTuple):
@@ -30,61 +30,31 @@ class Evidence(NamedTuple):
     max_proof_age: float
     accept_unproven: str | None
 
-    @classmethod
-    def of(cls, known: ServiceContext, found: StateBeforeFirstStart, timelock_proof: Result | None) -> Evidence:
-        """From what a step has ``found`` under the lock of this run."""
-        lock = known.run_id, known.epoch
-        return cls(found.store, found.proofs, timelock_proof, *lock, known.max_proof_age, known.accept_unproven)
 
+def proved(plan: ServicePlan, evidence: Evidence, is_offline: bool, ts: int) -> Result:
+    """Return the ``handover`` with which a node may start: the plan's namespace is above ``ts``, and nodes are offline.
 
-class Start(NamedTuple):
-    """The ``handover`` with which a node may start, and the reason if a missing proof was accepted."""
-
-    handover: Result
-    accepted_unproven: str | None
-
-
-def proved(plan: ServicePlan, evidence: Evidence, nodes: Sequence[str] | None, ts: int) -> Start:
-    """A node may start: ``nodes`` are offline, and the plan's namespace is above ``ts``.
-
-    ``nodes`` is None if an earlier run has used these proofs, and nodes may serve since.
-
-    Raises Refusal as require_offline and require_timelock do, and ``operator-lock-lost``.
+    Without ``is_offline`` an earlier run has used those proofs, and nodes may serve since.
     """
-    proof, proofs, limit = evidence.timelock_proof, list(evidence.proofs), evidence.max_proof_age
-    identity, namespace = evidence.store["identity"], plan.namespace
-    guard = Guard(evidence.run_id, evidence.epoch)
-    if guard_of([*([proof] if proof else []), *proofs]) != guard:
+    store, guard = StoreReading.from_result(evidence.store), Guard(evidence.run_id, evidence.epoch)
+    given = evidence.proofs, evidence.timelock_proof, evidence.accept_unproven, evidence.max_proof_age
+    proofs = Proofs(plan.nodes, *given, stamp_now())
+    if guard_of([*filter(None, [proofs.timelock]), *proofs.offline]) != guard:
         raise Refusal("operator-lock-lost", f"The proofs are not of run {guard.run_id}, epoch {guard.epoch}.")
-    if nodes is not None:
-        require_offline(list(nodes), proofs, identity, limit, bool(evidence.accept_unproven))
-    require_timelock(proof, identity, ts, limit)
-    forwarded = (proof or {})["namespace"]
-    if forwarded != namespace:
-        found = f"The namespace {forwarded} was fast-forwarded, but the nodes would use {namespace}."
-        raise Refusal("proof-missing", found, TAKE_AGAIN)
-    accepted = evidence.accept_unproven if nodes is not None else None
-    return Start({**vars(guard), "namespace": namespace, "ts": str(ts)}, accepted)
+    if is_offline:
+        require_offline(proofs, store.identity)
+    require_above(proofs, store, format_timelock_source(plan.namespace), ts)
+    handover = {**vars(guard), "namespace": plan.namespace, "ts": str(ts)}
+    return {"handover": handover, "accepted_unproven": evidence.accept_unproven if is_offline else None}
 
 
-def rename_at(plan: ServicePlan, last: int) -> int:
-    """TS, which is the ``last`` timestamp of the old namespace.
-
-    Raises Refusal ``timelock-behind-backup`` where TimeLock is below what is known to have been given out.
-    """
-    require_above_known(plan, last, "timelock-behind-backup")
-    return last
-
-
-def renamed(
-    plan: ServicePlan, evidence: Evidence, nodes: Sequence[str] | None, fresh: int, earlier: Result, later: Result
-) -> Start:
+def renamed(plan: ServicePlan, evidence: Evidence, fresh: int, earlier: Result, later: Result) -> Result:
     """Nodes may start on the new namespace: its ``fresh`` timestamp is above TS, and nobody is on the old one.
 
-    ``earlier`` (which is TS) and ``later`` are timestamps of the old namespace. ``nodes`` as in ``proved``.
+    ``earlier`` (which is TS) and ``later`` are timestamps of the old namespace.
     """
     ts = earlier["fresh_timestamp"]
-    start = proved(plan, evidence, nodes, ts)
+    start = proved(plan, evidence, True, ts)
     if fresh <= ts:
         raise Refusal(
             "timelock-behind",

@@ -4,101 +4,86 @@
 
 """The coordinator's tasks that recover a service after a failed step, in the order of failure/recover.yml.
 
-decision.py has the rules.
+The gate decides whether the nodes may be restored, and decision.py what follows if not.
 """
 
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import cast
 
-from ...bound import ACTIVE
+from ...gate.changes import Start, check_start
+from ...gate.sources import ELSEWHERE, StoreReading
+from ...gate.starts import LEFT_SOURCE
 from ...operations.timestamp_info import timestamp_info
 from ...operations.timestamp_restore import timestamp_restore
 from ...planning.action_plan import WAS_LEFT_HELD, WAS_RESTORED
-from ...planning.checks.second_service import has_bound_moved_since_stop, refuse_second_timestamp_service
-from ...planning.node_state import DOWN, get_node_states
+from ...planning.checks.election_checks import refuse_start_outside_election
 from ...planning.nodes import HELD
-from ...planning.starts import UNKNOWN
-from ...planning.store_snapshot import StoreSnapshot
 from ...refusal import Refusal
 from ...run.operation import Failed, Result, went_wrong
-from ...stores.record import RecordedRunState, get_stored_lock_and_run_state
+from ...stores.record import RecordedRunState
 from ..checks.migration import check_node_result
-from ..coordinator import (
-    StepModuleCaller,
-    get_lock_arguments,
-    query_timelock,
-    read_store_sessions,
-    release_service_lock,
-    update_stored_run_state,
-)
+from ..coordinator import StepModuleCaller, get_lock_arguments, query_timelock, release_service_lock
 from ..migrate import invalidate, record_completion
-from ..node_progress import (
-    build_node_sources_update,
-    choose_nodes_to_start,
-    exclude_dropped_nodes,
-    fill_in_earlier_failures,
-    was_task_sent,
-)
+from ..node_progress import choose_nodes_to_start, exclude_dropped_nodes, fill_in_earlier_failures, was_task_sent
+from ..permits import foresee_sources, look_for_second_service, record_nodes, request_permits
 from ..results import FastForwardResult, InvalidationResult, LockReleaseResult, RecoveryDecision, RecoveryOutcome
 from ..step_input import StepInput
 from . import messages
 from .decision import (
-    FIRST_START_STEPS,
     FORWARD_ONLY,
     HALF_RENAMED,
-    HAS_SECOND_SERVICE,
+    MAY_MIGRATE_ITSELF,
     OLD_LOGIN_DISABLED,
     RECORD_NOT_WRITTEN,
     RESTORE,
+    UNKNOWN,
     UNTOUCHED,
-    choose_recovery,
-    find_nodes_outside_election,
+    name_recovery,
+    should_roll_back,
 )
 
 
 def decide(caller: StepModuleCaller, inputs: StepInput) -> RecoveryDecision:
     """Decide whether a service whose step has failed is restored, is rolled back, or stays held.
 
-    A migration's store is read for that. If an invalidation's outcome is unknown and the store is still active, the
-    bound is raised first.
+    If an invalidation's outcome is unknown and the store is still active, the bound is raised first.
     """
-    store: Result = {}
-    raised: Result = {}
-    if inputs.context.procedure.starts_embedded and inputs.lock.succeeded:
-        try:
-            store = timestamp_info(caller, kvs=inputs.context.kvs)
-            has_fenced_service = store["state"] == ACTIVE and get_stored_lock_and_run_state(store).get("fenced_service")
-            if has_fenced_service or check_second_timestamp_service(caller, inputs, store):
-                return RecoveryDecision(way=HAS_SECOND_SERVICE)
-            if inputs.failure.step == "invalidate" and inputs.failure.fate_unknown and store["state"] == ACTIVE:
-                raised = _raise_timestamp_bound(caller, inputs)
-        except Failed as failed:
-            store = failed.result
-    return choose_recovery(inputs, store, raised)
+    context, lock, decision = inputs.context, inputs.lock, RecoveryDecision(way=RESTORE)
+    # The nodes that an unfinished run of another procedure holds are not those of a rolling restart to start.
+    if not lock.succeeded or (context.procedure.keeps_namespace and lock.document.get("unfinished")):
+        return RecoveryDecision(way=UNTOUCHED)
+    try:
+        if not context.procedure.keeps_namespace:
+            decision = _ask_gate(caller, inputs)
+        if decision.way == RESTORE and inputs.failure.step == "invalidate" and inputs.failure.fate_unknown:
+            decision.accepted_unproven = _raise_timestamp_bound(caller, inputs)["accepted_unproven"]
+    except Failed:
+        is_untouched = context.procedure.leaves_namespace and not (inputs.plan.resuming or _list_held(inputs))
+        decision.way = RESTORE if is_untouched else UNKNOWN
+    decision.nodes = [node for node in context.nodes if decision.way == RESTORE and node not in inputs.plan.absent]
+    return decision
 
 
-def check_second_timestamp_service(caller: StepModuleCaller, inputs: StepInput, store: Result) -> Refusal | None:
-    """Return a refusal if the timestamp bound moved while the nodes were down: another service then uses it.
+def _ask_gate(caller: StepModuleCaller, inputs: StepInput) -> RecoveryDecision:
+    context, store = inputs.context, timestamp_info(caller, kvs=inputs.context.kvs)
+    seen, reading = look_for_second_service(caller, inputs, store), StoreReading.from_result(store)
+    sources = foresee_sources(inputs, reading, seen)
+    refusal = check_start(sources, reading, seen, context.original_source)
+    if refusal and refusal.concerns == ELSEWHERE and not (inputs.plan.resuming or _list_held(inputs)):
+        refusal = None  # No node is to be started.
+    if not refusal and inputs.plan.has_left_source:
+        refusal = Refusal("plan-stale", "An earlier run has gone too far to be undone.", None, LEFT_SOURCE)
+    way = name_recovery(refusal, context.procedure, reading.record)
+    is_past_return = way in (FORWARD_ONLY, MAY_MIGRATE_ITSELF, HALF_RENAMED)
+    return RecoveryDecision(way=way, turns_back=is_past_return and should_roll_back(inputs, sources))
 
-    It takes a client that is still connected, and a block of timestamps that was taken since the stop.
-    """
+
+def _list_held(inputs: StepInput) -> list[str]:
+    """Return the nodes that an earlier run has held, or that this one has told to stop."""
     stops = inputs.key_results_by_node(inputs.offline)
-    may_run = [
-        node for node in inputs.context.nodes if not stops[node].get("proofs") and _may_node_be_running(inputs, node)
-    ]
-    # A minority elects no leader, and so takes no block.
-    may_serve = 2 * len(may_run) >= len(stops) or any(map(was_task_sent, inputs.put_back))
-    if may_serve or not has_bound_moved_since_stop(cast(StoreSnapshot, store)):
-        return None
-    sessions = read_store_sessions(caller, inputs, refuse=False)["sessions"]
-    return refuse_second_timestamp_service(store["bound"], sessions, may_run) if sessions else None
-
-
-def _may_node_be_running(inputs: StepInput, node: str) -> bool:
-    """Return whether ``node`` may be running according to the plan: it was found neither held nor down."""
-    return inputs.plan.sides.get(node) != HELD and get_node_states(inputs.plan)[node].state != DOWN
+    told = [node for node, stop in stops.items() if was_task_sent(stop) and stop.get("code") != "hook-failed"]
+    return [node for node in stops if node in told or inputs.plan.modes.get(node) == HELD]
 
 
 def _raise_timestamp_bound(caller: StepModuleCaller, inputs: StepInput) -> Result:
@@ -113,22 +98,31 @@ def _raise_timestamp_bound(caller: StepModuleCaller, inputs: StepInput) -> Resul
 
 
 def allow_restore(caller: StepModuleCaller, inputs: StepInput) -> RecoveryDecision:
-    """Write into the record that the nodes to restore may start on their original timestamp source.
-
-    If the record says otherwise and cannot be written, they stay held.
-    """
-    context, decision = inputs.context, inputs.decision
-    if decision.way != RESTORE or context.procedure.keeps_namespace:
-        return decision
+    """Have the gate permit the nodes to restore. They stay held if it cannot record that."""
+    decision, earlier = inputs.decision, inputs.granted_turn.permits
     try:
-        update_stored_run_state(
-            caller, context, build_node_sources_update(inputs, decision.nodes, context.original_source)
-        )
+        return permit_restore(caller, inputs, decision) if decision.way == RESTORE else decision
     except Failed:
-        as_planned = {inputs.plan.sides.get(node, UNKNOWN) for node in decision.nodes}
-        if inputs.bound.ts or inputs.idle.nodes or not as_planned <= {context.original_source, UNKNOWN}:
-            return RecoveryDecision(way=RECORD_NOT_WRITTEN, accepted_unproven=decision.accepted_unproven)
-    return decision
+        if set(_list_held(inputs)) <= set(earlier):
+            return replace(decision, permits=earlier)
+        return RecoveryDecision(way=RECORD_NOT_WRITTEN, accepted_unproven=decision.accepted_unproven)
+
+
+def permit_restore(caller: StepModuleCaller, inputs: StepInput, decision: RecoveryDecision) -> RecoveryDecision:
+    """Return the ``decision`` with the gate's permits for its nodes, and without the held nodes that get none."""
+    granted = request_permits(caller, inputs, Start(inputs.context.original_source, decision.nodes))
+    down = [node for node, reading in inputs.readings.items() if reading["is_down"]]
+    to_start = {*_list_held(inputs), *set(down).intersection(granted["left_out"])}
+    return replace(
+        decision,
+        nodes=[node for node in decision.nodes if node in granted["permits"] or node not in to_start],
+        permits=granted["permits"],
+        left_out={
+            node: refuse_start_outside_election(node, why).result()
+            for node, why in granted["left_out"].items()
+            if node in to_start
+        },
+    )
 
 
 def record_recovery(caller: StepModuleCaller, inputs: StepInput) -> RecoveryOutcome:
@@ -153,10 +147,7 @@ def record_recovery(caller: StepModuleCaller, inputs: StepInput) -> RecoveryOutc
             changes: RecordedRunState = {"unfinished": not outcome.as_it_was, "outcome": outcome.words}
             changes["outcome_kind"] = WAS_RESTORED if state == RESTORE else WAS_LEFT_HELD
             changes["outcome_kind_of"] = outcome.words
-            # The run tells no further node to start, so those that it has not told are still held and gone.
-            has_tried = inputs.failure.step in FIRST_START_STEPS and decision.way != RESTORE
-            changes.update(build_node_sources_update(inputs) if has_tried else {})
-            update_stored_run_state(caller, context, changes, "released" if outcome.as_it_was else "noted")
+            record_nodes(caller, inputs, changes, "released" if outcome.as_it_was else "noted")
     except Failed as failed:
         # A record that cannot be written changes nothing about the nodes, unless another run has taken them over.
         if state == FORWARD_ONLY and failed.result.get("code") == _LOCK_LOST_CODE:
@@ -171,7 +162,7 @@ def record_recovery(caller: StepModuleCaller, inputs: StepInput) -> RecoveryOutc
 def list_restore_results(inputs: StepInput) -> list[Result]:
     """Return each node's result of its restore, or the reason why it had none."""
     held = {node: inputs.plan.nodes_left_out[node] for node in inputs.plan.absent}
-    held.update(find_nodes_outside_election(inputs))
+    held.update(inputs.decision.left_out)
     return [held.get(node, result) for node, result in inputs.key_results_by_node(inputs.put_back).items()]
 
 
@@ -216,7 +207,7 @@ def unlock(caller: StepModuleCaller, inputs: StepInput) -> LockReleaseResult:
 
     The rollback takes it with a new epoch, which ends any late start.
     """
-    return release_service_lock(caller, inputs.context, build_node_sources_update(inputs))
+    return LockReleaseResult.from_registered(record_nodes(caller, inputs, {}, "released"))
 
 
 _NOT_SERVING_CODES = ("node-unhealthy", "node-not-on-timelock")

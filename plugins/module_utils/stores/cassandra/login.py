@@ -16,9 +16,9 @@ import contextlib
 import time
 from dataclasses import dataclass
 
+from ...gate.epochs import require_guard
 from ...proofs import Guard
 from ...refusal import Refusal
-from .. import lock
 from ..interface import LoginState
 from ..record import CassandraGrants
 from . import cluster as cassandra_cluster
@@ -241,7 +241,7 @@ class CassandraLogins:
         deadline = time.monotonic() + SETTLE_SECONDS
         while statements:
             for statement in statements:
-                lock.require_guard(self._record.read(), guard)
+                require_guard(self._record.read(), guard)
                 try:
                     self._connection.define(statement)
                 except NotUnderstood:

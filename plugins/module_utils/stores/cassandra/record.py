@@ -17,6 +17,7 @@ import json
 import time
 import uuid
 
+from ...gate.epochs import require_guard
 from ...proofs import Guard
 from ...refusal import Refusal
 from .. import lock
@@ -90,7 +91,7 @@ class CassandraRecord:
         def attempt(before: HandoverRecord | None) -> HandoverRecord | None:
             if release and lock.is_released_by(before, guard):
                 return before
-            lock.require_guard(before, guard)
+            require_guard(before, guard)
             after = lock.noted(before, guard, changes, release)
             return after if self._replace(before, after) else None
 

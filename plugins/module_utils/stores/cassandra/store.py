@@ -11,11 +11,7 @@ import time
 
 from ...bound import ABSENT, ACTIVE, AMBIGUOUS, INVALIDATED, StoreState
 from ...findings import Finding
-from ...identity import Identity
-from ...proofs import Guard
-from ...refusal import Refusal
-from .. import lock
-from ..bound_changes import (
+from ...gate.bound_rules import (
     another_number,
     is_restored,
     next_bound,
@@ -23,6 +19,11 @@ from ..bound_changes import (
     require_restorable,
     require_usable,
 )
+from ...gate.epochs import require_guard
+from ...identity import Identity
+from ...proofs import Guard
+from ...refusal import Refusal
+from .. import lock
 from ..interface import (
     INVALIDATE,
     MANUAL_BACKUP,
@@ -194,7 +195,7 @@ class CassandraStore(Store):
                 statement = decide(state, cells)
                 if statement is None:
                     return Change(changed, before, state)
-                lock.require_guard(self._record.read(), guard)
+                require_guard(self._record.read(), guard)
             except Refusal as refusal:
                 raise unseen(refusal) if sent else refusal from None
             if time.monotonic() > deadline:
@@ -252,7 +253,7 @@ class CassandraStore(Store):
 
     def put_login(self, login: str, enabled: bool, guard: Guard) -> LoginChange:
         before = self.require_login(login).counts_as_enabled(enabled)
-        lock.require_guard(self._record.read(), guard)
+        require_guard(self._record.read(), guard)
         if enabled:
             require_openable(self.read())
             self._logins.let_in(login, guard)

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import json
 
+from ...gate.epochs import require_guard
 from ...proofs import Guard
 from ...refusal import Refusal
 from .. import lock
@@ -141,7 +142,7 @@ def note(cursor, key: str, guard: Guard | None, changes: RecordedRunState, relea
     record = read(cursor, key, keep=True)
     if release and lock.is_released_by(record, guard):
         return record
-    lock.require_guard(record, guard)
+    require_guard(record, guard)
     after = lock.noted(record, guard, changes, release)
     cursor.execute(
         f"UPDATE {_TABLE} SET document = %s, holder = %s WHERE bound = %s",

@@ -10,11 +10,7 @@ import time
 
 from ...bound import ACTIVE, INVALIDATED, StoreState
 from ...findings import Finding
-from ...identity import Identity
-from ...proofs import Guard
-from ...refusal import Refusal
-from .. import lock
-from ..bound_changes import (
+from ...gate.bound_rules import (
     another_number,
     is_restored,
     next_bound,
@@ -22,6 +18,11 @@ from ..bound_changes import (
     require_restorable,
     require_usable,
 )
+from ...gate.epochs import require_guard
+from ...identity import Identity
+from ...proofs import Guard
+from ...refusal import Refusal
+from .. import lock
 from ..interface import (
     ANY_RUN,
     PUNCH_TABLE,
@@ -335,7 +336,7 @@ class PostgresStore(Store):
     def _require_guard(self, cursor, place: Place, guard: Guard | None) -> None:
         """Refuse unless ``guard`` has the lock and the table is the one that its run began with."""
         record = postgres_record.read(cursor, self._record_key(place), keep=True)
-        lock.require_guard(record, guard)
+        require_guard(record, guard)
         known = (record.document.get("identity") or {}).get("table_oid") if record and guard else None
         if known not in (None, place.oid):
             found = f"The table {place.schema}.{self._table} has the oid {place.oid}, and the run began with {known}."

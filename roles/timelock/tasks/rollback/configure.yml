@@ -12,7 +12,8 @@
         rolespec_validate: false
       vars:
         atlasdb_run: "{{ timelock_part.run }}"
-        atlasdb_handover: "{{ timelock_part.run }}"
+        atlasdb_handover: "{{ timelock_permit }}"
+        timelock_permitting_step: timelock_idle
         timelock_defers_failure: true
       when: [timelock_part.stops, inventory_hostname in timelock_of_coordinator.timelock_idle.nodes]
   rescue:

@@ -6,6 +6,7 @@
   ansible.builtin.import_tasks: steps/start_node.yml
   vars:
     atlasdb_reverse: true
+    timelock_permitting_step: timelock_raised
     # The hook has already run.
     atlasdb_after_start_tasks: ""
 

@@ -7,7 +7,7 @@
   block:
     - name: Start the node
       ansible.builtin.import_tasks: steps/start_node.yml
-      vars: {atlasdb_reverse: true}
+      vars: {atlasdb_reverse: true, timelock_permitting_step: timelock_raised}
       when: inventory_hostname in timelock_of_coordinator.timelock_raised.nodes
 
     - name: Wait until they take timestamps from the bound that they were given

@@ -67,8 +67,8 @@
 
     - name: Restart one node
       ansible.builtin.import_tasks: steps/start_node.yml
+      vars: {timelock_permitting_step: timelock_read_back}
       when: timelock_starts_first
-
     - name: Wait until it has invalidated the store, and takes timestamps from TimeLock
       atlasdb.timelock.handover_step:
         step: migrated

@@ -6,6 +6,7 @@
 # Included: a skipped import would overwrite the result of the node that has failed.
 - name: Switch and start the next node
   ansible.builtin.include_tasks: steps/start_node.yml
+  vars: {timelock_permitting_step: timelock_first_start}
   when: inventory_hostname in timelock_next_nodes
 
 - name: See whether it takes timestamps from TimeLock

@@ -6,6 +6,7 @@
   block:
     - name: Switch and start the node
       ansible.builtin.import_tasks: steps/start_node.yml
+      vars: {timelock_permitting_step: timelock_first_start}
       when: inventory_hostname in timelock_of_coordinator.timelock_first_start.nodes
   rescue:
     - name: Note what went wrong

@@ -20,6 +20,8 @@
   vars:
     atlasdb_reverse: "{{ not (timelock_context.direction | atlasdb.timelock.get_procedure).starts_embedded }}"
     atlasdb_run: "{{ timelock_context.run }}"
+    atlasdb_handover: "{{ timelock_permit }}"
+    timelock_permitting_step: timelock_decision
     # Whether the run began to stop this node while it was up, successfully or not.
     atlasdb_has_left: >-
       {{ timelock_is_drained | default(false) if timelock_context.plan.turns

@@ -12,5 +12,5 @@
     atlasdb_timelock_block: "{{ timelock_client_block }}"
     atlasdb_is_switched: "{{ not timelock_part.stops }}"
     atlasdb_run: "{{ timelock_part.run }}"
-    atlasdb_handover: "{{ timelock_handover }}"
+    atlasdb_handover: "{{ timelock_permit }}"
     timelock_defers_failure: true

@@ -25,8 +25,6 @@
     atlasdb_timelock_block: "{{ timelock_client_block }}"
     atlasdb_is_switched: "{{ not timelock_part.stops }}"
     atlasdb_run: "{{ timelock_part.run }}"
-    # The node is on TimeLock already, so it only checks that this run is the one that starts it.
-    atlasdb_handover: "{{ timelock_part.run }}"
   when: not timelock_rehearsal
 
 - name: Try the hold

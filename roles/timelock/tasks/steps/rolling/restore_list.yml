@@ -10,13 +10,20 @@
       {{ timelock_client_block | combine({'servers': timelock_context.plan.used_servers[inventory_hostname]}) }}
     atlasdb_store: {}
     atlasdb_run: "{{ timelock_part.run }}"
-    atlasdb_handover: "{{ timelock_part.run }}"
+    atlasdb_handover: "{{ timelock_former_list.permits[inventory_hostname] }}"
   block:
     - name: Stage its former list
       ansible.builtin.import_role:
         name: atlasdb.timelock.atlasdb
         tasks_from: stage.yml
         rolespec_validate: false
+
+    - name: Have that file permitted
+      atlasdb.timelock.handover_step:
+        step: permit_former_list
+      delegate_to: "{{ timelock_delegate }}"
+      become: false
+      register: timelock_former_list
 
     - name: Hold and stop it
       ansible.builtin.import_role:

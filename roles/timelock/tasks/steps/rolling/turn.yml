@@ -8,6 +8,8 @@
     # A coordinator that has failed gives no further turn.
     timelock_turn_is_granted: >-
       {{ (timelock_of_coordinator.timelock_granted_turn | default({})).turn | default(none) == timelock_turn }}
+    atlasdb_handover: "{{ timelock_permit }}"
+    timelock_permitting_step: timelock_granted_turn
   block:
     - name: See that the others serve
       ansible.builtin.import_tasks: steps/rolling/grant_turn.yml

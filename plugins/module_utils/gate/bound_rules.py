@@ -1,0 +1,126 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Decides when the bound may be invalidated, reactivated or opened, and when the fence may be lifted.
+
+An effect that a user's own task calls needs its proofs. That of a run must also agree with the record of the nodes.
+"""
+
+from __future__ import annotations
+
+from ..bound import ACTIVE, StoreState, out_of_range
+from ..proofs import Guard
+from ..refusal import CODES, Refusal
+from . import starts
+from .changes import after_stop, list_proved_stopped
+from .epochs import Record
+from .proof_rules import Proofs, guard_of, require_offline, require_timelock
+from .sources import EMBEDDED, Sources, StoreReading, format_timelock_source, list_namespaces, require_one_source
+
+
+def require_usable(state: StoreState) -> None:
+    """Refuse with the state's own code where there is one."""
+    if state.code:
+        raise Refusal(state.code, str(state.reason))
+
+
+def another_number(number: int, expected: int) -> Refusal:
+    """The refusal for a bound that has changed since it was read. Clients only ever raise it."""
+    do = CODES["bound-below-record"].do if number < expected else None
+    return Refusal("bound-moved", f"The store's bound is {number}, but it was {expected} when the run read it.", do)
+
+
+def is_restored(state: StoreState, at_least: int, guarded: bool) -> bool:
+    """Whether the bound is live at ``at_least`` or higher, and guarded where that is wanted."""
+    live = state.guarded if guarded else state.state == ACTIVE
+    return live and state.bound is not None and state.bound >= at_least
+
+
+def require_openable(state: StoreState) -> None:
+    """Refuse unless the bound is live, guarded or not."""
+    require_usable(state)
+    if state.bound is None:
+        raise Refusal("bound-moved", f"The store is {state.state}: there is no live bound.")
+
+
+def require_restorable(state: StoreState, raise_only: bool = False, guarded: bool = False) -> None:
+    """Refuse with the state's own code, unless the table is merely empty.
+
+    With ``guarded`` a live bound is accepted only if it is guarded: an unguarded one belongs to embedded nodes. With
+    ``raise_only`` a bound that is not live is refused as ``bound-moved``: an invalidation in flight was applied, and a
+    write that undoes it could also arrive late, after a later run has gone forward.
+    """
+    if guarded and state.guarded:
+        return
+    if not state.empty_table:
+        require_usable(state)
+    if guarded and state.state == ACTIVE:
+        raise Refusal("bound-moved", f"The bound is live already, at {state.bound}: embedded nodes may use it.")
+    if raise_only and state.state != ACTIVE:
+        raise Refusal(
+            "bound-moved",
+            f"The bound was live when it was read, and the store is {state.state} now. It is not made live again.",
+            "Start nothing. The next run goes forward.",
+        )
+
+
+def next_bound(state: StoreState, at_least: int, record: Record | None) -> int:
+    """The number to restore: at least what is asked, and above the store's number and every number on record.
+
+    An old number is never restored, because a leftover process resumes as soon as it finds the number it has in memory.
+    """
+    known = max(state.bound or 0, state.backup or 0, record.get_highest_timestamp() if record else 0)
+    number = max(at_least, known + 1)
+    if problem := out_of_range(number):
+        raise Refusal("bound-out-of-range", problem)
+    return number
+
+
+def require_proofs(store: StoreReading, proofs: Proofs, above: int | None) -> Guard | None:
+    """Return the lock of the ``proofs``. Refuse unless they show the nodes offline, and TimeLock ``above`` a number."""
+    guard = guard_of([*filter(None, [proofs.timelock]), *proofs.offline])
+    if proofs.timelock or (above is not None and not proofs.accept_unproven):
+        require_timelock(proofs, store.identity, -1 if above is None else above)
+    require_offline(proofs, store.identity)
+    return guard
+
+
+def require_handover_of_bound(store: StoreReading, proofs: Proofs) -> Guard | None:
+    """Refuse to invalidate the store, or to open it for a client to do so, unless TimeLock may take over.
+
+    From then on any node with a file for TimeLock serves.
+    """
+    guard = require_proofs(store, proofs, store.number)
+    if sources := Sources.of_run(store, guard):
+        namespace = require_timelock(proofs, store.identity, store.number)["namespace"]
+        require_one_source(
+            after_stop(sources, store, {}, list_proved_stopped(proofs)), format_timelock_source(namespace)
+        )
+    return guard
+
+
+def require_reactivation(store: StoreReading, proofs: Proofs, at_least: int, is_timelock_lost: bool) -> Guard | None:
+    """Refuse to make the bound live ``at_least`` there, unless that is above all and no node is left on TimeLock.
+
+    If TimeLock is lost, that number is the operator's word.
+    """
+    sources = Sources.of_run(store, guard_of(proofs.offline))
+    is_unused = sources is not None and not list_namespaces(sources.used)
+    guard = require_proofs(store, proofs, None if is_timelock_lost or is_unused else store.number)
+    if sources:
+        require_one_source(sources, EMBEDDED)
+        issued = starts.require_last_timestamps(
+            sources._replace(used=()) if is_timelock_lost else sources, store, proofs, EMBEDDED
+        )
+        if at_least < issued:
+            found = f"The bound would be {at_least}, but the timestamp {issued} was issued."
+            raise Refusal("reverse-timelock-lost", found)
+    return guard
+
+
+def require_embedded_service(store: StoreReading, guard: Guard | None) -> None:
+    """Refuse a run that opens the store or lifts the fence, unless the service is on its embedded timestamps."""
+    sources = Sources.of_run(store, guard)
+    if sources and (refusal := starts.check_fenced_service(store) or starts.check_start(sources, store, {}, EMBEDDED)):
+        raise refusal

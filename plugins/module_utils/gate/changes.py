@@ -1,0 +1,221 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Makes each change of the record of the nodes, and checks it as a transition. A permit is given with such a change."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+from typing import Any, NamedTuple
+
+from ..bound import INVALIDATED
+from ..proofs import Guard, Stamp
+from ..refusal import Refusal
+from . import starts
+from .epochs import OWN, STAGED, Permit
+from .proof_rules import Proof, Proofs
+from .sources import (
+    EMBEDDED,
+    HELD,
+    UNKNOWN,
+    NodeReading,
+    Readings,
+    Sources,
+    StoreReading,
+    list_confirmed,
+    read_sources,
+    require_one_source,
+)
+
+
+class Observations(NamedTuple):
+    """What a run has read and proved, and what its operator has said. Nothing in it comes from the plan."""
+
+    nodes: Readings
+    proofs: Sequence[Proof] = ()
+    timelock_proof: Proof | None = None
+    sessions: str | None = None
+    """A description of the sessions that others have at the store; None if the run has not looked."""
+    confirmed_down: Sequence[str] = ()
+    accept_unproven: str | None = None
+    max_proof_age: float = 0.0
+    servers: Sequence[str] = ()
+
+    @classmethod
+    def from_data(cls, data: Mapping[str, Any]) -> Observations:
+        return cls(**{**data, "nodes": {name: NodeReading(**node) for name, node in data["nodes"].items()}})
+
+    def as_data(self) -> dict[str, Any]:
+        return {**self._asdict(), "nodes": {name: node._asdict() for name, node in self.nodes.items()}}
+
+    def collect_proofs(self, guard: Guard, now: Stamp) -> Proofs:
+        """Return the proofs that were taken under the lock of ``guard``, for the nodes that they show stopped."""
+        given = [proof for proof in (*self.proofs, self.timelock_proof) if proof]
+        own = [proof for proof in given if (proof.get("run_id"), proof.get("epoch")) == (guard.run_id, guard.epoch)]
+        timelock = self.timelock_proof if self.timelock_proof in own else None
+        proofs = Proofs((), own, timelock, self.accept_unproven, self.max_proof_age, now)
+        return proofs._replace(nodes=[name for name in self.nodes if proofs.find("process", name)])
+
+
+class Start(NamedTuple):
+    """The request to let ``nodes`` start on ``source``. Only one that ``may_change`` it can name a new source."""
+
+    source: str
+    nodes: Sequence[str]
+    may_change: bool = False
+
+
+class Grant(NamedTuple):
+    """The ``changes`` to record, the ``permits`` that hold once they are, and why nodes are outside the election."""
+
+    changes: dict[str, Any]
+    permits: dict[str, Permit]
+    left_out: dict[str, str]
+
+
+def begin(store: StoreReading, seen: Observations, is_same_cluster: bool) -> Sources:
+    """Return the sources with which a run takes the lock. No permit of an earlier run is among them."""
+    confirmed = list_confirmed(store, seen.nodes, seen.confirmed_down, seen.accept_unproven)
+    sources = read_sources(store, seen.nodes, confirmed, is_same_cluster)
+    if not store.is_live or starts.may_nodes_serve(sources, seen.nodes):
+        return sources._replace(bound=store.number if store.is_live else 0)
+    if "used" in store.entry and store.entry["epoch"] == store.record["epoch"]:
+        return sources._replace(bound=int(store.entry["bound"]))
+    before = max(store.get_recorded("bound"), int(store.record.get("bound_before") or 0))
+    return sources._replace(
+        bound=before
+        if store.unfinished == "migrate" and before
+        else 0
+        if store.unfinished == "reverse"
+        else store.number
+    )
+
+
+def list_proved_stopped(proofs: Proofs) -> list[str]:
+    """Return the nodes that are held and gone, by a probe that saw them run or else by the operator's word."""
+    gone = {name: proofs.find("process", name) for name in proofs.nodes if proofs.find("hold", name)}
+    return [name for name, proof in gone.items() if proof and (proof.get("seen_before") or proofs.accept_unproven)]
+
+
+def decide_write(
+    store: StoreReading, seen: Observations, changes: Mapping[str, Any], start: Start | None, guard: Guard, now: Stamp
+) -> Grant:
+    """Return the ``changes`` that a run may write into the record, with the permits for a ``start``; or refuse."""
+    proofs, final = seen.collect_proofs(guard, now), int(changes.get("numbers", {}).get("bound", -1))
+    sources = update_sources(store, seen, guard, now)
+    if store.is_live and final == store.number and seen.sessions == "":
+        sources = sources._replace(bound=final)
+    # Behind a fence no run can see a second service. So it is noted before, until the operator says that it has ended.
+    allowed = {key: value for key, value in changes.items() if key != "fenced_service" or value or seen.accept_unproven}
+    second = starts.check_second_service(sources, store, seen.nodes, seen.sessions or "")
+    if second and changes.get("fence"):
+        allowed["fenced_service"] = second.found
+    sources, left_out = _permit(sources, store, seen, proofs, start) if start else (sources, {})
+    permits = {
+        name: Permit(run_id=guard.run_id, epoch=guard.epoch, files=_find_files(seen.nodes[name], source))
+        for name, source in sources.permitted.items()
+        if name in seen.nodes
+    }
+    timeline = store.entry.get("timeline", store.identity.get("timeline"))
+    return Grant({**allowed, "sides": as_entry(sources, guard.epoch, timeline)}, permits, left_out)
+
+
+def update_sources(store: StoreReading, seen: Observations, guard: Guard, now: Stamp) -> Sources:
+    """Return the sources on record, with what the run of ``guard`` has proved since, or has lost sight of."""
+    sources = Sources.of_run(store, guard) or begin(store, seen, True)
+    sources = after_stop(sources, store, seen.nodes, list_proved_stopped(seen.collect_proofs(guard, now)))
+    for name, node in seen.nodes.items():
+        # A start without a permit on record shows that the store has lost a write.
+        if node.is_in_doubt or (node.was_told and name not in sources.permitted):
+            sources = sources.with_nodes([name], UNKNOWN)
+        elif node.has_failed_stop and sources.nodes.get(name) == HELD:
+            sources = sources.with_nodes([name], node.source or UNKNOWN)
+    return sources if store.is_live else sources._replace(bound=0)
+
+
+def after_stop(sources: Sources, store: StoreReading, nodes: Readings, stopped: Collection[str]) -> Sources:
+    """Return the ``sources`` once these nodes are proved ``stopped``. A permit of this epoch could still start one.
+
+    If all are, and none has ever had a file for TimeLock, then no namespace was used.
+    """
+    unused = {name for name in nodes if nodes[name].is_held_and_down and not nodes[name].was_on_timelock}
+    is_unused = {*sources.nodes, *sources.confirmed_down} - set(sources.retired) <= unused.intersection(stopped)
+    if is_unused and store.state == INVALIDATED and store.highest == store.number and not sources.permitted:
+        sources = sources._replace(used=[EMBEDDED])
+    return sources._replace(nodes={**sources.nodes, **{name: sources.permitted.get(name, HELD) for name in stopped}})
+
+
+def _permit(
+    sources: Sources, store: StoreReading, seen: Observations, proofs: Proofs, start: Start
+) -> tuple[Sources, dict[str, str]]:
+    """Return the sources with the permits for a ``start``, and the nodes that are outside the election; or refuse."""
+    source, nodes = start.source, seen.nodes
+    is_change = start.may_change and not starts.is_in_use(sources, store, nodes, source)
+    if not (is_change and starts.can_old_source_issue(sources, store, source)):
+        sources = trust_unseen_stops(sources, proofs, source)
+    if is_change and source != EMBEDDED:
+        starts.require_switch(sources, store, proofs, seen.sessions, source)
+        sources = sources._replace(bound=store.number if store.is_live else 0)
+    elif is_change and store.state == INVALIDATED:
+        # The store refuses an embedded node until its bound is reactivated, and that is the change of the source.
+        require_one_source(sources, source)
+    elif refusal := check_start(sources, store, seen, source):
+        raise refusal
+    elif source != EMBEDDED and proofs.timelock:
+        starts.require_above(proofs, store, source, store._replace(witnesses=()).highest)
+    # Workloads that share a file get it, and start, together.
+    shared = {name: (node.voter or {}).get("shared_file") or name for name, node in nodes.items()}
+    wanted = [name for name in nodes if shared[name] in map(shared.get, start.nodes)]
+    wanted = [name for name in wanted if nodes[name].source is None or _find_files(nodes[name], source)]
+    left_out = starts.find_outside_election(sources, store, nodes, wanted) if source == EMBEDDED else {}
+    permitted = {**sources.permitted, **{name: source for name in wanted if name not in left_out}}
+    sources = sources._replace(permitted=permitted, used=sources.used if source == EMBEDDED else [source])
+    return sources.with_nodes(set(wanted) - set(left_out), source), left_out
+
+
+def trust_unseen_stops(sources: Sources, proofs: Proofs, source: str) -> Sources:
+    """Put the stopped nodes that no probe has ever seen on ``source``. No other source would serve them."""
+    return sources.with_nodes(
+        set(proofs.nodes).intersection(sources.find_elsewhere(source)) - set(sources.permitted), source
+    )
+
+
+def check_start(sources: Sources, store: StoreReading, seen: Observations, source: str) -> Refusal | None:
+    """Return why a run may not start nodes on ``source`` without a change of the source; None if it may."""
+    refusal = starts.check_start(sources, store, seen.nodes, source)
+    if source != EMBEDDED or not store.is_live:
+        return refusal
+    fenced = starts.check_fenced_service(store) if store.record.get("fence") else None
+    return fenced or starts.check_second_service(sources, store, seen.nodes, seen.sessions) or refusal
+
+
+def _find_files(node: NodeReading, source: str) -> dict[str, str]:
+    known = {OWN: (node.source, node.sha256), STAGED: (node.staged_source, node.staged_sha256)}
+    return {kind: sha256 for kind, (named, sha256) in known.items() if named == source and sha256}
+
+
+def as_entry(sources: Sources, epoch: int, timeline: int | None) -> dict[str, Any]:
+    """Return the ``sources`` in the form in which the record keeps them."""
+    opened = sources.used[0] if len(sources.used) == 1 else None
+    return {**sources._asdict(), "bound": str(sources.bound), "open": opened, "epoch": epoch, "timeline": timeline}
+
+
+def require_transition(before: Mapping[str, Any], after: Mapping[str, Any]) -> None:
+    """Refuse a write that turns one entry on the nodes into another, if that breaks what a later run relies on.
+
+    Every write of the record comes by here, whoever has made the entry.
+    """
+    nodes, permitted = after.get("nodes", {}), after.get("permitted", {})
+    if lost := set(before.get("nodes", ())) - set(nodes) - set(after.get("confirmed_down", ())):
+        found = f"{', '.join(sorted(lost))} would leave the record, and is not confirmed to be down."
+        raise Refusal("inventory-changed", found)
+    earlier = before.get("permitted", {}) if before.get("epoch") == after.get("epoch") else {}
+    granted = {**permitted, **earlier}
+    if wrong := [
+        name for name, own in granted.items() if own != permitted.get(name) or nodes[name] not in (own, UNKNOWN)
+    ]:
+        found = f"The record would not have the source on which {', '.join(wrong)} may still be started."
+        raise Refusal("proof-missing", found, "Nothing is to be fixed: the next run ends that permit.")
+    for source in {permitted[name] for name in permitted if name not in earlier}:
+        require_one_source(Sources(nodes, (), {}, after.get("retired", ())), source)
