@@ -139,7 +139,8 @@ Where timestamps come from:
     under two names.
   config-mixed-active: |
     *Plan, status.* Some nodes are configured for TimeLock, but the store is active. If both kinds of node run, the
-    service has two timestamp sources.
+    service has two timestamp sources. *Window.* The run has started no node, because by the record another node may use
+    a different source.
   config-other-timelock: |
     *Plan, status.* The possible causes are:
 
@@ -173,7 +174,7 @@ Where timestamps come from:
     rolled back by hand, or changed only the nodes' configuration.
   timestamps-went-back: |
     *Status, plan.* Clients record a timestamp every minute, and one was smaller than an earlier one. With
-    `timelock_history_hours`, this may be a past event. [A clock](how-it-stays-safe.md#whose-clock) that was set back by
+    `timelock_history_hours`, this may be a past event. [A clock](runbook.md#what-status-says) that was set back by
     over five minutes looks the same: check the machine's log. If the message names a run, see [services that 0.1.0 has
     moved](upgrades.md#services-that-010-has-moved).
   migration-by-hand: |
@@ -406,7 +407,7 @@ The nodes and their proofs:
       this only for a service that is already on TimeLock;
     - `atlasdb_service_manager: command` without a working command or pid file. Commands run without a shell, so wrap
       `&&`, `>` or `$(...)` in `/bin/sh -c 'COMMAND'`;
-    - a pid file that names a [foreign process](how-it-stays-safe.md#whose-process-it-is), such as a supervisor, or has
+    - a pid file that names a [foreign process](procedures.md#hold-stop-prove-offline), such as a supervisor, or has
       a pid from inside a container;
     - a systemd user unit or a rootless container without `atlasdb_manager_user`, or a container with `--rm`;
     - `/proc` mounted with `hidepid`, and a task that does not run as root;
@@ -416,8 +417,8 @@ The nodes and their proofs:
     - a store to which the running service does not write. Clients since 0.158.6 write a timestamp every minute. If the
       last one is older, the configuration or `atlasdb_kvs_overrides` points to a copy or an abandoned table.
   proof-missing: |
-    *Window.* A proof that a step needs is missing or too old. If it is always too old, migrate fewer services at once
-    (`timelock_waves`), or raise `timelock_max_proof_age`.
+    *Window.* A proof that a step needs is missing or too old, or a node has no permit for its file. If a proof is
+    always too old, migrate fewer services at once (`timelock_waves`), or raise `timelock_max_proof_age`.
 
     *Plan.* The run would not be able to get a proof:
 
@@ -468,7 +469,7 @@ The client's own migration, rehearsal, rollback and rename:
     number of nodes.
   reverse-not-migrated: |
     *Plan of `reverse.yml`.* The store is active, and no node is on TimeLock. If a dead migration still holds the nodes,
-    `abort.yml` restores them. It also refuses with this code if a node may have been on TimeLock.
+    `abort.yml` restores them. Any restore is refused with this code if a node may have been on TimeLock.
   reverse-multi-node: |
     *Plan, window.* A rollback or a restore would start embedded nodes that have [several
     elections](runbook.md#several-elections), so it is refused, or leaves some of them held. Or the client is 0.910.0 or

@@ -159,7 +159,7 @@ def test_the_role_calls_every_task_of_the_table_and_no_other():
 
 
 def test_the_page_on_safety_calls_the_steps_of_a_migration_as_a_run_does():
-    page = (ROOT / "docs/how-it-stays-safe.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs/procedures.md").read_text(encoding="utf-8")
     titles = " | ".join(steps.get_step_title(step) for step in steps.list_procedure_steps("migrate"))
     section = page.partition("\n## Step by step")[2].partition("\n## ")[0]
     headings = re.findall(r"^### (?!Plan|Configure and restart:)([\w -]+)", section, re.MULTILINE)
