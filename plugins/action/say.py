@@ -12,8 +12,12 @@ from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
 from ..module_utils.printable import printable
-from ..modules.say import ARGUMENT_SPEC
 from ..plugin_utils.output.last_screen import save_success_summary_for_exit, uses_default_stdout_callback
+
+ARGUMENT_SPEC = {
+    "lines": {"type": "list", "elements": "str", "required": True},
+    "is_good_verdict": {"type": "bool", "default": False},
+}
 
 
 class ActionModule(ActionBase):  # type: ignore[misc]

@@ -20,7 +20,6 @@ from ..module_utils.planning.outputs.verdict import FAILED, outcome, recorded_re
 from ..module_utils.planning.service_plan import ServicePlan
 from ..module_utils.printable import printable
 from ..module_utils.procedures.table import get_task_file_and_step_titles
-from ..modules.service_play import ARGUMENT_SPEC
 from ..plugin_utils.actions.preload import preload_plugins
 from ..plugin_utils.inner_play import install_worker_call_receiver, run_inner_play
 from ..plugin_utils.inventory.task_variables import collect_inherited_variables
@@ -30,6 +29,11 @@ if TYPE_CHECKING:
 
 preload_plugins("action.handover_step")
 install_worker_call_receiver()
+
+ARGUMENT_SPEC = {
+    "plan": {"type": "dict", "required": True},
+    "max_failed": {"type": "int", "default": 0},
+}
 
 _INHERITED_PLAY_KEYWORDS = ("gather_facts", "strategy", "timeout", "debugger")
 """The keywords that a service's play inherits from the outer play, besides the variables."""

@@ -12,8 +12,9 @@ from typing import Any
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
-from ..modules.wait_steady import ARGUMENT_SPEC
 from ..plugin_utils.output.last_screen import uses_default_stdout_callback
+
+ARGUMENT_SPEC = {"seconds": {"type": "int", "required": True}}
 
 
 class ActionModule(ActionBase):  # type: ignore[misc]

@@ -287,17 +287,3 @@ do:
   returned: when refused
   type: str
 """
-
-from ansible.module_utils.basic import AnsibleModule
-
-from ..module_utils.operations.client_config_info import ARGUMENT_SPEC
-
-
-def main():
-    """Say that this file is documentation: the action of the same name does the work."""
-    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
-    module.fail_json(msg="atlasdb.timelock.client_config_info is an action, and runs from a playbook's task only.")
-
-
-if __name__ == "__main__":
-    main()

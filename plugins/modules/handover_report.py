@@ -99,17 +99,3 @@ killed:
   elements: str
   sample: []
 """
-
-from ansible.module_utils.basic import AnsibleModule
-
-from ..module_utils.report.handover_report import ARGUMENT_SPEC, RULES
-
-
-def main():
-    """Say that this file is documentation: the action of the same name does the work."""
-    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True, **RULES)
-    module.fail_json(msg="atlasdb.timelock.handover_report is an action, and runs from a playbook's task only.")
-
-
-if __name__ == "__main__":
-    main()

@@ -35,15 +35,3 @@ has_facts:
   returned: unless the node is unreachable
   type: bool
 """
-
-from ansible.module_utils.basic import AnsibleModule
-
-
-def main() -> None:
-    """Fail with an explanation: this module only holds the documentation of the action of the same name."""
-    module = AnsibleModule(argument_spec={}, supports_check_mode=True)
-    module.fail_json(msg="atlasdb.timelock.node_facts is an action, and runs from a playbook's task only.")
-
-
-if __name__ == "__main__":
-    main()

@@ -43,17 +43,3 @@ EXAMPLES = r"""
 """
 
 RETURN = r""" # """
-
-from ansible.module_utils.basic import AnsibleModule
-
-
-def main() -> None:
-    """Fail with an explanation: this module only holds the documentation of the action of the same name."""
-    names = {"path": "path", "service_name": "str", "service": "dict"}
-    options = {name: {"type": kind, "required": True} for name, kind in names.items()}
-    module = AnsibleModule(argument_spec=options, supports_check_mode=True)
-    module.fail_json(msg="atlasdb.timelock.release_pods is an action, and runs from a playbook's task only.")
-
-
-if __name__ == "__main__":
-    main()

@@ -41,20 +41,3 @@ msg:
   type: list
   elements: str
 """
-
-from ansible.module_utils.basic import AnsibleModule
-
-ARGUMENT_SPEC = {
-    "lines": {"type": "list", "elements": "str", "required": True},
-    "is_good_verdict": {"type": "bool", "default": False},
-}
-
-
-def main() -> None:
-    """Fail with an explanation: this module only holds the documentation of the action of the same name."""
-    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
-    module.fail_json(msg="atlasdb.timelock.say is an action, and runs from a playbook's task only.")
-
-
-if __name__ == "__main__":
-    main()

@@ -50,20 +50,3 @@ voice:
   returned: always
   type: dict
 """
-
-from ansible.module_utils.basic import AnsibleModule
-
-ARGUMENT_SPEC = {
-    "plan": {"type": "dict", "required": True},
-    "max_failed": {"type": "int", "default": 0},
-}
-
-
-def main() -> None:
-    """Fail with an explanation: this module only holds the documentation of the action of the same name."""
-    module = AnsibleModule(argument_spec=ARGUMENT_SPEC)
-    module.fail_json(msg="atlasdb.timelock.service_play is an action, and runs from a playbook's task only.")
-
-
-if __name__ == "__main__":
-    main()

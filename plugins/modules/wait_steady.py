@@ -28,17 +28,3 @@ EXAMPLES = r"""
 """
 
 RETURN = r""" # """
-
-from ansible.module_utils.basic import AnsibleModule
-
-ARGUMENT_SPEC = {"seconds": {"type": "int", "required": True}}
-
-
-def main() -> None:
-    """Fail with an explanation: this module only holds the documentation of the action of the same name."""
-    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
-    module.fail_json(msg="atlasdb.timelock.wait_steady is an action, and runs from a playbook's task only.")
-
-
-if __name__ == "__main__":
-    main()
