@@ -175,7 +175,9 @@ class CallbackModule(CallbackBase):
         lane.task = task
         module = (task.resolved_action or task.action).removeprefix("atlasdb.timelock.")
         variables = {**self._play.get_vars(), **task.get_vars()}
-        self._on_task(lane, variables, Task(module, task.name or "", task.args, bool(task.until)))
+        # The arguments are not rendered yet, and a report's task file is told its step by this variable.
+        arguments = {"step": variables["timelock_task"]} if "timelock_task" in variables else task.args
+        self._on_task(lane, variables, Task(module, task.name or "", arguments, bool(task.until)))
 
     def _on_task(self, lane, variables, task):
         lane.spoken = 0.0

@@ -43,7 +43,7 @@
 
 - name: (7/7) Report
   ansible.builtin.import_tasks: steps/by_coordinator.yml
-  vars: {timelock_step: report, timelock_step_file: steps/report.yml}
+  vars: {timelock_step: report, timelock_step_file: steps/report.yml, timelock_task: report}
 
 - name: After a failure, put the service back, roll it back, or leave it held
   ansible.builtin.include_tasks: failure/recover.yml

@@ -19,7 +19,7 @@
 
 - name: (3/3) Report
   ansible.builtin.import_tasks: steps/by_coordinator.yml
-  vars: {timelock_step: list_report, timelock_step_file: steps/rolling/list_report.yml}
+  vars: {timelock_step: list_report, timelock_step_file: steps/report.yml, timelock_task: list_report}
 
 - name: Give a node that served before, and does not with the new list, its former one
   ansible.builtin.include_tasks: steps/rolling/restore_list.yml

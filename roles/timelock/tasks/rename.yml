@@ -52,7 +52,7 @@
 
 - name: (8/8) Report
   ansible.builtin.import_tasks: steps/by_coordinator.yml
-  vars: {timelock_step: rename_report, timelock_step_file: steps/report.yml}
+  vars: {timelock_step: rename_report, timelock_step_file: steps/report.yml, timelock_task: report}
 
 - name: After a failure, put the service back, roll it back, or leave it held
   ansible.builtin.include_tasks: failure/recover.yml

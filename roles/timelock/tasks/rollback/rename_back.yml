@@ -42,7 +42,7 @@
 
 - name: (8/8) Report
   ansible.builtin.import_tasks: steps/by_coordinator.yml
-  vars: {timelock_step: rename_report, timelock_step_file: steps/report.yml}
+  vars: {timelock_step: rename_report, timelock_step_file: steps/report.yml, timelock_task: report}
 
 - name: Leave the service held if that has failed too
   ansible.builtin.include_tasks: failure/recover.yml

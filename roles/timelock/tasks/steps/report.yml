@@ -6,7 +6,7 @@
   block:
     - name: Write down the end, and give the lock back
       atlasdb.timelock.handover_step:
-        step: report
+        step: "{{ timelock_task }}"
       delegate_to: "{{ timelock_delegate }}"
       become: false
       register: timelock_released

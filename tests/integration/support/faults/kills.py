@@ -140,10 +140,15 @@ def effects_in(file: Path):
 def _effects_among(tasks):
     for task in tasks:
         for module in (key.removeprefix(COLLECTION) for key in task if key.startswith(COLLECTION)):
-            effect = TASKS[task[COLLECTION + STEP]["step"]].effect if module == STEP else module
+            effect = _effect_of(task[COLLECTION + STEP]["step"]) if module == STEP else module
             # The task that waits has the same effect. test_wide_service.py kills runs between the two.
             if effect in EFFECTS and task[COLLECTION + module].get("wait", True):
                 yield task["name"], effect
+
+
+def _effect_of(step: str) -> str | None:
+    """The tasks that timelock_task names all have the effect of a migration's report: see test_table.py."""
+    return TASKS["report" if step == "{{ timelock_task }}" else step].effect
 
 
 STEP = "handover_step"

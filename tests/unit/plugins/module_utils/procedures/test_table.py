@@ -155,7 +155,15 @@ def test_only_a_step_that_has_no_task_for_a_node_is_included_for_the_coordinator
 
 def test_the_role_calls_every_task_of_the_table_and_no_other():
     files = "".join(path.read_text(encoding="utf-8") for path in TASKS.rglob("*.yml"))
-    assert set(re.findall(r"handover_step:\n +step: (\w+)", files)) == set(steps.TASKS)
+    assert set(re.findall(r"(?:handover_step:\n +step|timelock_task): (\w+)", files)) == set(steps.TASKS)
+
+
+@pytest.mark.parametrize("way", NAMES)
+def test_a_step_names_a_task_exactly_if_its_file_needs_one_and_that_task_is_a_report(way):
+    for given in (entry["vars"] for entry in entries(way) if "timelock_step_file" in entry["vars"]):
+        assert ("timelock_task" in given) == ("{{ timelock_task }}" in str(tasks(given["timelock_step_file"])))
+        if name := given.get("timelock_task"):
+            assert name.endswith("report") and steps.TASKS[name].effect == steps.TASKS["report"].effect
 
 
 def test_the_page_on_safety_calls_the_steps_of_a_migration_as_a_run_does():
