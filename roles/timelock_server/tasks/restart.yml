@@ -12,7 +12,7 @@
     timelock_server_lock_state: held
 
 - name: Take a fresh timestamp before
-  atlasdb.timelock.timelock_info:
+  atlasdb.timelock.timelock_info: &fresh_timestamp
     servers: "{{ timelock_server_connection.servers }}"
     ca_path: "{{ timelock_server_connection.ca_path }}"
     client_cert: "{{ timelock_server_connection.client_cert }}"
@@ -69,15 +69,7 @@
   ansible.builtin.include_tasks: start.yml
 
 - name: Take a fresh timestamp after
-  atlasdb.timelock.timelock_info:
-    servers: "{{ timelock_server_connection.servers }}"
-    ca_path: "{{ timelock_server_connection.ca_path }}"
-    client_cert: "{{ timelock_server_connection.client_cert }}"
-    client_key: "{{ timelock_server_connection.client_key }}"
-    validate_certs: "{{ timelock_server_connection.validate_certs }}"
-    timeout: "{{ timelock_server_connection.timeout }}"
-    namespace: "{{ timelock_server_proof_namespace }}"
-    fresh_timestamp: true
+  atlasdb.timelock.timelock_info: *fresh_timestamp
   delegate_to: localhost
   become: false
   register: timelock_server_after
