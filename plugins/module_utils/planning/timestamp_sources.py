@@ -76,7 +76,7 @@ def may_start_on_target_source(service: ServiceFacts) -> bool:
         service.sources, service.store_reading, service.readings, target
     )
     # Only a rename depends on what a node did before it was held: it may have used the old namespace.
-    is_alone = procedure.starts_embedded or not service.sources.find_elsewhere(target)
+    is_alone = procedure.starts_embedded or {*service.sources.used, *service.sources.find_elsewhere(target)} == {target}
     return service.request_abandons_blocked_undo or (is_there and is_alone)
 
 

@@ -19,7 +19,7 @@ from ...stores.record import JournalEntrySummary, RunLockHolder
 from ...timelock.servers import in_common
 from ..action_plan import RENAME, ActionPlan
 from ..facts import ServiceFacts
-from ..nodes import TIMELOCK, FleetNode, Node
+from ..nodes import HELD, TIMELOCK, FleetNode, Node
 from ..service_record import StoredRunHistory
 from ..store_snapshot import StoreSnapshot, StoreSnapshots
 from .configuration_checks import has_config_from_unrecorded_run
@@ -70,14 +70,18 @@ _INVALIDATE_EFFECT = EFFECTS["timestamp_invalidate"]
 def find_proven_highest_timestamp(service: ServiceFacts) -> int | None:
     """Return the largest timestamp that the service may have been given; None if that cannot be proved.
 
-    It is the backup, if the gate knows that no namespace was used, and the recorded run has invalidated the store.
+    It is the backup, if by the gate no namespace was used, and the run that holds the nodes has invalidated the store.
     """
     store, document = service.store_reading, service.record.document
     is_backup_highest = service.is_bound_invalidated and not service.store["code"] and store.highest == store.number
     is_unused = is_backup_highest and list(service.foresee_stop(service.node_names).used) == [EMBEDDED]
     if not is_unused or document.get("repair") or service.record.recorded_timestamps != {"bound": str(store.number)}:
         return None
-    return store.number if _was_bound_invalidated_safely(document.get("journal") or [], service.node_names) else None
+    is_held = all(
+        node.mode == HELD and node.hold.get("epoch") == node.obeyed_epoch == document["epoch"] for node in service.nodes
+    )
+    is_proved = is_held and _was_bound_invalidated_safely(document.get("journal") or [], service.node_names)
+    return store.number if is_proved else None
 
 
 def _was_bound_invalidated_safely(journal: list[JournalEntrySummary], names: list[str]) -> bool:
