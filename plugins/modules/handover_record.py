@@ -81,6 +81,14 @@ options:
       - An earlier RV(atlasdb.timelock.timestamp_info#module:identity) of the store. If the store is now a
         different one, or at an earlier position, the module refuses with C(kvs-identity) and writes nothing.
     type: dict
+  observations:
+    description: For the roles only. What the run has read and proved. The gate works out C(sides) from it.
+    type: dict
+    version_added: 1.0.0
+  start:
+    description: For the roles only. The C(nodes) to permit on a timestamp C(source), if O(observations) allow that.
+    type: dict
+    version_added: 1.0.0
 extends_documentation_fragment:
   - atlasdb.timelock.kvs
   - atlasdb.timelock.attributes
@@ -151,6 +159,16 @@ document:
     namespace: orders
     numbers:
       bound: "5000000"
+permits:
+  description: For the roles only. Each node's permit of this epoch, for M(atlasdb.timelock.node_online).
+  returned: for O(state=noted) and O(state=released) with O(observations)
+  type: dict
+  version_added: 1.0.0
+left_out:
+  description: For the roles only. The nodes of O(start) that are outside the election of the others, each with why.
+  returned: with RV(permits)
+  type: dict
+  version_added: 1.0.0
 msg:
   description: What was done with the lock, in a few sentences.
   returned: for O(state=freed)

@@ -40,6 +40,8 @@ options:
     description:
       - The result of the handover's read-back, with the C(epoch) and C(run_id) of this run. Any other value is refused
         with C(proof-missing).
+      - The roles give a permit, whose C(files) has the SHA-256 of each file that the node may get and start with. That
+        is checked in every O(state).
     type: dict
     default: {}
   timelock_endpoints:
