@@ -36,6 +36,7 @@ def look(number: int, mode: str = "leader", running: bool = True) -> dict:
             "namespace": "orders",
             "version": "0.905.0",
             "former": True,
+            "login": "orders",
             "quorum": 1,
             "timelock": {"servers": SERVERS} if mode == "timelock" else None,
             "shared": {

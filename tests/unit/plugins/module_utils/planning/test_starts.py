@@ -13,13 +13,9 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.starts i
 )
 from hypothesis import given, strategies as st
 
-NEW, OLD = "timelock:orders", "embedded"
-HELD, SERVES = NodeStartFacts(), NodeStartFacts(NEW, serves=True)
-FULL = NodeStartFacts(NEW, fault="Its disk is full.")
-HANGS, DIES = (
-    NodeStartFacts(NEW, fault="It hangs.", symptom="hangs"),
-    NodeStartFacts(NEW, fault="It dies.", symptom="dies"),
-)
+HELD, SERVES, FULL = NodeStartFacts(), NodeStartFacts(serves=True), NodeStartFacts(fault="Its disk is full.")
+HANGS, DIES = NodeStartFacts(fault="It hangs.", symptom="hangs"), NodeStartFacts(fault="It dies.", symptom="dies")
+IN_DOUBT = NodeStartFacts(fault="It is lost.", is_in_doubt=True)
 
 
 @pytest.mark.parametrize(
@@ -33,48 +29,35 @@ HANGS, DIES = (
         ((HANGS, HANGS, HELD), True, 1, "", "common to all"),
         ((HANGS, DIES, HELD, HELD), True, 1, "cd", None),
         ((SERVES, HANGS, HANGS, HELD), True, 1, "d", None),
-        (
-            (NodeStartFacts(OLD, fault="It is lost."), HELD, HELD),
-            False,
-            1,
-            "",
-            "a may take timestamps from another source",
-        ),
-        ((NodeStartFacts("unknown", fault="It is lost."), SERVES, HELD), False, 1, "", "a may take timestamps"),
+        ((IN_DOUBT, HELD, HELD), False, 1, "", "a may take timestamps from another source"),
+        ((IN_DOUBT, SERVES, HELD), False, 1, "", "a may take timestamps"),
         ((FULL, HELD), False, 2, "", "it takes 2 nodes"),
         ((HELD,), False, 2, "a", None),  # a workload, whose pods elect the leader
     ],
 )
 def test_a_node_waits_only_for_a_reason_that_is_named(nodes, one_first, quorum, now, why_the_last_waits):
     names = "abcde"[: len(nodes)]
-    starts = decide_nodes_to_start(NEW, dict(zip(names, nodes, strict=True)), one_first, quorum)
+    starts = decide_nodes_to_start(dict(zip(names, nodes, strict=True)), one_first, quorum)
     assert starts.now == list(now)
     assert why_the_last_waits in starts.waiting[names[-1]] if why_the_last_waits else names[-1] in starts.now
 
 
-_SIDES = st.sampled_from(["held", "held", "unknown", OLD, NEW, "timelock:shop"])
-_NODES = st.dictionaries(
-    st.text("abc{}", min_size=1, max_size=2),
-    st.builds(
-        NodeStartFacts, _SIDES, st.booleans(), st.none() | st.just("It says {no}."), st.sampled_from([None, "x", "y"])
-    ),
-    min_size=1,
-)
+_NODES = st.dictionaries(st.text("abc{}"), st.sampled_from([HELD, SERVES, FULL, HANGS, DIES, IN_DOUBT]), min_size=1)
 
 
-@given(st.sampled_from([None, OLD, NEW]), _NODES, st.booleans(), st.integers(1, 3))
-def test_no_node_starts_beside_one_that_may_live_elsewhere_and_each_is_told_of(side, nodes, one_first, quorum):
-    starts = decide_nodes_to_start(side, nodes, one_first, quorum)
+@given(_NODES, st.booleans(), st.integers(1, 3))
+def test_no_node_starts_beside_one_that_may_live_elsewhere_and_each_is_told_of(nodes, one_first, quorum):
+    starts = decide_nodes_to_start(nodes, one_first, quorum)
     assert sorted([*starts.now, *starts.waiting]) == sorted(name for name, node in nodes.items() if not node.serves)
     if starts.now:
-        assert side and {node.source for node in nodes.values()} <= {"held", side}
+        assert IN_DOUBT not in nodes.values()
         assert not any(nodes[name].fault for name in starts.now)
 
 
 @given(st.lists(st.sampled_from([SERVES, FULL, HANGS, DIES]), min_size=1, max_size=9))
 def test_however_many_nodes_fail_at_most_three_starts_take_their_time_out_one_after_the_other(fates):
     nodes, slow_rounds = {str(number): HELD for number in range(len(fates))}, 0
-    while not any(node.serves for node in nodes.values()) and (now := decide_nodes_to_start(NEW, nodes, True).now):
+    while not any(node.serves for node in nodes.values()) and (now := decide_nodes_to_start(nodes, True, 1).now):
         nodes.update({name: fates[int(name)] for name in now})
         slow_rounds += any(nodes[name].symptom for name in now)
     assert slow_rounds <= 3

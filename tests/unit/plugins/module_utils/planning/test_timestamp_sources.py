@@ -16,7 +16,8 @@ ACTIVE, INVALIDATED = fleets.store, fleets.invalidated
 REVERSE, RENAME = {"direction": "reverse"}, {"direction": "rename", "rename_to": "shop"}
 RENAMING = {**RENAME, "renamed_from": "orders"}
 REPAIR, NEW_LIST = {"repair": True}, {"direction": "new list"}
-MIGRATED = {"unfinished": False, "holder": None, "numbers": {"bound": "2000000", "fresh": "2000005"}}
+SERVED = {"numbers": {"bound": "2000000", "fresh": "2000005"}}
+MIGRATED = {"unfinished": False, "holder": None, **SERVED}
 ON, BACK, REFUSED = "goes on", "puts the others back", "is refused"
 
 
@@ -90,11 +91,12 @@ TIMELOCK_DOWN = ("timelock down seen", "timelock down seen", "lost")
         (EMBEDDED_HELD, INVALIDATED, noted(OLD, OLD, OLD), REVERSE, REFUSED),
         (EMBEDDED_HELD, INVALIDATED, {}, REVERSE, REFUSED),
         (TIMELOCK_HELD, INVALIDATED, {**REVERSE, **noted(OLD, OLD, OLD)}, REVERSE, ON),
-        (TIMELOCK_HELD, INVALIDATED, {**REVERSE, **noted(ORDERS, ORDERS, ORDERS)}, REVERSE, BACK),
+        (TIMELOCK_HELD, INVALIDATED, {**REVERSE, **SERVED, **noted(ORDERS, ORDERS, ORDERS)}, REVERSE, BACK),
+        (TIMELOCK_HELD, INVALIDATED, {**REVERSE, **noted(ORDERS, ORDERS, ORDERS)}, REVERSE, REFUSED),
         # A rename
         (TIMELOCK_HELD, INVALIDATED, {**RENAMING, **noted(HELD, HELD, HELD)}, RENAME, ON),
         (TIMELOCK_HELD, INVALIDATED, {**RENAMING, **noted(SHOP, SHOP, SHOP)}, RENAME, ON),
-        (TIMELOCK_HELD, INVALIDATED, {**RENAMING, **noted(ORDERS, ORDERS, ORDERS)}, RENAME, BACK),
+        (TIMELOCK_HELD, INVALIDATED, {**RENAMING, **SERVED, **noted(ORDERS, ORDERS, ORDERS)}, RENAME, BACK),
         (
             ("timelock down seen shop", "held timelock", "lost"), INVALIDATED, {**RENAMING, **noted(SHOP, SHOP, SHOP)},
             {**RENAME, "rename_to": "orders"}, REFUSED,

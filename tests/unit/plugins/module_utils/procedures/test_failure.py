@@ -6,6 +6,8 @@
 from __future__ import annotations
 
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.changes import as_entry
+from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.sources import Sources
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.handover_step import handover_step
 from ansible_collections.atlasdb.timelock.tests.unit.answering import Answering
 
@@ -17,12 +19,21 @@ PLAN = {
 }  # fmt: skip
 KNOWN = {
     "service": "orders", "run_id": "r1", "epoch": 2, "namespace": "orders", "left_namespace": "orders", "plan": PLAN,
-    "kvs": {}, "timelock": {}, "accept_unproven": None, "max_proof_age": 300.0, "margin": "100", "nodes": ["a", "b"],
-    "playbook": "reverse.yml", "direction": "reverse", "window_limit": 0,
+    "kvs": {}, "accept_unproven": None, "max_proof_age": 300.0, "margin": "100", "nodes": ["a", "b"],
+    "playbook": "reverse.yml", "direction": "reverse", "window_limit": 0, "timelock": {"servers": []},
 }  # fmt: skip
 LIVE = {
     "state": "active", "guarded": True, "bound": 200, "code": None, "record": {"holder": HOLDER, "epoch": 2},
 }  # fmt: skip
+INVALIDATED = {"state": "invalidated", "code": None, "backup": 10}
+OLD, ORDERS, SHOP = "embedded", "timelock:orders", "timelock:shop"
+
+
+def on_record(store, used, source="held", permitted=(), **more):
+    """The store, with a record in which this run has both nodes on ``source``, or else ``permitted`` on ``used``."""
+    permits = dict.fromkeys(permitted, used)
+    sources = Sources({"a": source, "b": source, **permits}, [used], permits, bound=store.get("bound", 0))
+    return {**store, "record": {**LIVE["record"], "sides": as_entry(sources, 2, None), **more}}
 
 
 def taken(step, given, **answers):
@@ -43,20 +54,23 @@ def test_a_bound_is_raised_where_timelock_has_come_near_to_it(fresh, raised):
     look = {"fresh_timestamp": fresh, "timelock_proof": {}}
     above = {**LIVE, "bound": 290}
     seen, asked = taken(
-        "reverse_raise", given, timelock_info=look, timestamp_info=[LIVE, above],
+        "reverse_raise", given, timelock_info=look, timestamp_info=[LIVE, above], handover_record={"permits": {}},
         timestamp_restore={"bound": 290, "accepted_unproven": None},
     )  # fmt: skip
     assert [arguments["at_least"] for module, arguments in asked if module == "timestamp_restore"] == ["290"] * raised
     assert seen["bound"] == ("290" if raised else "200")
 
 
-def test_of_a_service_on_timelock_a_node_that_had_its_old_file_is_not_started_with_it():
-    lock = {"epoch": 2, "document": {}}
-    plan = {**PLAN, "record": {"epoch": 1, "holder": None}}
-    known, stops = {**KNOWN, "plan": plan}, [{}, {"held": True}]
-    given = {"known": known, "failure": {"step": "quiet_stop"}, "lock": lock, "stopped": stops}
-    seen, asked = taken("decide", given)
-    assert (seen["way"], seen["nodes"], asked) == ("back", ["a"], [])
+def test_a_held_node_is_not_restored_without_a_permit():
+    given = {"chosen": {"way": "back", "nodes": ["a", "b"]}, "stopped": [{"held": True}] * 2}
+    seen, _asked = taken("allow_restore", given, handover_record={"permits": {"a": {}}, "left_out": {}})
+    assert (seen["way"], seen["nodes"]) == ("back", ["a"])
+
+
+@pytest.mark.parametrize(("source", "way"), [(SHOP, "elsewhere"), (ORDERS, "back"), ("held", "back")])
+def test_none_is_put_back_beside_a_node_that_may_be_on_another_source(source, way):
+    given = {"failure": {"step": "quiet_stop"}, "lock": {"epoch": 2}, "stopped": [{"unreachable": True}] * 2}
+    assert taken("decide", given, timestamp_info=on_record(INVALIDATED, ORDERS, source))[0]["way"] == way
 
 
 MIGRATING = {**KNOWN, "direction": "migrate", "playbook": "migrate.yml", "plan": {**PLAN, "embedded": ["a", "b"]}}
@@ -67,9 +81,9 @@ READ = {"ts_above": "11", "proofs": [], "store": {"bound": 10}}
 @pytest.mark.parametrize(
     ("store", "lost", "way"),
     [
-        ({**LIVE, "bound": 10}, False, "back"),
-        ({**LIVE, "bound": 10}, True, "unknown"),
-        ({"state": "invalidated", "code": None, "backup": 10, "record": None}, False, "forward"),
+        (on_record({**LIVE, "bound": 10}, OLD), False, "back"),
+        (on_record({**LIVE, "bound": 10}, OLD), True, "unknown"),
+        (on_record(INVALIDATED, OLD), False, "forward"),
         ({"failed": True, "code": "kvs-unreachable"}, False, "unknown"),
     ],
 )
@@ -78,7 +92,7 @@ def test_a_service_goes_back_where_its_store_is_live_and_a_lost_invalidation_can
         "known": MIGRATING, "failure": FAILED, "lock": {"epoch": 2}, "read": READ, "forwarded": {"timelock_proof": {}},
         "started": [{}, {}],
     }  # fmt: skip
-    raised = {"failed": True} if lost else {"bound": 11}
+    raised = {"failed": True} if lost else {"bound": 11, "accepted_unproven": None}
     seen, asked = taken("decide", given, timestamp_info=store, timestamp_restore=raised)
     assert (seen["way"], seen["nodes"]) == (way, ["a", "b"] if way == "back" else [])
     assert ("timestamp_restore" in dict(asked)) == (store.get("state") == "active")
@@ -115,7 +129,7 @@ def test_a_migration_rolls_back_by_itself_only_where_none_of_its_first_nodes_ser
     known = {**MIGRATING, "plan": plan, "first_nodes": first, "reverse_on_failure": True}
     failure = {"step": "restart_first", "code": "node-not-on-timelock" if len(first) > 1 else "node-unhealthy"}
     given = {"known": known, "failure": failure, "lock": {"epoch": 2}, "started": started}
-    seen, _asked = taken("decide", given, timestamp_info={"state": "invalidated", "code": None})
+    seen, _asked = taken("decide", given, timestamp_info=on_record(INVALIDATED, ORDERS, permitted=first))
     assert (seen["way"], seen["turns_back"]) == ("forward", turns_back)
 
 
@@ -149,7 +163,8 @@ RENAMING = {
 def test_a_rename_comes_back_once_if_its_first_node_has_the_new_name_and_fails(step, first, renames_back, turns_back):
     known = {**RENAMING, "plan": {**RENAMING["plan"], "has_served": True, "renames_back": renames_back}}
     given = {"known": known, "failure": {"step": step, "code": "node-unhealthy"}, "lock": {"epoch": 2}}
-    seen, _asked = taken("decide", {**given, "started": [first, SKIPPED]})
+    store = on_record(INVALIDATED, SHOP, permitted=["a"])
+    seen, _asked = taken("decide", {**given, "started": [first, SKIPPED]}, timestamp_info=store)
     assert (seen["way"], seen["nodes"], seen["turns_back"]) == ("half_renamed", [], turns_back)
 
 
@@ -177,12 +192,9 @@ def test_a_failed_rename_is_over_only_if_every_node_has_the_new_name(code, start
     assert (written["state"], changes["unfinished"], changes.get("namespace")) == expected
 
 
-@pytest.mark.parametrize(
-    ("store", "way"),
-    [(LIVE, "second_service"), ({"state": "invalidated", "code": None, "backup": 10}, "forward")],
-)
+@pytest.mark.parametrize(("store", "way"), [(LIVE, "second_service"), (INVALIDATED, "forward")])
 def test_a_timestamp_service_behind_the_fence_keeps_the_nodes_held_only_while_the_store_is_active(store, way):
-    record = {**LIVE["record"], "fenced_service": "A client is connected from 10.0.0.9."}
+    store = on_record(store, OLD, fence={"old": "orders"}, fenced_service="A client is connected from 10.0.0.9.")
     given = {"known": MIGRATING, "failure": FAILED, "lock": {"epoch": 2}, "read": READ, "started": [{}, {}]}
-    seen, _asked = taken("decide", given, timestamp_info={**store, "record": record})
+    seen, _asked = taken("decide", given, timestamp_info=store)
     assert seen["way"] == way

@@ -54,7 +54,7 @@ def given(step, **more):
 
 
 def test_ts_is_read_once_nobody_uses_the_store_which_belongs_to_the_stop():
-    result, asked = take("read", given("read"))
+    result, asked = take("read", given("read", lock={"document": {"sides": {"bound": "10"}}}))
     assert asked == [("kvs_sessions_info", "stop"), ("timestamp_info", "read"), ("handover_record", "read")]
     assert (result["ts"], result["changed"]) == ("10", True)
     assert [proof["kind"] for proof in result["proofs"]] == ["hold", "sessions"]

@@ -2,16 +2,13 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a run writes down of its nodes, and whom it puts back, where an earlier run has been at them."""
+"""Which nodes a run starts next, and which it does without, where an earlier run has been at them."""
 
 from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import rollback
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.failure.decision import choose_recovery
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.node_progress import (
-    build_node_sources_update,
-    build_update_to_target_source,
     choose_nodes_to_start,
     find_nodes_dropped_from_run,
 )
@@ -20,7 +17,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.step_i
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import FailedStart, Refusal
 
 NODES = ["a", "b"]
-HELD, OLD, ORDERS, SHOP = "held", "embedded", "timelock:orders", "timelock:shop"
+HELD, OLD, ORDERS = "held", "embedded", "timelock:orders"
 GONE, LOST, STAGED = {"proofs": [{"kind": "process", "seen_before": True}]}, {"unreachable": True}, {"changed": True}
 RENAMING = {"embedded": [], "record": {"rename_to": "shop"}}
 
@@ -35,44 +32,6 @@ def given(direction, plan, **results):
     }  # fmt: skip
     lock = {"epoch": 2, "document": {"unfinished": True, "direction": direction}}
     return StepInput.from_arguments({"context": known, "lock": lock, "offline": [GONE, GONE], **results})
-
-
-@pytest.mark.parametrize(
-    ("direction", "plan", "sides"),
-    [
-        ("rename", RENAMING, [HELD, HELD]),
-        ("rename", {**RENAMING, "renamed": ["a"]}, [SHOP, HELD]),
-        ("rename", {**RENAMING, "renamed": ["a"], "record": {"rename_to": "orders"}}, [HELD, HELD]),
-        ("migrate", {"embedded": NODES}, [HELD, HELD]),
-        ("migrate", {"embedded": ["b"]}, [ORDERS, HELD]),
-        ("migrate", {"embedded": NODES, "rehearsal": "whole"}, [OLD, OLD]),
-        ("reverse", {"embedded": ["a"]}, [OLD, HELD]),
-    ],
-)
-def test_a_node_whose_own_file_is_for_the_goal_stays_there_on_record_though_it_is_gone(direction, plan, sides):
-    assert list(build_node_sources_update(given(direction, plan))["sides"]["nodes"].values()) == sides
-
-
-@pytest.mark.parametrize(
-    ("side", "staged", "stopped", "way"),
-    [
-        (SHOP, LOST, LOST, "elsewhere"),
-        (SHOP, LOST, GONE, "elsewhere"),
-        (SHOP, STAGED, LOST, "back"),
-        (HELD, LOST, LOST, "back"),
-    ],
-)
-def test_none_is_put_back_beside_a_node_that_may_have_obeyed_the_earlier_run_since_the_plan(side, staged, stopped, way):
-    plan = {**RENAMING, "sides": dict.fromkeys(NODES, side), "accounted_for": NODES}
-    run = given("rename", plan, staged=[STAGED, staged], offline=[GONE, stopped], failure={"step": "quiet_stop"})
-    assert choose_recovery(run, {}, {}).way == way
-
-
-@pytest.mark.parametrize(("embedded", "way"), [(NODES, "back"), (["a"], "reactivated")])
-def test_an_abort_takes_no_embedded_node_for_one_on_timelock_because_it_was_never_held(embedded, way):
-    plan = {"todo": "put back", "nodes_to_stop": ["a"], "embedded": embedded, "bound": 10}
-    store = {"state": "active", "code": None, "bound": 10, "record": {}}
-    assert choose_recovery(given("migrate", plan, offline=[GONE, {}]), store, {}).way == way
 
 
 @pytest.mark.parametrize(("stopped", "raise_to"), [(GONE, 1100), (LOST, None)])
@@ -135,12 +94,3 @@ def test_a_node_that_cannot_be_stopped_again_is_done_without_if_it_has_its_new_f
 def test_a_process_of_a_node_that_is_held_on_record_is_never_done_without():
     plan = {"accounted_for": NODES, "sides": {"a": HELD}}
     assert not find_nodes_dropped_from_run(given("migrate", plan, offline=[failed("node-still-running"), GONE]))
-
-
-def test_the_next_node_to_try_gets_its_side_on_record_though_it_was_lost_since_it_was_named():
-    plan = {"embedded": NODES, "accounted_for": NODES, "sides": dict.fromkeys(NODES, HELD)}
-    run = given("migrate", plan, offline=[GONE, LOST], first_start={"next": ["b"]})
-    assert (
-        list(find_nodes_dropped_from_run(run)) == ["b"]
-        and build_update_to_target_source(run)["sides"]["nodes"]["b"] == ORDERS
-    )

@@ -14,6 +14,7 @@ ROLES = Path(__file__).parents[5] / "roles"
 OF_STEPS = ("timelock/tasks/steps", "timelock/tasks/rollback", "timelock/tasks/failure", "atlasdb/tasks")
 NO_RESULT_OF_A_STEP = {
     "atlasdb_look", "atlasdb_facts_gathered", "atlasdb_pods_released", "timelock_log_before", "timelock_own_log",
+    "timelock_former_list",
 }  # fmt: skip
 """What a plan reads anew before each attempt, and what is read only in the file that registers it."""
 

@@ -72,7 +72,7 @@ def test_a_namespace_is_brought_above_a_timestamp(cluster, client):
     found = fast_forward_past_timestamp(client(cluster.urls), "orders", 5000)
     assert (found["changed"], found["before"], found["fresh_timestamp"]) == (True, 1, 5002)
     assert found["leader"] == cluster.urls[0]
-    assert 0 <= proofs.age(found["taken"]) < 5
+    assert 0 <= proofs.age(found["taken"], proofs.stamp_now()) < 5
     assert all(isinstance(found[key], int) for key in ("before", "fresh_timestamp"))
 
 

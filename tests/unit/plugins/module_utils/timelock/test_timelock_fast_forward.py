@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils import proofs
+from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.proof_rules import Proofs, require_timelock
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timelock_fast_forward import (
     timelock_fast_forward,
 )
@@ -32,7 +33,7 @@ def test_the_proof_is_one_that_an_invalidation_accepts(cluster):
     found = attempt(timelock_fast_forward, options(cluster, **RUN), Caller())
     proof = found["timelock_proof"]
     assert found["changed"] is True
-    proofs.require_timelock(proof, IDENTITY, 5000, 60.0)
+    require_timelock(Proofs((), (), proof, None, 60.0, proofs.stamp_now()), IDENTITY, 5000)
     assert (proof["kind"], proof["service"], proof["namespace"]) == ("timelock", "orders", "orders")
     assert (proof["run_id"], proof["epoch"]) == ("run-1", 3)
     assert proof["servers"] == cluster.urls

@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.addresses import Endpoints
+from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.epochs import require_handover
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import info, offline, online, staging
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files import disk, hold, switching
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.names import is_hold
@@ -234,9 +235,9 @@ def test_a_node_whose_switch_was_cut_short_gets_its_runtime_file_back_too(host):
 
 def test_only_the_handover_of_its_own_run_and_epoch_lets_a_node_have_its_new_file():
     own = {"run_id": RUN.run_id, "epoch": RUN.epoch}
-    online.require_handover(own, RUN)
+    require_handover(own, RUN.guard)
     for other in ({}, {**own, "epoch": RUN.epoch + 1}, {**own, "run_id": "another"}):
-        assert refused(online.require_handover, other, RUN).code == "proof-missing"
+        assert refused(require_handover, other, RUN.guard).code == "proof-missing"
 
 
 def test_an_earlier_switch_is_not_taken_for_the_one_that_is_staged_now(held):

@@ -6,15 +6,9 @@
 
 from __future__ import annotations
 
-from types import SimpleNamespace
-
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.failure.decision import (
-    choose_nodes_to_restore,
-)
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning.checks.test_workloads import (
     planned,
@@ -77,32 +71,6 @@ def test_two_such_nodes_are_migrated_with_a_note_and_are_not_rehearsed():
     service = plan(hosts("leader", "leader"), fleets.store())["services"]["orders"]
     assert service["todo"] == "migrate" and "If the migration fails, orders-2 stays held" in " ".join(service["notes"])
     assert codes(plan(hosts("leader", "leader"), fleets.store(), rehearsal="whole")) == ["second-timestamp-service"]
-
-
-STOPPED = {"proofs": [{"kind": "process", "seen_before": True}]}
-STILL_RUNS = {"failed": True, "code": "node-still-running"}
-
-
-@pytest.mark.parametrize(
-    ("stops", "restored"),
-    [
-        ([STOPPED, STOPPED], ["orders-1"]),
-        ([STOPPED, STILL_RUNS], ["orders-2"]),
-        ([STILL_RUNS, STILL_RUNS], []),
-        ([{}, {}], ["orders-1", "orders-2"]),
-    ],
-    ids=["both stopped", "one still runs", "both may run", "none was touched"],
-)
-def test_a_restore_starts_no_such_node_beside_another(stops, restored):
-    service = ServicePlan.from_result(plan(hosts("leader", "leader"), fleets.store())["services"]["orders"])
-    context = SimpleNamespace(
-        nodes=service.nodes, original_source="embedded", target_source="timelock:orders", procedure=service.procedure
-    )
-    inputs = SimpleNamespace(
-        plan=service, context=context, offline=stops, staged=[], configured=[], online=[],
-        key_results_by_node=lambda results: dict(zip(service.nodes, results or [{}, {}], strict=True)),
-    )  # fmt: skip
-    assert choose_nodes_to_restore(inputs).now == restored
 
 
 @pytest.mark.parametrize(
