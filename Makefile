@@ -41,8 +41,8 @@ WITH_FLEETS := PYTHONPATH="$$ANSIBLE_COLLECTIONS_PATH:tests:tests/integration" p
 histories: ## histories of several runs, in the simulator: COUNT (500), FROM a seed, PLANNER=hostile
 	@$(ENTER) test && $(WITH_FLEETS) histories $(COUNT:%=--count %) $(FROM:%=--from %) $(PLANNER:%=--planner %)
 
-mutants: ## after how many histories the simulator misses each mend, or with ONLY=guards each guard: COUNT (2000), TRIES
-	@$(ENTER) test && $(WITH_FLEETS) histories.mutants $(or $(ONLY),mends) $(COUNT:%=--count %) $(TRIES:%=--tries %)
+mutants: ## after how many histories the simulator misses each mend, or with ONLY=rules each rule of the gate: COUNT (2000)
+	@$(ENTER) test && $(WITH_FLEETS) histories.mutants $(or $(ONLY),mends) $(COUNT:%=--count %)
 
 chaos: ## migrations through random faults: COUNT services (2000), STORE=cassandra
 	@$(ENTER) test && $(WITH_FLEETS) chaos --store $(STORE) $(if $(COUNT),--count $(COUNT)) $(if $(FROM),--from $(FROM))

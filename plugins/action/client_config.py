@@ -11,12 +11,31 @@ import base64
 from ..module_utils.client_config.node_facts import NodeConfig, diff_to_show, info_of
 from ..module_utils.client_config.reading import TIMELOCK
 from ..module_utils.node.files.disk import sha256
-from ..module_utils.operations.client_config import ARGUMENT_SPEC, RUN
 from ..module_utils.operations.client_config_info import CONFIG, TARGET
 from ..module_utils.run.operation import went_wrong
 from ..plugin_utils.actions.journalled import Journalled
 from ..plugin_utils.actions.node_action import NodeAction
 from ..plugin_utils.hooks.rendering import Rendering
+
+RUN = {
+    "epoch": {"type": "int", "required": True},
+    "run_id": {"type": "str", "required": True},
+    "operator": {"type": "str", "required": True},
+}
+
+ARGUMENT_SPEC = {
+    **TARGET,
+    **CONFIG,
+    **RUN,
+    "state": {"type": "str", "required": True, "choices": ["timelock", "embedded", "held"]},
+    "stage": {"type": "bool", "default": False},
+    "rename_to": {"type": "str"},
+    "new_list": {"type": "bool", "default": False},
+    "anew": {"type": "bool", "default": False},
+    "validate": {"type": "str"},
+    "looked": {"type": "dict"},
+    "handover": {"type": "dict"},
+}
 
 
 def _encoded(text: str | None) -> str | None:
@@ -55,7 +74,7 @@ class ActionModule(Journalled, Rendering, NodeAction):
         before = node.read()
         anew = params["anew"] and node.can_be_made_anew
         new = node.anew() if anew else node.transformed(embedded, namespace, params["new_list"])
-        files = probe["files"]
+        files, after = probe["files"], node.read(new)
         arguments = {
             **target,
             "embedded": embedded,
@@ -74,6 +93,6 @@ class ActionModule(Journalled, Rendering, NodeAction):
             "changed": staged["changed"],
             "diff": {"prepared": diff_to_show(new.diff_redacted, probe)},
             "before": {"mode": before.mode, "namespace": before.namespace},
-            "after": {"mode": "embedded" if embedded else "timelock", "namespace": namespace or before.namespace},
+            "after": {"mode": "timelock" if after.mode == TIMELOCK else "embedded", "namespace": after.namespace},
             "sha256": sha256(new.install_text.encode("utf-8")),
         }

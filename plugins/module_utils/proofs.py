@@ -14,9 +14,9 @@ A proof is a dictionary, so that it can travel as an Ansible variable. All have 
 from __future__ import annotations
 
 import time
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from typing import TypedDict
+from typing import Any, TypedDict
 
 from .refusal import Refusal
 
@@ -103,3 +103,24 @@ def age(taken: Stamp, now: Stamp) -> float:
 def has_each(kind: str, nodes: Sequence[str | None], proofs: Sequence[dict]) -> bool:
     """Whether there are ``nodes``, and each has a proof of ``kind``. None stands for the whole service."""
     return bool(nodes) and set(nodes) <= {proof.get("node") for proof in proofs if proof.get("kind") == kind}
+
+
+class OperatorLocked(Refusal):
+    """Another run has the lock: ``holder`` says which."""
+
+    def __init__(self, found: str, holder: Mapping[str, Any]):
+        super().__init__("operator-locked", found)
+        self.holder = holder
+
+    def result(self) -> dict[str, Any]:
+        return {**super().result(), "holder": self.holder}
+
+
+def describe(holder: Mapping[str, Any] | None) -> str:
+    """Who holds the lock, as words."""
+    if not holder:
+        return "nobody"
+    return (
+        f"run {holder.get('run_id')} of {holder.get('user')} on {holder.get('host')}"
+        f" (process {holder.get('pid')}) since {holder.get('since')}"
+    )

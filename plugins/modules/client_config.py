@@ -127,6 +127,11 @@ after:
   description: The C(mode) and C(namespace) of the staged configuration.
   returned: when staged
   type: dict
+sha256:
+  description: The SHA-256 of the staged install configuration.
+  returned: when staged
+  type: str
+  version_added: 1.0.0
 switched:
   description: Whether the configuration file was changed, or would be in check mode.
   returned: when switched in or put back
@@ -145,17 +150,3 @@ do:
   returned: when refused
   type: str
 """
-
-from ansible.module_utils.basic import AnsibleModule
-
-from ..module_utils.operations.client_config import ARGUMENT_SPEC
-
-
-def main():
-    """Say that this file is documentation: the action of the same name does the work."""
-    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
-    module.fail_json(msg="atlasdb.timelock.client_config is an action, and runs from a playbook's task only.")
-
-
-if __name__ == "__main__":
-    main()

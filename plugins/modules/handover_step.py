@@ -54,6 +54,7 @@ options:
       rename_read: Takes the last timestamp of the old namespace, and writes it down. Returns RV(ts) and RV(left).
       rename_read_back: Reads the store and both namespaces, and returns RV(handover).
       turn: Lets the next node restart, unless it serves while another one does not. Returns RV(turn).
+      permit_former_list: Renews RV(permits) for a node that has staged its former list of servers again.
       list_report: Checks that every node serves, records the list, and releases the lock. Returns RV(epoch).
       as_before: Checks in a rehearsal that the holds have held, and that the store is as it was. Returns RV(nodes).
       rehearsal_report: Checks that every node serves, records the times, and releases the lock. Returns RV(epoch).
@@ -334,6 +335,16 @@ nodes:
   returned: for each step after which nodes get a file or start
   type: list
   elements: str
+permits:
+  description: Each node's permit of this epoch, as M(atlasdb.timelock.handover_record) returns it.
+  returned: with RV(nodes)
+  type: dict
+  version_added: 1.0.0
+left_out:
+  description: The nodes that stay held since they are outside the election of the others, each with its refusal.
+  returned: for O(step=allow_restore) and O(step=check_restorable)
+  type: dict
+  version_added: 1.0.0
 as_it_was:
   description: Whether the service is as it was before the run.
   returned: for O(step=record_recovery)
@@ -364,17 +375,3 @@ do:
   returned: when refused
   type: str
 """
-
-from ansible.module_utils.basic import AnsibleModule
-
-from ..module_utils.procedures.handover_step import ARGUMENT_SPEC
-
-
-def main() -> None:
-    """Fail with an explanation: this module only holds the documentation of the action of the same name."""
-    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True)
-    module.fail_json(msg="atlasdb.timelock.handover_step is an action, and runs from a playbook's task only.")
-
-
-if __name__ == "__main__":
-    main()

@@ -11,12 +11,13 @@ from __future__ import annotations
 
 from ..bound import ACTIVE, StoreState, out_of_range
 from ..proofs import Guard
+from ..readings import StoreReading
 from ..refusal import CODES, Refusal
 from . import starts
 from .changes import after_stop, list_proved_stopped
 from .epochs import Record
 from .proof_rules import Proofs, guard_of, require_offline, require_timelock
-from .sources import EMBEDDED, Sources, StoreReading, format_timelock_source, list_namespaces, require_one_source
+from .sources import EMBEDDED, Sources, format_timelock_source, list_namespaces, require_one_source
 
 
 def require_usable(state: StoreState) -> None:
@@ -105,7 +106,7 @@ def require_reactivation(store: StoreReading, proofs: Proofs, at_least: int, is_
 
     If TimeLock is lost, that number is the operator's word.
     """
-    sources = Sources.of_run(store, guard_of(proofs.offline))
+    sources = Sources.of_run(store, guard_of([*filter(None, [proofs.timelock]), *proofs.offline]))
     is_unused = sources is not None and not list_namespaces(sources.used)
     guard = require_proofs(store, proofs, None if is_timelock_lost or is_unused else store.number)
     if sources:

@@ -9,24 +9,14 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any, NamedTuple
 
-from ..bound import INVALIDATED
+from ..bound import BUFFER, INVALIDATED
 from ..proofs import Guard, Stamp
+from ..readings import NodeReading, Readings, StoreReading
 from ..refusal import Refusal
 from . import starts
 from .epochs import OWN, STAGED, Permit
 from .proof_rules import Proof, Proofs
-from .sources import (
-    EMBEDDED,
-    HELD,
-    UNKNOWN,
-    NodeReading,
-    Readings,
-    Sources,
-    StoreReading,
-    list_confirmed,
-    read_sources,
-    require_one_source,
-)
+from .sources import EMBEDDED, HELD, UNKNOWN, Sources, list_confirmed, read_sources, require_one_source
 
 
 class Observations(NamedTuple):
@@ -79,17 +69,13 @@ def begin(store: StoreReading, seen: Observations, is_same_cluster: bool) -> Sou
     confirmed = list_confirmed(store, seen.nodes, seen.confirmed_down, seen.accept_unproven)
     sources = read_sources(store, seen.nodes, confirmed, is_same_cluster)
     if not store.is_live or starts.may_nodes_serve(sources, seen.nodes):
-        return sources._replace(bound=store.number if store.is_live else 0)
+        return sources._replace(bound=store.number)
     if "used" in store.entry and store.entry["epoch"] == store.record["epoch"]:
         return sources._replace(bound=int(store.entry["bound"]))
+    # An earlier release has written the record.
     before = max(store.get_recorded("bound"), int(store.record.get("bound_before") or 0))
-    return sources._replace(
-        bound=before
-        if store.unfinished == "migrate" and before
-        else 0
-        if store.unfinished == "reverse"
-        else store.number
-    )
+    by_direction = {"migrate": before, "reverse": store.number - BUFFER}
+    return sources._replace(bound=by_direction.get(store.unfinished or "") or store.number)
 
 
 def list_proved_stopped(proofs: Proofs) -> list[str]:
@@ -131,7 +117,7 @@ def update_sources(store: StoreReading, seen: Observations, guard: Guard, now: S
             sources = sources.with_nodes([name], UNKNOWN)
         elif node.has_failed_stop and sources.nodes.get(name) == HELD:
             sources = sources.with_nodes([name], node.source or UNKNOWN)
-    return sources if store.is_live else sources._replace(bound=0)
+    return sources if store.is_live else sources._replace(bound=store.highest + 1)
 
 
 def after_stop(sources: Sources, store: StoreReading, nodes: Readings, stopped: Collection[str]) -> Sources:
@@ -153,10 +139,12 @@ def _permit(
     source, nodes = start.source, seen.nodes
     is_change = start.may_change and not starts.is_in_use(sources, store, nodes, source)
     if not (is_change and starts.can_old_source_issue(sources, store, source)):
-        sources = trust_unseen_stops(sources, proofs, source)
+        # The source stays, or the store refuses embedded nodes. So a stop counts that no probe has borne out.
+        unseen = [name for name in proofs.nodes if sources.nodes[name] in (EMBEDDED, UNKNOWN)]
+        sources = sources.with_nodes((name for name in unseen if not nodes[name].was_told), source)
     if is_change and source != EMBEDDED:
         starts.require_switch(sources, store, proofs, seen.sessions, source)
-        sources = sources._replace(bound=store.number if store.is_live else 0)
+        sources = sources._replace(bound=store.number) if store.is_live else sources
     elif is_change and store.state == INVALIDATED:
         # The store refuses an embedded node until its bound is reactivated, and that is the change of the source.
         require_one_source(sources, source)
@@ -172,13 +160,6 @@ def _permit(
     permitted = {**sources.permitted, **{name: source for name in wanted if name not in left_out}}
     sources = sources._replace(permitted=permitted, used=sources.used if source == EMBEDDED else [source])
     return sources.with_nodes(set(wanted) - set(left_out), source), left_out
-
-
-def trust_unseen_stops(sources: Sources, proofs: Proofs, source: str) -> Sources:
-    """Put the stopped nodes that no probe has ever seen on ``source``. No other source would serve them."""
-    return sources.with_nodes(
-        set(proofs.nodes).intersection(sources.find_elsewhere(source)) - set(sources.permitted), source
-    )
 
 
 def check_start(sources: Sources, store: StoreReading, seen: Observations, source: str) -> Refusal | None:
@@ -211,10 +192,8 @@ def require_transition(before: Mapping[str, Any], after: Mapping[str, Any]) -> N
         found = f"{', '.join(sorted(lost))} would leave the record, and is not confirmed to be down."
         raise Refusal("inventory-changed", found)
     earlier = before.get("permitted", {}) if before.get("epoch") == after.get("epoch") else {}
-    granted = {**permitted, **earlier}
-    if wrong := [
-        name for name, own in granted.items() if own != permitted.get(name) or nodes[name] not in (own, UNKNOWN)
-    ]:
+    revoked = [name for name, source in earlier.items() if source != permitted.get(name)]
+    if wrong := revoked or [name for name, source in permitted.items() if nodes.get(name) not in (source, UNKNOWN)]:
         found = f"The record would not have the source on which {', '.join(wrong)} may still be started."
         raise Refusal("proof-missing", found, "Nothing is to be fixed: the next run ends that permit.")
     for source in {permitted[name] for name in permitted if name not in earlier}:

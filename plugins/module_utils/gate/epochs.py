@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, Protocol, TypedDict
 
-from ..proofs import Guard
+from ..proofs import Guard, OperatorLocked, describe
 from ..refusal import Refusal
 
 OWN, STAGED = "own", "staged"
@@ -37,27 +37,6 @@ class Record(Protocol):
 
     @property
     def holder(self) -> Mapping[str, Any] | None: ...
-
-
-class OperatorLocked(Refusal):
-    """Another run has the lock: ``holder`` says which."""
-
-    def __init__(self, found: str, holder: Mapping[str, Any]):
-        super().__init__("operator-locked", found)
-        self.holder = holder
-
-    def result(self) -> dict[str, Any]:
-        return {**super().result(), "holder": self.holder}
-
-
-def describe(holder: Mapping[str, Any] | None) -> str:
-    """Who holds the lock, as words."""
-    if not holder:
-        return "nobody"
-    return (
-        f"run {holder.get('run_id')} of {holder.get('user')} on {holder.get('host')}"
-        f" (process {holder.get('pid')}) since {holder.get('since')}"
-    )
 
 
 def require_guard(record: Record | None, guard: Guard | None) -> None:

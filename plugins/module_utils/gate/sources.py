@@ -14,9 +14,9 @@ import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any, NamedTuple
 
-from ..bound import ACTIVE, INVALIDATED
-from ..identity import Identity
+from ..bound import INVALIDATED
 from ..proofs import Guard
+from ..readings import NodeReading, Readings, StoreReading
 from ..refusal import Refusal
 
 HELD, EMBEDDED, UNKNOWN = "held", "embedded", "unknown"
@@ -35,91 +35,6 @@ def list_namespaces(sources: Iterable[str | None]) -> list[str]:
     return sorted({source for source in sources if source and source not in (HELD, EMBEDDED, UNKNOWN)})
 
 
-class NodeReading(NamedTuple):
-    """What the probes have read of a node before the run took the lock, and what has become of it in the run."""
-
-    source: str | None = None
-    """The source that its own file names; None if that was not read. A held node's own file is the saved one."""
-    sha256: str | None = None
-    voter: Mapping[str, Any] | None = None
-    """Its part in an election, with the embedded file that it has or would get."""
-    obeyed_epoch: int = 0
-    has_marker: bool = False
-    is_held: bool = False
-    is_held_and_down: bool = False
-    is_running: bool = False
-    is_down: bool = False
-    """Whether it is seen to have no process."""
-    serves: bool = False
-    is_absent: bool = False
-    """Whether no run can work on it."""
-    has_unread_file: bool = False
-    """Whether it could start with a file that was not read, and that no run can hold."""
-    has_no_file: bool = False
-    may_use_former_file: bool = False
-    """Whether its process is older than its file for TimeLock, and nothing shows that it takes timestamps there."""
-    is_reverted: bool = False
-    """Whether it is a workload that a run has migrated, and to which a deployment has given an embedded file since."""
-    was_on_timelock: bool = True
-    """False if no run has ever given it a file for TimeLock."""
-    was_running: bool = False
-    staged_source: str | None = None
-    staged_sha256: str | None = None
-    has_failed_stop: bool = False
-    was_told: bool = False
-    """Whether the run has told it to take its new file, or to start with that."""
-    is_in_doubt: bool = False
-    """Whether that has failed in a way after which nobody knows what runs."""
-
-
-Readings = Mapping[str, NodeReading]
-
-
-class StoreReading(NamedTuple):
-    """What was read of the store. ``number`` is its bound, or its backup once it is invalidated."""
-
-    state: str | None
-    number: int
-    is_closed: bool
-    fault: Refusal | None
-    witnesses: Sequence[int]
-    """The other timestamps in the store. They were read before the bound."""
-    identity: Identity
-    record: Mapping[str, Any]
-
-    @classmethod
-    def from_result(cls, store: Mapping[str, Any]) -> StoreReading:
-        """Take the reading from a result of timestamp_info. A store that has never had a bound has no fault."""
-        number = store.get("bound") or store.get("backup") or 0
-        is_sound = not store.get("code") or store.get("empty_table") or store["code"] == "bound-absent"
-        fault = None if is_sound else Refusal(store["code"], str(store.get("reason")))
-        witnesses = [int(witness["number"]) for witness in store.get("corroboration") or ()]
-        known = store.get("identity") or {}, store.get("record") or {}
-        return cls(store.get("state"), int(number), bool(store.get("guarded")), fault, witnesses, *known)
-
-    @property
-    def is_live(self) -> bool:
-        return self.state == ACTIVE or self.is_closed
-
-    @property
-    def entry(self) -> Mapping[str, Any]:
-        """The record's entry on the nodes, whether it counts or not."""
-        return self.record.get("sides") or {}
-
-    @property
-    def unfinished(self) -> str | None:
-        """The direction of the unfinished run, if there is one."""
-        return self.record.get("direction", "migrate") if self.record.get("unfinished") else None
-
-    def get_recorded(self, name: str) -> int:
-        return int((self.record.get("numbers") or {}).get(name, 0))
-
-    @property
-    def highest(self) -> int:
-        """The highest number that the store or its record knows."""
-        return max(self.number, *self.witnesses, *map(self.get_recorded, self.record.get("numbers") or ()), 0)
-
-
 class Sources(NamedTuple):
     """The record of a service's nodes. stores/record.py has its stored form, which explains the fields."""
 
@@ -132,16 +47,13 @@ class Sources(NamedTuple):
 
     @classmethod
     def of_run(cls, store: StoreReading, guard: Guard | None) -> Sources | None:
-        """Return what the run of ``guard`` has recorded, brought up to the bound; None if it keeps no such record."""
+        """Return what the run of ``guard`` has recorded; None if it keeps no such record."""
         entry = store.entry
         if not guard or "used" not in entry or entry["epoch"] != guard.epoch:
             return None
-        bound, used = int(entry["bound"]), entry["used"]
-        if store.is_closed and bound == 0 and EMBEDDED in entry["permitted"].values():
-            used = [EMBEDDED]  # The run has reactivated the bound.
-        elif store.is_live and store.number != bound:
-            used = [EMBEDDED, *list_namespaces(used)]
-        return cls(entry["nodes"], used, entry["permitted"], entry["retired"], entry["confirmed_down"], bound)
+        return cls(
+            **{**{key: entry[key] for key in cls._fields}, "used": _read_used(store), "bound": int(entry["bound"])}
+        )
 
     def with_nodes(self, names: Iterable[str], source: str) -> Sources:
         return self._replace(nodes={**self.nodes, **dict.fromkeys(names, source)})
@@ -150,6 +62,15 @@ class Sources(NamedTuple):
         """Return the nodes that may take timestamps from another source than this one."""
         others = {name: own for name, own in self.nodes.items() if own not in (HELD, source)}
         return {name: own for name, own in others.items() if name not in self.retired}
+
+
+def _read_used(store: StoreReading) -> Sequence[str]:
+    """Return the used sources on record, brought up to the bound. Only a reactivation closes a store."""
+    used, bound = store.entry.get("used", ()), int(store.entry.get("bound", 0))
+    has_left = EMBEDDED in store.entry.get("permitted", {}).values() or (EMBEDDED not in used and store.number > bound)
+    if store.is_closed and has_left:
+        return [EMBEDDED]
+    return [EMBEDDED, *list_namespaces(used)] if store.is_live and store.number != bound else used
 
 
 def check_one_source(elsewhere: Mapping[str, str]) -> Refusal | None:
@@ -213,6 +134,11 @@ def read_sources(store: StoreReading, nodes: Readings, confirmed: Collection[str
     entry = get_trusted_entry(store, nodes)
     recorded = get_recorded_sources(store, entry)
     used, sources = _find_used_sources(store, entry, recorded, nodes), {}
+    adopted = {node.source if node.is_adopted else None for node in nodes.values()}
+    is_one_adopted = len(adopted) == 1 and list_namespaces(adopted)
+    if is_one_adopted and store.unfinished == "migrate" and len(list_namespaces(used)) > 1:
+        # Somebody has changed every file since, and the operator vouches for that namespace.
+        used, is_same_cluster = list_namespaces(adopted), False
     for name in [*(name for name in recorded if name not in (*nodes, *confirmed)), *nodes]:
         node, source = nodes.get(name, NodeReading()), recorded.get(name)
         source = _infer_from_record(store, used, source, node, bool(entry) or name not in store.record.get("nodes", ()))
@@ -231,13 +157,13 @@ def _find_used_sources(
     """Return the sources that may have issued the highest timestamp. Only an ``entry`` since 1.0.0 names them."""
     record, unfinished = store.record, store.unfinished
     own = format_timelock_source(record["namespace"]) if record.get("namespace") else None
-    earlier = [*store.entry.get("used", ()), store.entry.get("open")]
+    earlier = _read_used(store) or [store.entry.get("open")]
     has_unread = any(not nodes.get(name, NodeReading()).source for name in recorded)
     if store.is_live:
         # A client may be migrating the store just now, or the store may have lost its invalidation.
         hidden = [own] if record.get("own_migration") else earlier if has_unread else []
         found = [*(node.source for node in nodes.values()), *(hidden if unfinished else ())]
-        return [EMBEDDED, *(list_namespaces(found) if unfinished != "reverse" else ())]
+        return [EMBEDDED, *list_namespaces(_read_used(store) if unfinished == "reverse" else found)]
     known = [*earlier, *(node.source for node in nodes.values() if not (entry and node.is_held))]
     if "used" in entry:
         is_handing_over = unfinished and EMBEDDED in entry["used"]
@@ -248,7 +174,7 @@ def _find_used_sources(
         known += [own] if has_served else []
         is_hidden = entry.get("renamed") and not record.get("renames_back") if entry else has_unread
         possible += [format_timelock_source(record.get("rename_to"))] if unfinished == "rename" and is_hidden else []
-    if unfinished and record.get("highest_proved"):
+    if unfinished and record.get("highest_proved") and "used" not in store.entry:
         return list_namespaces(node.source for node in nodes.values()) or [EMBEDDED]
     return [*([] if list_namespaces(known) else [EMBEDDED]), *list_namespaces([*known, *possible])]
 

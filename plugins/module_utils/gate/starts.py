@@ -8,18 +8,16 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ..bound import BUFFER, INVALIDATED
+from ..bound import INVALIDATED
 from ..proofs import SERVICE_KIND, TAKE_AGAIN, UNCONNECTED
+from ..readings import NodeReading, Readings, StoreReading
 from ..refusal import Refusal
 from .election import LeaderBlock, Voter, choose_one_election
 from .proof_rules import Proofs, require_after_holds, require_offline, require_proof, require_timelock
 from .sources import (
     EMBEDDED,
     HELD,
-    NodeReading,
-    Readings,
     Sources,
-    StoreReading,
     check_one_source,
     format_timelock_source,
     list_namespaces,
@@ -46,9 +44,6 @@ def check_start(sources: Sources, store: StoreReading, nodes: Readings, source: 
         return store.fault
     if source == EMBEDDED and not store.is_live:
         return Refusal("bound-moved", f"The store is {store.state}: there is no live bound.", None, NO_BOUND)
-    if source == EMBEDDED and store.number < sources.bound:
-        found = f"The store's bound is {store.number}, but a run has read {sources.bound} before."
-        return Refusal("bound-below-record", found, None, OLDER_STORE)
     if not is_in_use(sources, store, nodes, source):
         if source == EMBEDDED:
             found = "The store is active, but a node was given its file for TimeLock, and may have used it."
@@ -56,8 +51,8 @@ def check_start(sources: Sources, store: StoreReading, nodes: Readings, source: 
             return Refusal("reverse-not-migrated", found, do, LEFT_SOURCE)
         found = f"Nothing shows that the namespace {source.partition(':')[2]} is above every timestamp issued so far."
         return Refusal("proof-missing", found, "Finish the run that has begun.", LEFT_SOURCE)
-    if source == EMBEDDED and store.number < store.highest:
-        found = f"The store's bound is {store.number}, but the timestamp {store.highest} was issued."
+    if source == EMBEDDED and store.number < (highest := max(store.highest, sources.bound)):
+        found = f"The store's bound is {store.number}, but the timestamp {highest} may have been issued."
         return Refusal("bound-contradicted", found, None, OLDER_STORE)
     return check_one_source(sources.find_elsewhere(source))
 
@@ -134,8 +129,7 @@ def has_stranger_taken_block(sources: Sources, store: StoreReading, nodes: Readi
     before = sources.bound
     if not store.is_live or store.number <= before or may_nodes_serve(sources, nodes):
         return False
-    is_final = 0 < before == store.get_recorded("bound")
-    return is_final or any(witness > max(before, store.number - BUFFER) for witness in store.witnesses)
+    return before == store.get_recorded("bound") or any(witness > before for witness in store.witnesses)
 
 
 def check_second_service(

@@ -11,9 +11,9 @@ from typing import cast
 
 from ..arguments import KVS
 from ..gate.changes import Observations, Start, as_entry, begin, decide_write
-from ..gate.epochs import describe, require_guard
+from ..gate.epochs import require_guard
 from ..identity import Identity, later_identity
-from ..proofs import Guard, stamp_now
+from ..proofs import Guard, describe, stamp_now
 from ..refusal import Refusal
 from ..route import get_current_route
 from ..run.holder import holder_gone, holder_lives, refuse_suspended

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ..gate.epochs import OperatorLocked, describe
+from ..proofs import OperatorLocked, describe
 from ..run.holder import holder_gone, refuse_suspended
 from ..run.operation import Caller, Result, operation
 from ..server.lock import LOCK_SUBJECT

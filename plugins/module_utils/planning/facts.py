@@ -15,16 +15,9 @@ from ..bound import ACTIVE, INVALIDATED
 from ..findings import Finding, build_accepted_risk_note
 from ..gate.changes import Observations, after_stop, begin
 from ..gate.election import judge_election
-from ..gate.sources import (
-    NodeReading,
-    Readings,
-    Sources,
-    StoreReading,
-    format_timelock_source,
-    get_recorded_sources,
-    get_trusted_entry,
-)
+from ..gate.sources import Sources, format_timelock_source, get_recorded_sources, get_trusted_entry
 from ..node.files import switching
+from ..readings import NodeReading, Readings, StoreReading
 from ..refusal import Refusal
 from ..snapshot import NodeConfigSummary
 from ..stores.record import RunLockHolder

@@ -7,12 +7,13 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Iterator, Mapping, Sequence
-from typing import Any, NamedTuple
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Any, Callable, NamedTuple
 
 from ..bound import ACTIVE, LARGEST_BOUND
 from ..findings import Finding
 from ..printable import limit_to
+from ..refusal import Refusal
 from .action_plan import NEW_SERVER_LIST, RENAME, ROLL_BACK, ROLLING, RUN_ACTIONS
 from .checks.node_checks import UNHEALTHY_CODE
 from .checks.record_checks import refuse_locked_service
@@ -59,25 +60,25 @@ class CandidateCommand(NamedTuple):
     choice: Choice
 
 
+_Planner = Callable[[ServiceFacts, Choice], ServicePlan]
+
+
+class _Prospect(NamedTuple):
+    """A command that the plan accepts, and how many nodes would serve after it."""
+
+    do: str | None = None
+    serving: int = -1
+
+
 def choose_next_command(service: ServiceFacts, plan: ServicePlan, findings: Sequence[Finding]) -> NextCommandAdvice:
     """Return which command the operator should run next for ``service``, what blocks it, and what else would work.
 
     ``plan`` is the one for the service's own request, and ``findings`` are those of the inventory's checks.
     """
 
-    def build_plan_for_command(candidate: CandidateCommand) -> ServicePlan:
-        asked = asking(service, candidate.choice)
-        return plan if asked.request == service.request else plan_service(asked, findings)
-
-    def find_first_accepted(candidates: Iterator[CandidateCommand | None]) -> str | None:
-        return next(
-            (
-                candidate.do
-                for candidate in candidates
-                if candidate and build_plan_for_command(candidate).todo in RUN_ACTIONS
-            ),
-            None,
-        )
+    def build_plan(variant: ServiceFacts, choice: Choice) -> ServicePlan:
+        asked = asking(variant, choice)
+        return plan if variant is service and asked.request == service.request else plan_service(asked, findings)
 
     if service.store_state is None:
         is_held = any(node.mode == HELD for node in service.nodes)
@@ -88,29 +89,67 @@ def choose_next_command(service: ServiceFacts, plan: ServicePlan, findings: Sequ
         return NextCommandAdvice(refusals=[refuse_locked_service(service, service.blocking_lock_holder).result()])
     preferred = _choose_preferred_command(service)
     if preferred is None:
-        return NextCommandAdvice(again=find_first_accepted(_list_retry_commands(service)))
-    preferred_plan = build_plan_for_command(preferred)
+        return NextCommandAdvice(again=_find_best_command(service, _list_retry_commands(service), build_plan).do)
+    preferred_plan = build_plan(service, preferred.choice)
     refusals = preferred_plan.refusals or _explain_why_no_node_starts(service, preferred_plan)
     waits_for_node = bool(refusals) and all(refusal["code"] in _SINGLE_NODE_CODES for refusal in refusals)
     starts_no_more = waits_for_node or (not refusals and (preferred.choice.puts_back or preferred.choice.rehearsal))
     stopped_nodes = _list_restartable_nodes(service) if starts_no_more else []
     # If one of them needs a start by hand, all get one: its start may fail, and must keep no other down.
-    by_hand = (
-        [node.name for node in stopped_nodes]
-        if refusals or not all(node.is_put_back_to_run for node in stopped_nodes)
-        else []
-    )
-    if (
-        stopped := _list_down_nodes_blocking_plan(service, refusals) or by_hand
-    ) and not service.split_of_embedded_nodes:
-        return NextCommandAdvice(start=stopped)
-    fallbacks = _list_fallback_commands(service, preferred, is_stuck=bool(refusals) or service.is_down)
-    otherwise = find_first_accepted(
-        candidate for candidate in fallbacks if candidate and candidate.choice != preferred.choice
-    )
-    otherwise = otherwise or (_find_command_if_nodes_are_down(service, findings) if refusals else None)
+    needs_hand = refusals or not all(node.is_put_back_to_run for node in stopped_nodes)
+    by_hand = _list_down_nodes_blocking_plan(service, refusals) or [node.name for node in stopped_nodes if needs_hand]
+    serving = _count_serving_after(service, preferred.choice, preferred_plan)
+    is_stuck = bool(refusals) or service.is_down or serving < len(_list_sound_nodes(service))
+    fallbacks = (one for one in _list_other_commands(service, is_stuck) if one and one.choice != preferred.choice)
+    other = _find_best_command(service, fallbacks, build_plan)
+    if (refusals and not other.do) or max(serving, other.serving) < len(_list_sound_nodes(service)):
+        confirming = _find_command_if_nodes_are_down(service, build_plan)
+        other = confirming if confirming.serving > max(-1 if refusals else serving, other.serving) else other
+    if by_hand and not service.split_of_embedded_nodes:
+        can_elect = len(_list_sound_nodes(service)) >= service.quorum or not service.is_bound_live
+        return NextCommandAdvice(start=by_hand, otherwise=None if can_elect or other.serving < 1 else other.do)
+    if not refusals and serving < 1 <= other.serving:
+        found = f"Too few nodes of {service.name} can start to elect a leader."
+        refusals = [Refusal(UNHEALTHY_CODE, found, "Bring the other nodes into service.").result()]
     stay_held = [reason for name, reason in preferred_plan.nodes_left_out.items() if name not in preferred_plan.absent]
-    return NextCommandAdvice(preferred.do, refusals, otherwise, stay_held=stay_held or ())
+    return NextCommandAdvice(preferred.do, refusals, other.do, stay_held=stay_held or ())
+
+
+def _list_sound_nodes(service: ServiceFacts) -> list[Node]:
+    """Return the nodes that a run can work on, unless their last start has left them without a process."""
+    present = [node for node in service.nodes if not node.is_absent]
+    return [node for node in present if node.running or node.hold or not node.probe.get("cause")]
+
+
+def _count_serving_after(service: ServiceFacts, choice: Choice, plan: ServicePlan) -> int:
+    """Return how many of the sound nodes would serve after the run of a ``plan``. Embedded ones need a quorum."""
+    sound = _list_sound_nodes(service)
+    if plan.todo not in RUN_ACTIONS:
+        return sum(node.serves for node in sound)
+    started = [node for node in sound if node.name not in plan.nodes_left_out]
+    goes_back = choice.puts_back or plan.only_back
+    is_embedded = choice.procedure.starts_embedded if goes_back else choice.procedure.ends_embedded
+    has_leader = sum(node.replicas for node in started) >= service.quorum or any(
+        node.serves for node in started if node.runs_old
+    )
+    return len(started) if has_leader or not is_embedded else 0
+
+
+def _find_best_command(
+    service: ServiceFacts, candidates: Iterable[CandidateCommand | None], build_plan: _Planner
+) -> _Prospect:
+    """Return the first of the accepted ``candidates`` after which the most nodes would serve."""
+    best = _Prospect()
+    for candidate in filter(None, candidates):
+        plan = build_plan(service, candidate.choice)
+        if (
+            plan.todo in RUN_ACTIONS
+            and (serving := _count_serving_after(service, candidate.choice, plan)) > best.serving
+        ):
+            best = _Prospect(candidate.do, serving)
+        if best.serving == len(_list_sound_nodes(service)):
+            break
+    return best
 
 
 def _explain_why_no_node_starts(service: ServiceFacts, plan: ServicePlan) -> list[Mapping[str, Any]]:
@@ -119,34 +158,26 @@ def _explain_why_no_node_starts(service: ServiceFacts, plan: ServicePlan) -> lis
     return [] if starts_a_node else list(plan.nodes_left_out.values())
 
 
-def _find_command_if_nodes_are_down(service: ServiceFacts, findings: Sequence[Finding]) -> str | None:
-    """Return a command that the plan accepts if the operator confirms some nodes to be down; None if there is none.
+def _find_command_if_nodes_are_down(service: ServiceFacts, build_plan: _Planner) -> _Prospect:
+    """Return the best command if the operator confirms some nodes to be down. It names no node needlessly."""
 
-    The command names no node needlessly.
-    """
-
-    def find_accepted_command(names: list[str]) -> str | None:
+    def find_command(names: list[str]) -> _Prospect:
         confirmed = mark_nodes_confirmed_down(service, names)
-        candidates = (
-            [_choose_preferred_command(confirmed), _build_resume_or_abort_command(confirmed, ABORT)]
-            if confirmed is not service
-            else []
+        candidates = (_choose_preferred_command(confirmed), *_list_ordinary_commands(confirmed))
+        return (
+            _Prospect()
+            if confirmed is service
+            else _find_best_command(confirmed, dict.fromkeys(candidates), build_plan)
         )
-        plans = (
-            (candidate.do, plan_service(asking(confirmed, candidate.choice), findings))
-            for candidate in candidates
-            if candidate
-        )
-        return next((do for do, plan in plans if plan.todo in RUN_ACTIONS), None)
 
     names = [name for name in list_nodes_to_confirm_down(service) if name not in service.confirmed_down]
-    command = find_accepted_command(names) if names else None
+    best = find_command(names) if names else _Prospect()
     # An absent node that the record accounts for still counts for a quorum, and a confirmed one does not.
     for name in list(names):
         fewer = [other for other in names if other != name]
-        if fewer and (shorter := find_accepted_command(fewer)):
-            names, command = fewer, shorter
-    return command
+        if fewer and (shorter := find_command(fewer)).do and shorter.serving >= best.serving:
+            names, best = fewer, shorter
+    return best
 
 
 def _choose_preferred_command(service: ServiceFacts) -> CandidateCommand | None:
@@ -204,17 +235,23 @@ def _list_retry_commands(service: ServiceFacts) -> Iterator[CandidateCommand | N
         )
 
 
-def _list_fallback_commands(
-    service: ServiceFacts, preferred: CandidateCommand, is_stuck: bool
-) -> Iterator[CandidateCommand | None]:
-    """Yield the other commands that could bring the service up, such as a rollback, the best proved first."""
+def _list_ordinary_commands(service: ServiceFacts) -> Iterator[CandidateCommand | None]:
+    """Yield each command that could bring the service up without the operator's word for TimeLock."""
     yield _build_resume_or_abort_command(service, ABORT)
-    if not is_stuck:
-        return
-    yield _build_rollback_command(service)
+    if service.record.has_unfinished_run:
+        yield _build_resume_or_abort_command(service, RESUME)
+    if service.is_bound_invalidated:
+        yield _build_rollback_command(service)
+    if service.state.is_migrating or service.state is ServiceState.ROLLING_BACK:
+        yield CandidateCommand(_format_command_for_service(service, MIGRATE_FLEET_COMMAND), Choice())
+
+
+def _list_other_commands(service: ServiceFacts, is_stuck: bool) -> Iterator[CandidateCommand | None]:
+    """Yield what the operator could do instead, the best proved first. Only a stuck service has more than abort."""
+    yield from _list_ordinary_commands(service) if is_stuck else [_build_resume_or_abort_command(service, ABORT)]
     # A TimeLock that only the controller does not reach is not lost.
     is_used = any(node.runs_on_timelock and node.healthy for node in service.nodes)
-    if preferred.choice.highest_issued is None and service.why_timelock_is_away and not is_used:
+    if is_stuck and service.why_timelock_is_away and not (is_used or number_to_vouch_for(service)):
         yield _build_rollback_command(service, "")
         yield _build_rollback_command(service, NUMBER_PLACEHOLDER)
 

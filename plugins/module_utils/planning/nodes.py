@@ -14,8 +14,9 @@ from typing import Any, NamedTuple, TypedDict
 from ..addresses import split
 from ..findings import NAMED_NODE, Finding
 from ..gate.election import LeaderBlock, Voter
-from ..gate.sources import EMBEDDED, HELD as HELD, NodeReading, format_timelock_source
+from ..gate.sources import EMBEDDED, HELD as HELD, format_timelock_source
 from ..node.files import switching
+from ..readings import NodeReading
 from ..refusal import Refusal
 from ..snapshot import (
     HoldMarker,
@@ -359,6 +360,7 @@ class Node:
             was_on_timelock=is_for_timelock
             or bool(switched.get("embedded"))
             or switched.get("how") not in (None, switching.PUT_BACK),
+            is_adopted=bool(self.facts.get("adopt_namespace")),
             was_running=self.running or bool(self.hold.get("was_running")),
         )
 

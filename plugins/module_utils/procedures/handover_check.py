@@ -8,11 +8,12 @@ from __future__ import annotations
 
 from typing import Any
 
-from ..gate.sources import EMBEDDED, HELD, Sources, StoreReading, format_timelock_source
+from ..gate.sources import EMBEDDED, HELD, Sources, format_timelock_source
 from ..gate.starts import check_start
 from ..planning.procedure import MIGRATION, get_procedure
 from ..planning.service_plan import ServicePlan
 from ..planning.service_state import MISPLACED_BACKUP_CODE
+from ..readings import StoreReading
 from ..refusal import Refusal
 from ..run.operation import Caller, Result, operation
 from ..timelock.servers import in_order
@@ -70,7 +71,8 @@ def _way(plan: ServicePlan, params: dict) -> dict:
         return {"way": decision.UNKNOWN}
     reading = StoreReading.from_result(store)
     has_left = any(map(was_task_sent, params["starts"])) or migration.was_any_node_on_timelock(plan)
-    used = [EMBEDDED, *([format_timelock_source(plan.namespace)] if has_left or reading.record.get("own_migration") else [])]
+    has_left = has_left or reading.record.get("own_migration")
+    used = [EMBEDDED, format_timelock_source(plan.namespace)] if has_left else [EMBEDDED]
     read = max(int(number or 0) for number in (plan.bound, plan.backup, expected.get("bound"), expected.get("backup")))
     refusal = check_start(Sources({}, used, {}, bound=read), reading._replace(witnesses=(), record={}), {}, EMBEDDED)
     return {"way": decision.name_recovery(refusal, MIGRATION, reading.record)}
@@ -83,22 +85,26 @@ def _left(_plan: ServicePlan, params: dict) -> dict:
 
 
 def _retreat(plan: ServicePlan, params: dict) -> dict:
-    """Judge a failed rollback or rename whose caller keeps no record of the nodes, by the step in which it has failed."""
+    """Judge a failed rollback or rename whose caller keeps no record of the nodes, by the step of the failure."""
     lock = LockResult.from_registered(params["lock"])
     seen, locked = (
         {key: value for key, value in record.items() if key not in ("epoch", "holder", "sides")}
         for record in (plan.record or {}, lock.document)
     )
     # Until every node obeys this run, all that is known of them is what the plan has seen.
-    is_stale = params["step"] == "prepare" and (seen != locked or (locked.get("unfinished") and HELD in plan.modes.values()))
-    has_begun = plan.live or plan.renamed or plan.may_be_renamed or (plan.resuming and (plan.embedded or not plan.has_served))
+    was_held = locked.get("unfinished") and HELD in plan.modes.values()
+    is_stale = params["step"] == "prepare" and (seen != locked or was_held)
+    was_begun = plan.resuming and (plan.embedded or not plan.has_served)
+    has_begun = plan.live or plan.renamed or plan.may_be_renamed or was_begun
     may_restore = params["plan"] and params["step"] in _STEPS_BEFORE_NEW_FILES and not (is_stale or has_begun)
     refusal = None if may_restore else Refusal("plan-stale", "A node may have its new file.")
     way = decision.name_recovery(refusal, get_procedure(params["direction"]), lock.document)
     return {"way": way if lock.succeeded else decision.UNTOUCHED}
 
 
-_STEPS_BEFORE_NEW_FILES = ("prepare", "quiet_stop", "rename_read", "fast_forward", "rename_read_back", "go_back", "back_report")
+_STEPS_BEFORE_NEW_FILES = (
+    "prepare", "quiet_stop", "rename_read", "fast_forward", "rename_read_back", "go_back", "back_report",
+)  # fmt: skip
 
 
 def _given_back(plan: ServicePlan, params: dict) -> dict:

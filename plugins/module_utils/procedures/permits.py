@@ -10,11 +10,12 @@ from collections.abc import Sequence
 from typing import Any
 
 from ..gate import changes as gate
-from ..gate.sources import EMBEDDED, NodeReading, Sources, StoreReading, format_timelock_source
+from ..gate.sources import EMBEDDED, Sources, format_timelock_source
 from ..gate.starts import has_stranger_taken_block, list_nodes_that_may_run
 from ..operations.timestamp_info import timestamp_info
 from ..planning.checks.second_service import describe_strangers
 from ..proofs import Guard, stamp_now
+from ..readings import NodeReading, StoreReading
 from ..route import get_current_route
 from ..run.operation import Caller, Result
 from ..stores.record import RecordedRunState
@@ -79,7 +80,7 @@ def foresee_sources(inputs: StepInput, store: StoreReading, seen: gate.Observati
 
 
 def look_for_second_service(caller: Caller, inputs: StepInput, store: Result) -> gate.Observations:
-    """Return the observations, with the sessions of strangers if the bound in the ``store`` has moved without a node."""
+    """Return the observations, with the sessions of strangers if the ``store``'s bound has moved without a node."""
     seen, reading = collect_observations(inputs), StoreReading.from_result(store)
     sources = foresee_sources(inputs, reading, seen)
     if not has_stranger_taken_block(sources, reading, seen.nodes):

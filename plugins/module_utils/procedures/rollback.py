@@ -89,7 +89,7 @@ def reverse_raise(caller: StepModuleCaller, inputs: StepInput) -> BoundRaiseResu
 
 
 def get_vouched_number(inputs: StepInput) -> str | None:
-    """Return the operator's number for a lost TimeLock. One who names none stands by that of the unfinished rollback."""
+    """Return the operator's number for a lost TimeLock. Who names none stands by that of the unfinished run."""
     named, document = inputs.context.highest_issued, inputs.lock.document
     return named if named != "" else None if document.get("highest_proved") else document.get("highest_issued")
 

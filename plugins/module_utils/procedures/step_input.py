@@ -169,7 +169,7 @@ class StepInput(CoordinatorResults, NodeResults):
     turn: int
     host_looks: Sequence[HostSocketSnapshot]
     readings: Mapping[str, Result]
-    """What the probes have read of each node before the lock, as a gate.sources.NodeReading."""
+    """What the probes have read of each node before the lock, as a readings.NodeReading."""
     hosts: Mapping[str, str]
 
     @classmethod

@@ -121,7 +121,9 @@ STEPS = {
     "rename_read_back": StepSpec("Read back", (StepTask(rename.rename_read_back, _RECORD, _SESSIONS),)),
     "rename_report": StepSpec("Report"),
 
-    "node_by_node": StepSpec("Node by node", (StepTask(rolling.turn, _RECORD), StepTask(rolling.permit_former_list, _RECORD))),
+    "node_by_node": StepSpec("Node by node", (
+        StepTask(rolling.turn, _RECORD), StepTask(rolling.permit_former_list, _RECORD),
+    )),
     "list_report": StepSpec("Report", (StepTask(rolling.list_report, _RECORD),)),
     "try_hold": StepSpec("Try the hold"),
     "start_as_before": StepSpec("Start as before", (StepTask(rehearsal.as_before, _RECORD, _STORE),)),

@@ -15,7 +15,7 @@ import json
 import os
 from collections.abc import Iterator
 
-from ..gate.epochs import describe
+from ..proofs import describe
 from ..refusal import Refusal
 from ..stores.lock import must_take, next_epoch
 from ..stores.record import HandoverRecord, RunLockHolder

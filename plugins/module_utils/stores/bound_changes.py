@@ -10,7 +10,7 @@ from dataclasses import asdict
 
 from ..bound import StoreState
 from ..gate.proof_rules import Proofs
-from ..gate.sources import StoreReading
+from ..readings import StoreReading
 from ..refusal import Refusal
 from .interface import Change, Store
 

@@ -9,8 +9,7 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 from ..gate.changes import require_transition
-from ..gate.epochs import OperatorLocked, describe
-from ..proofs import Guard
+from ..proofs import Guard, OperatorLocked, describe
 from ..refusal import Refusal
 from .record import HandoverRecord, NodeTimestampSources, PastLockHolder, RecordedRunState, RunLockHolder
 

@@ -124,7 +124,7 @@ class NodeTimestampSources(TypedDict, total=False):
     retired: list[str]
     """The embedded nodes that have left the inventory, and that only their sessions give away. Since 1.0.0."""
     bound: str
-    """The last bound that the nodes themselves can have set; 0 from an invalidation on. Since 1.0.0."""
+    """A number that no timestamp of the service's nodes exceeded when they last could serve. Since 1.0.0."""
 
 
 class TimestampsConsumedByPlans(TypedDict):

@@ -15,9 +15,9 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.report.patches im
 from histories.controller import Run, simulating
 from histories.history import Command, Event, History
 from histories.known import CASES, MIGRATE, ONE, RENAME, RESUME, THREE, TWO, killed
+from histories.mutants import edited
 from histories.search import Draw, replay, shrink
 from histories.simulation import VOUCHING, Simulation
-from histories.watching import edited
 from histories.world import CONFIG, FENCE, OPENS_STORE, OPTIONS, OWN_MIGRATION, Client, Host, parse
 
 REVERSE = Command("reverse.yml")

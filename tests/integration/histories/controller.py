@@ -310,17 +310,22 @@ class Run(Interpreter):
             False, SimpleNamespace(around=around, life_sign=dict, summary=self._effects.copy), run
         )
 
+    def _without_crash(self, result):
+        if result.get("failed") and "code" not in result:
+            raise Violation(f"the product has crashed in {result['msg']}", result.get("exception", ""))
+        return result
+
     def _handover_step(self, host, arguments):
         settings = self.hostvars[host]["timelock_settings"]
         registered = gather_step_arguments(settings, [self.hostvars[node] for node in settings["nodes"]], [])
-        return _without_crash(handover_step(arguments, self._caller(host), registered))
+        return self._without_crash(handover_step(arguments, self._caller(host), registered))
 
     def _fleet_plan(self, host, arguments):
-        return _without_crash(operation.attempt(fleet_plan.fleet_plan, arguments, self._caller(host)))
+        return self._without_crash(operation.attempt(fleet_plan.fleet_plan, arguments, self._caller(host)))
 
     def _handover_check(self, host, arguments):
         arguments = {**arguments, "that": [arguments["that"]]}
-        return _without_crash(operation.attempt(handover_check, arguments, self._caller(host)))
+        return self._without_crash(operation.attempt(handover_check, arguments, self._caller(host)))
 
     # On a node.
 
@@ -383,9 +388,3 @@ def _check_call(host, module, params, has_changed):
 
 def _report_crash(_service, error):
     raise error
-
-
-def _without_crash(result):
-    if result.get("failed") and "code" not in result:
-        raise Violation(f"the product has crashed in {result['msg']}", result.get("exception", ""))
-    return result

@@ -316,7 +316,7 @@ def reimage(world, host, _run):
 
 @fault(
     "the host of {} is rebuilt from an image of the time when the service had fewer nodes", 2, BETWEEN,
-    lambda world, host, run: _has_seat(world, host, run) and host.number < world.size - 1 and _serves_on(world, world.source, run),
+    lambda world, host, run: host.is_listed and host.number < world.size - 1 and _serves_on(world, world.source, run),
 )  # fmt: skip
 def reimage_from_smaller(world, host, _run):
     destroy(world, host, None)

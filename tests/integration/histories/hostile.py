@@ -46,6 +46,10 @@ _CHECKS_OF_STEPS = {
 """Each check, with what it returns in place of a refusal."""
 
 
+def _name(task):
+    return task.variables["timelock_step"](None) if "{{" in task.name else task.name
+
+
 def _passing(check):
     def passing(*arguments):
         try:
@@ -112,9 +116,11 @@ class HostileRun(Run):
             ]),
             "passes the checks of the steps": (0.6, replace_in(steps, _CHECKS_OF_STEPS, _passing)),
             "overlooks sessions": (0.5, [
-                (coordinator, "read_store_sessions", lambda caller, inputs, refuse: read_sessions(caller, inputs, False))
+                (coordinator, "read_store_sessions", lambda caller, inputs, _: read_sessions(caller, inputs, False))
             ]),
-            "restores after any failure": (0.3, replace_in(steps, [decision.name_recovery], lambda _: lambda *_: decision.RESTORE)),
+            "restores after any failure": (
+                0.3, replace_in(steps, [decision.name_recovery], lambda _: lambda *_: decision.RESTORE)
+            ),
         }  # fmt: skip
         with contextlib.ExitStack() as stack:
             for deed, (share, replacements) in deeds.items():
@@ -126,6 +132,10 @@ class HostileRun(Run):
 
     def _tell(self, deed):
         self._story.append(f"  The run {deed}.")
+
+    def _without_crash(self, result):
+        """A step that is given nonsense may crash. It has then failed, as it would under Ansible."""
+        return result
 
     def perform(self, task, host, value_of):
         self._tasks += 1
@@ -161,8 +171,8 @@ class HostileRun(Run):
             one, other = (min(self._chance.choice(steps), len(tasks) - 1) for _ in range(2))
             deed = self._chance.choice(("skips", "repeats", "swaps") if len(tasks) > 1 else ("repeats",))
             self._tell(
-                f"{deed} '{tasks[one].name}'"
-                + f" {'and' if deed == 'swaps' else 'after'} '{tasks[other].name}'" * (deed != "skips")
+                f"{deed} '{_name(tasks[one])}'"
+                + f" {'and' if deed == 'swaps' else 'after'} '{_name(tasks[other])}'" * (deed != "skips")
             )
             if deed == "skips":
                 del tasks[one]

@@ -1,119 +1,103 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Take each mend and each guard out of the product, and say after how many histories the search finds the fault.
+"""Take each rule of the gate, or each mend, out of the product, and say after how many histories a search notices.
 
-A first search notes in which histories each guard decides something. The others would end the same without it, so only
-those are run again. If a further guard then decides in its place, that one is taken out too.
+For a rule the search is hostile, and only a timestamp that goes back counts.
 """
 
 from __future__ import annotations
 
 import argparse
+import contextlib
 import functools
 import gc
 import multiprocessing
 import re
+from pathlib import Path
 
-from of_the_tests.test_guards import GUARDS
+from support.of_the_tests.without_guards import module_of, rewritten
 
 from .controller import simulating
-from .known import CASES
+from .known import CASES, Edit
 from .search import Draw
-from .watching import edited, take_seen
+from .world import WENT_BACK
 
-_NOT_SIMULATED = ("kubernetes/", "stores/postgres/", "stores/cassandra/", "node/processes/")
-WATCHED = {name: guard for name, guard in GUARDS.items() if not guard.file.startswith(_NOT_SIMULATED)}
-_TRIES_WITH_OTHERS, _MOST_OTHERS = 12, 6
-_Pool = multiprocessing.get_context("fork").Pool
-
-
-def _watch_history(seed):
-    """Return the Finding of a seed or None, and what the guards have done in its history."""
-    take_seen()
-    return Draw(seed, {}).judge(), take_seen()
-
-
-def _watch_without(names, seed):
-    with edited([WATCHED[name] for name in names], WATCHED):
-        return _watch_history(seed)
-
-
-def _find_fault(edits, seeds):
-    """Return the first of the ``seeds`` that goes wrong with the ``edits``, with the kind of its fault; or None."""
-    with edited(edits):
-        migrated = {}
-        return next(((seed, found.kind) for seed in seeds if (found := Draw(seed, migrated).judge())), None)
-
-
-def _search_mend(seeds, name):
-    found = _find_fault(CASES[name].without_mend, seeds)
-    if found and Draw(found[0], {}).judge():
-        return f"in doubt           {name}: the history of seed {found[0]} goes wrong in the product as it is"
-    return f"found after {found[0] + 1:5}  {name}: {found[1]}" if found else f"not found in {len(seeds):4}  {name}"
-
-
-def _search_guard(job):
-    name, seeds = job
-    return name, _find_fault([WATCHED[name]], seeds) if seeds else None
+_EPOCHS, _SOURCES, _STARTS, _CHANGES, _BOUND, _PROOFS = (
+    f"gate/{name}.py" for name in ("epochs", "sources", "starts", "changes", "bound_rules", "proof_rules")
+)
+RULES = {
+    "1: the epoch": (
+        Edit(_EPOCHS, 'not (record and holder) or Guard(holder.get("run_id", ""), record.epoch) != guard'),
+        Edit(_EPOCHS, "obeyed.epoch >= guard.epoch and obeyed != guard"),
+    ),
+    "2: no start without a permit": (Edit(_EPOCHS, '"files" not in handover', "True"),
+                                     Edit(_EPOCHS, '"files" in handover and not handover["files"]')),
+    "2: no node leaves the record unproved": (
+        Edit(_SOURCES, "name not in (*nodes, *confirmed)"),
+        Edit(_CHANGES, 'set(before.get("nodes", ())) - set(nodes) - set(after.get("confirmed_down", ()))'),
+    ),
+    "3: one source": (Edit(_SOURCES, "if elsewhere else None", "if False else None"),),
+    "4: no other session": (
+        Edit(_STARTS, "if sessions is None:", "if False:"),
+        Edit(_STARTS, "if sessions:", "if False:"),
+        Edit(_STARTS, "not proofs.find(UNCONNECTED)"),
+        Edit(_STARTS, 'store.record.get("fenced_service")', "None"),
+        Edit(_PROOFS, "[(SERVICE_KIND, None)]", "[]"),
+    ),
+    "5: the new counter is above": (
+        Edit(_PROOFS, "fresh <= above"),
+        Edit(_BOUND, "at_least < issued"),
+        Edit(_STARTS, "set(list_namespaces(sources.used)) - {source}:", "():"),
+    ),
+    "5: no way back to a source that was left": (Edit(_STARTS, "not is_in_use(sources, store, nodes, source)"),),
+    "6: one election": (Edit(_STARTS, "if name in wanted}", "if False}"),),
+    "6: no second service": (Edit(_STARTS, 'sessions == "" or not has_stranger_taken_block(sources, store, nodes)', "True"),),
+}  # fmt: skip
+"""The edits that take each rule out."""
 
 
-def _search_with_others(stand_ins, job):
-    """Return a line on a guard that was not missed alone. ``stand_ins`` are the guards that may be taken out too."""
-    name, histories = job
-    for seed, seen in list(histories.items())[:_TRIES_WITH_OTHERS]:
-        others, further = [], None
-        while further != [] and len(others) <= _MOST_OTHERS:
-            finding, now = _watch_without([name, *others], seed)
-            if finding:
-                for other in others.copy():
-                    fewer = [one for one in others if one != other]
-                    others = fewer if fewer and _watch_without([name, *fewer], seed)[0] else others
-                return f"found after {seed + 1:5}  {name}, with {' and '.join(others)} out too: {finding.kind}"
-            further = sorted(now.decided & stand_ins - seen.decided - {name, *others})
-            others += further
-    return f"no fault in {len(histories):5}  {name}" if histories else f"not reached        {name}"
+@contextlib.contextmanager
+def edited(edits):
+    """Within this block the product has these ``edits``, in memory."""
+    with contextlib.ExitStack() as stack:
+        for file in {edit.file for edit in edits}:
+            module = module_of(file)
+            source = Path(module.__file__).read_text(encoding="utf-8")
+            for edit in (edit for edit in edits if edit.file == file):
+                assert source.count(edit.condition) == 1, edit
+                source = source.replace(edit.condition, edit.instead)
+            stack.enter_context(rewritten(module, source))
+        yield
 
 
-def _search_guards(names, seeds, tries):
-    """Yield a line for each of the guards with these ``names``."""
-    with edited((), WATCHED), _Pool() as pool:
-        watched = dict(zip(seeds, pool.map(_watch_history, seeds), strict=True))
-    yield from (f"the history of seed {seed} goes wrong with every guard" for seed in seeds if watched[seed][0])
-    sound = {seed: seen for seed, (finding, seen) in watched.items() if not finding}
-    histories = {}
-    for name in names:
-        deciding = [seed for seed, seen in sound.items() if name in seen.decided]
-        running = [seed for seed, seen in sound.items() if name in seen.run - seen.decided]
-        histories[name] = {seed: sound[seed] for seed in sorted([*deciding, *running][:tries])}
-    with _Pool() as pool:
-        for name, found in pool.imap_unordered(_search_guard, [(name, list(histories[name])) for name in names]):
-            if found:
-                del histories[name]
-                yield f"found after {found[0] + 1:5}  {name}: {found[1]}"
-    with edited((), WATCHED), _Pool() as pool:
-        yield from pool.imap_unordered(functools.partial(_search_with_others, set(histories)), histories.items())
-
-
-def _search_mends(names, seeds, tries):
-    """Yield a line for each of the mends with these ``names``."""
-    with _Pool() as pool:
-        yield from pool.imap_unordered(functools.partial(_search_mend, seeds[:tries]), names)
+def _search(seeds, is_rule, name):
+    """Return a line that tells the first of the ``seeds`` to go wrong without the rule or mend of this ``name``."""
+    migrated = {}
+    with edited(RULES[name] if is_rule else CASES[name].without_mend):
+        findings = ((seed, Draw(seed, migrated, is_rule).judge()) for seed in seeds)
+        seed, found = next(
+            ((seed, one) for seed, one in findings if one and (one.kind == WENT_BACK or not is_rule)), (0, None)
+        )
+    if not found:
+        return f"not found in {len(seeds):4}  {name}"
+    if Draw(seed, {}, is_rule).judge():
+        return f"in doubt           {name}: the history of seed {seed} goes wrong in the product as it is"
+    return f"found after {seed + 1:5}  {name}: {found.kind}"
 
 
 def main():
     parser = argparse.ArgumentParser(prog="python -m histories.mutants", description=__doc__)
-    parser.add_argument("what", choices=("mends", "guards"))
-    parser.add_argument("--count", type=int, default=2000, help="how many histories")
-    parser.add_argument("--tries", type=int, help="how many of them to run for each one at most")
+    parser.add_argument("what", choices=("mends", "rules"))
+    parser.add_argument("--count", type=int, default=2000, help="how many histories for each at most")
     parser.add_argument("--named", default="", help="only those in whose name this pattern is found")
     options = parser.parse_args()
-    search, names = (_search_guards, WATCHED) if options.what == "guards" else (_search_mends, CASES)
+    is_rule = options.what == "rules"
+    names = [name for name in (RULES if is_rule else CASES) if re.search(options.named, name)]
     gc.freeze()
     gc.set_threshold(100_000)
-    with simulating():
-        chosen = [name for name in names if re.search(options.named, name)]
-        for line in search(chosen, range(options.count), options.tries):
+    with simulating(), multiprocessing.get_context("fork").Pool() as pool:
+        for line in pool.imap_unordered(functools.partial(_search, range(options.count), is_rule), names):
             print(line, flush=True)
 
 

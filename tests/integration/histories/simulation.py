@@ -204,6 +204,7 @@ class Simulation:
     def _run_sabotaged(self, run, playbook):
         """Let the ``run`` do what it can. If it crashes, it has ended as a killed one has."""
         world, was_invalidated = self.world, self.world.store == INVALIDATED
+        world.has_true_record = False
         with contextlib.suppress(Exception):
             run.play(playbook)
         world.is_rolled_back |= was_invalidated and world.store == CLOSED and not faults.is_unfinished(world)

@@ -177,6 +177,9 @@ class World:
         self.options, self.late, self.destroyed = list(options), [], []
         self.failed_starts = set()
         """The number of the host and the cause, for each start that has failed since the last run began."""
+        self.has_true_record = True
+        """False once a hostile run may have put another namespace on record than the one that it uses."""
+        self.last_namespace = SERVICE
         self.is_rolled_back = False
         """Whether a run has said that it has rolled back and closed the store, and none has begun to migrate it."""
         self.chart = {}
@@ -220,7 +223,9 @@ class World:
 
     @property
     def namespace(self):
-        """The service's namespace by its record."""
+        """The service's namespace by its record, or else the one that was used last."""
+        if not self.has_true_record:
+            return self.last_namespace
         return (self.record.document if self.record else {}).get("namespace", SERVICE)
 
     @property
@@ -229,7 +234,10 @@ class World:
 
     def check_change_of_store(self, state, number):
         """Raise Violation if a run must not give the store this ``state``, with ``number`` as its bound or backup."""
-        if state == INVALIDATED != self.store and self.namespaces.get(self.namespace, 0) <= number:
+        counter = (
+            self.namespaces.get(self.namespace, 0) if self.has_true_record else max([0, *self.namespaces.values()])
+        )
+        if state == INVALIDATED != self.store and counter <= number:
             raise Violation("the store is invalidated, and TimeLock is not above it")
         if state != INVALIDATED == self.store and number <= max(self.bound, self.highest):
             raise Violation("a bound is made live that is not above all that was issued")
@@ -347,3 +355,4 @@ class World:
                 detail = f"{host.name} got {taken} from {namespace or 'the store'}, after {self.issuer} had got"
                 raise Violation(WENT_BACK, f"{detail} {self.highest} from {self.source or 'the store'}")
             self.highest, self.issuer, self.source = taken, host.name, namespace
+            self.last_namespace = namespace or self.last_namespace

@@ -62,9 +62,17 @@ def properties(log: Log) -> None:
 
 
 def histories(log: Log) -> None:
-    """Histories of several runs, in the simulator."""
+    """Histories of several runs in the simulator, with the product's planner and with a hostile one."""
     path = f"{os.environ['ANSIBLE_COLLECTIONS_PATH']}:{ROOT / INTEGRATION}"
-    log.run(sys.executable, "-m", "histories", "--jobs=1", env={**os.environ, "PYTHONPATH": path})
+    for planner in ("honest", "hostile"):
+        log.run(
+            sys.executable,
+            "-m",
+            "histories",
+            "--jobs=1",
+            f"--planner={planner}",
+            env={**os.environ, "PYTHONPATH": path},
+        )
 
 
 def store(log: Log) -> None:

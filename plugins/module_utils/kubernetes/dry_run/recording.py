@@ -186,10 +186,10 @@ class _SimulatedWorkload(Workload):
         self.refresh()
 
     def simulate_stop_and_restore(self, change: DryRunConfigChange) -> None:
-        self._stop_and_start(change, lambda: switching.restore_config(self, self.run, change.from_timelock))
+        self._stop_and_start(change, lambda: switching.restore_config(self, self.run, change.from_timelock, {}))
 
     def simulate_config_switch(self, change: DryRunConfigChange) -> None:
-        self._stop_and_start(change, lambda: switching.switch_to_staged_config(self, self.run, None))
+        self._stop_and_start(change, lambda: switching.switch_to_staged_config(self, self.run, None, {}))
 
     def _stop_and_start(self, change: DryRunConfigChange, end_hold: Callable[[], None]) -> None:
         self._reset_for_next_step()

@@ -211,17 +211,17 @@ _TO_CONFIRM = (
 
 def instructions(service: ServicePlan, status: Mapping[str, Any], after_failure: bool) -> list[Instruction]:
     """What to type for a ``service`` with this ``status``. The first is the one to try first."""
+    otherwise = [Instruction(_purpose_of(status["otherwise"]), status["otherwise"])] if status["otherwise"] else []
     if status["start"]:
         of_workloads = {command for node, command in status["start"].items() if get_node_states(service)[node].pods}
         return [
             Instruction(f"To start {nodes}" if command in of_workloads else f"On the host of {nodes}", command)
             for command, nodes in group_by_text(status["start"])
-        ]
+        ] + otherwise
     purpose = "When that is fixed" if status["first"] or after_failure else "To go on"
     if status["again"] and not status["first"]:
         return [Instruction(purpose if after_failure else "Its last run has failed. To try again", status["again"])]
-    found = [Instruction(purpose, status["then"] or STATUS)]
-    return found + ([Instruction(_purpose_of(status["otherwise"]), status["otherwise"])] if status["otherwise"] else [])
+    return [Instruction(purpose, status["then"] or STATUS), *otherwise]
 
 
 def _purpose_of(fallback: str) -> str:
@@ -235,6 +235,8 @@ def _purpose_of(fallback: str) -> str:
         return _TO_CONFIRM
     if command.playbook == f"{ABORT}.yml":
         return TO_GIVE_UP
+    if command.playbook != "reverse.yml":
+        return "If the cause cannot be fixed, this brings up the nodes that can serve. For that"
     return "If the cause cannot be fixed, go back to the old configuration. For that"
 
 

@@ -12,7 +12,6 @@ from typing import cast
 from ...bound import ACTIVE, INVALIDATED
 from ...findings import NAMED_NODE
 from ...gate.bound_rules import another_number
-from ...gate.epochs import describe
 from ...identity import later_identity
 from ...planning.action_plan import REFUSED, RESTORE_NODES
 from ...planning.ansible_errors import describe_become_timeout, find_advice_for_error
@@ -22,7 +21,7 @@ from ...planning.checks.numbers import behind, contradiction, of_left_namespace
 from ...planning.service_plan import ServicePlan
 from ...planning.service_state import MISPLACED_BACKUP_CODE
 from ...planning.store_snapshot import StoreSnapshot, is_timestamp_table_empty
-from ...proofs import age, stamp_now
+from ...proofs import age, describe, stamp_now
 from ...refusal import CODES, FailedStart, Refusal
 from ...run.operation import Result
 from ...stores.bound_changes import require_in_time

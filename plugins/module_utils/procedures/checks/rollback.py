@@ -7,11 +7,11 @@
 from __future__ import annotations
 
 from ...bound import ACTIVE, parse_number
-from ...gate.epochs import describe
 from ...planning.action_plan import MIGRATE
 from ...planning.checks.numbers import issued, of_left_namespace
 from ...planning.checks.record_checks import refuse_other_unfinished_run
 from ...planning.service_plan import ServicePlan
+from ...proofs import describe
 from ...refusal import Refusal
 from ...run.operation import Result
 from ...stores.record import RecordedRunState, get_stored_lock_and_run_state

@@ -10,10 +10,11 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from ...gate.proof_rules import Proofs, guard_of, require_offline
-from ...gate.sources import StoreReading, format_timelock_source
+from ...gate.sources import format_timelock_source
 from ...gate.starts import require_above
 from ...planning.service_plan import ServicePlan
 from ...proofs import Guard, stamp_now
+from ...readings import StoreReading
 from ...refusal import Refusal
 from ...run.operation import Result
 from ...timelock.cluster import require_namespace_idle

@@ -12,13 +12,14 @@ from __future__ import annotations
 from dataclasses import replace
 
 from ...gate.changes import Start, check_start
-from ...gate.sources import ELSEWHERE, StoreReading
+from ...gate.sources import ELSEWHERE
 from ...gate.starts import LEFT_SOURCE
 from ...operations.timestamp_info import timestamp_info
 from ...operations.timestamp_restore import timestamp_restore
 from ...planning.action_plan import WAS_LEFT_HELD, WAS_RESTORED
 from ...planning.checks.election_checks import refuse_start_outside_election
 from ...planning.nodes import HELD
+from ...readings import StoreReading
 from ...refusal import Refusal
 from ...run.operation import Failed, Result, went_wrong
 from ...stores.record import RecordedRunState

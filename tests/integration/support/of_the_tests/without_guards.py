@@ -8,7 +8,6 @@ The functions of a file get other code in memory for that time. Guards and outco
 
 from __future__ import annotations
 
-import ast
 import contextlib
 import functools
 import importlib
@@ -50,7 +49,7 @@ def _codes(code: CodeType) -> Iterator[CodeType]:
 
 
 @contextlib.contextmanager
-def rewritten(module: ModuleType, source: str | ast.Module) -> Iterator[None]:
+def rewritten(module: ModuleType, source: str) -> Iterator[None]:
     """The functions of ``module`` do what ``source`` says, for whoever has imported them."""
     codes = {code.co_qualname: code for code in _codes(compile(source, module.__file__, "exec"))}
     before = {function: function.__code__ for function in _functions(module, module.__file__)}

@@ -7,14 +7,9 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
+from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard, OperatorLocked
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.lock import (
-    OperatorLocked,
-    must_take,
-    noted,
-    require_guard,
-)
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.lock import Claim, must_take, noted, taken
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.record import HandoverRecord
 from hypothesis import given, strategies as st
 
@@ -55,24 +50,16 @@ def test_a_lock_is_not_taken_on_a_plan_that_another_run_has_overtaken():
             must_take(record, "orders", "two", "one", 3)
 
 
-def test_only_run_and_epoch_together_have_the_lock():
-    require_guard(HandoverRecord(3, ALICE, {}), Guard("one", 3))
-    for record in (
-        HandoverRecord(4, ALICE, {}),
-        HandoverRecord(3, {**ALICE, "run_id": "two"}, {}),
-        HandoverRecord(3, None, {}),
-        None,
+def test_no_write_of_the_record_drops_a_node_that_is_not_confirmed_down():
+    before, without = {"nodes": {"n1": "held", "n2": "held"}}, {"nodes": {"n1": "held"}}
+    record, confirmed = HandoverRecord(3, ALICE, {"sides": before}), {**without, "confirmed_down": ["n2"]}
+    for write in (
+        lambda sides: noted(record, Guard("one", 3), {"sides": sides}, False),
+        lambda sides: taken(record, ALICE, 0, Claim(sides, before)),
     ):
-        with pytest.raises(Refusal) as raised:
-            require_guard(record, Guard("one", 3))
-        assert raised.value.code == "operator-lock-lost"
-
-
-def test_without_a_lock_there_must_be_no_holder():
-    require_guard(None, None)
-    require_guard(HandoverRecord(3, None, {}), None)
-    with pytest.raises(OperatorLocked):
-        require_guard(HandoverRecord(3, ALICE, {}), None)
+        assert write(confirmed).document["sides"]["nodes"] == {"n1": "held"}
+        with pytest.raises(Refusal, match="inventory-changed: n2"):
+            write(without)
 
 
 @given(st.lists(st.dictionaries(st.sampled_from("abc"), st.integers(0, 2**63 - 1))))
