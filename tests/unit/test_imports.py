@@ -41,8 +41,8 @@ def test_imports_go_in_no_circle() -> None:
 
 
 LAYERS = (
-    "tls", "timelock", "node", "stores", "client_config", "kubernetes", "run", "server", "planning", "operations",
-    "procedures", "report",
+    "gate", "tls", "timelock", "node", "stores", "client_config", "kubernetes", "run", "server", "planning",
+    "operations", "procedures", "report",
 )  # fmt: skip
 """The folders of module_utils. Each imports only earlier ones, and the files at the top."""
 
@@ -55,6 +55,24 @@ def test_imports_between_the_folders_of_the_domain_go_one_way() -> None:
         folders = {name.removeprefix(domain).partition(".")[0] for name in imported_by(path) if name.startswith(domain)}
         upward += [f"{'/'.join(own)} imports {folder}" for folder in sorted(folders.intersection(above))]
     assert upward == []
+
+
+GATE = sorted((ROOT / "plugins/module_utils/gate").rglob("*.py"))
+
+
+def test_the_gate_has_at_most_1200_lines() -> None:
+    assert 0 < sum(len(path.read_bytes().splitlines()) for path in GATE) <= 1200
+
+
+def test_the_gate_imports_no_other_folder_and_reads_no_clock_file_or_network() -> None:
+    domain = f"{COLLECTION}.plugins.module_utils."
+    names = {name.removeprefix(domain) for path in GATE for name in imported_by(path)}
+    pure = {"__future__", "collections", "dataclasses", "enum", "functools", "itertools", "re", "typing"}
+    of_the_domain = {"gate", "bound", "identity", "proofs", "readings", "refusal"}
+    assert {name.partition(".")[0] for name in names} - pure - of_the_domain == set()
+    used = {node.id for path in GATE for node in parse_nodes(path) if isinstance(node, ast.Name)}
+    assert not used & {"open", "__import__"}
+    assert not names & {"proofs.stamp_now", "proofs.since", "proofs.boot_id", "proofs.time"}
 
 
 CLASSES_NAMED_BY_ANSIBLE = {"ActionModule", "CallbackModule", "FilterModule", "ModuleDocFragment"}

@@ -8,16 +8,15 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils import proofs
-from ansible_collections.atlasdb.timelock.plugins.module_utils.identity import later_identity
-from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import (
-    Guard,
-    age,
+from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.proof_rules import (
+    Proofs,
     guard_of,
-    later_stamp,
+    require_each,
     require_offline,
     require_timelock,
-    stamp_now,
 )
+from ansible_collections.atlasdb.timelock.plugins.module_utils.identity import later_identity
+from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard, age, later_stamp, stamp_now
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
 KVS = {
@@ -86,7 +85,12 @@ def timelock(**changes):
 
 def offline(given, nodes=None, identity=None, waived=False):
     nodes = NODES if nodes is None else nodes
-    require_offline(nodes, given, KVS if identity is None else identity, 300.0, waived)
+    judged = Proofs(nodes, given, None, "a reason" if waived else None, 300.0, stamp_now())
+    require_offline(judged, KVS if identity is None else identity)
+
+
+def above(proof, identity, number):
+    require_timelock(Proofs(NODES, [], proof, None, 300.0, stamp_now()), identity, number)
 
 
 def refused(call, *arguments, **options):
@@ -102,9 +106,9 @@ def test_the_age_is_the_larger_of_two_clocks(clocks):
     taken = stamp_now()
     clocks.wall += 10
     clocks.boot += 70
-    assert age(taken) == 70
+    assert age(taken, stamp_now()) == 70
     clocks.wall += 100
-    assert age(taken) == 110
+    assert age(taken, stamp_now()) == 110
 
 
 @pytest.mark.parametrize("clock", ["wall", "boot"])
@@ -119,20 +123,17 @@ def test_a_proof_from_before_a_reboot_is_worthless(clocks):
     given = all_offline()
     clocks.boot_id = "second"
     assert refused(offline, given) == "proof-missing"
-    assert (
-        refused(require_timelock, timelock(taken={**stamp_now(), "boot_id": "first"}), KVS, 100, 300.0)
-        == "proof-missing"
-    )
+    assert refused(above, timelock(taken={**stamp_now(), "boot_id": "first"}), KVS, 100) == "proof-missing"
 
 
 def test_a_proof_is_good_for_as_long_as_was_said_and_no_longer(clocks):
     given, proof = all_offline(), timelock()
     clocks.pass_by(300)
     offline(given)
-    require_timelock(proof, KVS, 100, 300.0)
+    above(proof, KVS, 100)
     clocks.pass_by(1)
     assert refused(offline, given) == "proof-missing"
-    assert refused(require_timelock, proof, KVS, 100, 300.0) == "proof-missing"
+    assert refused(above, proof, KVS, 100) == "proof-missing"
 
 
 def test_one_stale_proof_among_fresh_ones_is_found(clocks):
@@ -156,7 +157,7 @@ def test_a_proof_without_a_readable_time_is_worthless(clocks, taken):
 
 
 def test_a_stamp_moved_on_is_younger(clocks):
-    assert age(later_stamp(stamp_now(), -5)) == 5
+    assert age(later_stamp(stamp_now(), -5), stamp_now()) == 5
 
 
 # Completeness
@@ -267,12 +268,12 @@ def test_another_key_value_service_is_refused(clocks, key, other):
     assert refused(later_identity, KVS, {**KVS, key: other}) == "kvs-identity"
     assert refused(later_identity, {**KVS, key: other}, KVS) == "kvs-identity"
     assert refused(offline, all_offline(), identity={**KVS, key: other}) == "kvs-identity"
-    assert refused(require_timelock, timelock(), {**KVS, key: other}, 100, 300.0) == "kvs-identity"
+    assert refused(above, timelock(), {**KVS, key: other}, 100) == "kvs-identity"
 
 
 def test_an_identity_of_nothing_equals_no_other(clocks):
     assert refused(later_identity, {}, {}) == "kvs-identity"
-    assert refused(require_timelock, timelock(kvs_identity=None), KVS, 100, 300.0) == "kvs-identity"
+    assert refused(above, timelock(kvs_identity=None), KVS, 100) == "kvs-identity"
 
 
 def test_a_position_may_grow_and_not_shrink(clocks):
@@ -286,23 +287,24 @@ def test_a_position_may_grow_and_not_shrink(clocks):
 
 @pytest.mark.parametrize(("fresh", "bound", "code"), [(101, 101, "timelock-behind"), (100, 101, "timelock-behind")])
 def test_a_timelock_that_is_not_above_the_bound_is_refused(clocks, fresh, bound, code):
-    assert refused(require_timelock, timelock(fresh_timestamp=fresh), KVS, bound, 300.0) == code
+    assert refused(above, timelock(fresh_timestamp=fresh), KVS, bound) == code
 
 
 @pytest.mark.parametrize("fresh", ["101", 101, 2**63 - 1])
 def test_a_fresh_timestamp_may_be_a_number_or_its_digits(clocks, fresh):
-    require_timelock(timelock(fresh_timestamp=fresh), KVS, 100, 300.0)
+    above(timelock(fresh_timestamp=fresh), KVS, 100)
 
 
 @pytest.mark.parametrize("proof", [None, {}, {"fresh_timestamp": None}, {"fresh_timestamp": "x"}])
 def test_no_fresh_timestamp_is_no_proof(clocks, proof):
-    assert refused(require_timelock, proof, KVS, 100, 300.0) == "proof-missing"
+    assert refused(above, proof, KVS, 100) == "proof-missing"
 
 
 def test_a_proof_of_each_node_is_one_of_its_kind_and_of_that_node_and_grows_old(clocks):
     def code(*given):
+        first = node_proof("serving", "n1")
         try:
-            return proofs.require_each("serving", NODES, [node_proof("serving", "n1"), *given], 300, waived=False)
+            return require_each(Proofs(NODES, [first, *given], None, None, 300.0, stamp_now()), "serving")
         except Refusal as refusal:
             return refusal.code
 

@@ -11,7 +11,7 @@ import json
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reading import read_config
-from ansible_collections.atlasdb.timelock.plugins.module_utils.election import (
+from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.election import (
     LeaderBlock,
     Voter,
     choose_one_election,

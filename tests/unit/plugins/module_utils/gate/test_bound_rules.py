@@ -15,12 +15,12 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import (
     LARGEST_BOUND,
     StoreState,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.bound_changes import (
+from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.bound_rules import (
     next_bound,
     require_restorable,
     require_usable,
 )
+from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.record import HandoverRecord
 from hypothesis import given, strategies as st
 
@@ -45,6 +45,19 @@ def test_only_restoring_may_begin_with_an_empty_table():
     require_restorable(empty)
     with pytest.raises(Refusal):
         require_usable(empty)
+
+
+@pytest.mark.parametrize(
+    ("option", "accepted", "refused"),
+    [
+        ("raise_only", StoreState(ACTIVE, bound=5), StoreState(INVALIDATED, backup=5)),
+        ("guarded", StoreState(ACTIVE, bound=5, guarded=True), StoreState(ACTIVE, bound=5)),
+    ],
+)
+def test_a_raise_undoes_no_invalidation_and_a_rollback_moves_no_open_bound(option, accepted, refused):
+    require_restorable(accepted, **{option: True})
+    with pytest.raises(Refusal, match="bound-moved"):
+        require_restorable(refused, **{option: True})
 
 
 @given(NUMBERS, st.none() | NUMBERS, st.lists(NUMBERS), NUMBERS, st.booleans())

@@ -1,0 +1,459 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What the gate permits and refuses, for a service of three nodes whose store has the bound 5,000,000."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import ACTIVE, INVALIDATED
+from ansible_collections.atlasdb.timelock.plugins.module_utils.gate import bound_rules
+from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.changes import (
+    Observations,
+    Start,
+    as_entry,
+    begin,
+    decide_write,
+    require_transition,
+)
+from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.election import LeaderBlock, Voter
+from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.proof_rules import Proofs
+from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.sources import EMBEDDED, HELD, UNKNOWN, Sources
+from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
+from ansible_collections.atlasdb.timelock.plugins.module_utils.readings import NodeReading, StoreReading
+from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+
+NODES, BOUND, RUN = ("n1", "n2", "n3"), 5_000_000, Guard("one", 3)
+OLD, NEW = "timelock:old", "timelock:new"
+NOW = {"wall": 100.0, "boot": 100.0, "boot_id": "first"}
+EARLIER = {**NOW, "wall": 99.0, "boot": 99.0}
+KVS = {
+    "type": "postgres", "system_identifier": "1", "timeline": 1, "database": "orders", "database_oid": 2,
+    "schema": "public", "table": "_timestamp",
+}  # fmt: skip
+FAILED_OVER = {**KVS, "timeline": 2}
+MIGRATING = {"unfinished": True, "direction": "migrate", "namespace": "new", "nodes": NODES}
+ROLLING_BACK = {**MIGRATING, "direction": "reverse", "namespace": "old"}
+
+
+def each(source, **others):
+    return {**dict.fromkeys(NODES, source), **others}
+
+
+def entry(nodes, used=(EMBEDDED,), permitted=(), **more):
+    return as_entry(Sources(nodes, list(used), dict(permitted), **more), RUN.epoch, 1)
+
+
+def store(state, sides, number=BOUND, is_closed=False, witnesses=(), identity=KVS, **record):
+    return StoreReading(state, number, is_closed, None, witnesses, identity, {"epoch": 3, "sides": sides, **record})
+
+
+def read(own=EMBEDDED, staged=NEW, quorum=2, **others):
+    """The readings of the nodes. ``others`` has further fields, by node."""
+    voters = {name: Voter(name, LeaderBlock(name, NODES if quorum > 1 else (name,), quorum)) for name in NODES}
+    node = NodeReading(own, "own", staged_source=staged, staged_sha256="staged")
+    return {name: node._replace(voter=voters[name].as_data(), **others.get(name, {})) for name in NODES}
+
+
+def proof(kind, node=None, **more):
+    of_run = {"run_id": "one", "epoch": 3, "taken": NOW, "kvs_identity": KVS}
+    return {"kind": kind, "node": node, "seen_before": True, **of_run, **more}
+
+
+def stops(names=NODES, **more):
+    return [*(proof(kind, name, **more) for name in names for kind in ("hold", "process")), proof("sessions")]
+
+
+def fresh(namespace, number, **more):
+    return proof("timelock", namespace=namespace, fresh_timestamp=number, **more)
+
+
+def write(reading, start=None, changes=(), nodes=None, **seen):
+    observations = Observations(nodes or read(), max_proof_age=300.0, **seen)
+    return decide_write(reading, observations, dict(changes), start, RUN, NOW)
+
+
+def refusal_of(call, *arguments, **options):
+    """The code of the refusal; None if the gate accepts."""
+    try:
+        call(*arguments, **options)
+    except Refusal as refusal:
+        return refusal.code
+    return None
+
+
+# The record of the nodes
+
+
+def test_a_node_is_on_record_with_its_source_when_it_gets_a_permit_for_the_file_of_that_source():
+    grant = write(store(INVALIDATED, entry(each(HELD), [NEW])), Start(NEW, ["n1"]))
+    assert grant.permits == {"n1": {"run_id": "one", "epoch": 3, "files": {"staged": "staged"}}}
+    assert grant.changes["sides"]["nodes"] == each(HELD, n1=NEW)
+
+
+def test_a_node_without_a_file_for_the_source_gets_no_permit():
+    assert write(store(INVALIDATED, entry(each(HELD), [NEW])), Start(NEW, NODES), nodes=read(staged=OLD)).permits == {}
+
+
+@pytest.mark.parametrize(
+    ("proofs", "waiver", "permitted", "source"),
+    [
+        (stops(), None, {}, HELD),
+        (stops(seen_before=False), "It is down.", {}, HELD),
+        (stops(seen_before=False), None, {}, EMBEDDED),
+        (stops(epoch=2), None, {}, EMBEDDED),
+        ([proof("process", "n1")], None, {}, EMBEDDED),
+        ([proof("hold", "n1")], None, {}, EMBEDDED),
+        (stops(), None, {"n1": EMBEDDED}, EMBEDDED),
+    ],
+)
+def test_a_node_is_held_on_record_only_by_this_runs_proofs_and_without_a_permit(proofs, waiver, permitted, source):
+    grant = write(store(ACTIVE, entry(each(EMBEDDED), permitted=permitted)), proofs=proofs, accept_unproven=waiver)
+    assert grant.changes["sides"]["nodes"]["n1"] == source
+
+
+@pytest.mark.parametrize(
+    ("what", "source"), [("was_told", UNKNOWN), ("is_in_doubt", UNKNOWN), ("has_failed_stop", EMBEDDED)]
+)
+def test_a_node_that_the_run_has_lost_sight_of_is_held_no_more(what, source):
+    grant = write(store(ACTIVE, entry(each(HELD))), nodes=read(n1={what: True}), proofs=stops())
+    assert grant.changes["sides"]["nodes"] == each(HELD, n1=source)
+
+
+PERMITTED = entry(each(HELD, n1=NEW), permitted={"n1": NEW})
+
+
+@pytest.mark.parametrize(
+    ("after", "code"),
+    [
+        (PERMITTED, None),
+        (entry(each(NEW), permitted=each(NEW)), None),
+        (entry(each(HELD, n1=UNKNOWN), permitted={"n1": NEW}), None),
+        ({**entry(each(HELD)), "epoch": 4}, None),
+        ({**PERMITTED, "nodes": {"n1": NEW, "n2": HELD}, "confirmed_down": ["n3"]}, None),
+        ({**PERMITTED, "nodes": {"n1": NEW, "n2": HELD}}, "inventory-changed"),
+        (entry(each(HELD, n1=NEW)), "proof-missing"),
+        (entry(each(HELD), permitted={"n1": NEW}), "proof-missing"),
+        (entry(each(HELD, n1=NEW), permitted={"n1": NEW, "n2": NEW}), "proof-missing"),
+        (entry(each(HELD, n1=NEW, n2=OLD), permitted={"n1": NEW, "n2": OLD}), "config-mixed-active"),
+    ],
+)
+def test_no_write_drops_a_node_or_a_permit_or_permits_a_second_source(after, code):
+    assert refusal_of(require_transition, PERMITTED, after) == code
+
+
+# Starts
+
+
+@pytest.mark.parametrize(
+    ("reading", "source", "code"),
+    [
+        (store(ACTIVE, entry(each(HELD, n3=EMBEDDED), bound=BOUND)), EMBEDDED, None),
+        (store(ACTIVE, entry(each(HELD, n3=NEW), bound=BOUND)), EMBEDDED, "config-mixed-active"),
+        (store(ACTIVE, entry(each(HELD), [EMBEDDED, NEW], bound=BOUND)), EMBEDDED, "reverse-not-migrated"),
+        (store(ACTIVE, entry(each(HELD), bound=BOUND + 1)), EMBEDDED, "bound-contradicted"),
+        (store(ACTIVE, entry(each(HELD), bound=BOUND), witnesses=[BOUND + 1]), EMBEDDED, "bound-contradicted"),
+        (store(ACTIVE, entry(each(HELD), bound=BOUND), numbers={"fresh": BOUND + 1}), EMBEDDED, "bound-contradicted"),
+        (store(INVALIDATED, entry(each(HELD))), EMBEDDED, "bound-moved"),
+        (store(INVALIDATED, entry(each(HELD, n3=NEW), [NEW])), NEW, None),
+        (store(INVALIDATED, entry(each(HELD, n3=OLD), [NEW])), NEW, "config-mixed-active"),
+        (store(INVALIDATED, entry(each(HELD, n3=UNKNOWN), [NEW])), NEW, "config-mixed-active"),
+        (store(INVALIDATED, entry(each(HELD, gone=EMBEDDED), [NEW])), NEW, "config-mixed-active"),
+        (store(INVALIDATED, entry(each(HELD, gone=EMBEDDED), [NEW], retired=["gone"])), NEW, None),
+        (store(INVALIDATED, entry(each(HELD))), NEW, "proof-missing"),
+        (store(INVALIDATED, entry(each(HELD), [OLD, NEW])), NEW, "proof-missing"),
+        (store(INVALIDATED, entry({}, [NEW]))._replace(fault=Refusal("bound-ambiguous", "")), NEW, "bound-ambiguous"),
+    ],
+)
+def test_a_node_starts_only_on_the_source_that_is_above_all_and_that_all_nodes_have(reading, source, code):
+    assert refusal_of(write, reading, Start(source, ["n1"])) == code
+
+
+SWITCH = {"proofs": stops(), "timelock_proof": fresh("new", BOUND + 1), "sessions": ""}
+
+
+@pytest.mark.parametrize("state", [ACTIVE, INVALIDATED])
+@pytest.mark.parametrize(
+    ("other", "code"),
+    [
+        ({}, None),
+        ({"proofs": stops(NODES[:2])}, "config-mixed-active"),
+        ({"proofs": stops()[:-1]}, "proof-missing"),
+        ({"sessions": None}, "proof-missing"),
+        ({"sessions": "one from 192.0.2.9"}, "kvs-session-open"),
+        ({"timelock_proof": None}, "proof-missing"),
+        ({"timelock_proof": fresh("new", BOUND)}, "timelock-behind"),
+        ({"timelock_proof": fresh("old", BOUND + 1)}, "proof-missing"),
+        ({"timelock_proof": fresh("new", BOUND + 1, epoch=2)}, "proof-missing"),
+    ],
+)
+def test_a_service_moves_to_timelock_only_if_nobody_uses_the_store_and_timelock_is_above_it(state, other, code):
+    reading = store(state, entry(each(EMBEDDED), bound=BOUND))
+    assert refusal_of(write, reading, Start(NEW, ["n1"], may_change=True), **{**SWITCH, **other}) == code
+
+
+@pytest.mark.parametrize(
+    ("last", "code"),
+    [
+        ([fresh("old", BOUND + 8, was_idle=True)], None),
+        ([fresh("old", BOUND + 9, was_idle=True)], "timelock-behind"),
+        ([fresh("old", BOUND + 8, was_idle=True, taken=EARLIER)], "proof-missing"),
+        ([fresh("old", BOUND + 8)], "proof-missing"),
+        ([], "proof-missing"),
+    ],
+)
+def test_a_new_namespace_must_be_above_the_last_timestamp_of_the_idle_old_one(last, code):
+    seen = {"proofs": [*stops(), *last], "timelock_proof": fresh("new", BOUND + 9), "sessions": ""}
+    assert refusal_of(write, store(INVALIDATED, entry(each(OLD), [OLD])), Start(NEW, NODES, True), **seen) == code
+
+
+@pytest.mark.parametrize(("state", "code"), [(ACTIVE, "config-mixed-active"), (INVALIDATED, None)])
+def test_a_stop_that_no_probe_bears_out_counts_only_where_the_store_refuses_the_node(state, code):
+    seen = {**SWITCH, "proofs": stops(seen_before=False)}
+    assert refusal_of(write, store(state, entry(each(EMBEDDED), bound=BOUND)), Start(NEW, NODES, True), **seen) == code
+
+
+def test_no_service_leaves_a_live_store_whose_sessions_were_read_before_the_last_hold():
+    seen = {**SWITCH, "proofs": [*stops()[:-1], proof("sessions", taken=EARLIER)]}
+    assert refusal_of(write, store(ACTIVE, entry(each(EMBEDDED))), Start(NEW, NODES, True), **seen) == "proof-missing"
+
+
+def test_no_node_starts_on_a_namespace_that_is_seen_to_have_lost_its_counter():
+    reading = store(INVALIDATED, entry(each(NEW), [NEW]))
+    assert refusal_of(write, reading, Start(NEW, NODES), timelock_proof=fresh("new", BOUND + 1)) is None
+    assert refusal_of(write, reading, Start(NEW, NODES), timelock_proof=fresh("new", 7)) == "timelock-behind"
+
+
+@pytest.mark.parametrize(("stopped", "code"), [(NODES, None), (NODES[:2], "config-mixed-active")])
+def test_a_rollback_gives_out_embedded_files_only_when_no_node_is_left_on_timelock(stopped, code):
+    reading, start = store(INVALIDATED, entry(each(OLD), [OLD])), Start(EMBEDDED, NODES, True)
+    assert refusal_of(write, reading, start, nodes=read(OLD, EMBEDDED), proofs=stops(stopped)) == code
+
+
+def test_no_node_is_restored_once_one_was_permitted_to_migrate_the_store_itself():
+    switched = write(store(ACTIVE, entry(each(EMBEDDED), bound=BOUND)), Start(NEW, ["n1"], True), **SWITCH)
+    reading = store(ACTIVE, switched.changes["sides"])
+    assert refusal_of(write, reading, Start(EMBEDDED, ["n2"], True), **SWITCH) == "reverse-not-migrated"
+
+
+def test_no_node_is_restored_beside_one_whose_permit_a_failover_has_lost():
+    reading, nodes = store(ACTIVE, entry(each(HELD), bound=BOUND)), read(n1={"was_told": True})
+    assert refusal_of(write, reading, Start(EMBEDDED, ["n2"]), nodes=nodes, proofs=stops()) == "config-mixed-active"
+
+
+@pytest.mark.parametrize(
+    ("quorum", "running", "permitted"), [(2, {}, {*NODES}), (1, {}, {"n1"}), (1, {"n3": EMBEDDED}, {"n3"})]
+)
+def test_embedded_nodes_get_permits_only_for_one_election(quorum, running, permitted):
+    reading = store(ACTIVE, entry(each(HELD, **running), bound=BOUND))
+    grant = write(reading, Start(EMBEDDED, NODES), nodes=read(quorum=quorum))
+    assert (set(grant.permits), set(grant.left_out)) == (permitted, {*NODES} - permitted)
+
+
+@pytest.mark.parametrize(
+    ("source", "sessions", "more", "is_refused"),
+    [
+        (HELD, "one from 192.0.2.9", {"numbers": {"bound": BOUND}}, True),
+        (HELD, None, {"numbers": {"bound": BOUND}}, True),
+        (HELD, None, {"witnesses": [BOUND + 1]}, True),
+        (HELD, "", {"numbers": {"bound": BOUND}}, False),
+        (HELD, None, {}, False),
+        (EMBEDDED, None, {"numbers": {"bound": BOUND}}, False),
+    ],
+)
+def test_no_node_starts_beside_a_stranger_that_has_taken_a_block_and_may_be_there(source, sessions, more, is_refused):
+    reading = store(ACTIVE, entry(each(source), bound=BOUND), BOUND + 1_000_000, **more)
+    code = refusal_of(write, reading, Start(EMBEDDED, NODES), nodes=read(n1={"serves": True}), sessions=sessions)
+    assert code == ("second-timestamp-service" if is_refused else None)
+
+
+@pytest.mark.parametrize(("sessions", "bound"), [("", BOUND), (None, 7), ("one from 192.0.2.9", 7)])
+def test_a_block_counts_as_the_nodes_own_only_if_nobody_had_a_session_at_the_final_bound(sessions, bound):
+    grant = write(store(ACTIVE, entry(each(HELD), bound=7)), changes={"numbers": {"bound": BOUND}}, sessions=sessions)
+    assert grant.changes["sides"]["bound"] == str(bound)
+
+
+# The fence and the bound
+
+
+def test_a_second_service_behind_a_fence_stays_on_record_until_the_operator_says_that_it_has_ended():
+    reading = store(ACTIVE, entry(each(HELD), bound=BOUND - 1), numbers={"bound": BOUND - 1})
+    noted = write(reading, changes={"fence": {"old": "orders"}}, sessions="one from 192.0.2.9").changes
+    assert "A second timestamp service is live" in noted["fenced_service"]
+    forget = {"fenced_service": None}
+    fenced = store(ACTIVE, entry(each(HELD)), fence=noted["fence"], fenced_service=noted["fenced_service"])
+    assert refusal_of(write, fenced, Start(EMBEDDED, NODES)) == "proof-missing"
+    assert refusal_of(bound_rules.require_embedded_service, fenced, RUN) == "proof-missing"
+    assert "fenced_service" not in write(fenced, changes=forget).changes
+    assert write(fenced, changes=forget, accept_unproven="It has ended.").changes["fenced_service"] is None
+
+
+@pytest.mark.parametrize(
+    ("reading", "code"),
+    [
+        (store(ACTIVE, entry(each(HELD))), None),
+        (store(ACTIVE, entry(each(EMBEDDED), [OLD], each(EMBEDDED)), is_closed=True), None),
+        (store(ACTIVE, entry(each(HELD, n3=NEW))), "config-mixed-active"),
+        (store(ACTIVE, entry(each(HELD), [NEW], bound=BOUND)), "reverse-not-migrated"),
+        (store(INVALIDATED, entry(each(HELD))), "bound-moved"),
+    ],
+)
+def test_a_fence_is_lifted_and_a_store_is_opened_only_for_a_service_on_embedded_timestamps(reading, code):
+    assert refusal_of(bound_rules.require_embedded_service, reading, RUN) == code
+
+
+def given(timelock, names=NODES):
+    return Proofs(names, stops(names), timelock, None, 300.0, NOW)
+
+
+@pytest.mark.parametrize(
+    ("sides", "proofs", "code"),
+    [
+        (entry(each(EMBEDDED)), given(fresh("new", BOUND + 1)), None),
+        (entry(each(EMBEDDED)), given(fresh("new", BOUND)), "timelock-behind"),
+        (entry(each(EMBEDDED)), given(None), "proof-missing"),
+        (entry(each(EMBEDDED)), given(fresh("new", BOUND + 1))._replace(offline=stops()[:-1]), "proof-missing"),
+        (entry(each(EMBEDDED)), given(fresh("new", BOUND + 1), NODES[:2]), "config-mixed-active"),
+        (entry(each(EMBEDDED, n3=HELD)), given(fresh("new", BOUND + 1), NODES[:2]), None),
+        (entry(each(EMBEDDED), permitted={"n1": EMBEDDED}), given(fresh("new", BOUND + 1)), "config-mixed-active"),
+        (None, given(fresh("new", BOUND + 1), NODES[:2]), None),
+        (None, given(fresh("new", BOUND)), "timelock-behind"),
+    ],
+)
+def test_a_store_is_invalidated_only_below_timelock_and_with_each_node_of_the_run_stopped(sides, proofs, code):
+    assert refusal_of(bound_rules.require_handover_of_bound, store(ACTIVE, sides), proofs) == code
+
+
+LAST = fresh("old", BOUND + 9, was_idle=True)
+WAIVED = given(LAST, ())._replace(offline=[], accept_unproven="All are down.")
+
+
+@pytest.mark.parametrize(
+    ("sides", "proofs", "at_least", "is_lost", "code"),
+    [
+        (entry(each(EMBEDDED), [OLD]), given(LAST), BOUND + 9, False, None),
+        (entry(each(EMBEDDED), [OLD]), given(LAST), BOUND + 8, False, "reverse-timelock-lost"),
+        (entry(each(EMBEDDED), [OLD]), given({**LAST, "was_idle": False}), BOUND + 9, False, "proof-missing"),
+        (entry(each(EMBEDDED), [OLD, NEW]), given(LAST), BOUND + 9, False, "proof-missing"),
+        (entry(each(EMBEDDED, n3=OLD), [OLD]), given(LAST, NODES[:2]), BOUND + 9, False, "config-mixed-active"),
+        (entry(each(OLD), [OLD]), WAIVED, BOUND + 9, False, "config-mixed-active"),
+        (entry(each(EMBEDDED), [OLD]), given(None), BOUND + 9, False, "proof-missing"),
+        (entry(each(EMBEDDED), [OLD]), given(None), BOUND + 9, True, None),
+        (entry(each(EMBEDDED), [OLD]), given(None), BOUND - 1, True, "reverse-timelock-lost"),
+        (entry(each(EMBEDDED)), given(None), BOUND + 1, False, None),
+    ],
+)
+def test_a_bound_is_reactivated_only_above_each_namespace_that_was_used(sides, proofs, at_least, is_lost, code):
+    assert refusal_of(bound_rules.require_reactivation, store(INVALIDATED, sides), proofs, at_least, is_lost) == code
+
+
+# What a run begins with
+
+IS_HELD = {"has_marker": True, "is_held": True, "is_held_and_down": True, "is_down": True, "obeyed_epoch": 3}
+ABSENT = {"source": None, "is_absent": True}
+OF_0_5 = {"nodes": each(HELD, n3=NEW), "open": NEW, "epoch": 3, "timeline": 1}
+"""An entry of a release before the gate."""
+
+
+def begun(reading, nodes, is_same_cluster=True, **seen):
+    return begin(reading, Observations(nodes, **seen), is_same_cluster)
+
+
+@pytest.mark.parametrize(
+    ("reading", "source"),
+    [
+        (store(INVALIDATED, entry(each(HELD)), **MIGRATING), HELD),
+        (store(INVALIDATED, entry(each(HELD)), identity=FAILED_OVER, **MIGRATING), UNKNOWN),
+        (store(INVALIDATED, OF_0_5, **MIGRATING), NEW),
+        (store(INVALIDATED, OF_0_5, epoch=4, **MIGRATING), NEW),
+        (store(INVALIDATED, {**OF_0_5, "epoch": 2}, **MIGRATING), UNKNOWN),
+        (store(INVALIDATED, None, **MIGRATING), UNKNOWN),
+        (store(INVALIDATED, None, numbers={"bound": BOUND}, **MIGRATING), NEW),
+        (store(INVALIDATED, None, numbers={"bound": BOUND - 1}, **MIGRATING), UNKNOWN),
+        (store(INVALIDATED, None, nodes=NODES, namespace="new", outcome="migrated", numbers={"fresh": BOUND + 1}), NEW),
+        (store(INVALIDATED, entry(each(NEW, n3=HELD), [NEW])), NEW),
+        (store(ACTIVE, None, nodes=NODES, direction="reverse", outcome="reversed"), EMBEDDED),
+        (store(ACTIVE, None), UNKNOWN),
+        (store(INVALIDATED, entry(each(NEW))), UNKNOWN),
+    ],
+)
+def test_the_record_speaks_for_an_absent_node_unless_it_may_lack_a_write(reading, source):
+    assert begun(reading, read(n1=IS_HELD, n2=IS_HELD, n3=ABSENT)).nodes["n3"] == source
+
+
+def test_a_namespace_on_record_counts_only_on_its_own_cluster():
+    reading, nodes = store(INVALIDATED, entry(each(NEW), [NEW])), read(NEW, n3=ABSENT)
+    assert [begun(reading, nodes, is_same).nodes["n3"] for is_same in (True, False)] == [NEW, UNKNOWN]
+
+
+@pytest.mark.parametrize(
+    ("recorded", "node", "source"),
+    [
+        (NEW, {}, NEW), (HELD, {}, NEW), (HELD, IS_HELD, HELD), (NEW, {**IS_HELD, "source": EMBEDDED}, NEW),
+        (NEW, {"source": OLD}, UNKNOWN), (NEW, {"source": EMBEDDED}, UNKNOWN), (EMBEDDED, {"is_held": True}, UNKNOWN),
+        (NEW, {"has_unread_file": True}, UNKNOWN), (HELD, {"may_use_former_file": True}, UNKNOWN),
+        (NEW, {"source": EMBEDDED, "is_absent": True, "is_down": True}, HELD),
+    ],
+)  # fmt: skip
+def test_a_node_may_be_on_any_source_unless_its_file_and_the_record_show_one(recorded, node, source):
+    reading = store(INVALIDATED, entry(each(NEW, n3=recorded), [NEW]), **MIGRATING)
+    assert begun(reading, read(NEW, n3=node)).nodes["n3"] == source
+
+
+@pytest.mark.parametrize(("node", "bound"), [({"serves": True}, BOUND), (IS_HELD, 7)])
+def test_a_block_that_was_taken_between_two_runs_is_the_nodes_own_only_if_they_serve(node, bound):
+    assert begun(store(ACTIVE, entry(each(HELD), bound=7), **MIGRATING), read(**each(node))).bound == bound
+
+
+@pytest.mark.parametrize(
+    ("word", "stays"),
+    [({}, True), ({"accept_unproven": "n41 is gone"}, True), ({"accept_unproven": "n4 is gone"}, False),
+     ({"confirmed_down": ["n4"]}, False)],
+)  # fmt: skip
+def test_a_node_that_has_left_the_inventory_stays_on_record_until_the_operator_names_it(word, stays):
+    assert ("n4" in begun(store(INVALIDATED, entry(each(NEW, n4=NEW), [NEW])), read(NEW), **word).nodes) == stays
+
+
+def test_a_node_that_runs_is_not_confirmed_down_and_no_permit_outlasts_its_run():
+    sources = begun(store(INVALIDATED, PERMITTED), read(NEW, n1={"is_running": True}), confirmed_down=["n1", "n2"])
+    assert (sources.confirmed_down, sources.permitted) == (["n2"], {})
+
+
+@pytest.mark.parametrize(
+    ("other", "stopped", "used"), [({}, NODES, EMBEDDED), ({"was_on_timelock": True}, NODES, NEW), ({}, NODES[:2], NEW)]
+)
+def test_a_namespace_is_unused_only_if_each_node_is_proved_stopped_and_never_had_its_file(other, stopped, used):
+    unused = {**IS_HELD, "was_on_timelock": False}
+    nodes = read(**each(unused, n3={**unused, **other}))
+    grant = write(store(INVALIDATED, entry(each(NEW), [NEW]), **ROLLING_BACK), nodes=nodes, proofs=stops(stopped))
+    assert grant.changes["sides"]["used"] == [used]
+
+
+RENAMING = {**ROLLING_BACK, "direction": "rename", "rename_to": "new"}
+UNOPENED = {**OF_0_5, "nodes": each(HELD), "open": None}
+
+
+@pytest.mark.parametrize(
+    ("reading", "own", "used"),
+    [
+        (store(ACTIVE, None), EMBEDDED, {EMBEDDED}),
+        (store(ACTIVE, entry(each(HELD)), identity=FAILED_OVER, **MIGRATING), NEW, {EMBEDDED, NEW}),
+        (store(ACTIVE, None, own_migration=True, **MIGRATING), EMBEDDED, {EMBEDDED, NEW}),
+        (store(ACTIVE, entry(each(HELD), [EMBEDDED, OLD], bound=BOUND), **ROLLING_BACK), OLD, {EMBEDDED, OLD}),
+        (store(ACTIVE, entry(each(EMBEDDED), [OLD]), is_closed=True, **ROLLING_BACK), EMBEDDED, {EMBEDDED}),
+        (store(INVALIDATED, entry(each(EMBEDDED), [OLD]), **ROLLING_BACK), EMBEDDED, {OLD}),
+        (store(INVALIDATED, entry(each(EMBEDDED), [OLD]), identity=FAILED_OVER, highest_proved=True, **ROLLING_BACK),
+         EMBEDDED, {OLD}),
+        (store(INVALIDATED, entry(each(HELD), [OLD, NEW]), **ROLLING_BACK), EMBEDDED, {OLD, NEW}),
+        (store(INVALIDATED, entry(each(HELD)), **ROLLING_BACK), EMBEDDED, {EMBEDDED}),
+        (store(INVALIDATED, UNOPENED, highest_proved=True, **ROLLING_BACK), EMBEDDED, {EMBEDDED}),
+        (store(INVALIDATED, UNOPENED, **MIGRATING), EMBEDDED, {EMBEDDED}),
+        (store(INVALIDATED, OF_0_5, **MIGRATING), EMBEDDED, {NEW}),
+        (store(INVALIDATED, None, **MIGRATING), EMBEDDED, {EMBEDDED, NEW}),
+        (store(INVALIDATED, UNOPENED, **RENAMING), OLD, {OLD}),
+        (store(INVALIDATED, {**UNOPENED, "renamed": True}, **RENAMING), OLD, {OLD, NEW}),
+    ],
+)  # fmt: skip
+def test_each_source_that_may_have_the_highest_timestamp_is_known_from_a_record_of_any_release(reading, own, used):
+    assert set(begun(reading, read(own, **each(IS_HELD))).used) == used
