@@ -1,7 +1,10 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The guards of docs/how-it-stays-safe.md, each taken out of the code: a test of `make test` must fail without it."""
+"""What docs/how-it-stays-safe.md trusts, each condition taken out of the code: a test of `make test` must then fail.
+
+The gate's own rules are not listed, nor are the early refusals of the planner. The simulator takes those out.
+"""
 
 from __future__ import annotations
 
@@ -51,6 +54,124 @@ class Guard(NamedTuple):
 
 
 GUARDS = {
+    # The probes: processes
+    "a_signal_goes_only_to_a_proved_process": Guard(
+        "node/offline.py", "node.probe.proved(node.probe.look(seen), planned)", OWNERSHIP,
+        "node.probe.look(seen).processes",
+    ),
+    "a_process_without_port_or_configuration_is_not_proved": Guard(
+        "node/processes/ownership.py", "if tree & evident else", OWNERSHIP, "if True else",
+    ),
+    "a_likely_process_must_be_the_one_that_the_plan_has_seen": Guard(
+        "node/processes/probe.py", "look.verdict.likely & _among(look.processes, planned or [])", OWNERSHIP,
+        "look.verdict.likely",
+    ),
+    "a_process_is_known_by_its_number_and_its_start": Guard(
+        "node/processes/probe.py", "(process.pid, process.start) in known", OWNERSHIP, "process.pid in dict(known)",
+    ),
+    "a_process_like_one_of_the_last_hold_has_its_user": Guard(
+        "node/processes/procfs.py", 'str(user["uid"]), ', OWNERSHIP, "",
+    ),
+    "a_wrapper_is_the_parent_of_nothing_else": Guard(
+        "node/processes/ownership.py", "other = self._find_unrelated_descendant(pid, evident)",
+        OWNERSHIP, "other = None",
+    ),
+    "the_first_process_is_never_the_services_own": Guard("node/processes/ownership.py", "pid == 1", OWNERSHIP),
+    "a_supervisor_is_never_the_services_own": Guard("node/processes/ownership.py", "names & _SUPERVISORS", OWNERSHIP),
+    "the_login_is_never_the_services_own": Guard(
+        "node/processes/ownership.py", "if pid in self.self_and_ancestors:", OWNERSHIP, "if False:",
+    ),
+    "the_node_looks_again_before_the_hold": Guard("node/offline.py", "doubt is not None", OWNERSHIP),
+    "no_stop_script_is_run_on_a_pid_file_that_names_a_stranger": Guard(
+        "node/offline.py", "stranger is not None", OWNERSHIP,
+    ),
+    "a_held_service_that_is_started_over_and_over_is_stopped": Guard(
+        "node/online.py", "offline.end_restarts(node, seen, restarts)", SWITCHING, "pass",
+    ),
+    "nothing_is_killed_unless_that_is_allowed": Guard("node/offline.py", "service.stop_kill", OWNERSHIP, "True"),
+    "the_processes_of_before_must_be_gone": Guard(
+        "node/processes/probe.py", "self._remembered(remembered, everything) | self._alike",
+        f"{OWNERSHIP}::test_a_process_is_gone_by_its_number_and_its_start_and_no_other_like_it_may_be_there",
+        "self._alike",
+    ),
+    "no_process_like_them_may_be_there": Guard(
+        "node/processes/probe.py", ' | self._alike(remembered["likes"], everything)',
+        f"{OWNERSHIP}::test_a_process_is_gone_by_its_number_and_its_start_and_no_other_like_it_may_be_there", "",
+    ),
+    "nobody_may_listen_on_the_ports": Guard("node/offline.py", "set(look.listening) - ", SWITCHING, "set() - "),
+    "a_node_starts_only_when_its_old_process_is_gone": Guard(
+        "node/online.py", "while look.running:", SWITCHING, "while False:",
+    ),
+    "no_process_older_than_its_file_is_taken_for_the_new_one": Guard(
+        "node/online.py", "if old := self._older(look):",
+        f"{SWITCHING}"
+        "::test_a_file_that_was_put_there_by_hand_must_be_the_one_that_the_plan_read_and_older_than_its_process",
+        "if old := []:",
+    ),
+    "a_node_serves_with_a_process_younger_than_its_file": Guard(
+        "node/online.py", "if self._older(look):", f"{SWITCHING}::test_that_a_node_has_started_proves_nothing",
+        "if False:",
+    ),
+    "a_node_serves_on_its_ports": Guard(
+        "node/online.py", "if closed:", f"{SWITCHING}::test_that_a_node_has_started_proves_nothing", "if False:",
+    ),
+    "a_node_serves_in_health": Guard(
+        "node/online.py", 'answer is not None and not answer["ok"]',
+        f"{SWITCHING}::test_a_node_whose_health_check_fails_does_not_serve",
+    ),
+    "a_node_serves_with_a_connection_to_timelock": Guard(
+        "node/online.py", 'not proof["timelock"]', f"{SWITCHING}::test_that_a_node_has_started_proves_nothing",
+    ),
+    # The probes: the hold, and the files of a node
+    "a_service_must_see_the_hold": Guard(
+        "node/processes/probe.py", " or self._unread(look)",
+        f"{OWNERSHIP}::test_a_service_that_reads_a_hard_link_is_not_held", "",
+    ),
+    "a_file_that_is_mounted_by_itself_is_held_only_if_the_mount_ends": Guard(
+        "node/files/config_in_use.py", "if read and (keeper", OWNERSHIP, "if False and (keeper",
+    ),
+    "the_hold_replaces_the_configuration": Guard(
+        "node/files/hold.py", "disk.move(beside.next, beside.path)\n        except", SWITCHING, "pass\n        except",
+    ),
+    "a_hold_must_be_unchanged": Guard("node/files/hold.py", "not is_intact(beside, marker)", SWITCHING),
+    "a_hold_must_be_unchanged_after_the_look_too": Guard(
+        "node/offline.py", "    require_held(node, marker)", SWITCHING, "    pass",
+    ),
+    "a_held_node_that_comes_up_is_no_rehearsal": Guard("node/hold_check.py", "if evidence:", TRIAL, "if False:"),
+    "systemd_does_not_start_a_held_node": Guard(
+        "operations/node_stage.py", "node.manager.install_barrier(node.install.marker)",
+        f"{TRIAL}::test_systemd_does_not_start_a_held_node_whatever_its_file_says", "pass",
+    ),
+    "a_node_works_under_its_lock_file": Guard(
+        "node/files/lock.py", "fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)",
+        f"{NODE}::test_a_module_that_is_stopped_keeps_its_successor_out_and_one_that_waited_obeys_the_newer_run",
+        "pass",
+    ),
+    "a_node_is_held_only_by_a_run_that_it_obeys": Guard(
+        "operations/node_offline.py", 'obey(node.install, run, holds=state in ("offline", "held"))',
+        f"{NODE}::test_a_newer_run_takes_a_held_node_over", "pass",
+    ),
+    "a_node_is_started_only_by_a_run_that_it_obeys": Guard(
+        "operations/node_online.py", "obey(node.install, run)", f"{NODE}::test_a_newer_run_takes_a_held_node_over",
+        "pass",
+    ),
+    "the_new_file_is_bound_to_the_one_that_it_was_made_from": Guard(
+        "node/staging.py", 'source not in (about["source_sha256"], about["sha256"])', SWITCHING,
+    ),
+    "the_new_file_is_what_was_staged": Guard("node/staging.py", 'disk.sha256(staged) != about["sha256"]', SWITCHING),
+    "the_source_of_the_new_file_is_what_was_held": Guard(
+        "node/files/switching.py", 'about["source_sha256"] != marker["sha256"]', SWITCHING,
+    ),
+    "a_file_that_is_there_already_is_the_one_that_the_plan_has_read": Guard(
+        "node/online.py", "_require_as_looked_at(node, looked_at)",
+        f"{SWITCHING}"
+        "::test_a_file_that_was_put_there_by_hand_must_be_the_one_that_the_plan_read_and_older_than_its_process",
+        "pass",
+    ),
+    "a_failed_switch_is_harmless_only_behind_its_hold": Guard(
+        "procedures/node_progress.py", 'last.get("held")', f"{UNITS}/procedures/test_node_progress.py", "True",
+    ),
+    # The probes: pods
     "a_pod_is_seen_to_end": Guard(
         "kubernetes/offline.py", "workload.pods_not_confirmed_ended and not _may_skip_pod_exit_proof(workload)",
         f"{WORKLOAD}::test_a_pod_that_is_not_seen_to_end_proves_nothing_and_the_others_come_back",
@@ -91,15 +212,6 @@ GUARDS = {
         "kubernetes/sharing.py", 'not job["spec"].get("suspend")',
         f"{SHARED}::test_a_job_counts_in_the_plan_and_in_the_proof_unless_it_is_suspended_or_over",
     ),
-    "a_template_is_what_the_service_reads": Guard(
-        "planning/checks/templates.py", 'node.config.get("differs_in_pod")',
-        f"{PLAN}/test_siblings.py::test_a_template_needs_a_pod_that_bears_it_out",
-    ),
-    "no_pod_is_spared_that_may_have_a_block": Guard(
-        "planning/facts.py", "self.handover_evidence is BoundHandoverEvidence.FINISHED",
-        f"{PLAN}/test_siblings.py::test_the_workload_is_stopped_unless_a_pod_is_known_to_serve_on_timelock",
-        "self.is_bound_invalidated",
-    ),
     "a_paused_deployment_has_a_gated_replica_set": Guard(
         "kubernetes/revisions.py", "workload.is_paused and replica_set is newest",
         f"{UNITS}/kubernetes/test_neighbours.py::test_the_gate_is_proved_by_the_replica_sets",
@@ -108,46 +220,163 @@ GUARDS = {
         "kubernetes/switching.py", "held.replicas == 1",
         f"{WORKLOAD}::test_a_single_replica_gets_no_second_pod_beside_a_lost_one",
     ),
+    # The probes: sessions and poolers
+    "no_process_of_the_host_may_be_connected_to_the_store": Guard(
+        "node/offline.py", "while left:", SWITCHING, "while False:",
+    ),
+    "a_session_of_another_is_refused": Guard(
+        "operations/kvs_sessions_info.py", "    if sessions:\n",
+        f"{MODULES}::test_a_session_is_refused_where_that_is_asked_for_and_named", "    if False:\n",
+    ),
+    "a_session_of_another_leaves_no_proof": Guard(
+        "operations/kvs_sessions_info.py", "complete and not sessions", f"{UNITS}/stores/clients/test_sessions.py",
+        "complete",
+    ),
+    "every_host_of_cassandra_must_have_been_looked_at": Guard(
+        "stores/clients/sessions.py", "if not missing:", f"{UNITS}/stores/clients/test_sessions.py", "if True:",
+    ),
+    "every_client_of_a_pooler_counts": Guard(
+        "stores/clients/poolers.py", "direct + pooled", f"{PLAN}/sessions/test_route.py", "direct",
+    ),
+    "every_session_that_is_not_the_poolers_own_counts": Guard(
+        "stores/clients/poolers.py", "direct + pooled", f"{PLAN}/sessions/test_route.py", "pooled",
+    ),
+    "a_new_session_is_the_poolers_only_from_its_host": Guard(
+        "stores/clients/poolers.py", "is_from_host and ", f"{PLAN}/sessions/test_route.py", "",
+    ),
+    "a_pooler_that_no_node_uses_is_asked": Guard(
+        "planning/sessions/spare_poolers.py", "self._consoles or self._ports",
+        f"{PLAN}/sessions/test_route.py::test_a_forgotten_node_behind_a_pooler_that_no_node_uses_is_found",
+    ),
+    # The probes: idle and waiting clients
+    "no_client_has_written_down_a_timestamp_while_all_is_quiet": Guard(
+        "operations/timestamp_info.py", "if punch:",
+        f"{MODULES}::test_a_client_that_writes_down_a_timestamp_when_none_is_to_run_is_noticed_whatever_its_counter",
+        "if False:",
+    ),
+    "an_idle_period_goes_on_only_if_nobody_has_taken_a_timestamp": Guard(
+        "procedures/leave_namespace.py", "is_namespace_idle(earlier.left, answer)",
+        f"{STEPS}::test_the_idle_period_passes_during_a_failed_start_unless_somebody_takes_a_timestamp", "True",
+    ),
+    "the_quiet_period_passes": Guard(
+        "procedures/leave_namespace.py", "quiet_seconds=context.outage_context.quiet_wait",
+        f"{STEPS}::test_the_whole_quiet_period_passes_before_any_node_is_configured", "quiet_seconds=0",
+    ),
+    "the_last_timestamp_follows_the_one_before_without_a_gap": Guard(
+        "procedures/leave_namespace.py", "quiet_since=idle.left, ",
+        f"{STEPS}::test_a_timestamp_that_somebody_takes_of_the_namespace_that_is_left_is_found", "",
+    ),
+    "an_idle_client_is_found_by_what_it_writes_down": Guard(
+        "procedures/leave_namespace.py", "timestamp_info(caller, kvs=context.kvs, written_before=idle.written)",
+        f"{STEPS}::test_an_idle_client_that_the_store_may_not_show_is_found_by_what_it_writes_down", "pass",
+    ),
+    "an_idle_client_is_waited_for_if_no_node_shows_the_way_to_the_store": Guard(
+        "procedures/arguments.py", " and not plan.sessions_recalled", f"{UNITS}/procedures/test_arguments.py", "",
+    ),
+    "no_store_is_opened_beside_a_client_of_timelock": Guard(
+        "stores/waiting_clients.py", "not lowest <= punch.timestamp <= state.bound", WAITING,
+    ),
+    "a_punch_from_an_earlier_block_is_watched_again": Guard(
+        "stores/waiting_clients.py", "punch.timestamp < bound - BLOCK", WAITING,
+    ),
+    "no_store_is_opened_beside_a_silent_client": Guard(
+        "stores/waiting_clients.py", "not clients.are_proved",
+        f"{WAITING}::test_a_client_that_may_run_and_writes_no_punch_keeps_the_store_closed",
+    ),
+    # The closed store, which keeps a waiting client out after a rollback
+    "a_bound_is_made_live_only_when_every_node_is_configured": Guard(
+        "operations/timestamp_restore.py", "require_each(proofs._replace(offline=node_proofs), CONFIGURED)",
+        f"{EFFECTS}::test_a_bound_is_made_live_only_with_this_runs_proof_that_every_node_is_configured", "pass",
+    ),
+    "a_store_is_opened_only_when_every_node_serves": Guard(
+        "operations/timestamp_restore.py", "require_each(proofs, SERVING)",
+        f"{EFFECTS}::test_a_store_is_opened_only_when_every_node_serves", "pass",
+    ),
+    "a_live_bound_is_guarded_until_all_nodes_serve": Guard(
+        "procedures/rollback.py", "at_least, True, ",
+        f"{STEPS}::test_a_live_bound_is_guarded_until_all_serve_and_is_raised_once_if_timelock_comes_near",
+        "at_least, False, ",
+    ),
+    "a_bound_is_made_live_far_above_timelock": Guard(
+        "procedures/checks/rollback.py", 'fresh + parse_number(margin, "margin")',
+        f"{STEPS}::test_a_live_bound_is_guarded_until_all_serve_and_is_raised_once_if_timelock_comes_near", "fresh",
+    ),
+    "a_bound_is_raised_if_timelock_has_come_near": Guard(
+        "procedures/rollback.py", "if raise_to is not None:",
+        f"{STEPS}::test_a_live_bound_is_guarded_until_all_serve_and_is_raised_once_if_timelock_comes_near", "if False:",
+    ),
+    "a_live_bound_is_above_what_timelock_has_issued": Guard(
+        "operations/timestamp_restore.py", 'max(minimum, int(timelock_proof["fresh_timestamp"]))',
+        f"{MODULES}::test_the_way_back_ends_above_what_timelock_issued", "minimum",
+    ),
+    # The plan: no probe is blind
+    "the_probe_of_the_ports_must_see_the_node": Guard(
+        "planning/checks/node_checks.py", "if silent:", f"{PLAN}/test_fleet_plan.py", "if False:",
+    ),
+    "the_probe_of_the_sessions_must_see_the_node": Guard(
+        "planning/sessions/visibility.py", "[_refuse_nodes_without_session(service, hidden)] if hidden else []",
+        f"{PLAN}/test_fleet_plan.py", "[]",
+    ),
+    "pods_on_cassandra_need_a_fence_if_nobody_sees_them": Guard(
+        "planning/sessions/visibility.py", "node.workload and is_login_fence_requested(service.store)",
+        f"{PLAN}/checks/test_workloads.py::test_on_cassandra_a_workload_needs_its_hosts_or_a_fence", "node.workload",
+    ),
+    "the_hosts_of_cassandra_must_show_each_pod": Guard(
+        "planning/sessions/visibility.py", 'has_session_per_pod(node, service.store["sessions"])',
+        f"{PLAN}/checks/test_workloads.py::test_the_hosts_of_cassandra_must_show_each_pod_and_nobody_else", "True",
+    ),
+    "a_node_that_is_down_was_seen_running": Guard(
+        "planning/checks/node_checks.py", "node.was_seen and ",
+        f"{NEXT}::test_a_node_that_does_not_serve_is_no_obstacle_if_its_process_and_session_were_seen", "",
+    ),
+    "a_node_that_is_down_was_seen_at_the_store": Guard(
+        "planning/checks/node_checks.py", " and node.name in seen",
+        f"{NEXT}::test_a_node_that_does_not_serve_is_no_obstacle_if_its_process_and_session_were_seen", "",
+    ),
+    "a_node_that_serves_shows_its_session_now": Guard(
+        "planning/sessions/visibility.py", "service.record.has_unfinished_run or node.is_down",
+        f"{NEXT}::test_what_a_finished_run_saw_does_not_stand_in_for_the_session_of_a_node_that_serves", "True",
+    ),
+    "no_pod_is_spared_that_may_have_a_block": Guard(
+        "planning/facts.py", "self.handover_evidence is BoundHandoverEvidence.FINISHED",
+        f"{PLAN}/test_siblings.py::test_the_workload_is_stopped_unless_a_pod_is_known_to_serve_on_timelock",
+        "self.is_bound_invalidated",
+    ),
     "no_autoscaler_adds_a_pod_outside_the_election": Guard(
         "planning/checks/election_checks.py", "judge_election(raised).split", f"{PLAN}/checks/test_election_checks.py",
     ),
-    "the_invalidation_compares_the_bound": Guard(
-        "stores/postgres/store.py", "number != expected_bound",
-        f"{STORE}::TestPostgres::test_a_bound_that_is_not_the_expected_one_is_left_alone",
-    ),
-    "what_only_the_primary_has_is_not_done": Guard(
-        "stores/postgres/store.py", "not confirmed and self._connection.standbys().has_synchronous_commits",
-        f"{EFFECTS}::test_no_invalidation_counts_while_a_synchronous_standby_is_away",
-    ),
-    "an_asynchronous_standby_is_waited_for": Guard(
-        "stores/postgres/store.py", "standbys.has_lagging_standby(position)",
-        f"{EFFECTS}::test_an_invalidation_waits_for_an_asynchronous_standby_that_is_behind",
-    ),
-    "a_change_by_the_client_waits_for_the_standbys": Guard(
-        "stores/postgres/store.py", "self._standbys_that_have_it(confirmed=False)",
-        f"{EFFECTS}::test_the_run_that_leaves_the_change_to_a_client_waits_for_the_synchronous_standby_too", "()",
-    ),
-    "a_server_that_withholds_its_timeline_must_have_run_on": Guard(
-        "identity.py", "started[0] != started[1]", f"{UNITS}/test_identity.py"
-    ),
-    "a_change_of_the_bound_is_read_back": Guard(
-        "stores/postgres/store.py", "is_achieved(after)",
-        f"{STORE}::test_a_value_that_a_trigger_puts_in_place_of_ours_is_noticed", "True",
-    ),
-    "a_restored_bound_is_above_all_that_is_known": Guard(
-        "stores/bound_changes.py", "max(at_least, known + 1)", f"{UNITS}/stores/test_bound_changes.py", "at_least"
-    ),
-    "a_bound_below_what_is_on_record_is_none": Guard(
-        "planning/checks/numbers.py", "numbers and number < on_record", f"{UNITS}/planning/test_fleet_plan.py"
-    ),
+    # The parsers: the inventory, and which store and cluster a file names
     "a_host_is_a_node_of_one_service": Guard(
         "planning/checks/inventory.py", 'node["service"] and len(named) > 1',
         f"{UNITS}/planning/test_fleet_plan.py"
         "::test_a_service_is_not_moved_without_a_node_that_the_inventory_gives_to_another_one_as_well",
     ),
-    "a_witness_above_the_bound_speaks_against_it": Guard(
-        "planning/checks/numbers.py", "wrong = witness_above(number, witnesses, fresh if on_timelock else None)",
-        f"{UNITS}/procedures/test_handover_check.py", "wrong = None",
+    "a_template_is_what_the_service_reads": Guard(
+        "planning/checks/templates.py", 'node.config.get("differs_in_pod")',
+        f"{PLAN}/test_siblings.py::test_a_template_needs_a_pod_that_bears_it_out",
+    ),
+    "the_store_is_the_one_that_the_running_service_has": Guard(
+        "client_config/java_options.py", "keys and keys[0] in _APPLIED_KEYS",
+        f"{UNITS}/client_config/test_java_options.py",
+    ),
+    "the_store_is_the_one_of_the_install_configuration": Guard(
+        "client_config/cassandra_address.py", "own = _listed(block, version)",
+        f"{UNITS}/client_config/test_cassandra_address.py", "own = None",
+    ),
+    "the_running_service_uses_the_store_that_was_read": Guard(
+        "planning/checks/wall_clock_checks.py", "silent = _list_nodes_missing_punches(service)",
+        f"{UNITS}/planning/checks/test_wall_clock_checks.py", "silent = []",
+    ),
+    "another_list_has_a_server_that_the_nodes_use": Guard(
+        "planning/procedures/server_list.py", "not in_common(used, listed)", f"{PLAN}/procedures/test_server_list.py",
+    ),
+    "another_list_leads_to_the_same_leader": Guard(
+        "procedures/rolling.py", "require_same_timelock_cluster(node, used, fresh)",
+        f"{STEPS}::test_another_list_must_have_a_server_that_the_nodes_use", "pass",
+    ),
+    # The stores: identity
+    "a_server_that_withholds_its_timeline_must_have_run_on": Guard(
+        "identity.py", "started[0] != started[1]", f"{UNITS}/test_identity.py"
     ),
     "the_store_is_the_one_that_the_run_began_with": Guard(
         "identity.py", "difference = same_kvs(before, now)", f"{UNITS}/test_identity.py", "difference = None"
@@ -177,353 +406,80 @@ GUARDS = {
         "::test_several_connections_at_once_are_all_made_without_the_environment",
         "threading.Lock()",
     ),
-    "the_running_service_uses_the_store_that_was_read": Guard(
-        "planning/checks/wall_clock_checks.py", "silent = _list_nodes_missing_punches(service)",
-        f"{UNITS}/planning/checks/test_wall_clock_checks.py", "silent = []",
+    # The stores: atomicity, the lock and replication
+    "the_invalidation_compares_the_bound": Guard(
+        "stores/postgres/store.py", "number != expected_bound",
+        f"{STORE}::TestPostgres::test_a_bound_that_is_not_the_expected_one_is_left_alone",
     ),
-    "timestamps_that_went_back_are_found": Guard(
-        "planning/checks/wall_clock_checks.py", 'after["at"] - before["at"] > explained + _SLACK_MS',
-        f"{UNITS}/planning/checks/test_wall_clock_checks.py",
+    "a_change_of_the_bound_is_read_back": Guard(
+        "stores/postgres/store.py", "is_achieved(after)",
+        f"{STORE}::test_a_value_that_a_trigger_puts_in_place_of_ours_is_noticed", "True",
     ),
-    "an_effect_needs_the_lock_of_its_run": Guard(
-        "stores/lock.py", 'holder.get("run_id") != guard.run_id', f"{UNITS}/stores/test_lock.py"
+    "an_effect_keeps_the_record_locked": Guard(
+        "stores/postgres/store.py", ", keep=True",
+        f"{STORE}::test_a_lock_cannot_be_taken_over_in_the_middle_of_an_effect", "",
     ),
-    "an_effect_needs_the_epoch_of_its_lock": Guard(
-        "stores/lock.py", "record.epoch != guard.epoch", f"{UNITS}/stores/test_lock.py"
+    "an_effect_keeps_the_table_locked": Guard(
+        "stores/postgres/store.py", "postgres_table.lock(cursor, place, self._table)",
+        f"{EFFECTS}::test_a_block_that_a_client_takes_while_the_invalidation_waits_is_seen", "pass",
+    ),
+    "a_lost_session_is_ended_before_the_store_is_read": Guard(
+        "stores/postgres/connection.py", "session and self._settle(session)",
+        f"{STORE}::test_a_commit_that_never_arrived_is_read_back_as_not_done_and_cannot_come_late",
+    ),
+    "a_closed_store_is_opened_for_a_client_only_at_ts": Guard(
+        "operations/timestamp_open.py", "number != expected",
+        f"{STEPS}::test_a_store_is_opened_for_a_client_only_with_the_proofs_of_an_invalidation",
+    ),
+    "a_raise_leaves_the_store_closed": Guard(
+        "stores/cassandra/store.py", "guarded or state.guarded",
+        f"{STEPS}::test_a_rehearsal_and_a_put_back_after_a_lost_answer_leave_a_store_closed", "guarded",
+    ),
+    "cassandra_is_read_at_serial": Guard("stores/cassandra/store.py", ", serial=True", CASSANDRA, ""),
+    "the_invalidation_on_cassandra_compares_the_bound": Guard(
+        "stores/cassandra/store.py", "if number != expected:", CASSANDRA, "if False:",
+    ),
+    "the_lock_is_read_just_before_a_batch": Guard(
+        "stores/cassandra/store.py", "                require_guard(self._record.read(), guard)\n", CASSANDRA, "",
+    ),
+    "a_write_that_may_still_be_made_has_not_failed": Guard(
+        "stores/cassandra/store.py", "unseen(problem) if sent else problem", CASSANDRA, "problem",
+    ),
+    "a_read_that_fails_after_a_batch_leaves_it_unknown": Guard(
+        "stores/cassandra/store.py", "as refusal:\n                raise unseen(refusal) if sent", CASSANDRA,
+        "as refusal:\n                raise refusal if sent",
+    ),
+    "a_batch_that_is_refused_leaves_an_earlier_one_unknown": Guard(
+        "stores/cassandra/store.py", 'unreachable":\n                    raise unseen(refusal)', CASSANDRA,
+        'unreachable":\n                    raise refusal',
     ),
     "a_lock_is_taken_from_another_run_only_by_its_name": Guard(
         "stores/lock.py", 'holder.get("run_id") != take_over', f"{UNITS}/stores/test_lock.py"
     ),
-    "a_node_obeys_no_run_of_an_earlier_epoch": Guard(
-        "node/files/epoch.py", 'found["epoch"] > run.epoch', f"{UNITS}/node/files/test_epoch.py"
+    "the_lock_is_taken_only_at_the_epoch_of_the_plan": Guard(
+        "stores/lock.py", "planned is not None and epoch != planned", CASSANDRA,
     ),
-    "a_proof_grows_old": Guard("proofs.py", "seconds > max_age", f"{UNITS}/test_proofs.py"),
-    "nobody_is_looked_for_before_the_last_node_is_held": Guard(
-        "proofs.py", "taken < max(held_at.values())", f"{UNITS}/test_proofs.py"
+    "the_sides_at_the_lock_are_as_planned": Guard(
+        "stores/lock.py", 'document.get("sides") != claim.planned',
+        f"{STEPS}::test_nor_if_the_run_that_has_it_has_let_nodes_start_since_the_plan",
     ),
-    "a_probe_that_never_saw_its_node_proves_nothing": Guard(
-        "proofs.py", 'not proof.get("seen_before")', f"{UNITS}/test_proofs.py"
+    "what_only_the_primary_has_is_not_done": Guard(
+        "stores/postgres/store.py", "not confirmed and self._connection.standbys().has_synchronous_commits",
+        f"{EFFECTS}::test_no_invalidation_counts_while_a_synchronous_standby_is_away",
     ),
-    "timelock_is_above_the_bound_before_the_invalidation": Guard(
-        "proofs.py", "fresh <= above", f"{UNITS}/test_proofs.py"
+    "an_asynchronous_standby_is_waited_for": Guard(
+        "stores/postgres/store.py", "standbys.has_lagging_standby(position)",
+        f"{EFFECTS}::test_an_invalidation_waits_for_an_asynchronous_standby_that_is_behind",
     ),
-    "what_is_read_back_is_invalidated": Guard(
-        "procedures/checks/migration.py", 'store["state"] != INVALIDATED', f"{UNITS}/procedures/test_handover_check.py"
-    ),
-    "what_is_read_back_has_ts_as_its_backup": Guard(
-        "procedures/checks/migration.py", "if number != ts:\n        raise Refusal(",
-        f"{UNITS}/procedures/test_handover_check.py", "if False:\n        raise Refusal(",
-    ),
-    "timelock_is_above_ts_before_a_node_starts": Guard(
-        "procedures/checks/migration.py", "fresh <= ts",
-        f"{UNITS}/procedures/test_handover_check.py",
-    ),
-    "the_lock_was_not_lost_since_ts_was_read": Guard(
-        "procedures/checks/migration.py", "(run_id, epoch) != _get_lock_holder(expected)",
-        f"{UNITS}/procedures/test_handover_check.py",
-    ),
-    "no_node_goes_back_to_a_store_below_what_was_read_of_it": Guard(
-        "procedures/failure/decision.py", "get_bound_or_backup(store) < _get_highest_bound_read(plan, expected)",
-        f"{UNITS}/procedures/test_handover_check.py",
-    ),
-    "a_node_starts_only_with_the_handover_of_its_own_run": Guard(
-        "node/online.py", "not handover or str(handover.get(\"epoch\")) != str(run.epoch) or"
-        " handover.get(\"run_id\") != run.run_id",
-        f"{NODE}::test_the_new_configuration_needs_the_handover_of_this_very_run",
-    ),
-    "a_node_starts_only_when_its_old_process_is_gone": Guard(
-        "node/online.py", "while look.running:", SWITCHING, "while False:",
-    ),
-    "the_store_is_the_one_that_the_running_service_has": Guard(
-        "client_config/java_options.py", "keys and keys[0] in _APPLIED_KEYS",
-        f"{UNITS}/client_config/test_java_options.py",
-    ),
-    "the_store_is_the_one_of_the_install_configuration": Guard(
-        "client_config/cassandra_address.py", "own = _listed(block, version)",
-        f"{UNITS}/client_config/test_cassandra_address.py", "own = None",
-    ),
-    "a_way_back_begins_only_when_nobody_uses_timelock": Guard(
-        "timelock/cluster.py", "if taken:", f"{UNITS}/timelock/test_timelock_info.py", "if False:"
-    ),
-    "an_idle_period_goes_on_only_if_nobody_has_taken_a_timestamp": Guard(
-        "procedures/leave_namespace.py", "is_namespace_idle(earlier.left, answer)",
-        f"{STEPS}::test_the_idle_period_passes_during_a_failed_start_unless_somebody_takes_a_timestamp", "True",
-    ),
-    # Whose process it is
-    "a_signal_goes_only_to_a_proved_process": Guard(
-        "node/offline.py", "node.probe.proved(node.probe.look(seen), planned)", OWNERSHIP,
-        "node.probe.look(seen).processes",
-    ),
-    "a_process_without_port_or_configuration_is_not_proved": Guard(
-        "node/processes/ownership.py", "if tree & evident else", OWNERSHIP, "if True else",
-    ),
-    "a_likely_process_must_be_the_one_that_the_plan_has_seen": Guard(
-        "node/processes/probe.py", "look.verdict.likely & _among(look.processes, planned or [])", OWNERSHIP,
-        "look.verdict.likely",
-    ),
-    "a_process_is_known_by_its_number_and_its_start": Guard(
-        "node/processes/probe.py", "(process.pid, process.start) in known", OWNERSHIP, "process.pid in dict(known)",
-    ),
-    "a_process_like_one_of_the_last_hold_has_its_user": Guard(
-        "node/processes/procfs.py", 'str(user["uid"]), ', OWNERSHIP, "",
-    ),
-    "a_wrapper_is_the_parent_of_nothing_else": Guard(
-        "node/processes/ownership.py", "other = self._find_unrelated_descendant(pid, evident)",
-        OWNERSHIP, "other = None",
-    ),
-    "the_first_process_is_never_the_services_own": Guard("node/processes/ownership.py", "pid == 1", OWNERSHIP),
-    "a_supervisor_is_never_the_services_own": Guard("node/processes/ownership.py", "names & _SUPERVISORS", OWNERSHIP),
-    "the_login_is_never_the_services_own": Guard(
-        "node/processes/ownership.py", "if pid in self.self_and_ancestors:", OWNERSHIP, "if False:",
-    ),
-    "the_node_looks_again_before_the_hold": Guard("node/offline.py", "doubt is not None", OWNERSHIP),
-    "no_stop_script_is_run_on_a_pid_file_that_names_a_stranger": Guard(
-        "node/offline.py", "stranger is not None", OWNERSHIP,
-    ),
-    "a_held_service_that_is_started_over_and_over_is_stopped": Guard(
-        "node/online.py", "offline.end_restarts(node, seen, restarts)", SWITCHING, "pass",
-    ),
-    "nothing_is_killed_unless_that_is_allowed": Guard("node/offline.py", "service.stop_kill", OWNERSHIP, "True"),
-    # The plan
-    "a_service_must_see_the_hold": Guard(
-        "node/processes/probe.py", " or self._unread(look)",
-        f"{OWNERSHIP}::test_a_service_that_reads_a_hard_link_is_not_held", "",
-    ),
-    "a_file_that_is_mounted_by_itself_is_held_only_if_the_mount_ends": Guard(
-        "node/files/config_in_use.py", "if read and (keeper", OWNERSHIP, "if False and (keeper",
+    "a_change_by_the_client_waits_for_the_standbys": Guard(
+        "stores/postgres/store.py", "self._standbys_that_have_it(confirmed=False)",
+        f"{EFFECTS}::test_the_run_that_leaves_the_change_to_a_client_waits_for_the_synchronous_standby_too", "()",
     ),
     "the_replication_must_bear_it": Guard(
         "planning/checks/store_checks.py", "concerned and finding.is_refusal and not deferred",
         f"{PLAN}/checks/test_replication.py",
     ),
-    "the_probe_of_the_ports_must_see_the_node": Guard(
-        "planning/checks/node_checks.py", "if silent:", f"{PLAN}/test_fleet_plan.py", "if False:",
-    ),
-    "the_probe_of_the_sessions_must_see_the_node": Guard(
-        "planning/sessions/visibility.py", "[_refuse_nodes_without_session(service, hidden)] if hidden else []",
-        f"{PLAN}/test_fleet_plan.py", "[]",
-    ),
-    "pods_on_cassandra_need_a_fence_if_nobody_sees_them": Guard(
-        "planning/sessions/visibility.py", "node.workload and is_login_fence_requested(service.store)",
-        f"{PLAN}/checks/test_workloads.py::test_on_cassandra_a_workload_needs_its_hosts_or_a_fence", "node.workload",
-    ),
-    "the_hosts_of_cassandra_must_show_each_pod": Guard(
-        "planning/sessions/visibility.py", 'has_session_per_pod(node, service.store["sessions"])',
-        f"{PLAN}/checks/test_workloads.py::test_the_hosts_of_cassandra_must_show_each_pod_and_nobody_else", "True",
-    ),
-    "a_node_must_get_through_to_timelock": Guard(
-        "planning/checks/reach_checks.py", "if finding.is_refusal:", f"{PLAN}/checks/test_reach_checks.py",
-        "if False:",
-    ),
-    "the_plan_makes_no_namespace": Guard(
-        "operations/fleet_plan.py", "if name in listed", f"{UNITS}/operations/test_fleet_plan.py", "",
-    ),
-    "check_mode_asks_for_no_namespace": Guard(
-        "operations/fleet_plan.py", " and not caller.check_mode", f"{UNITS}/operations/test_fleet_plan.py", "",
-    ),
-    "the_namespace_of_a_service_that_another_run_holds_is_left_alone": Guard(
-        "planning/checks/timelock_checks.py", "record.find_blocking_lock_holder(take_over, holder_gone) is None",
-        f"{PLAN}/checks/test_own_namespaces.py", "True",
-    ),
-    "a_namespace_of_somebody_else_is_not_used": Guard(
-        "planning/checks/timelock_checks.py", "listed and not (own or used_already or service.request.adopt_namespace)",
-        f"{PLAN}/test_fleet_plan.py",
-    ),
-    "a_service_that_has_changed_since_the_plan_is_refused": Guard(
-        "planning/checks/kept_plan.py", "was != is_now", f"{PLAN}/checks/test_kept_plan.py",
-    ),
-    "no_way_begins_while_another_is_unfinished": Guard(
-        "planning/checks/store_checks.py", "check_no_other_unfinished_run(service) or ",
-        f"{PLAN}/procedures/test_rollback.py", "",
-    ),
-    "a_timelock_that_answers_is_not_lost": Guard(
-        "planning/procedures/rollback.py", "service.fresh_timestamp is not None",
-        f"{PLAN}/procedures/test_rollback.py"
-        "::test_a_timelock_that_gives_out_timestamps_is_not_lost_whatever_its_operator_says",
-    ),
-    "the_number_for_a_lost_timelock_is_above_all_that_is_known": Guard(
-        "planning/procedures/rollback.py", "above and not service.is_bound_live",
-        f"{PLAN}/procedures/test_rollback.py"
-        "::test_a_timelock_that_is_lost_is_replaced_by_a_number_above_everything_known",
-    ),
-    "a_rollback_starts_only_nodes_that_one_election_covers": Guard(
-        "planning/checks/election_checks.py", "if reason := judge_election(voters).split",
-        f"{PLAN}/checks/test_election_checks.py", "if False",
-    ),
-    "a_restore_starts_only_nodes_that_one_election_covers": Guard(
-        "procedures/failure/decision.py", "find_nodes_outside_election(inputs).items()",
-        f"{PLAN}/checks/test_election_checks.py", "()",
-    ),
-    "a_node_that_a_run_has_left_behind_may_have_joined_the_others": Guard(
-        "planning/timestamp_sources.py", "service.recorded_timestamp_sources[name] in (HELD, EMBEDDED)",
-        f"{PLAN}/test_nodes_on_record.py",
-    ),
-    "no_number_is_needed_only_if_every_node_is_still_held": Guard(
-        "planning/checks/timelock_checks.py", " and held and ", f"{PLAN}/procedures/test_lost_timelock.py", " and ",
-    ),
-    "another_list_has_a_server_that_the_nodes_use": Guard(
-        "planning/procedures/server_list.py", "not in_common(used, listed)", f"{PLAN}/procedures/test_server_list.py",
-    ),
-    "a_rename_stops_every_node": Guard(
-        "planning/procedures/rename.py", "name not in _serving_renamed(service)", f"{PLAN}/procedures/test_rename.py",
-    ),
-    "but_those_that_serve_after_its_read_back": Guard(
-        "planning/procedures/rename.py", "if may_start_on_target_source(service)",
-        f"{PLAN}/test_timestamp_sources.py"
-        "::test_a_rename_leaves_nodes_serving_only_if_none_can_have_used_the_old_namespace_since", "if True",
-    ),
-    "a_repair_takes_no_node_for_gone_without_a_word": Guard(
-        "planning/checks/manual_migration.py", "if not names:", f"{PLAN}/checks/test_manual_migration.py", "if True:",
-    ),
-    "a_repair_needs_a_timelock_that_nobody_has_used": Guard(
-        "planning/checks/numbers.py", 'reached <= int(source["number"])',
-        f"{PLAN}/checks/test_manual_migration.py"
-        "::test_a_repair_is_refused_where_clients_know_timestamps_above_store_and_timelock",
-    ),
-    "a_repair_of_the_backup_holds_every_node": Guard(
-        "planning/procedures/migrate.py", "if misplaced or ", f"{PLAN}/checks/test_manual_migration.py", "if ",
-    ),
-    "a_node_that_is_down_was_seen_running": Guard(
-        "planning/checks/node_checks.py", "node.was_seen and ",
-        f"{NEXT}::test_a_node_that_does_not_serve_is_no_obstacle_if_its_process_and_session_were_seen", "",
-    ),
-    "a_node_that_is_down_was_seen_at_the_store": Guard(
-        "planning/checks/node_checks.py", " and node.name in seen",
-        f"{NEXT}::test_a_node_that_does_not_serve_is_no_obstacle_if_its_process_and_session_were_seen", "",
-    ),
-    "a_node_that_serves_shows_its_session_now": Guard(
-        "planning/sessions/visibility.py", "service.record.has_unfinished_run or node.is_down",
-        f"{NEXT}::test_what_a_finished_run_saw_does_not_stand_in_for_the_session_of_a_node_that_serves", "True",
-    ),
-    "only_a_namespace_that_was_opened_is_left_again": Guard(
-        "planning/facts.py", " and self.is_rename_target_fast_forwarded",
-        f"{NEXT}::test_no_namespace_is_left_that_may_be_below_the_other_one", "",
-    ),
-    "a_rename_back_is_not_undone_before_it_has_ended": Guard(
-        "planning/facts.py", ' and (self.absent_node_blocks_undo or not document.get("renames_back"))',
-        f"{NEXT}::test_no_namespace_is_left_that_may_be_below_the_other_one", "",
-    ),
-    "a_rename_back_goes_above_the_new_namespace": Guard(
-        "planning/procedures/rename.py", "if service.requests_undo_of_rename\n",
-        f"{NEXT}::test_the_plan_accepts_each_command_that_is_named_unless_something_is_to_be_fixed_first", "if False\n",
-    ),
-    "a_rollback_does_without_timelock_by_itself_only_if_no_node_was_on_it": Guard(
-        "planning/procedures/rollback.py", " or find_proven_highest_timestamp(service) is None",
-        f"{NEXT}::test_an_automatic_rollback_does_without_a_timelock_that_is_away_if_no_node_was_on_it", "",
-    ),
-    "no_node_is_started_by_hand_beside_another_refusal": Guard(
-        "planning/next_command.py", '{refusal["code"] for refusal in refusals} != {UNHEALTHY_CODE}',
-        f"{NEXT}::test_a_stopped_node_of_an_embedded_service_is_started_by_hand_unless_more_is_wrong",
-    ),
-    # The hold
-    "the_new_file_is_bound_to_the_one_that_it_was_made_from": Guard(
-        "node/staging.py", 'source not in (about["source_sha256"], about["sha256"])', SWITCHING,
-    ),
-    "the_hold_replaces_the_configuration": Guard(
-        "node/files/hold.py", "disk.move(beside.next, beside.path)\n        except", SWITCHING, "pass\n        except",
-    ),
-    "a_hold_must_be_unchanged": Guard("node/files/hold.py", "not is_intact(beside, marker)", SWITCHING),
-    "a_hold_must_be_unchanged_after_the_look_too": Guard(
-        "node/offline.py", "    require_held(node, marker)", SWITCHING, "    pass",
-    ),
-    "the_processes_of_before_must_be_gone": Guard(
-        "node/processes/probe.py", "self._remembered(remembered, everything) | self._alike",
-        f"{OWNERSHIP}::test_a_process_is_gone_by_its_number_and_its_start_and_no_other_like_it_may_be_there",
-        "self._alike",
-    ),
-    "no_process_like_them_may_be_there": Guard(
-        "node/processes/probe.py", ' | self._alike(remembered["likes"], everything)',
-        f"{OWNERSHIP}::test_a_process_is_gone_by_its_number_and_its_start_and_no_other_like_it_may_be_there", "",
-    ),
-    "nobody_may_listen_on_the_ports": Guard("node/offline.py", "set(look.listening) - ", SWITCHING, "set() - "),
-    "no_process_of_the_host_may_be_connected_to_the_store": Guard(
-        "node/offline.py", "while left:", SWITCHING, "while False:",
-    ),
-    "a_held_node_that_comes_up_is_no_rehearsal": Guard("node/hold_check.py", "if evidence:", TRIAL, "if False:"),
-    "a_node_works_under_its_lock_file": Guard(
-        "node/files/lock.py", "fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)",
-        f"{NODE}::test_a_module_that_is_stopped_keeps_its_successor_out_and_one_that_waited_obeys_the_newer_run",
-        "pass",
-    ),
-    "a_node_is_held_only_by_a_run_that_it_obeys": Guard(
-        "operations/node_offline.py", 'obey(node.install, run, holds=state in ("offline", "held"))',
-        f"{NODE}::test_a_newer_run_takes_a_held_node_over", "pass",
-    ),
-    "a_node_is_started_only_by_a_run_that_it_obeys": Guard(
-        "operations/node_online.py", "obey(node.install, run)", f"{NODE}::test_a_newer_run_takes_a_held_node_over",
-        "pass",
-    ),
-    "systemd_does_not_start_a_held_node": Guard(
-        "operations/node_stage.py", "node.manager.install_barrier(node.install.marker)",
-        f"{TRIAL}::test_systemd_does_not_start_a_held_node_whatever_its_file_says", "pass",
-    ),
-    # The next file, and the start
-    "the_new_file_is_what_was_staged": Guard("node/staging.py", 'disk.sha256(staged) != about["sha256"]', SWITCHING),
-    "the_source_of_the_new_file_is_what_was_held": Guard(
-        "node/files/switching.py", 'about["source_sha256"] != marker["sha256"]', SWITCHING,
-    ),
-    "a_file_that_is_there_already_is_the_one_that_the_plan_has_read": Guard(
-        "node/online.py", "_require_as_looked_at(node, looked_at)",
-        f"{SWITCHING}"
-        "::test_a_file_that_was_put_there_by_hand_must_be_the_one_that_the_plan_read_and_older_than_its_process",
-        "pass",
-    ),
-    "no_process_older_than_its_file_is_taken_for_the_new_one": Guard(
-        "node/online.py", "if old := self._older(look):",
-        f"{SWITCHING}"
-        "::test_a_file_that_was_put_there_by_hand_must_be_the_one_that_the_plan_read_and_older_than_its_process",
-        "if old := []:",
-    ),
-    "a_node_serves_with_a_process_younger_than_its_file": Guard(
-        "node/online.py", "if self._older(look):", f"{SWITCHING}::test_that_a_node_has_started_proves_nothing",
-        "if False:",
-    ),
-    "a_node_serves_on_its_ports": Guard(
-        "node/online.py", "if closed:", f"{SWITCHING}::test_that_a_node_has_started_proves_nothing", "if False:",
-    ),
-    "a_node_serves_in_health": Guard(
-        "node/online.py", 'answer is not None and not answer["ok"]',
-        f"{SWITCHING}::test_a_node_whose_health_check_fails_does_not_serve",
-    ),
-    "a_node_serves_with_a_connection_to_timelock": Guard(
-        "node/online.py", 'not proof["timelock"]', f"{SWITCHING}::test_that_a_node_has_started_proves_nothing",
-    ),
-    "a_node_that_may_be_on_timelock_is_not_put_back": Guard(
-        "node/online.py", "if switched if not kept",
-        f"{SWITCHING}"
-        "::test_a_node_is_proved_configured_only_with_the_file_that_was_switched_in_and_is_not_put_back_then",
-        "if False if not kept",
-    ),
-    # Sessions and the fence
-    "a_session_of_another_is_refused": Guard(
-        "operations/kvs_sessions_info.py", "    if sessions:\n",
-        f"{MODULES}::test_a_session_is_refused_where_that_is_asked_for_and_named", "    if False:\n",
-    ),
-    "a_session_of_another_leaves_no_proof": Guard(
-        "operations/kvs_sessions_info.py", "complete and not sessions", f"{UNITS}/stores/clients/test_sessions.py",
-        "complete",
-    ),
-    "every_host_of_cassandra_must_have_been_looked_at": Guard(
-        "stores/clients/sessions.py", "if not missing:", f"{UNITS}/stores/clients/test_sessions.py", "if True:",
-    ),
-    "every_client_of_a_pooler_counts": Guard(
-        "stores/clients/poolers.py", "direct + pooled", f"{PLAN}/sessions/test_route.py", "direct",
-    ),
-    "every_session_that_is_not_the_poolers_own_counts": Guard(
-        "stores/clients/poolers.py", "direct + pooled", f"{PLAN}/sessions/test_route.py", "pooled",
-    ),
-    "a_new_session_is_the_poolers_only_from_its_host": Guard(
-        "stores/clients/poolers.py", "is_from_host and ", f"{PLAN}/sessions/test_route.py", "",
-    ),
-    "a_pooler_that_no_node_uses_is_asked": Guard(
-        "planning/sessions/spare_poolers.py", "self._consoles or self._ports",
-        f"{PLAN}/sessions/test_route.py::test_a_forgotten_node_behind_a_pooler_that_no_node_uses_is_found",
-    ),
-    "a_proof_of_the_sessions_is_of_this_database": Guard(
-        "proofs.py", '            later_identity(proof.get("kvs_identity") or {}, identity)', f"{UNITS}/test_proofs.py",
-        "            pass",
-    ),
-    "all_proofs_are_of_one_run": Guard("proofs.py", "len(guards) > 1", f"{UNITS}/test_proofs.py"),
+    # The stores: the fence
     "a_fence_ends_the_sessions_of_the_old_login": Guard(
         "stores/postgres/store.py", "self._end_sessions(login, guard)",
         f"{FENCE}::test_a_login_is_shut_out_its_sessions_are_ended_and_a_second_time_nothing_changes", "[]",
@@ -541,9 +497,12 @@ GUARDS = {
     ),
     "a_fence_on_cassandra_is_tried": Guard("stores/cassandra/login.py", "trial.require_refused()", CASSANDRA, "pass"),
     "a_fence_on_cassandra_reads_the_lock": Guard(
-        "stores/cassandra/login.py", "lock.require_guard(self._record.read(), guard)", CASSANDRA, "pass",
+        "stores/cassandra/login.py", "require_guard(self._record.read(), guard)", CASSANDRA, "pass",
     ),
-    # The effects
+    # TimeLock's client
+    "a_way_back_begins_only_when_nobody_uses_timelock": Guard(
+        "timelock/cluster.py", "if taken:", f"{UNITS}/timelock/test_timelock_info.py", "if False:"
+    ),
     "a_fast_forward_is_read_back": Guard(
         "timelock/cluster.py", "if fresh <= timestamp:",
         f"{UNITS}/timelock/test_operations.py::test_a_fast_forward_that_was_agreed_to_and_not_done_is_noticed",
@@ -563,343 +522,28 @@ GUARDS = {
         "::test_a_namespace_moves_when_somebody_else_takes_a_timestamp_and_not_by_our_own",
         'first["fresh_timestamp"] > 0',
     ),
-    "no_client_has_written_down_a_timestamp_while_all_is_quiet": Guard(
-        "operations/timestamp_info.py", "if punch:",
-        f"{MODULES}::test_a_client_that_writes_down_a_timestamp_when_none_is_to_run_is_noticed_whatever_its_counter",
-        "if False:",
-    ),
-    "the_invalidation_wants_its_proofs": Guard(
-        "stores/bound_changes.py", "require_offline(list(proofs.nodes), offline, identity, proofs.max_age, waived)",
-        f"{MODULES}::test_without_what_it_depends_on_no_bound_is_invalidated", "pass",
-    ),
-    "the_invalidation_wants_timelock_above_the_bound": Guard(
-        "stores/bound_changes.py", "timelock or (above is not None and not waived)",
-        f"{MODULES}::test_a_timelock_that_is_not_above_the_bound_leaves_it_live",
-    ),
-    "an_effect_keeps_the_record_locked": Guard(
-        "stores/postgres/store.py", ", keep=True",
-        f"{STORE}::test_a_lock_cannot_be_taken_over_in_the_middle_of_an_effect", "",
-    ),
-    "an_effect_keeps_the_table_locked": Guard(
-        "stores/postgres/store.py", "postgres_table.lock(cursor, place, self._table)",
-        f"{EFFECTS}::test_a_block_that_a_client_takes_while_the_invalidation_waits_is_seen", "pass",
-    ),
-    "a_lost_session_is_ended_before_the_store_is_read": Guard(
-        "stores/postgres/connection.py", "session and self._settle(session)",
-        f"{STORE}::test_a_commit_that_never_arrived_is_read_back_as_not_done_and_cannot_come_late",
-    ),
-    "the_lock_is_taken_only_at_the_epoch_of_the_plan": Guard(
-        "stores/lock.py", "planned is not None and epoch != planned", CASSANDRA,
-    ),
-    "a_lock_is_taken_without_asking_only_from_the_same_user_and_boot": Guard(
-        "run/holder.py", 'not shares("user", "boot_id")', f"{UNITS}/run/test_holder.py",
-    ),
-    "cassandra_is_read_at_serial": Guard("stores/cassandra/store.py", ", serial=True", CASSANDRA, ""),
-    "the_invalidation_on_cassandra_compares_the_bound": Guard(
-        "stores/cassandra/store.py", "if number != expected:", CASSANDRA, "if False:",
-    ),
-    "the_lock_is_read_just_before_a_batch": Guard(
-        "stores/cassandra/store.py", "                lock.require_guard(self._record.read(), guard)\n", CASSANDRA, "",
-    ),
-    "a_write_that_may_still_be_made_has_not_failed": Guard(
-        "stores/cassandra/store.py", "unseen(problem) if sent else problem", CASSANDRA, "problem",
-    ),
-    "a_read_that_fails_after_a_batch_leaves_it_unknown": Guard(
-        "stores/cassandra/store.py", "as refusal:\n                raise unseen(refusal) if sent", CASSANDRA,
-        "as refusal:\n                raise refusal if sent",
-    ),
-    "a_batch_that_is_refused_leaves_an_earlier_one_unknown": Guard(
-        "stores/cassandra/store.py", 'unreachable":\n                    raise unseen(refusal)', CASSANDRA,
-        'unreachable":\n                    raise refusal',
-    ),
-    "a_raise_takes_no_invalidation_back": Guard(
-        "stores/bound_changes.py", "raise_only and state.state != ACTIVE", CASSANDRA,
-    ),
-    "a_bound_is_made_live_only_when_every_node_is_configured": Guard(
-        "operations/timestamp_restore.py",
-        "require_each(CONFIGURED, nodes, node_proofs, max_proof_age, bool(accept_unproven))",
-        f"{EFFECTS}::test_a_bound_is_made_live_only_with_this_runs_proof_that_every_node_is_configured", "pass",
-    ),
-    "a_live_bound_is_above_what_timelock_has_issued": Guard(
-        "operations/timestamp_restore.py", 'max(minimum, int(timelock_proof["fresh_timestamp"]))',
-        f"{MODULES}::test_the_way_back_ends_above_what_timelock_issued", "minimum",
-    ),
-    "a_store_is_opened_only_when_every_node_serves": Guard(
-        "operations/timestamp_restore.py", "require_each(SERVING, proofs.nodes",
-        f"{EFFECTS}::test_a_store_is_opened_only_when_every_node_serves",
-        "require_each(SERVING, []",
-    ),
-    "no_store_is_opened_beside_a_client_of_timelock": Guard(
-        "stores/waiting_clients.py", "not lowest <= punch.timestamp <= state.bound", WAITING,
-    ),
-    "a_punch_from_an_earlier_block_is_watched_again": Guard(
-        "stores/waiting_clients.py", "punch.timestamp < bound - BLOCK", WAITING,
-    ),
-    "no_store_is_opened_beside_a_silent_client": Guard(
-        "stores/waiting_clients.py", "not clients.are_proved",
-        f"{WAITING}::test_a_client_that_may_run_and_writes_no_punch_keeps_the_store_closed",
-    ),
-    "no_bound_is_moved_under_nodes_that_may_run": Guard(
-        "stores/bound_changes.py", "guarded and state.state == ACTIVE",
-        f"{EFFECTS}::test_a_rollback_does_not_move_a_bound_that_embedded_nodes_may_use",
-    ),
-    # The steps
-    "no_lock_is_taken_for_a_refused_plan": Guard(
-        "procedures/prepare.py", "require_plan_not_refused(inputs.plan)",
-        f"{STEPS}::test_no_lock_is_taken_for_a_plan_that_is_refused_or_that_another_run_has_overtaken", "pass",
-    ),
-    "no_other_way_has_begun_since_the_plan": Guard(
-        "procedures/prepare.py", "require_same_procedure(inputs.lock.document, context.direction)",
-        f"{STEPS}::test_no_migration_begins_on_a_rollback_that_has_not_ended", "pass",
-    ),
-    "no_node_starts_beside_one_on_another_side": Guard(
-        "planning/starts.py", "node.source not in (HELD, self.source)", f"{PLAN}/test_starts.py",
-    ),
-    "an_absent_node_is_accounted_for": Guard(
-        "procedures/node_progress.py", "plan.only_back or node not in plan.accounted_for",
-        f"{STEPS}::test_a_migration_goes_on_without_a_node_only_if_the_record_accounts_for_it",
-    ),
-    "a_node_that_may_have_served_at_the_goal_is_not_held_on_record": Guard(
-        "procedures/node_progress.py", "in _list_nodes_with_target_config(context)",
-        f"{UNITS}/procedures/test_node_progress.py", "in ()",
-    ),
-    "none_is_put_back_beside_a_node_that_has_staged_nothing": Guard(
-        "procedures/node_progress.py", " or went_wrong(staged[node])", f"{UNITS}/procedures/test_node_progress.py", "",
-    ),
-    "a_failed_switch_is_harmless_only_behind_its_hold": Guard(
-        "procedures/node_progress.py", ' and result.get("held")', f"{UNITS}/procedures/test_node_progress.py", "",
-    ),
-    "a_lost_node_of_a_migrated_service_was_seen_on_timelock": Guard(
-        "planning/timestamp_sources.py", " and service.handover_evidence is BoundHandoverEvidence.FINISHED",
-        f"{PLAN}/test_timestamp_sources.py", "",
-    ),
-    "ts_speaks_only_for_the_nodes_of_its_own_migration": Guard(
-        "planning/timestamp_sources.py", " and service.handover_evidence is not BoundHandoverEvidence.FINISHED",
-        f"{PLAN}/test_timestamp_sources.py", "",
-    ),
-    "an_absent_node_has_no_unread_file_to_start_with": Guard(
-        "planning/timestamp_sources.py", "if _may_start_with_unread_config(service, node):",
-        f"{PLAN}/test_timestamp_sources.py", "if False:",
-    ),
-    "an_absent_node_is_on_the_same_cluster": Guard(
-        "planning/timestamp_sources.py", "not service.uses_recorded_timelock_cluster",
-        f"{PLAN}/test_timestamp_sources.py"
-        "::test_no_node_is_started_on_another_cluster_than_the_one_that_a_lost_node_was_given", "False",
-    ),
-    "an_absent_node_is_checked_as_far_as_it_was_read": Guard(
-        "planning/service.py", "len(unread) == len(present.absent)",
-        f"{PLAN}/test_timestamp_sources.py::test_a_fault_of_a_node_hides_nothing_that_its_files_show", "True",
-    ),
-    "the_next_node_to_try_has_its_side_on_record": Guard(
-        "procedures/node_progress.py", ", *inputs.first_start.next", f"{UNITS}/procedures/test_node_progress.py", "",
-    ),
-    "a_way_out_holds_only_for_what_it_was_chosen_for": Guard(
-        "planning/fleet.py", 'plan.choice != settings["choices"].get(service.name)',
-        f"{PLAN}/test_resume_abort.py::test_a_choice_does_not_hold_once_the_service_has_changed",
-    ),
-    "no_abort_puts_back_beside_a_node_that_may_be_on_timelock": Guard(
-        "planning/procedures/restore.py", "service.record.client_may_self_migrate or is_switched",
-        f"{PLAN}/test_resume_abort.py",
-    ),
-    "no_abort_puts_back_a_rollback_that_has_changed_a_file": Guard(
-        "planning/resume_abort.py", "service.is_bound_live or service.embedded_node_names or ",
-        f"{PLAN}/test_resume_abort.py::test_each_state_has_its_way_on_and_its_way_back", "",
-    ),
-    "the_sides_on_record_are_current": Guard(
-        "planning/facts.py", 'entry.get("epoch") == self.record.epoch or is_untouched',
-        f"{PLAN}/test_timestamp_sources.py", "True",
-    ),
-    "the_sides_on_record_are_of_this_timeline": Guard(
-        "planning/facts.py", 'entry.get("timeline") != (self.store.get("identity") or {}).get("timeline")',
-        f"{PLAN}/test_timestamp_sources.py",
-    ),
-    "the_sides_at_the_lock_are_as_planned": Guard(
-        "stores/lock.py", 'document.get("sides") != claim.planned',
-        f"{STEPS}::test_nor_if_the_run_that_has_it_has_let_nodes_start_since_the_plan",
-    ),
-    "a_dropped_node_on_another_side_is_in_the_way": Guard(
-        "planning/checks/unlisted_nodes.py", "if elsewhere:", f"{PLAN}/test_nodes_on_record.py", "if False:",
-    ),
-    "a_rename_that_was_opened_is_renamed_back": Guard(
-        "planning/resume_abort.py", "if service.is_rename_target_fast_forwarded",
-        f"{PLAN}/test_nodes_on_record.py", "if service.renamed_node_names",
-    ),
-    "a_rename_that_may_have_been_opened_is_not_put_back": Guard(
-        "planning/resume_abort.py", "puts_back=not service.may_have_used_rename_target",
-        f"{PLAN}/test_nodes_on_record.py", "puts_back=True",
-    ),
-    "a_node_that_runs_is_not_confirmed_down": Guard(
-        "planning/confirmation.py", "node.running or node.serves_unseen", f"{PLAN}/test_confirmation.py",
-    ),
-    "a_session_may_be_of_the_old_namespace": Guard(
-        "procedures/coordinator.py", "_may_sessions_use_old_namespace(caller, inputs.context)",
-        f"{STEPS}::test_a_session_stops_a_rename_without_a_node_while_nobody_uses_the_new_namespace",
-    ),
-    "no_node_is_put_back_beside_a_second_service": Guard(
-        "procedures/failure/recover.py", "check_second_timestamp_service(caller, inputs, store)",
-        f"{STEPS}::test_no_node_is_put_back_beside_a_client_that_has_taken_a_block_and_stays",
-    ),
-    "leave_to_start_is_on_record": Guard(
-        "procedures/migrate.py", ", **build_update_to_target_source(inputs, is_open=True)",
-        f"{STEPS}::test_the_record_says_where_nodes_may_live_before_any_is_named_to_start", "",
-    ),
-    "leave_to_go_back_is_on_record": Guard(
-        "procedures/failure/recover.py", "inputs.bound.ts or inputs.idle.nodes or ",
-        f"{STEPS}::test_no_node_is_put_back_while_the_record_says_that_it_is_held", "False and ",
-    ),
-    "a_node_that_stays_held_is_proved_gone": Guard(
-        "procedures/rollback.py", "not set(stopped) <= set(starting)",
-        f"{STEPS}::test_it_wants_the_proofs_of_that_node_all_the_same",
-    ),
-    "the_intent_is_on_record": Guard(
-        "procedures/prepare.py", "**_build_run_intent_to_store(context), ",
-        f"{STEPS}::test_the_intent_is_on_record_before_timelock_hears_of_the_namespace", "",
-    ),
-    "a_rehearsal_asks_timelock_nothing": Guard(
-        "procedures/prepare.py", "if plan.rehearsal:",
-        f"{STEPS}::test_a_rehearsal_asks_timelock_nothing_and_claims_no_namespace", "if False:",
-    ),
-    "every_node_is_proved_gone": Guard(
-        "procedures/node_progress.py",
-        "require_task_success_proofs(inputs, exclude_dropped_nodes(inputs, plan.nodes_to_stop), inputs.offline)",
-        f"{STEPS}::test_no_step_follows_a_task_that_has_failed_on_a_node", "[]",
-    ),
-    "ts_is_read_when_nobody_uses_the_store": Guard(
-        "procedures/migrate.py", "bound.proofs = prove_service_offline(caller, inputs)",
-        f"{STEPS}::test_a_session_of_another_client_is_found", "pass",
-    ),
-    "ts_is_on_record": Guard(
-        "procedures/migrate.py", '"numbers": {"bound": bound.ts}, ',
-        f"{STEPS}::test_ts_is_on_record_unless_a_client_has_written_down_more", "",
-    ),
-    "the_sessions_are_checked_again_before_the_invalidation": Guard(
-        "procedures/migrate.py", "(proofs=prove_service_offline(caller, inputs))",
-        f"{STEPS}::test_a_session_of_another_client_is_found", "(proofs=inputs.bound.proofs)",
-    ),
-    "the_read_back_checks_the_sessions": Guard(
-        "procedures/migrate.py", "result.proofs = prove_no_other_sessions(caller, inputs)",
-        f"{STEPS}::test_a_session_of_another_client_is_found", "result.proofs = list(inputs.bound.proofs)",
-    ),
-    "the_store_that_is_read_back_is_the_same_one": Guard(
-        "procedures/checks/migration.py", 'later_identity(expected["identity"], store["identity"])',
-        f"{STEPS}::test_another_table_than_the_one_that_the_run_began_with_is_refused", "pass",
-    ),
-    "the_first_node_takes_timestamps_before_the_others_start": Guard(
-        "procedures/migrate.py", 'checks.require_namespace_used(serving[0], fresh["moved"], fresh)',
-        f"{STEPS}::test_a_run_goes_no_further_unless_its_first_nodes_take_timestamps", "pass",
-    ),
-    "a_client_that_migrates_itself_needs_the_proofs_of_an_invalidation": Guard(
-        "procedures/automated.py", "prove_service_offline(caller, inputs)",
-        f"{STEPS}::test_a_session_of_another_client_is_found", "inputs.bound.proofs",
-    ),
-    "a_client_that_migrates_itself_is_on_record_first": Guard(
-        "procedures/automated.py", '{"own_migration": True}',
-        f"{STEPS}::test_a_migration_keeps_a_store_closed_until_no_node_can_be_put_back", "{}",
-    ),
-    "a_namespace_is_left_when_nobody_has_a_session": Guard(
-        "procedures/leave_namespace.py", "stop_proofs + prove_no_other_sessions(caller, inputs)",
-        f"{STEPS}::test_a_session_of_another_client_is_found", "stop_proofs",
-    ),
-    "the_quiet_period_passes": Guard(
-        "procedures/leave_namespace.py", "quiet_seconds=context.outage_context.quiet_wait",
-        f"{STEPS}::test_the_whole_quiet_period_passes_before_any_node_is_configured", "quiet_seconds=0",
-    ),
-    "the_last_timestamp_follows_the_one_before_without_a_gap": Guard(
-        "procedures/leave_namespace.py", "quiet_since=idle.left, ",
-        f"{STEPS}::test_a_timestamp_that_somebody_takes_of_the_namespace_that_is_left_is_found", "",
-    ),
-    "an_idle_client_is_found_by_what_it_writes_down": Guard(
-        "procedures/leave_namespace.py", "timestamp_info(caller, kvs=context.kvs, written_before=idle.written)",
-        f"{STEPS}::test_an_idle_client_that_the_store_may_not_show_is_found_by_what_it_writes_down", "pass",
-    ),
-    "a_bound_is_made_live_far_above_timelock": Guard(
-        "procedures/checks/rollback.py", 'fresh + parse_number(margin, "margin")',
-        f"{STEPS}::test_a_live_bound_is_guarded_until_all_serve_and_is_raised_once_if_timelock_comes_near", "fresh",
-    ),
-    "a_live_bound_is_guarded_until_all_nodes_serve": Guard(
-        "procedures/rollback.py", "guarded=True",
-        f"{STEPS}::test_a_live_bound_is_guarded_until_all_serve_and_is_raised_once_if_timelock_comes_near",
-        "guarded=False",
-    ),
-    "a_rollback_leaves_the_store_closed": Guard(
-        "procedures/rollback.py", "not context.reverse_opens_store",
-        f"{STEPS}::test_a_rollback_opens_the_store_only_if_that_is_wanted",
-    ),
-    "a_raise_leaves_the_store_closed": Guard(
-        "stores/cassandra/store.py", "guarded or state.guarded",
-        f"{STEPS}::test_a_rehearsal_and_a_put_back_after_a_lost_answer_leave_a_store_closed", "guarded",
-    ),
-    "a_closed_store_is_opened_for_a_client_only_at_ts": Guard(
-        "operations/timestamp_open.py", "number != expected",
-        f"{STEPS}::test_a_store_is_opened_for_a_client_only_with_the_proofs_of_an_invalidation",
-    ),
-    "a_bound_is_raised_if_timelock_has_come_near": Guard(
-        "procedures/rollback.py", "if raise_to is not None:",
-        f"{STEPS}::test_a_live_bound_is_guarded_until_all_serve_and_is_raised_once_if_timelock_comes_near", "if False:",
-    ),
-    "the_nodes_take_a_block_before_the_store_is_opened": Guard(
-        "procedures/rollback.py", "if not inputs.plan.live:",
-        f"{STEPS}::test_a_run_goes_no_further_unless_its_first_nodes_take_timestamps", "if False:",
-    ),
-    "the_last_timestamp_of_a_namespace_is_above_all_that_is_known": Guard(
-        "procedures/checks/start_proofs.py", 'require_above_known(plan, last, "timelock-behind-backup")',
-        f"{STEPS}::test_the_last_timestamp_of_a_namespace_must_be_above_all_that_clients_have_written_down", "pass",
-    ),
-    "the_old_namespace_is_still_quiet_after_a_rename": Guard(
-        "procedures/checks/start_proofs.py", "require_namespace_idle(earlier, later)",
-        f"{STEPS}::test_a_timestamp_that_somebody_takes_of_the_namespace_that_is_left_is_found", "pass",
-    ),
-    "another_list_leads_to_the_same_leader": Guard(
-        "procedures/rolling.py", "require_same_timelock_cluster(node, used, fresh)",
-        f"{STEPS}::test_another_list_must_have_a_server_that_the_nodes_use", "pass",
-    ),
-    "a_lost_invalidation_is_made_to_fail_before_nodes_are_put_back": Guard(
-        "procedures/failure/recover.py", "raised = _raise_timestamp_bound(caller, inputs)",
-        f"{STEPS}::test_nodes_are_put_back_after_a_lost_invalidation_only_on_a_bound_that_it_cannot_match", "pass",
-    ),
-    "the_raise_after_a_lost_invalidation_takes_none_back": Guard(
-        "procedures/failure/recover.py", "raise_only=True",
-        f"{STEPS}::test_an_invalidation_that_overtakes_the_raise_is_not_undone_and_the_nodes_stay_held",
-        "raise_only=False",
-    ),
-    "no_rollback_begins_by_itself_once_a_node_has_served": Guard(
-        "procedures/failure/decision.py", "else plan.has_served",
-        f"{STEPS}::test_a_run_rolls_back_by_itself_only_after_a_first_start_of_a_service_that_has_never_served",
-        "else False",
-    ),
-    "a_failed_rename_is_over_only_when_every_node_is_switched": Guard(
-        "procedures/failure/recover.py", " and _has_rename_switched_all_nodes(inputs)",
-        f"{UNITS}/procedures/test_failure.py", "",
-    ),
-    "a_rename_whose_namespace_does_not_move_is_not_over": Guard(
-        "procedures/failure/recover.py", ' and any(start.get("failed") for start in inputs.online)',
-        f"{UNITS}/procedures/test_failure.py", "",
-    ),
-    "a_lost_answer_stays_unknown_when_the_store_is_asked_again": Guard(
-        "procedures/coordinator.py", "{**result, **lost}", f"{UNITS}/procedures/test_coordinator.py", "result",
-    ),
-    "an_idle_client_is_waited_for_if_no_node_shows_the_way_to_the_store": Guard(
-        "procedures/arguments.py", " and not plan.sessions_recalled", f"{UNITS}/procedures/test_arguments.py", "",
-    ),
-    "a_client_that_did_not_migrate_is_invalidated_for": Guard(
-        "procedures/failure/recover.py",
-        "invalidate(caller, replace(inputs, context=context, forwarded=FastForwardResult.from_registered(fresh)))",
-        f"{STEPS}::test_the_run_invalidates_in_the_place_of_a_client_that_has_not_and_gives_its_lock_back", "None",
-    ),
-    "no_node_is_put_back_once_another_may_be_on_timelock": Guard(
-        "procedures/failure/decision.py", "if _may_any_node_use_timelock(plan, starts)",
-        f"{UNITS}/procedures/test_handover_check.py", "if False",
-    ),
-    "no_node_is_put_back_while_an_earlier_run_may_give_one_its_file": Guard(
-        "procedures/failure/decision.py", 'step == "prepare" and _may_plan_be_stale(plan, lock.document)',
-        f"{UNITS}/procedures/checks/test_rollback.py",
-    ),
-    "a_client_that_has_migrated_itself_is_not_believed": Guard(
-        "procedures/checks/migration.py", "return prove_timestamp_handover(plan, store, expected, fresh)",
-        f"{UNITS}/procedures/test_handover_check.py", "return {}",
+    # The operator: what the plan checks of a word, and what it advises
+    "no_node_is_started_by_hand_beside_another_refusal": Guard(
+        "planning/next_command.py", '{refusal["code"] for refusal in refusals} != {UNHEALTHY_CODE}',
+        f"{NEXT}::test_a_stopped_node_of_an_embedded_service_is_started_by_hand_unless_more_is_wrong",
+    ),
+    "a_timelock_that_answers_is_not_lost": Guard(
+        "planning/procedures/rollback.py", "service.fresh_timestamp is not None",
+        f"{PLAN}/procedures/test_rollback.py"
+        "::test_a_timelock_that_gives_out_timestamps_is_not_lost_whatever_its_operator_says",
+    ),
+    "the_number_for_a_lost_timelock_is_above_all_that_is_known": Guard(
+        "planning/procedures/rollback.py", "above and not service.is_bound_live",
+        f"{PLAN}/procedures/test_rollback.py"
+        "::test_a_timelock_that_is_lost_is_replaced_by_a_number_above_everything_known",
+    ),
+    "a_repair_needs_a_timelock_that_nobody_has_used": Guard(
+        "planning/checks/numbers.py", 'reached <= int(source["number"])',
+        f"{PLAN}/checks/test_manual_migration.py"
+        "::test_a_repair_is_refused_where_clients_know_timestamps_above_store_and_timelock",
     ),
 }  # fmt: skip
-"""By what the argument says."""
+"""By what the argument trusts."""
 
 
 def test_each_guard_is_in_the_code_and_names_a_test_that_make_test_runs(monkeypatch):
