@@ -8,17 +8,22 @@ from __future__ import annotations
 
 from typing import Any
 
+from ..bound import ACTIVE
+from ..gate.bound_rules import another_number
+from ..gate.proof_rules import Proofs, guard_of, require_offline
 from ..gate.sources import EMBEDDED, HELD, Sources, format_timelock_source
-from ..gate.starts import check_start
+from ..gate.starts import check_start, require_above
+from ..planning.checks.client_migration import require_done, require_told, said_since
 from ..planning.procedure import MIGRATION, get_procedure
 from ..planning.service_plan import ServicePlan
 from ..planning.service_state import MISPLACED_BACKUP_CODE
+from ..proofs import Guard, stamp_now
 from ..readings import StoreReading
 from ..refusal import Refusal
 from ..run.operation import Caller, Result, operation
+from ..timelock.cluster import require_namespace_idle
 from ..timelock.servers import in_order
-from .checks import migration, rollback, start_proofs
-from .checks.start_proofs import Evidence
+from .checks import migration, rollback
 from .failure import decision, messages
 from .node_progress import was_task_sent
 from .results import LockResult
@@ -26,10 +31,6 @@ from .results import LockResult
 
 def _fresh(params: dict) -> int:
     return int(params["fresh_timestamp"])
-
-
-def _evidence(params: dict) -> Evidence:
-    return Evidence(**{key: params[key] for key in Evidence._fields})
 
 
 def _nodes(_plan: ServicePlan, params: dict) -> dict:
@@ -50,11 +51,52 @@ def _bound(plan: ServicePlan, params: dict) -> dict:
     return {"ts": str(ts), "ts_above": str(ts + 1)}
 
 
+def _prove_start(plan: ServicePlan, params: dict, is_offline: bool, ts: int) -> dict:
+    """Return the ``handover`` with which a node may start: the plan's namespace is above ``ts``, and nodes are offline.
+
+    Without ``is_offline`` an earlier run has used those proofs, and nodes may serve since. The roles ask the gate.
+    """
+    store, guard = StoreReading.from_result(params["store"]), Guard(params["run_id"], params["epoch"])
+    given = params["proofs"], params["timelock_proof"], params["accept_unproven"], params["max_proof_age"]
+    proofs = Proofs(plan.nodes, *given, stamp_now())
+    if guard_of([*filter(None, [proofs.timelock]), *proofs.offline]) != guard:
+        raise Refusal("operator-lock-lost", f"The proofs are not of run {guard.run_id}, epoch {guard.epoch}.")
+    if is_offline:
+        require_offline(proofs, store.identity)
+    require_above(proofs, store, format_timelock_source(plan.namespace), ts)
+    handover = {**vars(guard), "namespace": plan.namespace, "ts": str(ts)}
+    return {"handover": handover, "accepted_unproven": proofs.accept_unproven if is_offline else None}
+
+
+def _may_migrate_itself(plan: ServicePlan, params: dict) -> dict:
+    """The client's invalidation takes no arguments from us, so this requires every proof that an invalidation does."""
+    number, ts = migration.get_bound_or_backup(params["store"]), migration.get_bound_or_backup(params["expected"])
+    if number != ts:
+        raise another_number(number, ts)
+    return _prove_start(plan, params, params["store"]["state"] == ACTIVE, ts)
+
+
 def _migrated_itself(plan: ServicePlan, params: dict) -> dict:
-    handover = migration.prove_client_self_migrated(plan, params["store"], params["expected"], _fresh(params))
+    """The client must have invalidated and fast-forwarded as the collection would have. Nothing is taken on trust."""
+    fresh, ts = _fresh(params), migration.get_bound_or_backup(params["expected"])
+    rollback.require_answer(params["store"], "state", "kvs-unreachable")
+    require_done(params["store"], ts)
+    handover = migration.prove_timestamp_handover(plan, params["store"], params["expected"], fresh)
     if params["log"] is not None:
-        migration.require_migration_logged(plan, params["log"], params["log_before"], int(handover["ts"]))
+        require_told(said_since(params["log"], params["log_before"]), plan.version or "", plan.identity["type"], ts)
     return {"handover": handover}
+
+
+def _renamed(plan: ServicePlan, params: dict) -> dict:
+    """Nodes may start on the new namespace: its fresh timestamp is above TS, and nobody is on the old one.
+
+    The options ``earlier`` (which is TS) and ``later`` are timestamps of the old namespace.
+    """
+    fresh, ts = _fresh(params), params["earlier"]["fresh_timestamp"]
+    start = _prove_start(plan, params, True, ts)
+    migration.require_above_handover_bound(fresh, ts)
+    require_namespace_idle(params["earlier"], params["later"])
+    return start
 
 
 def _rename_at(plan: ServicePlan, params: dict) -> dict:
@@ -124,9 +166,7 @@ _CHECKS = {
     "handed_over": lambda plan, params: {
         "handover": migration.prove_timestamp_handover(plan, params["store"], params["expected"], _fresh(params))
     },
-    "may_migrate_itself": lambda plan, params: migration.prove_client_may_self_migrate(
-        plan, _evidence(params), params["expected"]
-    ),
+    "may_migrate_itself": _may_migrate_itself,
     "migrated_itself": _migrated_itself,
     "way": _way,
     "left": _left,
@@ -138,9 +178,7 @@ _CHECKS = {
     "given_back": _given_back,
     "uses_bound": _uses_bound,
     "rename_at": _rename_at,
-    "renamed": lambda plan, params: start_proofs.renamed(
-        plan, _evidence(params), _fresh(params), params["earlier"], params["later"]
-    ),
+    "renamed": _renamed,
     "other_servers": lambda _plan, params: {"other_servers": in_order(params["used"]) != in_order(params["servers"])},
     "one_cluster": lambda _plan, params: migration.require_same_timelock_cluster(
         params["nodes"][0], params["used"], params["later"]

@@ -11,12 +11,10 @@ from typing import cast
 
 from ...bound import ACTIVE, INVALIDATED
 from ...findings import NAMED_NODE
-from ...gate.bound_rules import another_number
 from ...identity import later_identity
 from ...planning.action_plan import REFUSED, RESTORE_NODES
 from ...planning.ansible_errors import describe_become_timeout, find_advice_for_error
 from ...planning.checks import manual_migration
-from ...planning.checks.client_migration import require_done, require_told, said_since
 from ...planning.checks.numbers import behind, contradiction, of_left_namespace
 from ...planning.service_plan import ServicePlan
 from ...planning.service_state import MISPLACED_BACKUP_CODE
@@ -27,8 +25,7 @@ from ...run.operation import Result
 from ...stores.bound_changes import require_in_time
 from ...stores.record import get_stored_lock_and_run_state
 from ...timelock.servers import in_common
-from .rollback import SEE_LOG_OR_WAIT_LONGER, require_answer
-from .start_proofs import Evidence, proved
+from .rollback import SEE_LOG_OR_WAIT_LONGER, get_lock_holder, require_answer
 
 
 def require_plan_not_refused(plan: ServicePlan) -> None:
@@ -186,54 +183,21 @@ def prove_timestamp_handover(plan: ServicePlan, store: Result, expected: Result,
             "bound-moved",
             f"The store is invalidated at {number}, but this run has read {ts} as TS, the bound after the stop.",
         )
-    if fresh <= ts:
-        raise Refusal(
-            "timelock-behind",
-            f"TimeLock's fresh timestamp {fresh} is not above TS, the store's bound after the stop, which is {ts}.",
-        )
+    require_above_handover_bound(fresh, ts)
     refusal = behind(cast(StoreSnapshot, store), None, fresh)
     if refusal:
         raise refusal
-    record, (run_id, epoch) = get_stored_lock_and_run_state(store), _get_lock_holder(store)
-    if (run_id, epoch) != _get_lock_holder(expected):
+    record, (run_id, epoch) = get_stored_lock_and_run_state(store), get_lock_holder(store)
+    if (run_id, epoch) != get_lock_holder(expected):
         found = f"The service is held by {describe(record.get('holder'))} since TS was read."
         raise Refusal("operator-lock-lost", found)
     return {"run_id": run_id, "epoch": epoch, "namespace": record.get("namespace"), "ts": str(ts)}
 
 
-def prove_client_may_self_migrate(plan: ServicePlan, evidence: Evidence, expected: Result) -> Result:
-    """Return the proof that the AtlasDB client may safely start and migrate to TimeLock by itself, or refuse.
-
-    The store must still be at the handover bound (TS).
-
-    The client's invalidation takes no arguments from us, so this check requires every proof that an invalidation does.
-    """
-    number, ts = get_bound_or_backup(evidence.store), get_bound_or_backup(expected)
-    if number != ts:
-        raise another_number(number, ts)
-    return proved(plan, evidence, evidence.store["state"] == ACTIVE, ts)
-
-
-def prove_client_self_migrated(plan: ServicePlan, store: Result, expected: Result, fresh: int) -> Result:
-    """Verify that the AtlasDB client has invalidated the store and fast-forwarded TimeLock; return the proof.
-
-    It must have done so as the collection would have. Nothing is taken on trust.
-    """
-    ts = get_bound_or_backup(expected)
-    require_answer(store, "state", "kvs-unreachable")
-    require_done(store, ts)
-    return prove_timestamp_handover(plan, store, expected, fresh)
-
-
-def require_migration_logged(plan: ServicePlan, log: list[str], log_before: list[str], ts: int) -> None:
-    """Refuse unless the new lines of the AtlasDB client's ``log`` report its migration at the bound ``ts``."""
-    require_told(said_since(log, log_before), plan.version or "", plan.identity["type"], ts)
-
-
-def _get_lock_holder(store: Result) -> tuple[str | None, int | None]:
-    """Return the id and epoch of the run that held the service's lock when the ``store`` was read."""
-    record = get_stored_lock_and_run_state(store)
-    return (record.get("holder") or {}).get("run_id"), record.get("epoch")
+def require_above_handover_bound(fresh: int, ts: int) -> None:
+    if fresh <= ts:
+        found = f"TimeLock's fresh timestamp {fresh} is not above TS, the store's bound after the stop, which is {ts}."
+        raise Refusal("timelock-behind", found)
 
 
 def was_any_node_on_timelock(plan: ServicePlan) -> bool:

@@ -26,6 +26,12 @@ def require_answer(result: Result, key: str, code: str) -> None:
         raise Refusal(result.get("code") or code, found, result.get("do"))
 
 
+def get_lock_holder(store: Result) -> tuple[str | None, int | None]:
+    """Return the id and epoch of the run that held the service's lock when the ``store`` was read."""
+    record = get_stored_lock_and_run_state(store)
+    return (record.get("holder") or {}).get("run_id"), record.get("epoch")
+
+
 def require_same_procedure(document: RecordedRunState, direction: str) -> None:
     """With the lock taken, refuse if the record's ``document`` has an unfinished run in another direction.
 
@@ -63,8 +69,7 @@ def require_given_back(plan: ServicePlan, store: Result, restored: int | str, gu
     if int(store["bound"]) < int(restored):
         found = f"The store's bound is {store['bound']}, although the rollback has set it to {restored}."
         raise Refusal("bound-moved", found)
-    holder = record.get("holder") or {}
-    if (holder.get("run_id"), record.get("epoch")) != guard:
+    if get_lock_holder(store) != guard:
         raise Refusal("operator-lock-lost", f"The service is held by {describe(record.get('holder'))}.")
 
 
