@@ -18,7 +18,7 @@ from ..run.operation import Result
 from ..timelock.cluster import get_clock_offsets, is_namespace_idle
 from .checks.migration import are_proofs_recent
 from .coordinator import StepModuleCaller, get_lock_arguments, prove_service_offline, query_timelock
-from .node_progress import choose_nodes_to_start, find_first_node_failure, prove_nodes_stopped
+from .node_progress import prove_nodes_stopped, require_nodes_to_start
 from .permits import record_nodes, request_permits
 from .results import NamespaceIdlePeriod
 from .step_input import ServiceContext, StepInput
@@ -36,7 +36,7 @@ def quiet_stop(caller: StepModuleCaller, inputs: StepInput) -> NamespaceIdlePeri
     idle.written, idle.proofs = began.written, prove_service_offline(caller, inputs)
     # A busy client does not cost the whole period.
     idle.left = query_old_namespace(caller, context, quiet_since=began.left, quiet_seconds=0)
-    nodes = _choose_nodes_to_configure(inputs)
+    nodes = require_nodes_to_start(inputs, ())  # At this point the service can still be restored.
     record_nodes(caller, inputs, {})
     idle.left = take_final_namespace_timestamp(caller, context, idle)
     idle.nodes, idle.young = nodes, are_proofs_recent(idle.proofs, context.max_proof_age)
@@ -44,17 +44,6 @@ def quiet_stop(caller: StepModuleCaller, inputs: StepInput) -> NamespaceIdlePeri
     if context.procedure.reactivates_bound and (idle.young or inputs.idle.succeeded):
         idle.permits = request_permits(caller, inputs, Start(context.target_source, nodes, may_change=True))["permits"]
     return idle
-
-
-def _choose_nodes_to_configure(inputs: StepInput) -> list[str]:
-    """Return the nodes that may get their new configuration now; refuse if failures have left too few.
-
-    At this point the service can still be restored.
-    """
-    starts = choose_nodes_to_start(inputs)
-    if not starts.now and (failure := find_first_node_failure(inputs, ())):
-        raise failure
-    return starts.now
 
 
 def _begin_idle_period(caller: StepModuleCaller, context: ServiceContext) -> NamespaceIdlePeriod:

@@ -153,3 +153,11 @@ def choose_nodes_to_start(inputs: StepInput) -> StartDecision:
             is_in_doubt=is_in_doubt(configured[node], started[node]),
         )
     return decide_nodes_to_start(nodes, context.has_staggered_start, context.plan.quorum)
+
+
+def require_nodes_to_start(inputs: StepInput, results: Sequence[Result]) -> list[str]:
+    """Return the nodes to start now. If failures have left none, refuse with the first in a task's ``results``."""
+    nodes = choose_nodes_to_start(inputs).now
+    if not nodes and (failure := find_first_node_failure(inputs, results)):
+        raise failure
+    return nodes

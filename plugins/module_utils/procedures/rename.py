@@ -29,10 +29,10 @@ def rename_read(caller: StepModuleCaller, inputs: StepInput) -> HandoverBound:
     """Take the old namespace's last timestamp as the handover bound (TS), and write it into the record."""
     context = inputs.context
     bound = caller.track_result(HandoverBound(store=timestamp_info(caller, kvs=context.kvs)))
-    bound.left = take_final_namespace_timestamp(caller, context, inputs.idle.require_proved_idle())
+    bound.left = take_final_namespace_timestamp(caller, context, inputs.idle)
     highest = fetch_max_timestamp_of_namespaces(caller, context, get_highest_issued_timestamp(context, bound.left))
     require_above_known(inputs.plan, highest, "timelock-behind-backup")
-    bound.ts, bound.proofs = str(highest), inputs.idle.require_proved_idle().proofs
+    bound.ts, bound.proofs = str(highest), inputs.idle.proofs
     update_stored_run_state(caller, context, {"numbers": {"fresh": bound.ts}})
     return bound
 

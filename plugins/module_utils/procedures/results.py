@@ -174,12 +174,6 @@ class NamespaceIdlePeriod(NodeStateProofs, PermittedNodes):
     left: Result | None = None
     written: Result | None = None
 
-    def require_proved_idle(self) -> NamespaceIdlePeriod:
-        """Return this result if the TimeLock namespace was proved to be unused, or else raise ValueError."""
-        if not self.succeeded:
-            raise ValueError("The namespace that the service leaves is not proved to be idle.")
-        return self
-
 
 @dataclass
 class BoundReactivationResult(StepResult):

@@ -19,7 +19,7 @@ from .node_progress import (
     choose_nodes_to_start,
     exclude_dropped_nodes,
     fill_in_earlier_failures,
-    find_first_node_failure,
+    require_nodes_to_start,
     require_task_success_proofs,
 )
 from .permits import look_for_second_service, request_permits
@@ -41,7 +41,7 @@ def reverse_restore(caller: StepModuleCaller, inputs: StepInput) -> BoundReactiv
     context, plan = inputs.context, inputs.plan
     with caller.attribute_to_step("reverse_configure"):
         configured = _prove_embedded_config(inputs)
-    last = take_final_namespace_timestamp(caller, context, inputs.idle.require_proved_idle())
+    last = take_final_namespace_timestamp(caller, context, inputs.idle)
     at_least = checks.reverse_to(plan, get_highest_issued_timestamp(context, last), context.margin)
     restored = caller.track_result(BoundReactivationResult(configured=configured, bound=plan.bound))
     if plan.live:
@@ -58,9 +58,7 @@ def reverse_restore(caller: StepModuleCaller, inputs: StepInput) -> BoundReactiv
 
 def _prove_embedded_config(inputs: StepInput) -> list[Result]:
     """Return the proofs that the nodes which are to start have their embedded configuration, or refuse."""
-    starting = choose_nodes_to_start(inputs).now
-    if not starting and (failure := find_first_node_failure(inputs, inputs.configured)):
-        raise failure
+    starting = require_nodes_to_start(inputs, inputs.configured)
     stopped = exclude_dropped_nodes(inputs, inputs.plan.nodes_to_stop)
     return require_task_success_proofs(inputs, [node for node in stopped if node in starting], inputs.configured)
 
@@ -111,7 +109,7 @@ def _reactivate_bound(
     return timestamp_restore(
         caller, kvs=context.kvs, at_least=str(at_least), guarded=guarded, raise_only=not guarded,
         nodes=choose_nodes_to_start(inputs).now, node_proofs=configured,
-        offline_proofs=inputs.idle.require_proved_idle().proofs,
+        offline_proofs=inputs.idle.proofs,
         timelock_proof=last and last["timelock_proof"], timelock_lost=last is None and may_lack_timelock,
         accept_unproven=context.accept_unproven, max_proof_age=context.max_proof_age,
     )  # fmt: skip

@@ -55,7 +55,7 @@ def turn(caller: StepModuleCaller, inputs: StepInput) -> RollingRestartTurnResul
     turns = inputs.plan.turns
     probed = _verify_finished_restarts(caller, inputs, turns[: inputs.turn])
     if any(probed[node]["serves"] for node in turns[inputs.turn]):
-        _require_nodes_serving(inputs, probed)
+        _require_nodes_serving(probed)
     nodes = list(turns[inputs.turn])
     permits = request_permits(caller, inputs, Start(inputs.context.target_source, nodes))["permits"]
     return RollingRestartTurnResult(nodes, permits, inputs.turn)
@@ -69,7 +69,7 @@ def permit_former_list(caller: StepModuleCaller, inputs: StepInput) -> Permitted
 def require_all_restarted(caller: StepModuleCaller, inputs: StepInput) -> None:
     """Refuse unless the rolling restart has succeeded on every node, and all nodes serve now."""
     plan = inputs.plan
-    _require_nodes_serving(inputs, _verify_finished_restarts(caller, inputs, plan.turns))
+    _require_nodes_serving(_verify_finished_restarts(caller, inputs, plan.turns))
     with caller.attribute_to_step("node_by_node"):
         require_nodes_succeeded(plan.absent, [plan.nodes_left_out[node] for node in plan.absent])
 
@@ -102,7 +102,7 @@ def _verify_finished_restarts(
     return probed
 
 
-def _require_nodes_serving(inputs: StepInput, probed: Mapping[str, Result]) -> None:
+def _require_nodes_serving(probed: Mapping[str, Result]) -> None:
     down = [f"{node} does not serve: {probe['state']}." for node, probe in probed.items() if not probe["serves"]]
     if down:
         raise Refusal("node-unhealthy", " ".join(down), _UNHEALTHY_NODES_ADVICE)
