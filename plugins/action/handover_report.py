@@ -18,9 +18,6 @@ from ..plugin_utils.output.run_reports import build_report, write_killed_runs_re
 class ActionModule(ActionBase):
     """See the module's documentation."""
 
-    _supports_check_mode = True
-    _supports_async = False
-
     def run(self, tmp=None, task_vars=None):
         result = {**super().run(tmp, task_vars), "changed": False}
         _validated, params = self.validate_argument_spec(ARGUMENT_SPEC, **RULES)

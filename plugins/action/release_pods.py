@@ -17,7 +17,5 @@ from ..plugin_utils.actions.node_action import call_workload
 class ActionModule(ActionBase):  # type: ignore[misc]
     """The action that removes a run's finalizers from the pods of a deleted Kubernetes workload."""
 
-    _supports_check_mode = True
-
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         return call_workload(RELEASE_PODS, self._task.args, self._task.check_mode)

@@ -24,7 +24,6 @@ class ActionModule(ActionBase):  # type: ignore[misc]
     """The action that prints lines of text to the operator, or returns them for a non-default callback to show."""
 
     _requires_connection = False
-    _supports_async = False
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result = super().run(tmp, task_vars)

@@ -52,7 +52,6 @@ class ActionModule(ActionBase):  # type: ignore[misc]
     """The action that runs one service's steps in a nested play, unless too many services have failed already."""
 
     _supports_check_mode = False
-    _supports_async = False
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result = super().run(tmp, task_vars)

@@ -21,7 +21,6 @@ class ActionModule(ActionBase):  # type: ignore[misc]
     """The action that sleeps on the controller for the period during which newly started nodes must stay up."""
 
     _requires_connection = False
-    _supports_async = False
 
     def run(self, tmp: str | None = None, task_vars: dict[str, Any] | None = None) -> dict[str, Any]:
         result = super().run(tmp, task_vars)

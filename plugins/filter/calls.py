@@ -10,9 +10,10 @@ import os
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
+from ..module_utils.planning.grouping import abbreviate_names
 from ..module_utils.planning.plan_file import require_readable_plan_file
 from ..module_utils.refusal import Refusal
-from ..plugin_utils.selection import build_earlier_failure_refusal, refuse_partial_playbook_run
+from ..plugin_utils.selection import refuse_partial_playbook_run
 
 _REFUSALS_BY_MISTAKE = {
     "no entry point": Refusal(
@@ -69,7 +70,9 @@ def selection_refusal(
 
 def failed_before(hosts: Sequence[str]) -> dict[str, object]:
     """Return a failed task result that refuses the run, since ``hosts`` have failed in an earlier play."""
-    return build_earlier_failure_refusal(hosts).result()
+    found = f"Ansible leaves out {abbreviate_names(hosts)}: it failed, or was not reached, in an earlier play."
+    do = "Fix what that play says above, or run this playbook without it."
+    return Refusal("node-unreachable", found, do).result()
 
 
 def _require_valid_invocation(changes_services: bool, localhost: Mapping[str, object]) -> None:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Detects that only part of a playbook would run: by --start-at-task, a condition on its import, or a failed host.
+"""Detects that only part of a playbook would run: by --start-at-task, or by a condition on its import.
 
 Tags need no check, since all tasks of a playbook have the same ones.
 """
@@ -10,7 +10,7 @@ Tags need no check, since all tasks of a playbook have the same ones.
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from typing import Any
 
 from ansible import constants, context
@@ -45,9 +45,3 @@ def refuse_partial_playbook_run(results: Mapping[str, Mapping[str, Any] | None],
     if any(_VOLATILE_CONDITION.search(str(condition)) for condition in conditions):
         # Ansible would add a warning to the task's result, and shows none of an include.
         Display().display(_VOLATILE_CONDITION_WARNING, color=constants.COLOR_WARN, stderr=True)
-
-
-def build_earlier_failure_refusal(hosts: Sequence[str]) -> Refusal:
-    """Return the error for ``hosts`` that Ansible skips because they failed or were unreachable in an earlier play."""
-    found = f"Ansible leaves out {abbreviate_names(hosts)}: it failed, or was not reached, in an earlier play."
-    return Refusal("node-unreachable", found, "Fix what that play says above, or run this playbook without it.")

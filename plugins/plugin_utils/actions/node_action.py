@@ -57,9 +57,6 @@ class NodeAction(CallsNode):
 
     argument_spec: dict = {}
 
-    _supports_check_mode = True
-    _supports_async = False
-
     def run(self, tmp=None, task_vars=None):
         result = super().run(tmp, task_vars)
         _validated, params = self.validate_argument_spec(self.argument_spec)

@@ -45,9 +45,6 @@ class OperationAction(ReconnectingAction):
     _into_cluster: KubernetesRoute | None = None
     """All calls of a task share it, since it takes a start of kubectl."""
 
-    _supports_check_mode = True
-    _supports_async = False
-
     def run(self, tmp=None, task_vars=None):
         result = super().run(tmp, task_vars)
         self._task.args = mask_secrets_in_result(self._task.args)

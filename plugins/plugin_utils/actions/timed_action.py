@@ -21,9 +21,6 @@ class TimedAction(CallsNode):
     elapsed = ""
     """The result key for the seconds that the module had run when it looked."""
 
-    _supports_check_mode = True
-    _supports_async = False
-
     def run(self, tmp=None, task_vars=None):
         result = super().run(tmp, task_vars)
         began = stamp_now()
