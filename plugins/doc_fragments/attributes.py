@@ -33,3 +33,10 @@ attributes:
     description: Nothing is changed, so there is no difference to show.
     support: none
 """
+
+    NO_DIFF = r"""
+attributes:
+  diff_mode:
+    description: Shows no diff.
+    support: none
+"""

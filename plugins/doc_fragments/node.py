@@ -114,6 +114,8 @@ options:
             processes.
         type: bool
         default: false
+author:
+  - the atlasdb.timelock authors (!UNKNOWN)
 notes:
   - For a workload of Kubernetes, which the roles describe in O(service), the controller does this module's work.
   - If the module refuses, its result has a C(code), what was C(found), and what to C(do).
@@ -139,12 +141,16 @@ options:
     required: true
 """
 
-    _LOCK_TIMEOUT: str = r"""
+    _OF_EFFECTS: str = r"""
   lock_timeout:
     description: Seconds to wait for another module that works on the same node. After that, this module refuses with
       C(operator-locked).
     type: int
     default: 60
+attributes:
+  diff_mode:
+    support: none
+    description: Shows no diff, because a configuration contains passwords.
 """
 
     WAIT = r"""
@@ -161,4 +167,4 @@ options:
 """
 
     DOCUMENTATION: str = NAMES + _SERVICE
-    EFFECTS: str = RUN + _LOCK_TIMEOUT
+    EFFECTS: str = RUN + _OF_EFFECTS

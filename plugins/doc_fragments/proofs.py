@@ -52,3 +52,14 @@ options:
     type: float
     default: 300.0
 """
+
+    OPENING = r"""
+options:
+  idle_seconds:
+    description:
+      - The seconds within which every AtlasDB client writes to the table C(_punch), even an idle or a starting one.
+        Raise it if the service sets C(punchIntervalMillis). With too low a value, a waiting client can be missed.
+    type: float
+    default: 90.0
+    version_added: 1.0.0
+"""

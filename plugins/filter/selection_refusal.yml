@@ -13,10 +13,6 @@ DOCUMENTATION:
       type: list
       elements: str
       required: true
-    hostvars:
-      description: Ansible's C(hostvars).
-      type: dict
-      required: true
     result:
       description: The variable that the first task of the plan registers.
       type: str
@@ -25,7 +21,7 @@ DOCUMENTATION:
       description: Whether the play that some playbooks have before the plan has done its work.
       type: bool
       default: true
-  extends_documentation_fragment: atlasdb.timelock.roles_only
+  extends_documentation_fragment: [atlasdb.timelock.roles_only, atlasdb.timelock.roles_only.hostvars]
 EXAMPLES: |
   reason: "{{ ansible_play_hosts | atlasdb.timelock.selection_refusal(hostvars, 'atlasdb_look') }}"
 RETURN:

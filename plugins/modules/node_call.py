@@ -26,14 +26,11 @@ options:
     type: str
     required: true
     choices: [node_info, node_stage, node_offline, node_online]
-extends_documentation_fragment: atlasdb.timelock.roles_only
+extends_documentation_fragment: [atlasdb.timelock.roles_only, atlasdb.timelock.attributes.no_diff]
 attributes:
   check_mode:
     description: As O(module).
     support: full
-  diff_mode:
-    description: No diff is returned.
-    support: none
   platform:
     description: As O(module).
     platforms: posix

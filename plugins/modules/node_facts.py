@@ -13,14 +13,8 @@ description:
     C(atlasdb_after_start_tasks) or C(atlasdb_config_template). Otherwise the task is skipped.
   - It is skipped too if the result in C(atlasdb_facts_gathered) says that the node has its facts.
   - The call is repeated if its connection fails.
-extends_documentation_fragment: [atlasdb.timelock.attributes, atlasdb.timelock.roles_only]
-attributes:
-  check_mode:
-    description: Gathers the same facts.
-    support: full
-  diff_mode:
-    description: Nothing is changed.
-    support: none
+extends_documentation_fragment:
+  [atlasdb.timelock.attributes, atlasdb.timelock.roles_only, atlasdb.timelock.attributes.read_only]
 """
 
 EXAMPLES = r"""

@@ -14,8 +14,6 @@ description:
     left beside the files.
   - Writes nothing and starts nothing. Needs nothing but Python's standard library. It opens a key store in PKCS12 with
     the program C(openssl), if there is one.
-author:
-  - the atlasdb.timelock authors (!UNKNOWN)
 options:
   library_paths:
     description:
@@ -65,13 +63,7 @@ options:
         default: true
 extends_documentation_fragment:
   - atlasdb.timelock.node
-attributes:
-  check_mode:
-    support: full
-    description: The module only reads, in any mode.
-  diff_mode:
-    support: none
-    description: Nothing changes.
+  - atlasdb.timelock.attributes.read_only
 notes:
   - The result holds the content of configuration files, with their passwords. Use C(no_log) on the task.
 """

@@ -22,8 +22,6 @@ description:
   - A node that is down, and has the file that a run gave it, is held and proved with what that run saw of it.
   - On a node that is already held, the module completes any interrupted work, and stops processes that were started
     meanwhile.
-author:
-  - the atlasdb.timelock authors (!UNKNOWN)
 options:
   state:
     description:
@@ -77,9 +75,6 @@ attributes:
   check_mode:
     support: full
     description: Looks, says whether the node would be held or stopped, and writes nothing. There are no proofs then.
-  diff_mode:
-    support: none
-    description: Shows no diff, because a configuration contains passwords.
 """
 
 EXAMPLES = r"""

@@ -22,8 +22,6 @@ description:
   - If the start writes a configuration file anew, RV(rewritten) says so, with every O(state). If that undoes what the
     module put there, it stops the service, even one that serves, puts the file there again, and refuses with
     C(config-rewritten). Otherwise it only warns.
-author:
-  - the atlasdb.timelock authors (!UNKNOWN)
 options:
   state:
     description:
@@ -94,9 +92,6 @@ attributes:
   check_mode:
     support: full
     description: Makes the same checks, and reports whether anything would change. Writes nothing and starts nothing.
-  diff_mode:
-    support: none
-    description: Shows no diff, because a configuration contains passwords.
 notes:
   - With O(service.manager=sls), O(service.manager=command) and O(service.manager=sysvinit), the start gets the
     environment, limits and umask of the process that M(atlasdb.timelock.node_offline) stopped. It is run as that

@@ -16,8 +16,6 @@ description:
     node is held.
   - Refuses with C(config-changed), and writes nothing, if the node's configuration differs from the source of the new
     one.
-author:
-  - the atlasdb.timelock authors (!UNKNOWN)
 options:
   content_b64:
     description: The new configuration, in Base64.
@@ -59,9 +57,6 @@ attributes:
   check_mode:
     support: full
     description: Makes the checks except O(validate), reports whether anything would be staged, and writes nothing.
-  diff_mode:
-    support: none
-    description: Shows no diff, because a configuration contains passwords.
 """
 
 EXAMPLES = r"""

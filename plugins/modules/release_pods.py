@@ -24,14 +24,12 @@ options:
     description: The workload, as the role C(atlasdb) describes it.
     type: dict
     required: true
-extends_documentation_fragment: [atlasdb.timelock.attributes, atlasdb.timelock.roles_only]
+extends_documentation_fragment:
+  [atlasdb.timelock.attributes, atlasdb.timelock.roles_only, atlasdb.timelock.attributes.no_diff]
 attributes:
   check_mode:
     description: Says whether a pod has such a finalizer.
     support: full
-  diff_mode:
-    description: No difference is shown.
-    support: none
 """
 
 EXAMPLES = r"""

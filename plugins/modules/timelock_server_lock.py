@@ -38,14 +38,11 @@ options:
   holder:
     description: The owner of this run, in the format of RV(holder). By default it is detected automatically.
     type: dict
-extends_documentation_fragment: atlasdb.timelock.roles_only
+extends_documentation_fragment: [atlasdb.timelock.roles_only, atlasdb.timelock.attributes.no_diff]
 attributes:
   check_mode:
     description: Says whether it would change who has the lock.
     support: full
-  diff_mode:
-    description: Shows no diff.
-    support: none
 seealso:
   - module: atlasdb.timelock.handover_record
 """

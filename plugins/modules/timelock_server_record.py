@@ -48,14 +48,11 @@ options:
     type: list
     elements: path
     default: []
-extends_documentation_fragment: atlasdb.timelock.roles_only
+extends_documentation_fragment: [atlasdb.timelock.roles_only, atlasdb.timelock.attributes.no_diff]
 attributes:
   check_mode:
     description: Says whether it would write.
     support: full
-  diff_mode:
-    description: Shows no diff.
-    support: none
 """
 
 EXAMPLES = r"""

@@ -61,16 +61,10 @@ options:
         the timestamps that TimeLock issued. All other proofs are still required.
     type: bool
     default: false
-  idle_seconds:
-    description:
-      - The seconds within which every AtlasDB client writes to the table C(_punch), even an idle or a starting one.
-        Raise it if the service sets C(punchIntervalMillis). With too low a value, a waiting client can be missed.
-    type: float
-    default: 90.0
-    version_added: 1.0.0
 extends_documentation_fragment:
   - atlasdb.timelock.kvs
   - atlasdb.timelock.proofs
+  - atlasdb.timelock.proofs.opening
   - atlasdb.timelock.attributes
 seealso:
   - module: atlasdb.timelock.timestamp_invalidate
