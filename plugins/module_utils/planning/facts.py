@@ -17,11 +17,12 @@ from ..gate.changes import Observations, after_stop, begin
 from ..gate.election import judge_election
 from ..gate.sources import Sources, format_timelock_source, get_recorded_sources, get_trusted_entry
 from ..node.files import switching
-from ..readings import NodeReading, Readings, StoreReading
+from ..readings import Readings, StoreReading
 from ..refusal import Refusal
 from ..snapshot import NodeConfigSummary
 from ..stores.record import RunLockHolder
 from ..timelock.servers import is_same_cluster
+from .action_plan import MIGRATE
 from .nodes import HELD, TIMELOCK, Node
 from .procedure import MIGRATION, Procedure, select_procedure
 from .service_record import StoredRunHistory
@@ -29,13 +30,10 @@ from .service_state import (
     MISPLACED_BACKUP_CODE,
     REPAIR_BACKUP,
     REPAIR_HANDOVER,
-    BoundHandoverEvidence,
-    MigrationCompleteness,
     ServiceState,
-    classify_handover_evidence,
-    classify_migration_completeness,
     classify_service_between_runs,
     classify_service_mid_run,
+    is_handed_over,
 )
 from .store_snapshot import StoreSnapshot, is_timestamp_table_empty
 
@@ -53,7 +51,7 @@ AWAY = (
 class TimelockSnapshot:
     """What was read from TimeLock: why it cannot be used, its namespaces, and each queried one's next timestamp.
 
-    ``silent`` are the listed servers that do not answer, each with the reason.
+    ``fresh`` has a Refusal where that query failed. ``silent`` are the listed servers that do not answer, and why.
     """
 
     refusals: tuple[Refusal, ...]
@@ -66,12 +64,8 @@ class TimelockSnapshot:
         silent = facts.get("silent", {})
         return cls(tuple(facts["refusals"]), tuple(facts["namespaces"]), facts.get("fresh") or {}, silent)
 
-    def get_timestamp_or_refusal(self, namespace: str | None) -> int | Refusal | None:
-        """Return the next timestamp of ``namespace``, or the Refusal of that request; None if none was requested."""
-        return self.fresh.get(namespace)
-
     def get_fresh_timestamp(self, namespace: str | None) -> int | None:
-        answer = self.get_timestamp_or_refusal(namespace)
+        answer = self.fresh.get(namespace)
         return answer if isinstance(answer, int) else None
 
 
@@ -134,7 +128,7 @@ class OperatorRequest:
 class ServiceFacts:
     """All that was read of one service's nodes, its store and TimeLock, with the operator's request.
 
-    ``absent`` names further nodes, which the run goes on without.
+    ``absent`` has the readings of further nodes, which the run goes on without.
     """
 
     name: str
@@ -142,10 +136,9 @@ class ServiceFacts:
     store: StoreSnapshot
     timelock: TimelockSnapshot
     request: OperatorRequest
-    absent: tuple[str, ...] = ()
+    absent: Readings = field(default_factory=dict)
     confirmed_down: tuple[str, ...] = ()
     """The nodes that the operator has confirmed to be down, in place of a proof: see confirmation.py."""
-    absent_readings: Readings = field(default_factory=dict)
 
     @cached_property
     def record(self) -> StoredRunHistory:
@@ -155,35 +148,25 @@ class ServiceFacts:
     def state(self) -> ServiceState:
         """The service's migration state, computed from its record, its store and its nodes' files."""
         if self.record.has_unfinished_run:
-            return classify_service_mid_run(self.record.procedure, self.store_state, self.handover_evidence)
+            return classify_service_mid_run(self.record.procedure, self.store_state, self.was_handed_over)
         return classify_service_between_runs(
             self.store_state,
-            self.migration_completeness,
+            self.is_fully_on_timelock,
             self.required_repair_kind,
-            self._node_timestamp_modes,
+            [node.mode for node in self.nodes],
             self.embedded_node_names,
         )
 
     @cached_property
-    def handover_evidence(self) -> BoundHandoverEvidence:
-        """How strong the recorded evidence is that the service's handover to TimeLock was completed."""
-        return classify_handover_evidence(
-            self.store_state, self.store.get("backup"), self.store.get("bound"), self.record
-        )
-
-    @cached_property
-    def migration_completeness(self) -> MigrationCompleteness:
-        """How completely the service is on TimeLock, judging by its store and its nodes' configuration files."""
-        if self.store_state is not None and self.never_had_timestamp_table:
-            return MigrationCompleteness.COMPLETE
-        return classify_migration_completeness(
-            self.handover_evidence, self.record.has_unfinished_run, self._node_timestamp_modes, self.embedded_node_names
-        )
+    def was_handed_over(self) -> bool:
+        """Whether a run has finished a migration from the bound at which the store is invalidated."""
+        return is_handed_over(self.store_state, self.store.get("backup"), self.store.get("bound"), self.record)
 
     @property
     def is_fully_on_timelock(self) -> bool:
         """Whether the service is on TimeLock with no node held, whoever has brought it there."""
-        return self.migration_completeness is MigrationCompleteness.COMPLETE
+        has_moved = self.is_bound_invalidated and not self.record.has_unfinished_run and self.all_configs_use_timelock
+        return has_moved or (self.store_state is not None and self.never_had_timestamp_table)
 
     @cached_property
     def workloads_with_reverted_config(self) -> list[str]:
@@ -191,14 +174,8 @@ class ServiceFacts:
 
         No pod can have had a timestamp with that file.
         """
-        is_migrated = (
-            self.handover_evidence is BoundHandoverEvidence.FINISHED and not self.state.is_rolling_back_or_renaming
-        )
+        is_migrated = self.was_handed_over and not self.state.is_rolling_back_or_renaming
         return [node.name for node in self.readable_nodes if is_migrated and node.has_old_file_deployed]
-
-    @property
-    def _node_timestamp_modes(self) -> list[str | None]:
-        return [node.mode for node in self.nodes]
 
     @cached_property
     def store_reading(self) -> StoreReading:
@@ -207,8 +184,7 @@ class ServiceFacts:
     @cached_property
     def readings(self) -> Readings:
         """What the gate gets to know of each node of the inventory."""
-        absent = {name: self.absent_readings.get(name, NodeReading()) for name in self.absent}
-        return {**{node.name: node.reading for node in self.nodes}, **absent}
+        return {**{node.name: node.reading for node in self.nodes}, **self.absent}
 
     @cached_property
     def sources(self) -> Sources:
@@ -374,15 +350,19 @@ class ServiceFacts:
 
         Health proves nothing, so only a migration that has not begun asks for it.
         """
-        return not (
-            self.request.procedure.leaves_namespace or self.record.has_unfinished_run or self.migrates_remaining_nodes
-        )
+        return not (self.request.procedure.leaves_namespace or self.is_in_between)
+
+    @property
+    def is_in_between(self) -> bool:
+        """Whether the service has an unfinished run, or is migrated but still has nodes to switch to TimeLock."""
+        return self.record.has_unfinished_run or self.migrates_remaining_nodes
 
     @cached_property
     def migrates_remaining_nodes(self) -> bool:
         """Whether the request is to migrate further nodes of a service that a finished run has left on TimeLock."""
-        record = self.record
-        has_ended = self.handover_evidence in (BoundHandoverEvidence.FINISHED, BoundHandoverEvidence.WITHOUT_BOUND)
+        record, fresh = self.record, self.store_reading.get_recorded("fresh")
+        # Unlike was_handed_over, this also holds for a store that has no number to compare with.
+        has_ended = self.is_bound_invalidated and fresh > (self.store.get("backup") or 0)
         is_migrated = has_ended and not (record.has_unfinished_run or record.last_run_ended_embedded)
         return self.request.procedure.starts_embedded and is_migrated and bool(self.embedded_node_names or self.absent)
 
@@ -469,7 +449,7 @@ class ServiceFacts:
     @property
     def why_timelock_is_away(self) -> str | None:
         """Why TimeLock cannot tell what it has issued to the service; None if nothing says that it cannot."""
-        answer = self.timelock.get_timestamp_or_refusal(self.namespace)
+        answer = self.timelock.fresh.get(self.namespace)
         refusals = [*self.timelock.refusals, *([answer] if isinstance(answer, Refusal) and answer.code in AWAY else [])]
         lacks_namespace = self.namespace not in self.timelock.namespaces
         return (
@@ -541,10 +521,11 @@ class ServiceFacts:
         It has the bound from before again: a failover has lost the later writes, or an older copy was restored. No node
         that could use the store runs.
         """
+        ts = self.record.recorded_timestamps.get("bound") if self.record.unfinished_direction == MIGRATE else None
         if (
-            not self.all_nodes_readable
-            or not self.timelock_node_names
-            or not self.record.is_bound_of_unfinished_migration(self.store.get("bound"))
+            ts is None
+            or int(ts) != self.store.get("bound")
+            or not (self.all_nodes_readable and self.timelock_node_names)
         ):
             return False
         return not any(node.running for node in self.nodes if node.mode != TIMELOCK)

@@ -13,6 +13,7 @@ from typing import Iterable, cast
 from ..findings import Finding
 from ..gate.sources import check_one_source
 from ..gate.starts import LEFT_SOURCE
+from ..readings import NodeReading
 from ..refusal import Refusal
 from ..stores.record import FenceOldAndNewLogins
 from . import timestamp_sources
@@ -108,7 +109,7 @@ def _shown_by_absent(
 
     Such a node need not be ready, or reach TimeLock. What its files, its process and its epoch show still counts.
     """
-    unread = tuple(node.name for node in service.nodes if node.name in present.absent and not node.config)
+    unread = {node.name: NodeReading() for node in service.nodes if node.name in present.absent and not node.config}
     if len(unread) == len(present.absent):
         return []
     read = replace(service, nodes=tuple(node for node in service.nodes if node.name not in unread), absent=unread)
@@ -187,7 +188,6 @@ def _seen(service: ServiceFacts) -> ServicePlan:
         sides=service.sources.nodes,
         accounted_for=timestamp_sources.list_nodes_needing_no_stop_proof(service),
         is_open=timestamp_sources.may_start_on_target_source(service),
-        opened_side=timestamp_sources.get_source_approved_for_starts(service),
         unlisted=list(timestamp_sources.find_sources_of_removed_nodes(service)),
         confirmed_down=list(service.confirmed_down),
         may_be_renamed=service.may_have_used_rename_target,

@@ -23,15 +23,7 @@ from .action_plan import REFUSED
 from .old_texts import classify_legacy_note_text
 from .procedure import Procedure, get_procedure
 from .service_record import StoredRunHistory
-from .service_state import (
-    BoundHandoverEvidence,
-    MigrationCompleteness,
-    ServiceState,
-    classify_handover_evidence,
-    classify_migration_completeness,
-    classify_service_between_runs,
-    classify_service_mid_run,
-)
+from .service_state import ServiceState, classify_service_between_runs, classify_service_mid_run, is_handed_over
 
 EMPTY_DICT: Any = {}
 """The default of a field that is a dictionary."""
@@ -219,8 +211,6 @@ class ServicePlan(NamedTuple):
     is_open: bool = False
     """0.5.0: Whether the unfinished run has taken all proofs that let nodes start on its target, and they still hold.
     """
-    opened_side: str | None = None
-    """0.6.0: The timestamp source for which the unfinished run has taken all proofs that let nodes start."""
     turns_around: bool = False
     """0.6.0: Whether the run abandons a rollback or a rename back that waits for an absent node."""
     task_files: TaskFiles = EMPTY_DICT
@@ -273,28 +263,11 @@ class ServicePlan(NamedTuple):
     def state(self) -> ServiceState:
         """The service's migration state at the time when the plan was made."""
         if self.resuming:
-            return classify_service_mid_run(
-                StoredRunHistory(self.record or {}).procedure, self.store, self.handover_evidence
-            )
+            record = StoredRunHistory(self.record or {})
+            was_handed_over = is_handed_over(self.store, self.backup, self.bound, record)
+            return classify_service_mid_run(record.procedure, self.store, was_handed_over)
         return classify_service_between_runs(
-            self.store, self.migration_completeness, self.repair, [*self.modes.values()], self.embedded or ()
-        )
-
-    @property
-    def handover_evidence(self) -> BoundHandoverEvidence:
-        """How strong the recorded evidence was, at planning time, that the handover to TimeLock was completed."""
-        return classify_handover_evidence(self.store, self.backup, self.bound, StoredRunHistory(self.record or {}))
-
-    @property
-    def migration_completeness(self) -> MigrationCompleteness:
-        """How completely the service was on TimeLock when the plan was made.
-
-        Only ``migrated`` shows that of a service which has begun there.
-        """
-        if self.migrated:
-            return MigrationCompleteness.COMPLETE
-        return classify_migration_completeness(
-            self.handover_evidence, self.resuming, [*self.modes.values()], self.embedded or ()
+            self.store, self.migrated, self.repair, [*self.modes.values()], self.embedded or ()
         )
 
     @property

@@ -108,8 +108,3 @@ class StoredRunHistory:
     def client_may_self_migrate(self) -> bool:
         """Whether an unfinished run has started an AtlasDB client that may, at any time, migrate by itself."""
         return self.unfinished_direction == MIGRATE and bool(self.document.get("own_migration"))
-
-    def is_bound_of_unfinished_migration(self, number: int | None) -> bool:
-        """Return whether ``number`` is the timestamp bound (TS) that an unfinished migration recorded to hand over."""
-        ts = self.recorded_timestamps.get("bound")
-        return self.unfinished_direction == MIGRATE and ts is not None and number is not None and int(ts) == int(number)

@@ -14,7 +14,7 @@ from collections.abc import Collection
 from enum import Enum, auto
 
 from ..bound import ACTIVE, INVALIDATED
-from .nodes import EMBEDDED_MODES, TIMELOCK
+from .nodes import EMBEDDED_MODES
 from .procedure import Procedure
 from .service_record import StoredRunHistory
 
@@ -63,71 +63,21 @@ class ServiceState(Enum):
         return self in (ServiceState.ROLLING_BACK, ServiceState.RENAMING)
 
 
-class MigrationCompleteness(Enum):
-    """How completely a service is on TimeLock, judging by its store and its nodes' configuration files."""
-
-    NONE = auto()
-    """The store is not invalidated, or a run is unfinished."""
-    PARTIAL = auto()
-    """A node's own file is for embedded timestamps."""
-    UNREAD = auto()
-    """The store is invalidated, and no node's file was read."""
-    HELD = auto()
-    """Every file that was read is for TimeLock, and a hold has replaced one of them."""
-    COMPLETE = auto()
-
-
-class BoundHandoverEvidence(Enum):
-    """How strong the recorded evidence is that a service's handover to TimeLock was completed."""
-
-    NONE = auto()
-    """The store is not invalidated."""
-    UNPROVED = auto()
-    """No run has finished a migration from this bound, so a node may still have timestamps from the store."""
-    WITHOUT_BOUND = auto()
-    """A run has ended on TimeLock, and the store has no number to compare that with."""
-    FINISHED = auto()
-    """A run has seen every embedded node stop, and the store has given out no block of timestamps since."""
-
-
 def is_above_bound(number: int | str, backup: int | None, bound: int | None) -> bool:
     """Return whether ``number`` exceeds the store's timestamp bound: its ``backup`` if any, else the live ``bound``."""
     highest = backup or bound
     return highest is not None and int(number) > int(highest)
 
 
-def classify_handover_evidence(
-    store_state: str | None, backup: int | None, bound: int | None, record: StoredRunHistory
-) -> BoundHandoverEvidence:
-    """Return how strong the evidence in the ``record`` is that the service's handover to TimeLock was completed."""
-    if store_state != INVALIDATED:
-        return BoundHandoverEvidence.NONE
-    fresh = int(record.recorded_timestamps.get("fresh", 0))
-    if is_above_bound(fresh, backup, bound):
-        return BoundHandoverEvidence.FINISHED
-    return BoundHandoverEvidence.WITHOUT_BOUND if fresh > int(backup or 0) else BoundHandoverEvidence.UNPROVED
+def is_handed_over(store_state: str | None, backup: int | None, bound: int | None, record: StoredRunHistory) -> bool:
+    """Return whether a run has seen every embedded node stop, and the store has given out no block since.
 
-
-def classify_migration_completeness(
-    handover: BoundHandoverEvidence, is_unfinished: bool, modes: Collection[str | None], embedded: Collection[str]
-) -> MigrationCompleteness:
-    """Return how completely a service is on TimeLock, judging by its store and its nodes' configuration files.
-
-    ``modes`` has the mode of each node's current file, or None. ``embedded`` are the nodes whose own file is embedded.
+    Until a run has finished a migration from this bound, a node may still have timestamps from the store.
     """
-    if handover is BoundHandoverEvidence.NONE or is_unfinished:
-        return MigrationCompleteness.NONE
-    known_modes = set(modes) - {None}
-    if known_modes == {TIMELOCK}:
-        return MigrationCompleteness.COMPLETE
-    if embedded:
-        return MigrationCompleteness.PARTIAL
-    return MigrationCompleteness.HELD if known_modes else MigrationCompleteness.UNREAD
+    return store_state == INVALIDATED and is_above_bound(record.recorded_timestamps.get("fresh", 0), backup, bound)
 
 
-def classify_service_mid_run(
-    procedure: Procedure, store_state: str | None = None, handover: BoundHandoverEvidence = BoundHandoverEvidence.NONE
-) -> ServiceState:
+def classify_service_mid_run(procedure: Procedure, store_state: str | None, was_handed_over: bool) -> ServiceState:
     """Return the state of a service on which ``procedure`` has begun and not ended.
 
     For a migration, the state of the store decides.
@@ -136,19 +86,19 @@ def classify_service_mid_run(
         return ServiceState.ROLLING_BACK if procedure.ends_embedded else ServiceState.RENAMING
     if store_state == ACTIVE:
         return ServiceState.MIGRATING
-    return ServiceState.JOINING if handover is BoundHandoverEvidence.FINISHED else ServiceState.HANDING_OVER
+    return ServiceState.JOINING if was_handed_over else ServiceState.HANDING_OVER
 
 
 def classify_service_between_runs(
     store_state: str | None,
-    arrival: MigrationCompleteness,
+    is_on_timelock: bool,
     repair: str | None,
     modes: Collection[str | None],
     embedded: Collection[str],
 ) -> ServiceState:
     """Return the migration state of a service that has no unfinished run.
 
-    ``modes`` and ``embedded`` are as in classify_migration_completeness.
+    ``modes`` has the mode of each node's current file, or None. ``embedded`` are the nodes whose own file is embedded.
     """
     if repair:
         return ServiceState.NEEDS_REPAIR
@@ -156,6 +106,6 @@ def classify_service_between_runs(
         return ServiceState.EMBEDDED
     if store_state == ACTIVE and len(embedded) == len(modes):
         return ServiceState.LEFT_HELD
-    if arrival in (MigrationCompleteness.COMPLETE, MigrationCompleteness.HELD):
+    if is_on_timelock or (store_state == INVALIDATED and any(modes) and not embedded):
         return ServiceState.MIGRATED
-    return ServiceState.PARTLY_MIGRATED if arrival is MigrationCompleteness.PARTIAL else ServiceState.UNCLEAR
+    return ServiceState.PARTLY_MIGRATED if store_state == INVALIDATED and embedded else ServiceState.UNCLEAR

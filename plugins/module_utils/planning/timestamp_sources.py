@@ -22,7 +22,6 @@ from .checks.record_checks import check_no_other_unfinished_run
 from .facts import ServiceFacts
 from .nodes import HELD, NOT_WRITABLE, Node
 from .procedure import Procedure
-from .service_state import BoundHandoverEvidence, MigrationCompleteness
 
 
 def get_target_source(service: ServiceFacts) -> str:
@@ -80,35 +79,16 @@ def may_start_on_target_source(service: ServiceFacts) -> bool:
     return service.request_abandons_blocked_undo or (is_there and is_alone)
 
 
-def get_source_approved_for_starts(service: ServiceFacts) -> str | None:
-    """Return the timestamp source on which the unfinished run has proved it safe to start nodes, or None."""
-    return service.trusted_node_sources_record.get("open") if service.record.has_unfinished_run else None
-
-
 def _continues_earlier_run(service: ServiceFacts) -> bool:
-    """Return whether this run resumes an earlier one, and so may rely on the safety proofs that it recorded.
-
-    A repair may lack proofs until it has passed its read back.
-    """
-    request, record = service.request, service.record
-    needs_all = (
-        request.rehearsal
-        or request.puts_back
-        or (record.document.get("repair") and get_source_approved_for_starts(service) != get_target_source(service))
-    )
-    return (
-        (record.has_unfinished_run or service.migrates_remaining_nodes)
-        and not needs_all
-        and not check_no_other_unfinished_run(service)
-    )
+    """Return whether this run resumes an earlier one, and so may rely on the safety proofs that it recorded."""
+    return service.is_in_between and not check_no_other_unfinished_run(service)
 
 
 def _only_restarts_migrated_nodes(service: ServiceFacts) -> bool:
     """Return whether the run only starts or restarts nodes of a migrated service, which all keep their namespace."""
     request = service.request
-    is_migrated = service.is_bound_invalidated and service.migration_completeness not in (
-        MigrationCompleteness.NONE,
-        MigrationCompleteness.PARTIAL,
+    is_migrated = service.is_bound_invalidated and not (
+        service.record.has_unfinished_run or service.embedded_node_names
     )
     return request.procedure.keeps_namespace and not request.puts_back and is_migrated
 
@@ -130,11 +110,15 @@ def find_sources_of_removed_nodes(service: ServiceFacts) -> dict[str, str]:
 
 def list_nodes_needing_no_stop_proof(service: ServiceFacts) -> list[str]:
     """Return the nodes without which a resumed run goes on: they are held, or can only run on its target source."""
-    if not _continues_earlier_run(service):
+    request, record, target = service.request, service.record, get_target_source(service)
+    # A repair may lack proofs until it has passed its read back.
+    has_passed = record.has_unfinished_run and service.trusted_node_sources_record.get("open") == target
+    needs_all = request.rehearsal or request.puts_back or (record.document.get("repair") and not has_passed)
+    if needs_all or not _continues_earlier_run(service):
         return []
     # A node on TimeLock beside an active store means that the store has lost its invalidation.
-    has_lost = service.request.procedure.starts_embedded and service.store_state == ACTIVE
-    usable = HELD if has_lost and not service.record.client_may_self_migrate else get_target_source(service)
+    has_lost = request.procedure.starts_embedded and service.store_state == ACTIVE
+    usable = HELD if has_lost and not record.client_may_self_migrate else target
     return [name for name, source in service.sources.nodes.items() if source in (HELD, usable)]
 
 
@@ -154,19 +138,16 @@ def plan_without_absent_nodes(
     if not (absent and len(absent) < len(service.nodes) and service.store_state):
         return service, full_plan
     nodes = tuple(node for node in service.nodes if node.name not in absent)
-    present = replace(service, nodes=nodes, absent=tuple(absent), absent_readings=service.readings)
+    present = replace(service, nodes=nodes, absent={name: service.readings[name] for name in absent})
     down, target = [node.name for node in present.nodes if not node.serves], get_target_source(service)
     # Unless a run has ended from this bound, an absent node may have a block of the store still.
-    has_arrived = _only_restarts_migrated_nodes(service) and service.handover_evidence is BoundHandoverEvidence.FINISHED
+    has_arrived = _only_restarts_migrated_nodes(service) and service.was_handed_over
     if has_arrived and down and service.sources.find_elsewhere(target).keys().isdisjoint(absent):
         # No node that serves is stopped while another one is missing.
         action_plan = plan_actions(present)
         stop = tuple(name for name in action_plan.stop if name in down)
         return present, replace(action_plan, stop=stop, turns=(down,), left_out=absent)
-    goes_on = (
-        service.record.has_unfinished_run or service.migrates_remaining_nodes
-    ) and not check_no_other_unfinished_run(service)
-    if goes_on and not service.request.procedure.keeps_namespace:
+    if _continues_earlier_run(service) and not service.request.procedure.keeps_namespace:
         action_plan = plan_actions(present)
         goes_forward = action_plan.todo in RUN_ACTIONS and not service.request.puts_back
         if goes_forward and _can_continue_with_present_nodes(service, present, {**absent, **action_plan.left_out}):

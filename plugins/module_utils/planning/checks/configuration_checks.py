@@ -18,7 +18,7 @@ from ..facts import Findings, ServiceFacts
 from ..grouping import group_by_key
 from ..nodes import HELD, TIMELOCK, Node
 from ..service_record import StoredRunHistory
-from ..service_state import BoundHandoverEvidence, ServiceState
+from ..service_state import ServiceState
 from .first_start import find_nodes_to_reconfigure, has_served_on_timelock
 
 _KEYS_SHARED_BY_ALL = ("namespace", "store", "kvs")
@@ -33,17 +33,7 @@ COPY_PEER_CONFIG_ADVICE = (
 def check_node_configs_agree(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
     """Return refusals if the nodes' configurations do not describe the same service."""
     # check_same_timelock judges the lists of an unfinished run.
-    return refuse_differing_config_keys(
-        service.readable_nodes, ("timelock_servers",) if _has_unfinished_run_or_migration(service) else ()
-    )
-
-
-def _has_unfinished_run_or_migration(service: ServiceFacts) -> bool:
-    """Return whether the service has an unfinished run, or is migrated but still has nodes to switch to TimeLock.
-
-    The run must then come before server_list.yml, which takes no service that is in between.
-    """
-    return service.record.has_unfinished_run or service.migrates_remaining_nodes
+    return refuse_differing_config_keys(service.readable_nodes, ("timelock_servers",) if service.is_in_between else ())
 
 
 def refuse_differing_config_keys(nodes: Sequence[Node], except_keys: tuple[str, ...] = ()) -> list[Refusal]:
@@ -138,7 +128,7 @@ def check_same_timelock(service: ServiceFacts, _action_plan: ActionPlan) -> Find
     """Return refusals for nodes whose TimeLock servers differ from the inventory's.
 
     An unfinished run goes on with another list of the same cluster, since no other playbook takes the service until it
-    has ended.
+    has ended. Nor does server_list.yml take one that still has nodes to switch to TimeLock.
     """
     found: Findings = []
     lost, rewritten = (
@@ -153,7 +143,7 @@ def check_same_timelock(service: ServiceFacts, _action_plan: ActionPlan) -> Find
             continue
         message = f"The node {node.name} uses {', '.join(in_order(used)) or 'no server'}."
         message += f" The inventory names {', '.join(in_order(named)) or 'none'}."
-        if same_cluster and _has_unfinished_run_or_migration(service) and not lost:
+        if same_cluster and service.is_in_between and not lost:
             found.append(
                 build_note(f"{message} If the service stays on TimeLock, run server_list.yml when this run has ended")
             )
@@ -208,7 +198,7 @@ def check_namespace_matches_record(service: ServiceFacts, _action_plan: ActionPl
         service.trusted_node_sources_record.get("open") and service.namespace in service.timelock.namespaces
     )
     has_let_start = service.is_bound_invalidated and service.state.is_migrating and bool(may_have_served)
-    is_migrated = service.handover_evidence is BoundHandoverEvidence.FINISHED or has_let_start
+    is_migrated = service.was_handed_over or has_let_start
     if service.state is ServiceState.RENAMING or (record.has_unfinished_run and not is_migrated):
         return []
     return _refuse_pre_rename_namespace(service.readable_nodes, record) + _refuse_unknown_namespace(

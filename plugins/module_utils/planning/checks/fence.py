@@ -19,7 +19,6 @@ from ...stores.session_names import describe_sessions
 from ..action_plan import ActionPlan
 from ..facts import ServiceFacts
 from ..nodes import TIMELOCK, Node
-from ..service_state import BoundHandoverEvidence
 from ..store_snapshot import LoginFenceSnapshot, StoreSnapshot, StoreSnapshots
 from ..timestamp_sources import get_target_source
 
@@ -129,7 +128,7 @@ def _changed(service: ServiceFacts, look: LoginFenceSnapshot, before: FenceOldAn
 def _check_none_is_cut_off(service: ServiceFacts, look: LoginFenceSnapshot) -> list[Refusal]:
     """Refuse a fence that would shut out nodes on TimeLock, which the run does not give the new login."""
     left = [node.name for node in service.nodes if node.mode == TIMELOCK and node.config.get("login") == look["old"]]
-    if service.handover_evidence is BoundHandoverEvidence.FINISHED and not service.record.document.get("fence"):
+    if service.was_handed_over and not service.record.document.get("fence"):
         left += [
             name
             for name in service.absent

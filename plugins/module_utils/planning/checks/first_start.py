@@ -15,12 +15,9 @@ from ..service_state import is_above_bound
 
 def has_served_on_timelock(service: ServiceFacts) -> bool:
     """Return whether any node is known to have served on TimeLock since the embedded timestamps were last in use."""
-    written = [entry["number"] for entry in service.store.get("corroboration") or []]
-    if (
-        service.never_ran_embedded
-        or has_migration_finished(service)
-        or any(_is_timestamp_above_bound(service, number) for number in written)
-    ):
+    written = max(service.store_reading.witnesses, default=0)
+    has_written = is_above_bound(written, service.store.get("backup"), service.store.get("bound"))
+    if service.never_ran_embedded or has_migration_finished(service) or has_written:
         return True
     return any(
         node.mode == TIMELOCK and node.serves and node.is_connected_to_timelock for node in service.readable_nodes
@@ -32,11 +29,8 @@ def has_migration_finished(service: ServiceFacts) -> bool:
 
     Later runs may have renamed the service since.
     """
-    return _is_timestamp_above_bound(service, service.record.recorded_timestamps.get("fresh", 0))
-
-
-def _is_timestamp_above_bound(service: ServiceFacts, number: int | str) -> bool:
-    return is_above_bound(number, service.store.get("backup"), service.store.get("bound"))
+    fresh = service.store_reading.get_recorded("fresh")
+    return is_above_bound(fresh, service.store.get("backup"), service.store.get("bound"))
 
 
 def find_switched_nodes_not_serving(service: ServiceFacts) -> list[Node]:

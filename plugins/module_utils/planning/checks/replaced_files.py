@@ -12,7 +12,6 @@ from ...refusal import Refusal
 from ..action_plan import ActionPlan
 from ..facts import ServiceFacts
 from ..nodes import TIMELOCK, Node
-from ..service_state import BoundHandoverEvidence
 from .closed_store import is_closed_to_timelock_starts
 
 _WRONG_CONFIG_CODES = ("config-mixed-active", "config-drifted", "config-other-timelock")
@@ -50,7 +49,7 @@ def add_pod_details_to_refusals(service: ServiceFacts, refusals: list[Refusal]) 
     missed_rollback = any(node.switched.get("how") == SWITCHED for node in wrong)
     if service.is_bound_live and is_closed_to_timelock_starts(service) and not missed_rollback:
         labels = "Embedded", "With the file for TimeLock, and no timestamps"
-    elif service.handover_evidence is BoundHandoverEvidence.FINISHED:
+    elif service.was_handed_over:
         wrong = [node for node in wrong if node.namespace != namespace]
         labels = f"On the namespace {namespace}", "On the wrong namespace, whose timestamps are old ones"
     else:

@@ -162,7 +162,7 @@ def _explain_foreign_namespace(service: ServiceFacts) -> str:
 
 def check_timelock_ahead_of_store(service: ServiceFacts) -> Refusal | None:
     """Return a refusal if TimeLock's next timestamp is not above the store's, or the request for it failed."""
-    fresh = service.timelock.get_timestamp_or_refusal(service.namespace)
+    fresh = service.timelock.fresh.get(service.namespace)
     if not isinstance(fresh, int):
         return fresh
     if service.may_have_used_rename_target:
@@ -183,6 +183,6 @@ def check_timelock_ahead_of_store(service: ServiceFacts) -> Refusal | None:
 
 def describe_namespace_status(service: ServiceFacts) -> str:
     """Return for the plan's table whether the service's namespace on TimeLock is listed, free or unusable."""
-    if service.timelock.refusals or isinstance(service.timelock.get_timestamp_or_refusal(service.namespace), Refusal):
+    if service.timelock.refusals or isinstance(service.timelock.fresh.get(service.namespace), Refusal):
         return "unusable"
     return "listed" if service.namespace in service.timelock.namespaces else "free"

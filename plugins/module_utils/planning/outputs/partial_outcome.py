@@ -8,10 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from ...bound import INVALIDATED
 from ..grouping import abbreviate_names
 from ..node_state import SERVING, get_node_states
 from ..service_plan import ServicePlan
-from ..service_state import BoundHandoverEvidence
 
 
 def explain_nodes_not_serving(now: ServicePlan, reasons: Mapping[str, str]) -> dict[str, str]:
@@ -49,4 +49,4 @@ def _uses_target_timestamp_source(planned: ServicePlan, now: ServicePlan, node: 
     if planned.procedure.enters_new_namespace:
         is_renamed = node in now.renamed if now.resuming else now.namespace == planned.namespace
         return on_timelock and is_renamed
-    return on_timelock and now.handover_evidence is not BoundHandoverEvidence.NONE
+    return on_timelock and now.store == INVALIDATED

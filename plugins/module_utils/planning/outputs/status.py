@@ -27,7 +27,7 @@ from ..node_state import (
 from ..nodes import EMBEDDED_MODES
 from ..resume_abort import ABORT
 from ..service_plan import FleetPlan, ServicePlan, parse_service_plans
-from ..service_state import BoundHandoverEvidence, MigrationCompleteness, ServiceState
+from ..service_state import ServiceState
 from .conditions import (
     RESTARTING,
     STARTING,
@@ -310,13 +310,13 @@ def _state(service: ServicePlan, wrong: list, codes: list) -> str:
         return "wrong"
     if state in _STATE_NAMES:
         return _STATE_NAMES[state]
-    if service.migration_completeness is MigrationCompleteness.COMPLETE and not codes:
+    if service.migrated and not codes:
         return "migrated"
     if service.todo == NEW:
         return "new"
     if state is ServiceState.EMBEDDED:
         return "embedded"
-    return "unclear" if service.handover_evidence is BoundHandoverEvidence.NONE else "invalidated"
+    return "invalidated" if service.store == INVALIDATED else "unclear"
 
 
 def _way_out(service: ServicePlan, wrong: list) -> dict:

@@ -20,7 +20,7 @@ from ..node_state import UNKNOWN, describe_availability, get_node_states
 from ..procedure import CHECK_MODE_OUTCOMES, OUTCOMES, ROLLBACK
 from ..resume_abort import ABORT
 from ..service_plan import PlanResult, RunPlan, ServicePlan, parse_service_plans
-from ..service_state import MigrationCompleteness, ServiceState
+from ..service_state import ServiceState
 from .conditions import describe_service_nodes, summarize_failure
 from .downtime import describe_downtime
 from .failed_services import (
@@ -185,7 +185,7 @@ def _elsewhere(service: ServicePlan, now: ServicePlan, was_moved: bool) -> Refus
         return Refusal.from_data(status["first"])
     on_timelock = service.store != ACTIVE if service.todo == RESTORE_NODES else not service.procedure.ends_embedded
     if on_timelock:
-        is_there = now.migration_completeness is MigrationCompleteness.COMPLETE and now.namespace == _namespace(service)
+        is_there = now.migrated and now.namespace == _namespace(service)
     else:
         is_there = now.state in (ServiceState.EMBEDDED, ServiceState.LEFT_HELD)
     if is_there or not was_moved or None in now.modes.values():
