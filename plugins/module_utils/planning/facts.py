@@ -460,6 +460,12 @@ class ServiceFacts:
             else None
         )
 
+    @property
+    def recorded_highest_issued(self) -> str | None:
+        """The number with which an unfinished rollback began, in place of a lost TimeLock's highest timestamp."""
+        number = self.record.document.get("highest_issued")
+        return str(number) if number and self.state is ServiceState.ROLLING_BACK else None
+
     @cached_property
     def blocking_lock_holder(self) -> RunLockHolder | None:
         """The holder of the service's lock, if it blocks this run."""

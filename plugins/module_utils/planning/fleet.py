@@ -150,7 +150,7 @@ def _plan_services(nodes: list[FleetNode], stores: StoreSnapshots, timelock: dic
         service = mark_nodes_that_cannot_serve(ServiceFacts(name, read[name], store, said, request))
         service = _with_confirmation(set_aside_waiting_punches(service), members, settings)
         taking_part = [member for member in members if member["name"] in service.node_names]
-        split = inventory.split_services({name: taking_part}, settings["playing"]).values()
+        split = inventory.split_services(name, taking_part, settings["playing"])
         service = without_timelock(service) if settings.get("is_automatic") else service
         plan = plan_service(service, [*split, *found])._replace(**shared[name])
         plan = plan._replace(next=choose_next_command(service, plan, found)._asdict())

@@ -28,6 +28,12 @@ def group_by_text(texts: Mapping[str, str]) -> list[tuple[str, str]]:
     return [(text, abbreviate_names(nodes)) for text, nodes in groups.items()]
 
 
+def describe_difference(what: str, values: Mapping[str, object]) -> str | None:
+    """Return a sentence with each node's value of ``what``; None if the ``values`` are all equal."""
+    first, listed = next(iter(values.values()), None), ", ".join(f"{name}: {value}" for name, value in values.items())
+    return f"The nodes differ in {what} ({listed})." if any(value != first for value in values.values()) else None
+
+
 def abbreviate_names(names: Sequence[str]) -> str:
     """Join the ``names`` with commas. A long list is cut short, and ends with "and N more"."""
     more = f" and {len(names) - _MAX_NAMES_SHOWN} more" if len(names) > _MAX_NAMES_SHOWN else ""

@@ -130,7 +130,7 @@ def _to_abort(service: ServiceFacts, highest_issued: str | None) -> Choice | Non
 def _rollback(service: ServiceFacts, highest_issued: str | None) -> Choice:
     """It does without a TimeLock that is away where nobody has to vouch for a number."""
     if not highest_issued and service.why_timelock_is_away and not number_to_vouch_for(service):
-        highest_issued = _number_on_record(service) or (
+        highest_issued = service.recorded_highest_issued or (
             highest_issued if find_proven_highest_timestamp(service) is None else ""
         )
     return Choice(ROLL_BACK, highest_issued=highest_issued)
@@ -146,15 +146,10 @@ def number_to_vouch_for(service: ServiceFacts) -> str | None:
         service.readable_nodes
     )
     return (
-        _number_on_record(service)
+        service.recorded_highest_issued
         if service.why_timelock_is_away and not (service.is_bound_live or is_proved)
         else None
     )
-
-
-def _number_on_record(service: ServiceFacts) -> str | None:
-    number = service.record.document.get("highest_issued")
-    return str(number) if number and service.state is ServiceState.ROLLING_BACK else None
 
 
 def _can_undo_rollback(service: ServiceFacts) -> bool:

@@ -89,9 +89,7 @@ def plan_service(service: ServiceFacts, inventory_refusals: Iterable[Finding]) -
         notes += node_checks.note_nodes_not_to_be_started(course) + note_confirmed_down(service)
         notes += note_config_fix_without_outage(course)
         stopped = [node for node in service.nodes if node.name in course.stop]
-        notes += node_checks.note_units_stopped_with_service(stopped)
-        notes += node_checks.note_unchecked_task_includes(stopped)
-        notes += node_checks.note_inventory_mistakes(stopped) + node_checks.note_settings_lost_on_restart(stopped)
+        notes += node_checks.note_side_effects_of_restart(stopped) + node_checks.note_inventory_mistakes(stopped)
     drifted = find_unsafe_drift(service) + find_second_timestamp_service(service)
     drifted += find_split_election(service) + wall_clock_checks.find_past_timestamp_regression(service)
     drifted += find_reverted_workloads(service)

@@ -15,7 +15,7 @@ from ...refusal import Refusal
 from ...timelock.servers import in_common, in_order
 from ..action_plan import MIGRATE, ROLL_BACK, ActionPlan
 from ..facts import Findings, ServiceFacts
-from ..grouping import group_by_key
+from ..grouping import describe_difference, group_by_key
 from ..nodes import HELD, TIMELOCK, Node
 from ..service_record import StoredRunHistory
 from ..service_state import ServiceState
@@ -23,6 +23,8 @@ from .first_start import find_nodes_to_reconfigure, has_served_on_timelock
 
 _KEYS_SHARED_BY_ALL = ("namespace", "store", "kvs")
 """The configuration keys in which all nodes of a service must agree, even while only some are on TimeLock."""
+_KEYS_OF_A_NAMESPACE = ("namespace", "timelock_client")
+"""The keys in which nodes differ while only some are renamed."""
 
 COPY_PEER_CONFIG_ADVICE = (
     "Do not release it as its file says: the file that is kept may be out of date. Give it the file that the others "
@@ -31,34 +33,23 @@ COPY_PEER_CONFIG_ADVICE = (
 
 
 def check_node_configs_agree(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
-    """Return refusals if the nodes' configurations do not describe the same service."""
+    """Return a refusal for each key in which the nodes' configurations differ, unless the run is changing it."""
+    nodes, procedure = service.readable_nodes, service.request.procedure
     # check_same_timelock judges the lists of an unfinished run.
-    return refuse_differing_config_keys(service.readable_nodes, ("timelock_servers",) if service.is_in_between else ())
-
-
-def refuse_differing_config_keys(nodes: Sequence[Node], except_keys: tuple[str, ...] = ()) -> list[Refusal]:
-    """Return a refusal for each configuration key in which the ``nodes`` differ, apart from ``except_keys``."""
-    shared = {node.name: node.config["shared"] for node in nodes}
-    switched = [node.name for node in nodes if node.own_mode == TIMELOCK]
-    others = [name for name in shared if name not in switched]
-    refusals = (
-        [_check_config_key_agrees(shared, list(shared), key) for key in _KEYS_SHARED_BY_ALL if key not in except_keys]
-        if shared
-        else []
-    )
-    for group in (switched, others):
-        keys = sorted(set(shared[group[0]]) - {*_KEYS_SHARED_BY_ALL, *except_keys}) if group else []
-        refusals += [_check_config_key_agrees(shared, group, key) for key in keys]
-    return [refusal for refusal in refusals if refusal]
-
-
-def _check_config_key_agrees(shared: Mapping[str, Mapping[str, object]], names: list[str], key: str) -> Refusal | None:
-    values = {name: shared[name][key] for name in names}
-    if all(value == values[names[0]] for value in values.values()):
-        return None
-    found = ", ".join(f"{name}: {value}" for name, value in values.items())
-    do = _SERVICE_MIXUP_ADVICE if key in ("namespace", "kvs") else None
-    return Refusal("config-nodes-disagree", f"The nodes differ in {key} ({found}).", do)
+    ignored: Sequence[str] = ("timelock_servers",) if service.is_in_between or procedure.keeps_namespace else ()
+    if procedure.enters_new_namespace and service.state is ServiceState.RENAMING:
+        ignored = _KEYS_OF_A_NAMESPACE
+    compared = [(key, nodes) for key in _KEYS_SHARED_BY_ALL]
+    for is_switched in (True, False):
+        if group := [node for node in nodes if (node.own_mode == TIMELOCK) == is_switched]:
+            compared += [(key, group) for key in sorted(group[0].config["shared"]) if key not in _KEYS_SHARED_BY_ALL]
+    refusals = []
+    for key, group in compared:
+        shared: dict[str, Mapping[str, object]] = {node.name: node.config["shared"] for node in group}
+        if key not in ignored and (found := describe_difference(key, {name: shared[name][key] for name in shared})):
+            do = _SERVICE_MIXUP_ADVICE if key in ("namespace", "kvs") else None
+            refusals.append(Refusal("config-nodes-disagree", found, do))
+    return refusals
 
 
 _SERVICE_MIXUP_ADVICE = (
@@ -206,14 +197,9 @@ def check_namespace_matches_record(service: ServiceFacts, _action_plan: ActionPl
     )
 
 
-def _has_newer_epoch_than_record(node: Node, record: StoredRunHistory) -> bool:
-    """Return whether ``node`` has seen a later run (a higher epoch) than the last one in the service's ``record``."""
-    return node.obeyed_epoch > record.epoch
-
-
 def has_config_from_unrecorded_run(node: Node, record: StoredRunHistory) -> bool:
     """Return whether ``node`` got its configuration file from a later run than the service's ``record`` knows."""
-    return _has_newer_epoch_than_record(node, record) and bool(node.probe.get("as_switched"))
+    return node.obeyed_epoch > record.epoch and bool(node.probe.get("as_switched"))
 
 
 def _drop_nodes_with_unrecorded_config(record: StoredRunHistory, nodes: Sequence[Node]) -> list[Node]:
@@ -280,7 +266,7 @@ def _choose_namespace_advice(do: str, nodes: Sequence[Node], record: StoredRunHi
 
     That run may have renamed the service.
     """
-    return _FIND_NAMESPACE_ADVICE if any(_has_newer_epoch_than_record(node, record) for node in nodes) else do
+    return _FIND_NAMESPACE_ADVICE if any(node.obeyed_epoch > record.epoch for node in nodes) else do
 
 
 _FIND_NAMESPACE_ADVICE = (

@@ -18,6 +18,7 @@ from ...stores.record import FenceOldAndNewLogins, FlatHandoverRecord
 from ...stores.session_names import describe_sessions
 from ..action_plan import ActionPlan
 from ..facts import ServiceFacts
+from ..grouping import describe_difference
 from ..nodes import TIMELOCK, Node
 from ..store_snapshot import LoginFenceSnapshot, StoreSnapshot, StoreSnapshots
 from ..timestamp_sources import get_target_source
@@ -144,9 +145,8 @@ def _unknown(service: ServiceFacts, look: LoginFenceSnapshot) -> Refusal | None:
         found = "The login in the configuration is encrypted or missing, so the run cannot tell whom to shut out."
         do = f"Write the login there in plain text. If you cannot, {_NO_FENCE}."
         return Refusal("config-secret-encrypted", found, do)
-    if len(set(named.values())) > 1:
-        found = ", ".join(f"{name}: {login}" for name, login in named.items())
-        return Refusal("config-nodes-disagree", f"The nodes differ in their login ({found}).")
+    if difference := describe_difference("their login", named):
+        return Refusal("config-nodes-disagree", difference)
     if look["old"] == look["new"]:
         return Refusal(
             "fence-login",

@@ -9,6 +9,7 @@ from __future__ import annotations
 import posixpath
 import re
 from collections import defaultdict
+from itertools import combinations
 from typing import Dict, List
 
 from ...addresses import unusable_host_names
@@ -18,7 +19,7 @@ from ...printable import limit_to
 from ...proofs import REASONS, require_reason
 from ...refusal import Refusal
 from ...timelock.servers import in_order
-from ..grouping import group_by_key
+from ..grouping import describe_difference, group_by_key
 from ..nodes import TIMELOCK, FleetNode, Node, config_of
 from ..procedure import Procedure
 from ..store_snapshot import StoreSnapshots
@@ -126,18 +127,16 @@ _ONE_NAME = (
 )
 
 
-def split_services(services: Members, playing: list) -> dict:
-    """A refusal for each service that has only some of its nodes in the play."""
-    refusals = {}
-    for name, nodes in services.items():
-        missing = [node["name"] for node in nodes if node["name"] not in playing]
-        if missing and len(missing) < len(nodes):
-            found, do = f"This run leaves out {', '.join(missing)} of the service {name}.", None
-            if hiding := [node["name"] for node in nodes if node.get("hides_group") and node["name"] in playing]:
-                found += f" {hiding[0]} names a host and a group, and --limit takes the host."
-                do = f"Rename one of them, or name every node: {limit_to(node['name'] for node in nodes)}"
-            refusals[name] = Refusal("inventory-service-split", found, do)
-    return refusals
+def split_services(name: str, nodes: list[FleetNode], playing: list) -> list:
+    """A refusal if the service ``name`` has only some of its ``nodes`` in the play."""
+    missing = [node["name"] for node in nodes if node["name"] not in playing]
+    if len(missing) in (0, len(nodes)):
+        return []
+    found, do = f"This run leaves out {', '.join(missing)} of the service {name}.", None
+    if hiding := [node["name"] for node in nodes if node.get("hides_group") and node["name"] in playing]:
+        found += f" {hiding[0]} names a host and a group, and --limit takes the host."
+        do = f"Rename one of them, or name every node: {limit_to(node['name'] for node in nodes)}"
+    return [Refusal("inventory-service-split", found, do)]
 
 
 def shared_nodes(services: Members) -> dict:
@@ -249,13 +248,11 @@ _OWN_RUNTIME = (
 
 def disagreeing_variables(nodes: list[FleetNode]) -> list:
     """Refusals for the variables of a service in which its nodes differ."""
-    refusals = []
-    for variable in sorted(nodes[0]["variables"]):
-        values = {node["name"]: node["variables"][variable] for node in nodes}
-        if any(value != nodes[0]["variables"][variable] for value in values.values()):
-            found = ", ".join(f"{name}: {value}" for name, value in values.items())
-            refusals.append(Refusal("inventory-vars-disagree", f"The nodes differ in {variable} ({found})."))
-    return refusals
+    return [
+        Refusal("inventory-vars-disagree", found)
+        for variable in sorted(nodes[0]["variables"])
+        if (found := describe_difference(variable, {node["name"]: node["variables"][variable] for node in nodes}))
+    ]
 
 
 def reasons_of(node: FleetNode) -> tuple:
@@ -301,11 +298,9 @@ def shared_bounds(identified: dict) -> dict:
     ``identified`` maps each service to (namespace, key-value service and table).
     """
     refusals = {}
-    names = sorted(identified)
-    for position, one in enumerate(names):
-        for other in names[position + 1 :]:
-            for index, what in enumerate(("namespace", "bound")):
-                if identified[one][index] and identified[one][index] == identified[other][index]:
-                    found = f"The services {one} and {other} have the same {what}: {identified[one][index]}."
-                    refusals[one] = refusals[other] = Refusal("inventory-namespace-shared", found)
+    for one, other in combinations(sorted(identified), 2):
+        for what, own, others in zip(("namespace", "bound"), identified[one], identified[other]):
+            if own and own == others:
+                found = f"The services {one} and {other} have the same {what}: {own}."
+                refusals[one] = refusals[other] = Refusal("inventory-namespace-shared", found)
     return refusals

@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Callable
 
 from ...bound import ACTIVE
 from ...findings import DRY_RUN, Finding, build_note
@@ -289,34 +288,18 @@ def note_held_but_running(service: ServiceFacts) -> list[Finding]:
     return notes
 
 
-def note_units_stopped_with_service(nodes: Sequence[Node]) -> list[Finding]:
-    """Return notes on the other units that stop together with the service on the ``nodes``, and stay down."""
-    return [
-        build_note(
-            f"{unit} stops with the service on {names}, and does not start again by itself: have"
-            " atlasdb_after_start_tasks start it"
-        )
-        for unit, names in _group_nodes_by_finding(nodes, lambda node: node.probe.get("stops_along", []))
-    ]
+def note_side_effects_of_restart(nodes: Sequence[Node]) -> list[Finding]:
+    """Return notes on what the restart of the ``nodes`` stops along, may lose, or runs unchecked. Each is told once."""
+    effects = [(_STOPS_ALONG, unit, node) for node in nodes for unit in node.probe.get("stops_along", [])]
+    effects += [(_UNSEEN_INCLUDE, include, node) for node in nodes for include in node.facts.get("unseen_tasks", [])]
+    effects += [(_NOT_CARRIED, setting, node) for node in nodes for setting in node.probe.get("not_carried", [])]
+    groups = group_by_key(((text, what), node.name) for text, what, node in effects)
+    return [build_note(text.format(what=what, nodes=", ".join(names))) for (text, what), names in groups.items()]
 
 
-def note_settings_lost_on_restart(nodes: Sequence[Node]) -> list[Finding]:
-    """Return notes on settings that the nodes' running processes have, and that a restart may lose."""
-    return [
-        build_note(f"on {names} the service comes back without {setting}, unless its start command sees to that")
-        for setting, names in _group_nodes_by_finding(nodes, lambda node: node.probe.get("not_carried", []))
-    ]
-
-
-def note_unchecked_task_includes(nodes: Sequence[Node]) -> list[Finding]:
-    """Return notes on the includes in the nodes' hook task files that could not be checked before the run."""
-    return [
-        build_note(f"{include}, which only the run can name on {names}: whether Ansible can load it was not looked at")
-        for include, names in _group_nodes_by_finding(nodes, lambda node: node.facts.get("unseen_tasks", []))
-    ]
-
-
-def _group_nodes_by_finding(nodes: Sequence[Node], list_findings: Callable[[Node], list[str]]) -> list[tuple[str, str]]:
-    """Return pairs of a finding and the comma-separated names of the nodes that have it."""
-    by_finding = group_by_key((finding, node.name) for node in nodes for finding in list_findings(node))
-    return [(finding, ", ".join(names)) for finding, names in by_finding.items()]
+_STOPS_ALONG = (
+    "{what} stops with the service on {nodes}, and does not start again by itself: have atlasdb_after_start_tasks"
+    " start it"
+)
+_UNSEEN_INCLUDE = "{what}, which only the run can name on {nodes}: whether Ansible can load it was not looked at"
+_NOT_CARRIED = "on {nodes} the service comes back without {what}, unless its start command sees to that"

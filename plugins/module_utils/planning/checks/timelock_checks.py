@@ -95,11 +95,6 @@ def _was_bound_invalidated_safely(journal: list[JournalEntrySummary], names: lis
     return len(before) < len(done) and forwarded and all((_STOP_EFFECT, name) in before for name in names)
 
 
-def check_timelock_answers(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
-    """Return the refusals that say why TimeLock cannot be used, if it cannot."""
-    return list(service.timelock.refusals)
-
-
 def note_unresponsive_servers(service: ServiceFacts) -> list[Finding]:
     """Return a note on the listed TimeLock servers that do not answer.
 
@@ -129,9 +124,9 @@ def note_too_few_servers(service: ServiceFacts) -> list[Finding]:
 
 
 def check_timelock_ready(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
-    """Return a refusal if TimeLock is behind the store, or the service's namespace there is somebody else's."""
+    """Return refusals if TimeLock cannot be used, is behind the store, or the namespace there is somebody else's."""
     if service.store_state is None or service.timelock.refusals:
-        return []
+        return list(service.timelock.refusals)
     name, namespace = service.name, service.namespace
     listed = namespace in service.timelock.namespaces
     if service.is_bound_invalidated and not listed and not get_requested_repair(service):

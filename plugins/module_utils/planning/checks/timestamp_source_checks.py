@@ -111,6 +111,13 @@ def refuse_live_bound_with_timelock(service: ServiceFacts, do: str | None = None
     return Refusal("config-mixed-active", found, do)
 
 
+def refuse_not_on_timelock(service: ServiceFacts, do: str | None) -> Refusal:
+    """Return the refusal of a procedure that takes only a service whose store and nodes are all on TimeLock."""
+    names = ", ".join(service.embedded_node_names)
+    found = f"The service {service.name} is not on TimeLock: its store is {service.store_state}"
+    return Refusal("rename-not-migrated", f"{found}, and {names} not configured for it." if names else f"{found}.", do)
+
+
 def check_store_invalidated_for_timelock(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
     """Return refusals if the store is still active, although nodes are configured for TimeLock.
 
@@ -307,14 +314,9 @@ def _list_rewritten_files(service: ServiceFacts) -> list[tuple[str, bool]]:
 def _find_timestamp_source_conflicts(service: ServiceFacts) -> list[Refusal]:
     if service.is_bound_live:
         return report_lost_store_invalidation(service) + _refuse_embedded_on_restored_store(service)
-    if not service.is_bound_invalidated or service.state is ServiceState.ROLLING_BACK:
-        return [] if service.is_locked_by_live_run else _refuse_mixed_timestamp_sources(service)
-    refusals = (
-        []
-        if service.is_locked_by_live_run
-        else _refuse_nodes_on_old_config(service) + _refuse_mixed_namespaces(service)
-    )
-    if not service.all_nodes_readable or service.record.has_unfinished_run:
+    has_left_store = service.is_bound_invalidated and service.state is not ServiceState.ROLLING_BACK
+    refusals = [] if service.is_locked_by_live_run else _refuse_mixed_timestamp_sources(service, has_left_store)
+    if not (has_left_store and service.all_nodes_readable) or service.record.has_unfinished_run:
         return refusals
     return refusals + _refuse_reverted_nodes(
         node for node in service.nodes if node.name not in service.workloads_with_reverted_config
@@ -350,39 +352,25 @@ _RESTORED_BACKUP_ADVICE = (
 )
 
 
-def _refuse_nodes_on_old_config(service: ServiceFacts) -> list[Refusal]:
-    """Return refusals for nodes that run with their old configuration, although the store is invalidated.
+def _refuse_mixed_timestamp_sources(service: ServiceFacts, has_left_store: bool) -> list[Refusal]:
+    """Return refusals for nodes that run on different sources, or on the store although the service has left it.
 
     Such a node issues what is left of its block from memory, below what TimeLock issues. A handover stops it.
-    """
-    return [
-        Refusal(
-            "node-on-old-service",
-            f"{node.name} runs with its old configuration ({node.mode}), and the store is invalidated.",
-        )
-        for node in service.nodes
-        if node.runs_old and node.name not in service.workloads_with_reverted_config
-    ]
-
-
-def _refuse_mixed_timestamp_sources(service: ServiceFacts) -> list[Refusal]:
-    """Return a refusal if one node runs on TimeLock while another runs with its old, embedded configuration.
-
     A held node is judged by its saved original configuration.
     """
-    old = [node.name for node in service.nodes if node.runs_old]
-    new = [node.name for node in service.nodes if node.runs_on_timelock]
-    if not old or not new:
-        return []
-    found = f"{', '.join(old)} runs with its old configuration, and {', '.join(new)} with one for TimeLock."
-    return [Refusal("config-mixed-active", found)]
-
-
-def _refuse_mixed_namespaces(service: ServiceFacts) -> list[Refusal]:
-    """Return a refusal if nodes run on different TimeLock namespaces, which repeat each other's timestamps."""
-    running = {node.name: node.namespace for node in service.nodes if node.runs_on_timelock}
-    if len(set(running.values())) < 2:
-        return []
-    found = ", ".join(f"{name} runs with the namespace {namespace}" for name, namespace in running.items())
-    do = "Stop these nodes now: the two namespaces issue the same timestamps. Find who put an old file back."
-    return [Refusal("config-drifted", f"{found}.", do)]
+    old = {node.name: node.mode for node in service.nodes if node.runs_old}
+    new = {node.name: node.namespace for node in service.nodes if node.runs_on_timelock}
+    if not has_left_store:
+        found = f"{', '.join(old)} runs with its old configuration, and {', '.join(new)} with one for TimeLock."
+        return [Refusal("config-mixed-active", found)] if old and new else []
+    found = "{} runs with its old configuration ({}), and the store is invalidated."
+    refusals = [
+        Refusal("node-on-old-service", found.format(name, mode))
+        for name, mode in old.items()
+        if name not in service.workloads_with_reverted_config
+    ]
+    if len(set(new.values())) > 1:
+        found = ", ".join(f"{name} runs with the namespace {namespace}" for name, namespace in new.items())
+        do = "Stop these nodes now: the two namespaces issue the same timestamps. Find who put an old file back."
+        refusals.append(Refusal("config-drifted", f"{found}.", do))
+    return refusals

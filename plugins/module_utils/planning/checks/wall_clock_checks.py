@@ -11,6 +11,7 @@ leading node's, or that of TimeLock's leader. So the clock takes a step at each 
 from __future__ import annotations
 
 from datetime import datetime, timezone
+from operator import itemgetter
 
 from ...client_config.reading import LEADER
 from ...client_config.versions import parse_version
@@ -146,7 +147,7 @@ def _explain_missing_punch(service: ServiceFacts, node: Node) -> str | None:
         return "is not healthy"
     if node.runs_on_timelock and service.record.has_unfinished_run and node.probe.get("as_switched"):
         return "was started by an unfinished run, and may not have come to serve"
-    return "started a moment ago" if _get_uptime_ms(node) <= _get_max_punch_gap_ms(node) else None
+    return "started a moment ago" if (node.up_for or 0) * 1000 <= _get_max_punch_gap_ms(node) else None
 
 
 def _get_punch_interval(node: Node) -> int | None:
@@ -169,12 +170,6 @@ def _get_node_clock_ms(node: Node) -> int:
     return int(node.probe["clock"] * 1000)
 
 
-def _get_uptime_ms(node: Node) -> float:
-    """Return the age of the node's process in milliseconds."""
-    started = node.probe["process"].get("started_at")
-    return 0 if started is None else _get_node_clock_ms(node) - started * 1000
-
-
 def _was_bound_written_since_start(service: ServiceFacts) -> bool:
     """Return whether the store's live bound was written since the service started.
 
@@ -184,7 +179,7 @@ def _was_bound_written_since_start(service: ServiceFacts) -> bool:
     embedded = [node for node in _list_running_nodes(service) if node.mode in EMBEDDED_MODES]
     if not written or not embedded:
         return False
-    return written >= min(_get_node_clock_ms(node) - _get_uptime_ms(node) for node in embedded)
+    return written >= min(_get_node_clock_ms(node) - (node.up_for or 0) * 1000 for node in embedded)
 
 
 def check_timestamps_rose(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
@@ -222,9 +217,9 @@ def _find_current_timestamp_regression(service: ServiceFacts) -> tuple[PunchedTi
     ]
     # While TimeLock's clock repeats minutes that the nodes' clock had, the punches of both lie between each other.
     recent = _list_recent_timelock_punches(service, on_timelock[0]) if on_timelock else []
-    highest = max(recent, key=_get_punch_timestamp, default=None)
+    highest = max(recent, key=itemgetter("timestamp"), default=None)
     if highest and highest["timestamp"] <= _get_handover_timestamp(service):
-        present.append(min(recent, key=_get_punch_timestamp))
+        present.append(min(recent, key=itemgetter("timestamp")))
     regression = _find_first_timestamp_regression(service, samples, present)
     if (
         regression
@@ -275,10 +270,6 @@ def _measure_clock_skew(clocks: list[int]) -> int:
     return max(clocks, default=0) - min(clocks, default=0)
 
 
-def _get_punch_timestamp(punch: PunchedTimestamp) -> int:
-    return punch["timestamp"]
-
-
 def _describe_timestamp_regression(before: PunchedTimestamp, after: PunchedTimestamp) -> str:
     return (
         f"At {_format_utc(before['at'])} its clients wrote down the timestamp {before['timestamp']}, and at"
@@ -299,7 +290,7 @@ def note_timestamp_history(service: ServiceFacts, _action_plan: ActionPlan) -> F
         or _find_current_timestamp_regression(service)
     ):
         return []
-    punches = sorted(snapshot["punches"], key=_get_punch_timestamp)
+    punches = sorted(snapshot["punches"], key=itemgetter("timestamp"))
     if snapshot["unread"] or len(punches) < 2:
         reason = snapshot["unread"] or "Its clients wrote down too few."
         return [

@@ -41,18 +41,8 @@ def check_workloads(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
         _note_ordered_start,
     )
     findings = [finding for node in nodes for check in checks for finding in check(service, node)]
-    return [
-        *findings,
-        *(
-            _note_server_list_outage(service, node)
-            for node in nodes
-            if _will_stop_for_new_server_list(action_plan, node)
-        ),
-    ]
-
-
-def _will_stop_for_new_server_list(action_plan: ActionPlan, node: Node) -> bool:
-    return action_plan.todo == NEW_SERVER_LIST and node.name in action_plan.stop and node.process.listening_anywhere
+    stopped = [node for node in nodes if action_plan.todo == NEW_SERVER_LIST and node.name in action_plan.stop]
+    return findings + [_note_server_list_outage(service, node) for node in stopped if node.process.listening_anywhere]
 
 
 def _note_server_list_outage(service: ServiceFacts, node: Node) -> Finding:
@@ -77,17 +67,12 @@ def _has_unfinished_run(service: ServiceFacts) -> bool:
 
 def _check_procedure_supported(service: ServiceFacts, node: Node) -> Iterator[Refusal]:
     request = service.request
-    missing = (
-        (request.rehearsal == ROLLING, "A rolling rehearsal", "Rehearse it without timelock_rehearse_rolling."),
-        (
-            request.procedure.starts_embedded and request.migration == AUTOMATED and not request.puts_back,
-            "The client's own migration",
-            "Set timelock_migration to manual.",
-        ),
-    )
-    for applies, feature, do in missing:
-        if applies:
-            yield Refusal(_UNSUPPORTED_CODE, f"{node.name}: {feature} is not supported on Kubernetes.", do)
+    if request.rehearsal == ROLLING:
+        found = f"{node.name}: A rolling rehearsal is not supported on Kubernetes."
+        yield Refusal(_UNSUPPORTED_CODE, found, "Rehearse it without timelock_rehearse_rolling.")
+    if request.procedure.starts_embedded and request.migration == AUTOMATED and not request.puts_back:
+        found = f"{node.name}: The client's own migration is not supported on Kubernetes."
+        yield Refusal(_UNSUPPORTED_CODE, found, "Set timelock_migration to manual.")
 
 
 def _check_no_rollout(service: ServiceFacts, node: Node) -> Iterator[Refusal]:

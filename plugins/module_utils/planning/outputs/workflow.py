@@ -14,6 +14,7 @@ from typing import Any, Mapping, TypedDict
 from ...refusal import Refusal
 from ..action_plan import MIGRATE
 from ..checks.workflow_job import JOB_VARIABLE
+from ..confirmation import parse_node_names
 from ..plan_file import SavedPlan, parse_plan, require_readable_plan_file
 from ..service_plan import ServicePlan, parse_service_plans
 from ..waves import rounds_without_shared_files
@@ -109,9 +110,7 @@ def _choose_canary_services(option: object, moving: list[str]) -> list[str]:
 
     With -e the names may come as comma-separated text.
     """
-    named = {str(name).strip() for name in (option if isinstance(option, list) else str(option or "").split(","))} - {
-        ""
-    }
+    named = set(parse_node_names(option)) - {""}
     if unknown := sorted(named.difference(moving)):
         found = f"timelock_workflow_canary names {', '.join(unknown)}, which the plan does not move."
         raise Refusal("inventory-vars-invalid", found, "Name only services of the plan in timelock_workflow_canary.")

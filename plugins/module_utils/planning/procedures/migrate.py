@@ -31,16 +31,29 @@ from ..nodes import EMBEDDED_MODES, TIMELOCK
 from ..service_state import MISPLACED_BACKUP_CODE
 from ..sessions import visibility as session_visibility
 
-CHECKS = (
+NODE_CHECKS = (
     second_service.check_no_second_timestamp_service,
     node_checks.note_held_nodes_with_old_config,
     node_checks.check_down_nodes_once_seen_running,
     configuration_checks.check_node_configs_agree,
     configuration_checks.note_harmless_config_keys,
     configuration_checks.check_inventory_has_all_leaders,
-    election_checks.check_restore_has_one_election,
     configuration_checks.check_same_timelock,
     configuration_checks.check_namespace_matches_record,
+)
+RECORD_CHECKS = (
+    record_checks.check_store_matches_earlier_runs,
+    unlisted_nodes.check_unlisted_nodes,
+    record_checks.check_service_not_locked,
+    manual_migration.check_manual_migration,
+)
+"""A rollback and a rename have these two groups of checks too."""
+
+TIMELOCK_CHECKS = (timelock_checks.check_timelock_ready, reach_checks.check_nodes_reach_timelock)
+
+CHECKS = (
+    *NODE_CHECKS,
+    election_checks.check_restore_has_one_election,
     first_start.check_regenerated_configs,
     client_migration.suitable,
     session_visibility.check_sessions_visible,
@@ -50,17 +63,12 @@ CHECKS = (
     wall_clock_checks.note_timelock_clock_skew,
     wall_clock_checks.check_timestamps_rose,
     wall_clock_checks.note_timestamp_history,
-    record_checks.check_store_matches_earlier_runs,
-    unlisted_nodes.check_unlisted_nodes,
-    record_checks.check_service_not_locked,
-    manual_migration.check_manual_migration,
+    *RECORD_CHECKS,
     timestamp_source_checks.check_restarted_since_switch,
     timestamp_source_checks.check_pending_self_migration,
     timestamp_source_checks.check_store_invalidated_for_timelock,
     timestamp_source_checks.check_no_timelock_nodes_mid_rollback,
-    timelock_checks.check_timelock_answers,
-    timelock_checks.check_timelock_ready,
-    reach_checks.check_nodes_reach_timelock,
+    *TIMELOCK_CHECKS,
     fence.shuts_out_the_old_login,
     version_checks.check_client_server_compatible,
 )

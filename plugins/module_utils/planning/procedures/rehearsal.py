@@ -12,10 +12,10 @@ from ...client_config.reading import LEADER
 from ...findings import Finding, build_note
 from ...refusal import Refusal
 from ..action_plan import LEFT_ALONE, MIGRATE, ROLLING, ActionPlan, group_into_restart_batches
-from ..checks import reach_checks, timelock_checks
 from ..checks.configuration_checks import COPY_PEER_CONFIG_ADVICE
 from ..facts import Findings, ServiceFacts
 from . import migrate
+from .migrate import TIMELOCK_CHECKS
 
 
 def plan_actions(service: ServiceFacts) -> ActionPlan:
@@ -99,13 +99,6 @@ def check_saved_configs_are_embedded(service: ServiceFacts, action_plan: ActionP
     found = "{} was given a file for TimeLock before its hold, and the store is active."
     switched = [node.name for node in service.readable_nodes if node.name not in service.embedded_node_names]
     return [Refusal("config-nodes-disagree", found.format(name), COPY_PEER_CONFIG_ADVICE) for name in switched]
-
-
-TIMELOCK_CHECKS = (
-    timelock_checks.check_timelock_answers,
-    timelock_checks.check_timelock_ready,
-    reach_checks.check_nodes_reach_timelock,
-)
 
 
 def run_migration_checks(service: ServiceFacts, action_plan: ActionPlan) -> Findings:

@@ -10,25 +10,15 @@ from ...bound import ACTIVE
 from ...findings import build_note
 from ...refusal import Refusal
 from ..action_plan import NOTHING, RENAME, ActionPlan
-from ..checks import (
-    configuration_checks,
-    manual_migration,
-    node_checks,
-    record_checks,
-    store_checks,
-    timelock_checks,
-    unlisted_nodes,
-    wall_clock_checks,
-)
+from ..checks import record_checks, store_checks, timelock_checks, wall_clock_checks
+from ..checks.timestamp_source_checks import refuse_not_on_timelock
 from ..facts import ServiceFacts
 from ..nodes import TIMELOCK
 from ..service_plan import ServicePlan
 from ..service_state import ServiceState
 from ..sessions import visibility as session_visibility
 from ..timestamp_sources import may_start_on_target_source
-
-_OF_A_NAMESPACE = ("namespace", "timelock_client")
-"""The keys in which nodes differ while only some are renamed."""
+from .migrate import NODE_CHECKS, RECORD_CHECKS
 
 
 def wrong_request(target: str | None, playing: list) -> Refusal | None:
@@ -86,36 +76,22 @@ def _serving_renamed(service: ServiceFacts) -> list[str]:
     return serving if may_start_on_target_source(service) else []
 
 
-def configurations(service: ServiceFacts, course: ActionPlan) -> list:
-    """Refusals if the nodes' configurations disagree. During a rename they may differ in the namespace."""
-    if service.state is not ServiceState.RENAMING:
-        return configuration_checks.check_node_configs_agree(service, course)
-    found, leaving = (
-        configuration_checks.refuse_differing_config_keys(service.readable_nodes, _OF_A_NAMESPACE),
-        former(service),
-    )
-    target = service.request.rename_to
-    for node in service.readable_nodes:
-        if node.namespace not in (leaving, target):
-            words = (
-                f"The node {node.name} has the namespace {node.namespace}, but the rename is from {leaving} to"
-                f" {target}."
-            )
-            found.append(Refusal("config-nodes-disagree", words))
-    return found
+def check_no_third_namespace(service: ServiceFacts, _course: ActionPlan) -> list[Refusal]:
+    """Refuse nodes that have neither the old nor the new namespace of an unfinished rename."""
+    leaving, target = former(service), service.request.rename_to
+    found = "The node {} has the namespace {}, but the rename is from {} to {}."
+    return [
+        Refusal("config-nodes-disagree", found.format(node.name, node.namespace, leaving, target))
+        for node in service.readable_nodes
+        if service.state is ServiceState.RENAMING and node.namespace not in (leaving, target)
+    ]
 
 
 def timestamp_source(service: ServiceFacts, _course: ActionPlan) -> list:
     """A refusal unless every node is on TimeLock. A held node is judged by its kept file."""
     if service.store_state is None or (service.is_bound_invalidated and not service.embedded_node_names):
         return []
-    found = f"The store of {service.name} is {service.store_state}"
-    found += (
-        f", and {', '.join(service.embedded_node_names)} not configured for TimeLock."
-        if service.embedded_node_names
-        else "."
-    )
-    return [Refusal("rename-not-migrated", found, _way_on(service))]
+    return [refuse_not_on_timelock(service, _way_on(service))]
 
 
 def _way_on(service: ServiceFacts) -> str | None:
@@ -182,20 +158,13 @@ def _unusable(service: ServiceFacts) -> Refusal | None:
 
 
 CHECKS = (
-    node_checks.note_held_nodes_with_old_config,
-    node_checks.check_down_nodes_once_seen_running,
-    configurations,
-    configuration_checks.note_harmless_config_keys,
-    configuration_checks.check_same_timelock,
-    configuration_checks.check_namespace_matches_record,
+    *NODE_CHECKS,
+    check_no_third_namespace,
     session_visibility.check_sessions_visible,
     *store_checks.COMMON_STORE_CHECKS,
     store_checks.check_no_timestamp_above_bound,
     wall_clock_checks.check_nodes_write_to_store,
-    record_checks.check_store_matches_earlier_runs,
-    unlisted_nodes.check_unlisted_nodes,
-    record_checks.check_service_not_locked,
-    manual_migration.check_manual_migration,
+    *RECORD_CHECKS,
     timestamp_source,
     new_namespace,
 )

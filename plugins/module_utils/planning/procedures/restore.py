@@ -16,7 +16,7 @@ from ..facts import Findings, ServiceFacts
 from ..nodes import HELD
 from ..timestamp_sources import check_way_back
 from . import migrate, rename, rollback, server_list
-from .rehearsal import TIMELOCK_CHECKS
+from .migrate import TIMELOCK_CHECKS
 
 _PLANNERS_BY_DIRECTION = {MIGRATE: migrate, ROLL_BACK: rollback, RENAME: rename, NEW_SERVER_LIST: server_list}
 

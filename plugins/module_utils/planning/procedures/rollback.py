@@ -14,20 +14,7 @@ from ...client_config.versions import parse_version
 from ...findings import build_accepted_risk_note, build_note
 from ...refusal import Refusal
 from ..action_plan import NOTHING, ROLL_BACK, ROLLED_BACK, ActionPlan
-from ..checks import (
-    configuration_checks,
-    election_checks,
-    fence,
-    manual_migration,
-    node_checks,
-    record_checks,
-    second_service,
-    store_checks,
-    timelock_checks,
-    timestamp_source_checks,
-    unlisted_nodes,
-    wall_clock_checks,
-)
+from ..checks import election_checks, fence, store_checks, timelock_checks, timestamp_source_checks, wall_clock_checks
 from ..checks.first_start import has_served_on_timelock
 from ..checks.numbers import issued
 from ..checks.timelock_checks import find_proven_highest_timestamp
@@ -36,6 +23,7 @@ from ..nodes import HELD, TIMELOCK
 from ..service_plan import ServicePlan
 from ..service_state import ServiceState
 from ..sessions import visibility as session_visibility
+from .migrate import NODE_CHECKS, RECORD_CHECKS
 
 ONE_NODE_ONLY = (0, 910, 0)
 """From this version on, a client refuses a leader block with more than one node (release notes 0.910.0)."""
@@ -116,8 +104,7 @@ def _on_record(service: ServiceFacts) -> str | None:
 
     It is valid only if no node is configured for TimeLock, since such a node could have got higher timestamps.
     """
-    embedded = service.state is ServiceState.ROLLING_BACK and len(service.embedded_node_names) == len(service.nodes)
-    return service.record.document.get("highest_issued") if embedded else None
+    return service.recorded_highest_issued if len(service.embedded_node_names) == len(service.nodes) else None
 
 
 def proved_highest(service: ServiceFacts) -> str | None:
@@ -210,19 +197,14 @@ def _logins_that_would_stay(service: ServiceFacts, course: ActionPlan) -> list[R
     ]
 
 
-def timelock(service: ServiceFacts, course: ActionPlan) -> list:
+def timelock(service: ServiceFacts, _course: ActionPlan) -> list:
     """Refusals if TimeLock's last issued timestamp cannot be determined."""
+    # TimeLock's timestamps do not matter for a service that never left its store.
+    if service.store_state == ACTIVE and service.state is not ServiceState.ROLLING_BACK:
+        return []
     if service.request.rolls_back_without_timelock:
-        return _lost(service) if service.store_state is not None and _asks_timelock(service) else []
-    if service.store_state is None or _asks_timelock(service):
-        unusable = timelock_checks.check_timelock_answers(service, course)
-        return unusable or (_can_tell(service) if service.store_state is not None else [])
-    return []
-
-
-def _asks_timelock(service: ServiceFacts) -> bool:
-    """Whether TimeLock's timestamps matter. They do not for a service that never left its store."""
-    return service.store_state != ACTIVE or service.state is ServiceState.ROLLING_BACK
+        return _lost(service) if service.store_state else []
+    return list(service.timelock.refusals) or (_can_tell(service) if service.store_state else [])
 
 
 def _can_tell(service: ServiceFacts) -> list:
@@ -239,14 +221,9 @@ def _can_tell(service: ServiceFacts) -> list:
     if namespace not in service.timelock.namespaces:
         found = f"TimeLock has no namespace {namespace}, so it cannot tell the last timestamp that it issued there."
         return [Refusal("reverse-timelock-lost", found)]
-    named = service.record.document.get("highest_issued") if service.state is ServiceState.ROLLING_BACK else None
-    fresh = service.fresh_timestamp
-    if (
-        named
-        and fresh is not None
-        and fresh <= int(named)
-        and not (service.is_bound_live or service.record.document.get("highest_proved"))
-    ):
+    named, fresh = service.recorded_highest_issued, service.fresh_timestamp
+    is_settled = service.is_bound_live or service.record.document.get("highest_proved")
+    if named and fresh is not None and fresh <= int(named) and not is_settled:
         found = f"TimeLock is back with the timestamp {fresh}, but timelock_highest_issued was {named}."
         return [Refusal("reverse-timelock-lost", found, _BRING_IT_ABOVE)]
     wrong = timelock_checks.check_timelock_ahead_of_store(service)
@@ -317,22 +294,12 @@ _NO_FORMER = (
 )
 
 CHECKS = (
-    second_service.check_no_second_timestamp_service,
-    node_checks.note_held_nodes_with_old_config,
-    node_checks.check_down_nodes_once_seen_running,
-    configuration_checks.check_node_configs_agree,
-    configuration_checks.note_harmless_config_keys,
-    configuration_checks.check_inventory_has_all_leaders,
-    configuration_checks.check_same_timelock,
-    configuration_checks.check_namespace_matches_record,
+    *NODE_CHECKS,
     session_visibility.check_sessions_visible,
     *store_checks.COMMON_STORE_CHECKS,
     wall_clock_checks.check_nodes_write_to_store,
     wall_clock_checks.note_timelock_clock_skew,
-    record_checks.check_store_matches_earlier_runs,
-    unlisted_nodes.check_unlisted_nodes,
-    record_checks.check_service_not_locked,
-    manual_migration.check_manual_migration,
+    *RECORD_CHECKS,
     timestamp_source,
     check_one_election,
     timelock,

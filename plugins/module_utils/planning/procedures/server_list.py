@@ -12,15 +12,14 @@ from ..action_plan import NEW_SERVER_LIST, NOTHING, ActionPlan, group_into_resta
 from ..checks import (
     configuration_checks,
     node_checks,
-    reach_checks,
     record_checks,
     store_checks,
-    timelock_checks,
     timestamp_source_checks,
     unlisted_nodes,
 )
 from ..facts import ServiceFacts
 from ..nodes import HELD
+from .migrate import TIMELOCK_CHECKS
 
 
 def plan_actions(service: ServiceFacts) -> ActionPlan:
@@ -31,7 +30,7 @@ def plan_actions(service: ServiceFacts) -> ActionPlan:
     outdated = [
         node.name
         for node, used, listed in configuration_checks.list_used_and_wanted_servers(service)
-        if _server_lists_differ(used, listed)
+        if in_order(used) != in_order(listed)
     ]
     outdated = [] if service.request.starts_only else outdated
     down = [node.name for node in service.readable_nodes if not node.serves]
@@ -42,15 +41,6 @@ def plan_actions(service: ServiceFacts) -> ActionPlan:
     return ActionPlan(todo=todo, stop=tuple(stop), watched=(), changes_store=False, held=True, down=True, turns=turns)
 
 
-def _server_lists_differ(used: list[str], listed: list[str]) -> bool:
-    return in_order(used) != in_order(listed)
-
-
-def check_configs_agree_except_servers(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
-    """Refuse nodes whose configurations differ in more than their list of TimeLock's servers."""
-    return configuration_checks.refuse_differing_config_keys(service.readable_nodes, ("timelock_servers",))
-
-
 def check_fully_on_timelock(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
     """Refuse a service unless it and all its nodes are on TimeLock, and no run of another playbook is unfinished."""
     if service.store_state is None or not service.all_nodes_readable:
@@ -59,13 +49,7 @@ def check_fully_on_timelock(service: ServiceFacts, _action_plan: ActionPlan) -> 
         found = f"A run of another playbook began with the service {service.name}, and did not end."
         return [Refusal("rename-not-migrated", found, "Finish that run first, or give it up.")]
     if service.embedded_node_names or not (service.is_bound_invalidated or service.never_had_timestamp_table):
-        found = f"The service {service.name} is not on TimeLock: its store is {service.store_state}"
-        found += (
-            f", and {', '.join(service.embedded_node_names)} not configured for it."
-            if service.embedded_node_names
-            else "."
-        )
-        return [Refusal("rename-not-migrated", found, _MIGRATE_FIRST_ADVICE)]
+        return [timestamp_source_checks.refuse_not_on_timelock(service, _MIGRATE_FIRST_ADVICE)]
     return []
 
 
@@ -92,7 +76,7 @@ _MIGRATE_FIRST_ADVICE = "Migrate it: that writes the list into its nodes."
 
 CHECKS = (
     node_checks.check_no_unmanaged_process,
-    check_configs_agree_except_servers,
+    configuration_checks.check_node_configs_agree,
     configuration_checks.check_namespace_matches_record,
     check_same_cluster,
     store_checks.check_store_was_read,
@@ -102,7 +86,5 @@ CHECKS = (
     record_checks.check_store_matches_earlier_runs,
     unlisted_nodes.check_unlisted_nodes,
     record_checks.check_service_not_locked,
-    timelock_checks.check_timelock_answers,
-    timelock_checks.check_timelock_ready,
-    reach_checks.check_nodes_reach_timelock,
+    *TIMELOCK_CHECKS,
 )

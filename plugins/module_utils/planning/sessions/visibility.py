@@ -10,7 +10,7 @@ The same probe must later prove that no client is left.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Callable, Mapping
+from typing import Mapping
 
 from ...addresses import AddressSet, Endpoints, split
 from ...findings import Finding, build_note
@@ -174,11 +174,6 @@ def _note_indirect_connection(service: ServiceFacts, action_plan: ActionPlan) ->
     ]
 
 
-def _get_where_sessions_are_seen(service: ServiceFacts) -> str:
-    """Return how database sessions are observed: in the store's own list, or by sockets on its hosts or the nodes'."""
-    return service.store["view"]["kind"]
-
-
 def _check_can_prove_no_client_left(service: ServiceFacts, action_plan: ActionPlan) -> list[Refusal]:
     # Another check judges a node that does not serve.
     idle = [
@@ -189,7 +184,7 @@ def _check_can_prove_no_client_left(service: ServiceFacts, action_plan: ActionPl
     hidden = [name for name in list_nodes_without_session(service) if name in action_plan.watched and name not in idle]
     refusals = [_refuse_nodes_without_session(service, hidden)] if hidden else []
     pooled = "pooler" in service.store["view"]
-    if not action_plan.stop or (_get_where_sessions_are_seen(service) == STORE and not pooled):
+    if not action_plan.stop or (service.store["view"]["kind"] == STORE and not pooled):
         return refusals
     unseen = service.store["view"]["unseen"]
     if unseen:
@@ -225,7 +220,7 @@ def _advise_on_uninspected_hosts(service: ServiceFacts) -> str:
 
 def _refuse_nodes_without_session(service: ServiceFacts, hidden: list[str]) -> Refusal:
     """Return the refusal for running nodes of which the store shows no session, with advice on how to see them."""
-    names, kind = ", ".join(hidden), STORE if is_postgres(service) else _get_where_sessions_are_seen(service)
+    names, kind = ", ".join(hidden), STORE if is_postgres(service) else service.store["view"]["kind"]
     endpoints = sorted({end for name in hidden for end in service.store.get("through", {}).get(name, [])})
     ending = [finding for finding in list_replication_findings(service.store) if finding.concerns == IDLE_SESSIONS]
     if ending and not endpoints:
@@ -269,10 +264,7 @@ def _refuse_unknown_clients(service: ServiceFacts, action_plan: ActionPlan) -> l
     """Return a refusal for sessions of clients that the inventory does not know."""
     if not action_plan.stop or is_postgres(service):
         return []
-    known = set().union(
-        *service.request.other_clients.values(),
-        *map(_make_source_address_lookup(service), _list_running_nodes(service)),
-    )
+    known = set().union(*service.request.other_clients.values(), *_map_source_addresses(service).values())
     unknown = [session for session in _drop_known_client_sessions(service) if session["address"] not in known]
     if not unknown:
         return []
@@ -293,15 +285,13 @@ def _get_store_endpoints(service: ServiceFacts) -> Endpoints:
     return Endpoints(service.store["view"]["addresses"], service.store["view"]["ports"])
 
 
-def _make_source_address_lookup(service: ServiceFacts) -> Callable[[Node], set[str]]:
-    """Return a function that gives the addresses from which a node is connected to the store."""
-    endpoints = _get_store_endpoints(service)
-
-    def get_source_addresses(node: Node) -> set[str]:
+def _map_source_addresses(service: ServiceFacts) -> dict[str, set[str]]:
+    """Return, for each running node, the addresses from which it is connected to the store."""
+    endpoints, addresses = _get_store_endpoints(service), {}
+    for node in _list_running_nodes(service):
         connected = {split(pair["local"])[0] for pair in node.process.sockets if pair["remote"] in endpoints}
-        return connected if is_postgres(service) else connected.union(*list_pod_addresses(node))
-
-    return get_source_addresses
+        addresses[node.name] = connected if is_postgres(service) else connected.union(*list_pod_addresses(node))
+    return addresses
 
 
 def list_nodes_without_session(service: ServiceFacts) -> list[str]:
@@ -309,7 +299,7 @@ def list_nodes_without_session(service: ServiceFacts) -> list[str]:
     if not service.all_nodes_readable or "sessions" not in service.store:
         return []
     nodes, endpoints = _list_running_nodes(service), _get_store_endpoints(service)
-    if _get_where_sessions_are_seen(service) == NODES:
+    if service.store["view"]["kind"] == NODES:
         # A pod that has ended has no connection, and a fence shuts out the pods that the run does not know.
         unfenced = [node for node in nodes if not (node.workload and is_login_fence_requested(service.store))]
         return [node.name for node in unfenced if not _select_store_endpoints(endpoints, node.process.connected)]
@@ -348,25 +338,25 @@ def _find_indistinguishable_nodes(service: ServiceFacts) -> dict[str, str]:
 
     A reason is the end of a sentence.
     """
-    if _get_where_sessions_are_seen(service) == STORE:
+    if service.store["view"]["kind"] == STORE:
         return {}
     nodes, endpoints = _list_running_nodes(service), _get_store_endpoints(service)
-    if _get_where_sessions_are_seen(service) == NODES:
+    if service.store["view"]["kind"] == NODES:
         others = {node.name: _select_store_endpoints(endpoints, node.process.connected_others) for node in nodes}
         return {
             name: f"another process on its host is connected to {', '.join(remotes)}"
             for name, remotes in others.items()
             if remotes
         }
-    known, addresses_of = AddressSet(list(service.request.known_clients)), _make_source_address_lookup(service)
+    known = AddressSet(list(service.request.known_clients))
     reasons = {}
-    for node in nodes:
-        for address in sorted(addresses_of(node)):
+    for node_name, sources in _map_source_addresses(service).items():
+        for address in sorted(sources):
             sharing = [name for name, addresses in service.request.other_clients.items() if address in addresses]
             if sharing:
-                reasons[node.name] = f"it connects from {address}, which is an address of {', '.join(sharing)} too"
+                reasons[node_name] = f"it connects from {address}, which is an address of {', '.join(sharing)} too"
             elif address in known:
-                reasons[node.name] = f"it connects from {address}, which is said to be another client's"
+                reasons[node_name] = f"it connects from {address}, which is said to be another client's"
     return reasons
 
 
@@ -381,7 +371,7 @@ def _list_suspected_duplicate_services(service: ServiceFacts) -> list[str]:
 
 
 def _find_connected_duplicate_services(service: ServiceFacts) -> list[str]:
-    own = set().union(*map(_make_source_address_lookup(service), _list_running_nodes(service)))
+    own = set().union(*_map_source_addresses(service).values())
     seen = {session["address"] for session in _drop_known_client_sessions(service)} - own
     return [
         name for name in _list_suspected_duplicate_services(service) if seen & set(service.request.other_clients[name])
