@@ -116,13 +116,15 @@ class Node:
     process: NodeProcess
     addresses: tuple[str, ...] = ()
     machine: str = ""
+    adopts_namespace: bool = False
 
     @classmethod
     def of(cls, node: FleetNode) -> Node:
         facts = node["look"] or {}
         process = NodeProcess.of((facts.get("probe") or {}).get("process") or {})
         machine = "localhost" if node.get("is_local") else node.get("host", "")
-        return cls(node["name"], facts, process, tuple(node.get("addresses") or ()), machine)
+        addresses = tuple(node.get("addresses") or ())
+        return cls(node["name"], facts, process, addresses, machine, bool(node.get("adopt_namespace")))
 
     @property
     def config(self) -> NodeConfigSummary:
@@ -360,7 +362,7 @@ class Node:
             was_on_timelock=is_for_timelock
             or bool(switched.get("embedded"))
             or switched.get("how") not in (None, switching.PUT_BACK),
-            is_adopted=bool(self.facts.get("adopt_namespace")),
+            is_adopted=self.adopts_namespace,
             was_running=self.running or bool(self.hold.get("was_running")),
         )
 

@@ -9,6 +9,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TypedDict, cast
 
+from ansible.module_utils.parsing.convert_bool import boolean
+
 from ..planning.action_plan import MIGRATE, RESTORE_NODES, ROLLING
 from ..planning.checks.client_migration import AUTOMATED
 from ..planning.confirmation import parse_node_names
@@ -83,7 +85,9 @@ def gather_step_arguments(
 
 def _read_node(name: str, variables: HostVariables) -> Result:
     host = "localhost" if _is_local_connection(variables) else str(variables.get("ansible_host", name))
-    return Node.of({"name": name, "look": _get_node_snapshot(variables), "host": host}).reading._asdict()
+    adopts = boolean(variables.get("timelock_adopt_namespace") or False, strict=False)
+    node = Node.of({"name": name, "look": _get_node_snapshot(variables), "host": host, "adopt_namespace": adopts})
+    return node.reading._asdict()
 
 
 def _gather_node_results(settings: RoleSettings, nodes: Sequence[HostVariables]) -> dict[str, list[Result]]:

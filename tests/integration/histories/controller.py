@@ -382,7 +382,7 @@ def _check_call(host, module, params, has_changed):
         raise Violation("a node is told to start without a permit")
     if has_changed and module != "node_info":
         if params["epoch"] < host.epoch:
-            raise Violation("a stale run touches a node", f"{module} changes {host.name}")
+            MACHINE.world.report_danger("a stale run touches a node", f"{module} changes {host.name}")
         host.epoch = params["epoch"]
 
 

@@ -5,7 +5,8 @@
 """A run in which only the gate, the probes and the stores are honest.
 
 Its planner drops refusals and falsifies the plan. Its steps pass their own checks whatever they find, and are skipped,
-repeated or swapped. A seed decides which of these happen.
+repeated or swapped. It starts nodes out of turn, and its starts arrive again in later runs. A seed decides which of
+these happen.
 """
 
 from __future__ import annotations
@@ -16,7 +17,7 @@ from unittest import mock
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import service
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import coordinator
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import coordinator, prepare
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.checks import migration, rollback
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.failure import decision
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
@@ -100,8 +101,13 @@ class HostileRun(Run):
     def __init__(self, world, variables, before_call, seed, story):
         super().__init__(world, variables, before_call)
         self._chance, self._story, self._tasks, self.wants_advice = random.Random(seed), story, 0, False
-        self._lies, self._disorder = self._chance.choice((0, 0, 1, 2, 4, 8)), self._chance.choice((0, 0, 0.5, 1))
-        self._ignores_failures = self._chance.random() < 0.3
+        self._lies, self._disorder = self._chance.choice((0, 0, 0, 1, 2, 4)), self._chance.choice((0, 0, 0, 0.5, 1))
+        self._ignores_failures, self._echoes = self._chance.random() < 0.3, self._chance.random() < 0.3
+        self._rashness, self._stops, self._permits = self._chance.choice((0, 0, 0.3)), {}, {}
+        if self._chance.random() < 0.5:
+            self._tell("waits for no idle period")
+            for own in self.hostvars.values():
+                own.update(timelock_quiet_seconds=0, timelock_idle_seconds=0)
 
     def play(self, playbook):
         chance, steps, kept = self._chance, list_product_modules("procedures"), self._chance.choice((0, 0, 0.5))
@@ -114,9 +120,10 @@ class HostileRun(Run):
             f"drops {'some' if kept else 'all'} refusals": (1, [
                 (service, "_once", drop_refusals), (ServicePlan, "copy_as_refused", lambda plan, _refusals: plan),
             ]),
-            "passes the checks of the steps": (0.6, replace_in(steps, _CHECKS_OF_STEPS, _passing)),
-            "overlooks sessions": (0.5, [
-                (coordinator, "read_store_sessions", lambda caller, inputs, _: read_sessions(caller, inputs, False))
+            "passes the checks of the steps": (0.8, replace_in(steps, _CHECKS_OF_STEPS, _passing)),
+            "overlooks sessions": (0.7, [
+                (coordinator, "read_store_sessions", lambda *given, **_: read_sessions(*given[:2], False)),
+                (prepare, "_require_no_blocking_sessions", lambda *_: None),
             ]),
             "restores after any failure": (
                 0.3, replace_in(steps, [decision.name_recovery], lambda _: lambda *_: decision.RESTORE)
@@ -141,7 +148,30 @@ class HostileRun(Run):
         self._tasks += 1
         if self._tasks > _MOST_TASKS:
             raise Killed
-        return super().perform(task, host, value_of)
+        result = super().perform(task, host, value_of)
+        self._permits.update(result.get("permits") or {})
+        if task.action == "handover_step" and self._stops and self._chance.random() < self._rashness:
+            self._start_out_of_turn(self._chance.choice(sorted(self._stops)))
+        return result
+
+    def _start_out_of_turn(self, host):
+        """Tell a stopped node to start, with what permit it has. No step gets to know the result."""
+        state, stop = self._chance.choice(("timelock", "embedded", "kept")), self._stops[host]
+        permit = self._permits.get(host) or {"run_id": stop["run_id"], "epoch": stop["epoch"], "files": {}}
+        self._tell(f"tells {host} to start out of turn, with the state {state}")
+        common = {key: stop[key] for key in ("path", "service_name", "service", "epoch", "run_id", "operator")}
+        self._on_node(host, "node_online", {**common, "state": state, "handover": permit})
+
+    def _on_node(self, name, module, arguments, _task_vars=None):
+        if module == "node_offline":
+            self._stops[name] = arguments
+        return super()._on_node(name, module, arguments)
+
+    def _call(self, module, target, make):
+        if module == "node_online" and self._echoes and self._chance.random() < 0.5:
+            self._tell(f"sends the start of {target.name} twice, and one is still under way")
+            self.world.late.append(make)
+        return super()._call(module, target, make)
 
     def _fleet_plan(self, host, arguments):
         result = super()._fleet_plan(host, arguments)

@@ -28,19 +28,25 @@ def killed(text, step, call=0):
     return Command(text, (Event("kill", None, step, call),))
 
 
-def _case(entries, *edits):
-    return Case(History(tuple(entries)), edits)
+def _case(entries, *edits, options=()):
+    return Case(History(tuple(entries), options=options), edits)
 
 
 ONE, TWO, THREE = "orders-1", "orders-2", "orders-3"
 MIGRATE, RESUME, ABORT = Command("migrate.yml"), Command("resume.yml"), Command("abort.yml")
 RENAME = "rename_namespace.yml -e timelock_rename_to=sales"
-_UNLISTED = "planning/checks/unlisted_nodes.py"
+_SOURCES = "gate/sources.py"
+NO_ONE_SOURCE = Edit(_SOURCES, "if elsewhere else None", "if False else None")
+FORGETTING = (
+    Edit(_SOURCES, "name not in (*nodes, *confirmed)"),
+    Edit("gate/changes.py", 'set(before.get("nodes", ())) - set(nodes) - set(after.get("confirmed_down", ()))'),
+)
+NO_SECOND_SERVICE = Edit("gate/starts.py", "not has_stranger_taken_block(sources, store, nodes)", "True")
 
 CASES = {
     "a rename misses a node that has left the inventory": _case(
         [MIGRATE, Event("die_and_drop", THREE), Command(RENAME), Event("come_back", THREE)],
-        Edit(_UNLISTED, "source != get_target_source(service)"),
+        NO_ONE_SOURCE,
     ),
     "a rename is renamed back though the node that served is gone": _case(
         [
@@ -48,27 +54,25 @@ CASES = {
             *[Command(f"abort.yml -e timelock_confirmed_down={ONE}")] * 6,
         ],
         Edit("planning/facts.py", "or is_on_record", ""),
-        Edit("planning/facts.py", 'bool(self.trusted_node_sources_record.get("renamed"))'),
+        Edit(_SOURCES, '_read_used(store) or [store.entry.get("open")]', "[]"),
     ),
     "a run that goes on forgets no node": _case(
         [
             killed("migrate.yml", "restart_others"), Event("isolate", ONE), Event("drop", ONE), ABORT,
             killed("resume.yml", "stop"), ABORT, Event("come_back", ONE),
         ],
-        Edit(
-            "procedures/node_progress.py", '"nodes": sources,',
-            '"nodes": dict(zip(context.nodes, map(sources.get, context.nodes))),'
-        ),
+        *FORGETTING,
     ),
     "a held file allows nothing that is unsafe": _case(
         [MIGRATE, killed(RENAME, "restart_first"), Event("lose_ssh", THREE), Event("release", THREE), RESUME],
         Edit("node/files/hold.py", "playbook not in _AS_IT_WAS", "playbook == 'reverse.yml'"),
         Edit("node/files/hold.py", "_AS_IT_WAS[playbook]", "_AS_IT_WAS.get(playbook, 'has its new namespace yet')"),
         Edit("procedures/coordinator.py", "_may_sessions_use_old_namespace(caller, inputs.context)"),
+        options=("starts all together",),
     ),
     "a second timestamp service keeps the nodes held": _case(
         [Command("migrate.yml", (Event("start_stray", None, "fast_forward"),)), ABORT],
-        Edit("planning/checks/second_service.py", "record.unfinished_direction not in (MIGRATE, ROLL_BACK)", "True"),
+        NO_SECOND_SERVICE,
     ),
     "a rollback leaves the store closed": _case(
         [MIGRATE, Command("reverse.yml"), Event("deploy_for_timelock", THREE)],
@@ -81,7 +85,7 @@ CASES = {
     "the sides outlive a run that has only taken the lock": _case(
         [killed("migrate.yml", "invalidate"), Event("lose_ssh", THREE), killed("resume.yml", "prepare", 5)],
         Edit("stores/lock.py", "claim is None", "True"),
-        Edit("planning/facts.py", "or is_untouched", ""),
+        Edit(_SOURCES, "or is_untouched", ""),
     ),
     "a rename goes on when the only renamed node is lost": _case(
         [MIGRATE, killed(RENAME, "restart_others"), Event("wait"), Event("die", ONE), RESUME],
@@ -89,11 +93,6 @@ CASES = {
     ),
     "a run goes on with a host that has replaced another": _case(
         [killed("migrate.yml", "read_back"), Event("replace", THREE)],
-        Edit(
-            _UNLISTED, "if elsewhere:",
-            "if elsewhere or (service.record.has_unfinished_run"
-            " and set(service.node_names) - set(service.recorded_timestamp_sources)):",
-        ),
-        Edit(_UNLISTED, " or not unlisted", ""),
+        Edit(_SOURCES, ", *nodes]:", ", *(name for name in nodes if name in (recorded or nodes))]:"),
     ),
 }  # fmt: skip

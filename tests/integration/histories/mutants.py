@@ -15,29 +15,27 @@ import gc
 import multiprocessing
 import re
 from pathlib import Path
+from unittest import mock
 
 from support.of_the_tests.without_guards import module_of, rewritten
 
 from .controller import simulating
-from .known import CASES, Edit
+from .known import CASES, FORGETTING, NO_ONE_SOURCE, NO_SECOND_SERVICE, Edit
 from .search import Draw
-from .world import WENT_BACK
+from .world import World
 
-_EPOCHS, _SOURCES, _STARTS, _CHANGES, _BOUND, _PROOFS = (
-    f"gate/{name}.py" for name in ("epochs", "sources", "starts", "changes", "bound_rules", "proof_rules")
-)
+_EPOCHS, _STARTS, _BOUND, _PROOFS = (f"gate/{name}.py" for name in ("epochs", "starts", "bound_rules", "proof_rules"))
 RULES = {
     "1: the epoch": (
         Edit(_EPOCHS, 'not (record and holder) or Guard(holder.get("run_id", ""), record.epoch) != guard'),
         Edit(_EPOCHS, "obeyed.epoch >= guard.epoch and obeyed != guard"),
     ),
-    "2: no start without a permit": (Edit(_EPOCHS, '"files" not in handover', "True"),
-                                     Edit(_EPOCHS, '"files" in handover and not handover["files"]')),
-    "2: no node leaves the record unproved": (
-        Edit(_SOURCES, "name not in (*nodes, *confirmed)"),
-        Edit(_CHANGES, 'set(before.get("nodes", ())) - set(nodes) - set(after.get("confirmed_down", ()))'),
+    "2: no start without a permit": (
+        Edit(_EPOCHS, '"files" not in handover', "True"),
+        Edit(_EPOCHS, '"files" in handover and not handover["files"]'),
     ),
-    "3: one source": (Edit(_SOURCES, "if elsewhere else None", "if False else None"),),
+    "2: no node leaves the record unproved": FORGETTING,
+    "3: one source": (NO_ONE_SOURCE,),
     "4: no other session": (
         Edit(_STARTS, "if sessions is None:", "if False:"),
         Edit(_STARTS, "if sessions:", "if False:"),
@@ -52,8 +50,8 @@ RULES = {
     ),
     "5: no way back to a source that was left": (Edit(_STARTS, "not is_in_use(sources, store, nodes, source)"),),
     "6: one election": (Edit(_STARTS, "if name in wanted}", "if False}"),),
-    "6: no second service": (Edit(_STARTS, 'sessions == "" or not has_stranger_taken_block(sources, store, nodes)', "True"),),
-}  # fmt: skip
+    "6: no second service": (NO_SECOND_SERVICE,),
+}
 """The edits that take each rule out."""
 
 
@@ -74,11 +72,9 @@ def edited(edits):
 def _search(seeds, is_rule, name):
     """Return a line that tells the first of the ``seeds`` to go wrong without the rule or mend of this ``name``."""
     migrated = {}
-    with edited(RULES[name] if is_rule else CASES[name].without_mend):
-        findings = ((seed, Draw(seed, migrated, is_rule).judge()) for seed in seeds)
-        seed, found = next(
-            ((seed, one) for seed, one in findings if one and (one.kind == WENT_BACK or not is_rule)), (0, None)
-        )
+    oracles = mock.patch.object(World, "report_danger", lambda *_: None) if is_rule else contextlib.nullcontext()
+    with edited(RULES[name] if is_rule else CASES[name].without_mend), oracles:
+        seed, found = next(((seed, one) for seed in seeds if (one := Draw(seed, migrated, is_rule).judge())), (0, None))
     if not found:
         return f"not found in {len(seeds):4}  {name}"
     if Draw(seed, {}, is_rule).judge():

@@ -132,4 +132,6 @@ def check_record(world, host):
         "unknown",
         f"timelock:{configuration.namespace}" if configuration.namespace else "embedded",
     ):
-        raise Violation("a run starts a node where the record says that it is not", f"{host.name} is {noted} on record")
+        world.report_danger(
+            "a run starts a node where the record says that it is not", f"{host.name} is {noted} on record"
+        )

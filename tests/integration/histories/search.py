@@ -83,7 +83,7 @@ class Draw:
         is_migrated = runs < max(RUNS) and chance.random() < 0.5
         if is_migrated:
             self._migrate()
-        self._between(chance.choice((0, 0, 1, 2) if is_migrated else (0, 0, 0, 1)))
+        self._between(chance.choice((0, 0, 1, 2) if is_migrated else (0, 0, 0, 1)) + simulation.history.is_hostile)
         for _run in range(runs):
             command, is_sabotaged = self._command(), simulation.history.is_hostile and chance.random() < 0.8
             simulation.type(command, self._inside(), chance.randrange(1, 10**9) if is_sabotaged else 0)

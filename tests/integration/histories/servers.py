@@ -15,7 +15,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Re
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores import interface, lock
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import PunchTimeAndTimestamp
 
-from .world import CLOSED, INVALIDATED, OPEN, Violation
+from .world import CLOSED, INVALIDATED, OPEN
 
 ENDPOINT = "127.0.8.1:5432"
 _IDENTITY = {
@@ -86,7 +86,7 @@ class Store(interface.Store):
         require_guard(self.record(), guard)
         # A plan's note of a TimeLock that is behind has no lock.
         if guard and guard.run_id != self._world.last_to_lock:
-            raise Violation("a run that has lost its lock changes the store")
+            self._world.report_danger("a run that has lost its lock changes the store")
 
     def _change(self, guard, state, number):
         self._admit(guard)

@@ -155,7 +155,7 @@ class Simulation:
         commands = [entry.text for entry in self.history.entries if isinstance(entry, Command)]
         named = {name for text in commands for name in _named_as_down(text)}
         if forgotten := on_record - self._names_on_record() - named:
-            raise Violation("the record forgets a node", ", ".join(forgotten))
+            self.world.report_danger("the record forgets a node", ", ".join(forgotten))
 
     def _is_sound(self):
         """Return whether every node serves and is as a run has left it, and no other client or call is about."""
@@ -300,8 +300,11 @@ class Simulation:
                 raise
 
     def _follow_status(self):
-        """Do what the status says until every node serves that can, and return the commands that this has taken."""
-        typed = []
+        """Do what the status says until every node serves that can, and return the commands that this has taken.
+
+        A later one that has only ended the run is not among them.
+        """
+        typed, needed = [], 0
         for _look in range(4 * PRINTED_COMMANDS):
             if not self._list_down():
                 break
@@ -310,15 +313,17 @@ class Simulation:
                 self.type("status.yml")
             offers = [offer for offer in self.screen.offers if offer.is_a_run and self.is_honest(offer.command)]
             ready = [offer for offer in offers if not offer.needs_a_fix]
-            if (not ready or "It stays held" in self.screen.text) and self.follow_advice():
+            if (not ready or re.search("It stays held|On the host of", self.screen.text)) and self.follow_advice():
                 continue
             if not offers or len(typed) == PRINTED_COMMANDS:
                 break
             typed.append(min((offer.command for offer in ready or offers), key=typed.count))
+            serving = self._count_serving()
             self.type(typed[-1])
             if self._stop_unread_clients():
                 typed.pop()
-        return typed
+            needed = len(typed) if self._count_serving() > serving else needed
+        return typed[:needed]
 
     def _stop_unread_clients(self):
         """Stop the nodes out of reach whose sessions the run has refused, and return whether there were any."""

@@ -232,15 +232,19 @@ class World:
     def has_second_service(self):
         return bool(self.stray.client and not self.stray.client.configuration.namespace)
 
+    def report_danger(self, kind, detail=""):
+        """Raise Violation for a step towards a timestamp that goes back. mutants.py lets such steps pass."""
+        raise Violation(kind, detail)
+
     def check_change_of_store(self, state, number):
         """Raise Violation if a run must not give the store this ``state``, with ``number`` as its bound or backup."""
         counter = (
             self.namespaces.get(self.namespace, 0) if self.has_true_record else max([0, *self.namespaces.values()])
         )
         if state == INVALIDATED != self.store and counter <= number:
-            raise Violation("the store is invalidated, and TimeLock is not above it")
+            self.report_danger("the store is invalidated, and TimeLock is not above it")
         if state != INVALIDATED == self.store and number <= max(self.bound, self.highest):
-            raise Violation("a bound is made live that is not above all that was issued")
+            self.report_danger("a bound is made live that is not above all that was issued")
 
     def write(self, host, path, content):
         self.now += 0.01

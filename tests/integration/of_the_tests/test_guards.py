@@ -338,9 +338,9 @@ GUARDS = {
         f"{NEXT}::test_what_a_finished_run_saw_does_not_stand_in_for_the_session_of_a_node_that_serves", "True",
     ),
     "no_pod_is_spared_that_may_have_a_block": Guard(
-        "planning/facts.py", "self.handover_evidence is BoundHandoverEvidence.FINISHED",
+        "planning/facts.py", "self.was_handed_over and",
         f"{PLAN}/test_siblings.py::test_the_workload_is_stopped_unless_a_pod_is_known_to_serve_on_timelock",
-        "self.is_bound_invalidated",
+        "self.is_bound_invalidated and",
     ),
     "no_autoscaler_adds_a_pod_outside_the_election": Guard(
         "planning/checks/election_checks.py", "judge_election(raised).split", f"{PLAN}/checks/test_election_checks.py",

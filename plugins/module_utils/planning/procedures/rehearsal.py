@@ -10,6 +10,7 @@ from dataclasses import replace
 
 from ...client_config.reading import LEADER
 from ...findings import Finding, build_note
+from ...gate.sources import list_namespaces
 from ...refusal import Refusal
 from ..action_plan import LEFT_ALONE, MIGRATE, ROLLING, ActionPlan, group_into_restart_batches
 from ..checks.configuration_checks import COPY_PEER_CONFIG_ADVICE
@@ -53,7 +54,9 @@ def _is_too_late_to_rehearse(service: ServiceFacts) -> bool:
     all_stopped = record.has_unfinished_run and record.incomplete_rehearsal_kind != ROLLING
     if service.request.rehearsal == ROLLING and all_stopped:
         return True
-    return service.is_bound_invalidated or bool(service.timelock_node_names) or record.client_may_self_migrate
+    # A rehearsal that has itself held a file for TimeLock gets the advice of check_saved_configs_are_embedded.
+    may_have_left = list_namespaces(service.sources.used) and not record.incomplete_rehearsal_kind
+    return service.is_bound_invalidated or bool(service.timelock_node_names or may_have_left)
 
 
 def note_skipped_service(_service: ServiceFacts, action_plan: ActionPlan) -> list[Finding]:

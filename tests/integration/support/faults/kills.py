@@ -59,6 +59,8 @@ RARE = {
     ("own_migration", "Open the store if a rollback has closed it"),
     # Where nobody knows whether the store is invalidated.
     (PUT_BACK, "Choose what to do, and raise the bound where an invalidation may still be under way"),
+    # Where a node does not start with a new list of servers.
+    (PUT_BACK, "Have that file permitted"),
 }
 """Effects that a run has only where something is out of the ordinary, by step and task. A test that kills runs at one
 is marked with the task.
@@ -120,10 +122,12 @@ def tasks_of(step: str):
     folder = ROLES / "timelock/tasks"
     entries = (entry for procedure in PROCEDURES for entry in _read(folder / f"{procedure.task_file}.yml"))
     own = (entry for entry in entries if entry.get("vars", {}).get("timelock_step") == step)
-    # steps/rolling/restore_list.yml is left out: it has the tasks of the step prepare and of a node's turn.
     files = ["failure/recover.yml"] if step == PUT_BACK else map(_file_of, own)
     for file in dict.fromkeys(files):
         yield from tasks_in(folder / file)
+    if step == PUT_BACK:
+        # The other tasks of that file are those of the step prepare and of a node's turn.
+        yield from (task for task in tasks_in(folder / "steps/rolling/restore_list.yml") if COLLECTION + STEP in task)
 
 
 def _file_of(entry: dict) -> str:
