@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, cast
 
 from .bound import ACTIVE
 from .identity import Identity
@@ -75,8 +75,8 @@ class StoreReading(NamedTuple):
         is_sound = not store.get("code") or store.get("empty_table") or store["code"] == "bound-absent"
         fault = None if is_sound else Refusal(store["code"], str(store.get("reason")))
         witnesses = [int(witness["number"]) for witness in store.get("corroboration") or ()]
-        known = store.get("identity") or {}, store.get("record") or {}
-        return cls(store.get("state"), int(number), bool(store.get("guarded")), fault, witnesses, *known)
+        identity, record = cast(Identity, store.get("identity") or {}), store.get("record") or {}
+        return cls(store.get("state"), int(number), bool(store.get("guarded")), fault, witnesses, identity, record)
 
     @property
     def is_live(self) -> bool:

@@ -157,7 +157,7 @@ def _find_used_sources(
     """Return the sources that may have issued the highest timestamp. Only an ``entry`` since 1.0.0 names them."""
     record, unfinished = store.record, store.unfinished
     own = format_timelock_source(record["namespace"]) if record.get("namespace") else None
-    earlier = _read_used(store) or [store.entry.get("open")]
+    earlier = _read_used(store) or list_namespaces([store.entry.get("open")])
     has_unread = any(not nodes.get(name, NodeReading()).source for name in recorded)
     if store.is_live:
         # A client may be migrating the store just now, or the store may have lost its invalidation.

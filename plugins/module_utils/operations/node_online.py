@@ -71,7 +71,8 @@ def node_online(module: AnsibleModule, result: dict[str, Any]) -> None:
         # A restore needs no permit for a node that it has not held, and leaves that as it is.
         is_left_alone = parameters["state"] != "timelock" and is_denied(parameters["handover"])
         if parameters["start"] and wants_start(node, parameters["state"]) and not is_left_alone:
-            require_permit(parameters["handover"], run.guard, disk.sha256(disk.read(node.install.path)), OWN, STAGED)
+            content = disk.read(node.install.path) or b""
+            require_permit(parameters["handover"], run.guard, disk.sha256(content), OWN, STAGED)
             _start_and_await_service(node, parameters, began, result, restarts)
             saved_environment.move_to_tmpfs(node)
             switching.note_served(node.install, run)

@@ -91,7 +91,9 @@ def choose_next_command(service: ServiceFacts, plan: ServicePlan, findings: Sequ
     if preferred is None:
         return NextCommandAdvice(again=_find_best_command(service, _list_retry_commands(service), build_plan).do)
     preferred_plan = build_plan(service, preferred.choice)
-    refusals = preferred_plan.refusals or _explain_why_no_node_starts(service, preferred_plan)
+    refusals: Sequence[Mapping[str, Any]] = preferred_plan.refusals or _explain_why_no_node_starts(
+        service, preferred_plan
+    )
     waits_for_node = bool(refusals) and all(refusal["code"] in _SINGLE_NODE_CODES for refusal in refusals)
     starts_no_more = waits_for_node or (not refusals and (preferred.choice.puts_back or preferred.choice.rehearsal))
     stopped_nodes = _list_restartable_nodes(service) if starts_no_more else []

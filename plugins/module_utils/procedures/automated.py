@@ -45,7 +45,7 @@ def let_migrate(caller: StepModuleCaller, inputs: StepInput) -> SelfMigrationApp
     if (number := get_bound_or_backup(result.store)) != int(inputs.bound.ts):
         raise another_number(number, int(inputs.bound.ts))
     seen = collect_observations(inputs, sessions, fresh["timelock_proof"])
-    allow_first_start(caller, inputs, result, seen, own_migration=True)
+    allow_first_start(caller, inputs, result, seen, {"own_migration": True})
     result.first_handover = {
         "run_id": context.run_id,
         "epoch": context.epoch,

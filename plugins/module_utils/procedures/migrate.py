@@ -105,18 +105,22 @@ def read_back(caller: StepModuleCaller, inputs: StepInput) -> VerifiedHandoverRe
     result = caller.track_result(VerifiedHandoverResult())
     handover, seen = verify_store_and_timelock(caller, inputs, result)
     # If a client was to migrate itself and has failed, the run has invalidated the store in its place.
-    allow_first_start(caller, inputs, result, seen, **({"own_migration": False} if inputs.first_start.next else {}))
+    allow_first_start(caller, inputs, result, seen, {"own_migration": False} if inputs.first_start.next else None)
     result.handover = handover
     return result
 
 
 def allow_first_start(
-    caller: StepModuleCaller, inputs: StepInput, result: StateBeforeFirstStart, seen: Observations, **changes: bool
+    caller: StepModuleCaller,
+    inputs: StepInput,
+    result: StateBeforeFirstStart,
+    seen: Observations,
+    changes: RecordedRunState | None = None,
 ) -> None:
     """Have the gate change to the target timestamp source, and put the first nodes to start into the ``result``."""
     nodes = choose_nodes_to_start(inputs).now
     start = Start(inputs.context.target_source, nodes, may_change=True)
-    result.permits, result.nodes = request_permits(caller, inputs, start, seen, **changes)["permits"], nodes
+    result.permits, result.nodes = request_permits(caller, inputs, start, seen, changes)["permits"], nodes
 
 
 def verify_store_and_timelock(

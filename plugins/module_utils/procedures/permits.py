@@ -66,12 +66,16 @@ def record_nodes(
 
 
 def request_permits(
-    caller: Caller, inputs: StepInput, start: gate.Start, seen: gate.Observations | None = None, **changes: Any
+    caller: Caller,
+    inputs: StepInput,
+    start: gate.Start,
+    seen: gate.Observations | None = None,
+    changes: RecordedRunState | None = None,
 ) -> Result:
     """Have the gate record that nodes may ``start``; return the ``permits`` of this epoch, and who is ``left_out``."""
     if seen is None and start.source == EMBEDDED:
         seen = look_for_second_service(caller, inputs, timestamp_info(caller, kvs=inputs.context.kvs))
-    return record_nodes(caller, inputs, RecordedRunState(**changes), seen=seen, start=start._asdict())
+    return record_nodes(caller, inputs, changes or {}, seen=seen, start=start._asdict())
 
 
 def foresee_sources(inputs: StepInput, store: StoreReading, seen: gate.Observations) -> Sources:

@@ -9,8 +9,10 @@ Its handover bound (TS) is the last timestamp of the old namespace.
 
 from __future__ import annotations
 
+from typing import cast
+
 from ..operations.timestamp_info import timestamp_info
-from ..timelock.cluster import require_namespace_idle
+from ..timelock.cluster import ClusterSnapshot, require_namespace_idle
 from .checks.rollback import require_above_known
 from .coordinator import StepModuleCaller, update_stored_run_state
 from .leave_namespace import (
@@ -42,7 +44,8 @@ def rename_read_back(caller: StepModuleCaller, inputs: StepInput) -> VerifiedHan
     context, result = inputs.context, caller.track_result(VerifiedHandoverResult())
     handover, seen = verify_store_and_timelock(caller, inputs, result)
     result.proofs += prove_nodes_stopped(inputs)
-    require_namespace_idle(inputs.bound.left or {}, query_old_namespace(caller, context) or {})
+    later = query_old_namespace(caller, context)
+    require_namespace_idle(cast(ClusterSnapshot, inputs.bound.left), cast(ClusterSnapshot, later))
     allow_first_start(caller, inputs, result, seen)
     result.handover = {**handover, "namespace": context.namespace, "ts": inputs.bound.ts}
     result.accepted_unproven = context.accept_unproven if context.outage_context.all_are_down else None

@@ -54,7 +54,7 @@ CASES = {
             *[Command(f"abort.yml -e timelock_confirmed_down={ONE}")] * 6,
         ],
         Edit("planning/facts.py", "or is_on_record", ""),
-        Edit(_SOURCES, '_read_used(store) or [store.entry.get("open")]', "[]"),
+        Edit(_SOURCES, '_read_used(store) or list_namespaces([store.entry.get("open")])', "[]"),
     ),
     "a run that goes on forgets no node": _case(
         [
