@@ -8,6 +8,7 @@ from __future__ import annotations
 from contextlib import closing
 
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.readings import NodeReading
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.row import (
     BACKUP,
@@ -42,7 +43,7 @@ def assert_refuses(run: Run, step: str, code: str, **more) -> dict:
     before = numbers(run.world)
     result = run.take(step, **more)
     assert result.get("code") == code, result
-    assert not result.get("handover") and not result.get("first_handover")
+    assert not result.get("handover") and not result.get("first_handover") and not result.get("permits")
     assert numbers(run.world) == before
     return result
 
@@ -58,6 +59,23 @@ def once_after(run: Run, module: str, happen) -> None:
 
 def on_record(world, *keys: str) -> tuple:
     return tuple(world.store()["record"].get(key) for key in keys)
+
+
+def sides(world) -> list[str]:
+    return [world.store()["record"]["sides"]["nodes"][node] for node in NODES]
+
+
+def after_a_run_that_left(world, way: str, **nodes: str) -> Run:
+    """A run of the ``way``, after one that has ended early with these sources of ``nodes`` on record."""
+    earlier = begun(world, way, "prepare")
+    entry = earlier.take("prepare")["document"]["sides"]
+    changes = {"sides": {**entry, "nodes": {**entry["nodes"], **nodes}}}
+    world.do(
+        "handover_record", kvs=world.kvs, service="orders", state="released", changes=changes, **vars(earlier.guard)
+    )
+    for name in world.nodes:
+        world.nodes[name].is_held = nodes.get(name) == "held"
+    return Run(world, way)
 
 
 @pytest.mark.parametrize("way", WAYS)
@@ -163,8 +181,7 @@ def test_nor_if_the_run_that_has_it_has_let_nodes_start_since_the_plan(world):
 
 
 def test_a_node_that_has_left_the_inventory_is_on_record_from_the_lock_to_the_end(world):
-    run = Run(world, "migrate")
-    run.plan["sides"] = {"dropped": "held"}
+    run = after_a_run_that_left(world, "migrate", dropped="held")
     for step in ("prepare", None):
         run.until(step)
         (noted,) = on_record(world, "sides")
@@ -172,10 +189,10 @@ def test_a_node_that_has_left_the_inventory_is_on_record_from_the_lock_to_the_en
 
 
 def test_a_node_that_a_rolling_restart_may_start_is_no_longer_held_on_record(world):
-    run = begun(world, "new_list", "lock")
-    run.plan["sides"] = dict.fromkeys(NODES, "held")
-    run.until("turn")
-    assert sides(world) == ["timelock:orders"] * 2
+    run = after_a_run_that_left(world, "new_list", n1="held", n2="held").until("turn")
+    assert sides(world) == ["held"] * 2
+    assert (run.take("turn")["nodes"], sides(world)) == (["n1"], ["timelock:orders", "held"])
+    assert (run.take("turn")["nodes"], sides(world)) == (["n2"], ["timelock:orders"] * 2)
 
 
 def test_no_lock_is_taken_while_a_session_that_the_plan_has_found_stays(world):
@@ -405,7 +422,9 @@ def test_the_whole_quiet_period_passes_before_any_node_is_configured(world):
     run = begun(world, "reverse", "quiet_stop")
     run.known["quiet_wait"] = 70.0
     run.take("quiet_stop")
-    assert run.asked[-1][1]["quiet_seconds"] == 70.0
+    asked = [arguments for module, arguments in run.asked if module == "timelock_info" or arguments.get("start")]
+    assert asked[-2]["quiet_seconds"] == 70.0
+    assert [arguments for arguments in asked if arguments.get("start")] == asked[-1:]
 
 
 @pytest.mark.parametrize(
@@ -427,7 +446,7 @@ def test_a_live_bound_is_guarded_until_all_serve_and_is_raised_once_if_timelock_
     assert world.store()["guarded"]
     world.counters["orders"] += MARGIN
     once_after(run, "timestamp_restore", lambda: take(open_store(world.kvs), "another", run.guard.run_id))
-    assert run.take("reverse_raise").get("code") == "operator-lock-lost"
+    assert run.take("reverse_raise", started=[]).get("code") == "operator-lock-lost"
 
 
 @pytest.mark.parametrize("opens", [False, True])
@@ -497,7 +516,7 @@ def test_a_rollback_that_goes_on_leaves_the_bound_and_waits_for_the_standbys(wor
 
 def test_without_timelock_the_bound_goes_above_the_number_that_was_named(world):
     run = begun(world, "reverse", "lock")
-    run.plan["highest_issued"] = str(V + BLOCK)
+    run.plan["highest_issued"] = run.known["highest_issued"] = str(V + BLOCK)
     world.counters.clear()
     assert run.until().given["restored"]["bound"] == V + BLOCK + MARGIN and not world.counters
 
@@ -538,32 +557,33 @@ OVERWRITTEN = Refusal("hold-impossible", "Its hold was rewritten.").result()
 HANGS = Refusal("node-unhealthy", "It hangs.").result()
 
 
-def sides(world) -> list[str]:
-    return [world.store()["record"]["sides"]["nodes"][node] for node in NODES]
-
-
-def without_the_second(run: Run, side: str) -> Run:
-    """As the plan has it if that node cannot be reached, and the record says that it may live on ``side``."""
+def without_the_second(world, way: str, side: str) -> Run:
+    """A run that cannot reach that node, of which the record says that it may live on ``side``."""
+    run = after_a_run_that_left(world, way, n2=side)
+    run.readings["n2"] = NodeReading(is_absent=True)
     why = Refusal("node-unreachable", "n2 cannot be reached.").result()
     run.plan.update(absent=NODES[1:], nodes_to_stop=NODES[:1], nodes_left_out={"n2": why}, sides={"n2": side})
     run.plan.update(accounted_for=NODES[1:] if side == "held" else [], embedded=NODES[:1])
-    run.results.update(staged={}, stopped={})
     return run
 
 
 @pytest.mark.parametrize(
-    ("way", "step", "before", "side"),
+    ("way", "step", "before", "side", "named"),
     [
-        ("migrate", "read_back", "held", "timelock:orders"),
-        ("automated", "let_migrate", "held", "timelock:orders"),
-        ("rename", "rename_read_back", "held", "timelock:renamed"),
-        ("reverse", "quiet_stop", "unknown", "embedded"),
+        ("migrate", "read_back", "held", "timelock:orders", ["n1"]),
+        ("migrate", "restart_first", "held", "timelock:orders", ["n2"]),
+        ("automated", "let_migrate", "held", "timelock:orders", ["n1"]),
+        ("rename", "rename_read_back", "held", "timelock:renamed", ["n1"]),
+        ("reverse", "quiet_stop", "timelock:orders", "embedded", NODES),
     ],
 )
-def test_the_record_says_where_nodes_may_live_before_any_is_named_to_start(world, way, step, before, side):
+def test_the_record_says_where_nodes_may_live_before_any_is_named_to_start(world, way, step, before, side, named):
     run = begun(world, way, step)
-    assert sides(world) == [before] * 2
-    assert run.take(step)["nodes"] and sides(world) == [side] * 2
+    earlier = dict(zip(NODES, sides(world), strict=True))
+    assert {earlier[node] for node in named} == {before}
+    result, expected = run.take(step), {**earlier, **dict.fromkeys(named, side)}
+    assert (result["nodes"], sides(world)) == (named, list(expected.values()))
+    assert set(result["permits"]) == {node for node in NODES if expected[node] == side}
 
 
 @pytest.mark.parametrize("has_lock", [True, False])
@@ -594,19 +614,19 @@ def test_a_node_that_was_told_to_start_is_not_held_on_record_though_it_has_not_a
 
 @pytest.mark.parametrize(("side", "code"), [("held", None), ("embedded", "node-unreachable")])
 def test_a_migration_goes_on_without_a_node_only_if_the_record_accounts_for_it(world, side, code):
-    run = without_the_second(Run(world, "migrate"), side).until("gone")
+    run = without_the_second(world, "migrate", side).until("gone")
     assert run.take("read").get("code") == code
 
 
 @pytest.mark.parametrize(("side", "nodes"), [("held", ["n1"]), ("embedded", ["n1"]), ("timelock:orders", [])])
 def test_the_others_are_put_back_only_if_that_node_cannot_live_on_the_other_side(world, side, nodes):
-    run = without_the_second(Run(world, "migrate"), side).until("gone")
+    run = without_the_second(world, "migrate", side).until("gone")
     chosen = run.take("put_back", failure={"step": "stop"})
     assert (chosen["way"], chosen["nodes"]) == ("back" if nodes else "elsewhere", nodes)
 
 
 def test_a_session_stops_a_rename_without_a_node_while_nobody_uses_the_new_namespace(world):
-    run = without_the_second(begun(world, "rename", "lock"), "held").until("quiet_stop")
+    run = without_the_second(world, "rename", "held").until("quiet_stop")
     run.known["all_are_down"] = False
     world.connect()
     assert_refuses(run, "quiet_stop", "kvs-session-open")
@@ -634,6 +654,12 @@ def test_it_wants_the_proofs_of_that_node_all_the_same(world):
     run.results["configured"] = NO_ROOM
     run.given["quiet"]["proofs"] = [one for one in run.given["quiet"]["proofs"] if one.get("node") != "n2"]
     assert_refuses(run, "reverse_restore", "proof-missing")
+
+
+def test_a_rollback_gives_out_no_file_while_one_stop_has_no_proofs(world):
+    run = begun(world, "reverse", "quiet_stop")
+    run.results["stopped"] = {"seconds": 1}
+    assert "n2 may take timestamps" in assert_refuses(run, "quiet_stop", "config-mixed-active")["found"]
 
 
 # After a failure
@@ -729,12 +755,18 @@ def test_a_run_that_has_lost_its_lock_does_not_roll_back_and_says_so(world):
     assert (left["code"], left["turns_back"], left.get("failed")) == ("operator-lock-lost", False, None)
 
 
-@pytest.mark.parametrize(("mode", "nodes"), [("held", NODES[:1]), ("embedded", NODES)])
-def test_a_failed_rollback_starts_no_held_node_with_its_embedded_file(world, mode, nodes):
-    run = begun(world, "reverse", "quiet_stop")
-    run.plan.update(embedded=NODES[1:], modes={"n2": mode})
-    run.results["stopped"] = {}
-    assert run.take("put_back", failure={"step": "quiet_stop"})["nodes"] == nodes
+@pytest.mark.parametrize(
+    ("mode", "way", "nodes"), [("held", "back", NODES[:1]), ("embedded", "elsewhere", []), ("timelock", "back", NODES)]
+)
+def test_a_failed_rollback_starts_no_held_node_with_its_embedded_file_and_none_beside_one(world, mode, way, nodes):
+    Run(world, "migrate").until()
+    if mode != "timelock":
+        world.nodes["n2"].source, world.nodes["n2"].is_held = "embedded", mode == "held"
+    run = Run(world, "reverse").until("quiet_stop")
+    run.plan.update(embedded=[] if mode == "timelock" else NODES[1:], modes={"n2": mode}, nodes_to_stop=NODES[:1])
+    run.take("put_back", failure={"step": "quiet_stop"})
+    allowed = run.take("let_back")
+    assert (allowed["way"], allowed["nodes"], list(allowed.get("permits") or ())) == (way, nodes, nodes)
 
 
 @pytest.mark.parametrize(
@@ -750,7 +782,10 @@ def test_a_failed_rollback_starts_no_held_node_with_its_embedded_file(world, mod
 )
 def test_the_lock_is_given_back_only_of_a_service_that_is_as_it_was(world, way, chosen, fails, released):
     run = begun(world, way, "prepare")
-    run.results[fails] = STILL_RUNNING
+    run.take("prepare")
+    if chosen == "back":
+        run.take("let_back", chosen={"way": chosen, "nodes": NODES})
+    run.results.update({fails: STILL_RUNNING} if fails else {})
     run.take("leave", chosen={"way": chosen})
     assert (on_record(world, "holder") == (None,)) is released
 

@@ -1,22 +1,27 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A handover without Ansible: the coordinator's steps with their real modules, and nodes that do as they are told.
+"""A handover without Ansible: the coordinator's steps with their real modules, and nodes that obey their permits.
 
 Store and TimeLock are PostgreSQL and the simulator, or are in memory, where a whole way takes milliseconds.
 """
 
 from __future__ import annotations
 
+import hashlib
 import importlib
 import time
 from collections import Counter
 from collections.abc import Callable
 from contextlib import closing
+from dataclasses import dataclass
 from types import SimpleNamespace
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils import operations
+from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.election import LeaderBlock, Voter
+from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.epochs import OWN, STAGED, require_permit
+from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.sources import EMBEDDED, format_timelock_source
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.action_plan import (
     MIGRATE,
     NEW_SERVER_LIST,
@@ -26,6 +31,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.action_p
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import coordinator
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.handover_step import handover_step
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard, stamp_now
+from ansible_collections.atlasdb.timelock.plugins.module_utils.readings import NodeReading
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import Call, Caller
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import store as cassandra
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.row import LIVE, decode, encode
@@ -46,7 +52,7 @@ WAYS = {
     "reverse": "lock prepare quiet_stop reverse_restore reverse_raise reverse_start_first reverse_start_others"
     " reverse_open reverse_report",
     "rename": "lock prepare quiet_stop rename_read fast_forward rename_read_back restart_first report",
-    "new_list": "lock prepare turn list_report",
+    "new_list": "lock prepare turn turn list_report",
     "rehearse": "lock prepare read as_before rehearsal_report",
 }
 KEPT_AS = {
@@ -56,15 +62,39 @@ KEPT_AS = {
     "reverse_start_first": "serving", "reverse_start_others": "serving", "put_back": "chosen",
 }  # fmt: skip
 """The option by which later steps get what a step has seen."""
-BEFORE_THE_START = ("read_back", "rename_read_back", "let_migrate", "reverse_raise", "as_before")
+
+
+@dataclass
+class Node:
+    """A node as it outlasts a run. It serves unless it is held. ``source`` is the one that its own file names."""
+
+    name: str
+    source: str = EMBEDDED
+    is_held: bool = False
+    was_on_timelock: bool = False
+    obeyed_epoch: int = 0
+
+    def hash_file(self, source: str) -> str:
+        return hashlib.sha256(f"{self.name} {source}".encode()).hexdigest()
+
+    def read(self) -> NodeReading:
+        held, voter = self.is_held, Voter(self.name, LeaderBlock(self.name, tuple(NODES), len(NODES)))
+        return NodeReading(
+            self.source, self.hash_file(self.source), voter.as_data(), self.obeyed_epoch, has_marker=held, is_held=held,
+            is_held_and_down=held, is_down=held, is_running=not held, serves=not held, was_running=True,
+            was_on_timelock=self.was_on_timelock,
+        )  # fmt: skip
 
 
 class World:
-    """A service's store and its TimeLock."""
+    """A service's nodes, its store and its TimeLock."""
 
     kvs: dict
     timelock: dict
     session_wait = 0.0
+
+    def __init__(self):
+        self.nodes = {name: Node(name) for name in NODES}
 
     def do(self, module: str, **arguments) -> dict:
         return call(importlib.import_module(f"{operations.__name__}.{module}"), **arguments)
@@ -85,6 +115,7 @@ class World:
 
 class Real(World):
     def __init__(self, database, timelock: Cluster):
+        super().__init__()
         self.kvs, self.timelock, self._database = database.kvs, {"servers": timelock.urls}, database
         # A session that was closed is listed for a moment longer.
         self.session_wait = 60.0
@@ -101,6 +132,7 @@ class InMemory(World):
     """``counters`` has each namespace's last timestamp, and ``punches`` what clients have written down."""
 
     def __init__(self, monkeypatch):
+        super().__init__()
         self.rows, self.counters, self.punches, self.sessions, self.table_id = Memory(), Counter(), [], [], "first"
         self.kvs, self.timelock = {**self.rows.kvs, "hosts": ["memory"]}, {"servers": ["http://memory:1"]}
         monkeypatch.setattr(cassandra, "CassandraConnection", lambda _kvs: self.rows)
@@ -164,8 +196,9 @@ def world(request, monkeypatch, tmp_path):
 
 
 class Run(Caller):
-    """One run that takes the service the ``way``. A test changes ``known``, ``plan`` and the nodes' ``results``.
+    """One run that takes the service the ``way``. A test changes ``known``, ``plan`` and the nodes' ``readings``.
 
+    ``results`` replaces, by task, the result of the last node that has had that task.
     ``asked`` has the modules of the last step with their arguments. ``after`` is called with each module that has run.
     """
 
@@ -174,6 +207,11 @@ class Run(Caller):
         self.world, self.steps, self.given, self.results, self.asked = world, WAYS[way].split(), {}, {}, []
         self.after: Callable[[str], object] = lambda _module: None
         self.nodes_work = True
+        self.readings = {name: node.read() for name, node in world.nodes.items()}
+        self._way, self._turn = way, 0
+        self._done: dict[str, dict] = {
+            task: {} for task in ("staged", "stopped", "tried", "configured", "started", "put_back")
+        }
         store, new = world.store(), "renamed" if way == "rename" else namespace
         direction = {"reverse": ROLL_BACK, "rename": RENAME, "new_list": NEW_SERVER_LIST}.get(way, MIGRATE)
         self.plan = {
@@ -203,16 +241,19 @@ class Run(Caller):
         return self
 
     def take(self, step: str, **more) -> dict:
+        if self._done["staged"] and step != "staged" and self._way != "new_list":
+            self._stop(self.plan["nodes_to_stop"])
         if self.nodes_work:
             self._let_first_node_work(step)
         known = {**self.known, "plan": self.plan, "session_wait": self.world.session_wait}
         self.asked = []
-        options = {"step": step, "known": known, **self._of_nodes(step), **self.given, **more}
-        result = handover_step(options, self)
+        options = {"step": step, "known": known, "turn": self._turn, **self._of_nodes(), **self.given, **more}
+        readings = {name: reading._asdict() for name, reading in self.readings.items()}
+        result = handover_step(options, self, {"readings": readings})
         assert "exception" not in result, result["exception"]
         self.given.update({KEPT_AS[step]: result} if step in KEPT_AS else {})
-        if step == "lock" and not result.get("failed"):
-            self.known["epoch"] = result["epoch"]
+        if not result.get("failed"):
+            self._follow(step, result)
         return result
 
     def perform(self, call: Call) -> dict:
@@ -233,19 +274,55 @@ class Run(Caller):
         if step == "reverse_start_first":
             self.world.take_block()
 
-    def _of_nodes(self, step: str) -> dict:
-        def results(*kinds: str, nodes: list = NODES) -> list:
-            proof = {**vars(self.guard), "seen_before": True, "taken": stamp_now()}
-            return [{"seconds": 1, "proofs": [{**proof, "kind": one, "node": node} for one in kinds]} for node in nodes]
+    def _follow(self, step: str, result: dict) -> None:
+        """Do on the nodes what the role does after a ``step`` that has succeeded."""
+        target = EMBEDDED if self._way == "reverse" else format_timelock_source(self.known["namespace"])
+        if step == "lock":
+            self.known["epoch"] = result["epoch"]
+        elif step == "prepare":
+            after = (
+                {"mode": EMBEDDED} if target == EMBEDDED else {"mode": "timelock", "namespace": self.known["namespace"]}
+            )
+            for name in (name for name, part in result["parts"].items() if part["stages"]):
+                self._answer("staged", name, sha256=self.world.nodes[name].hash_file(target), after=after)
+        elif step == "turn":
+            self._stop(result["nodes"])
+            self._turn += 1
+        for name in result.get("nodes", ()) if result.get("permits") else ():
+            node, permit = self.world.nodes[name], result["permits"].get(name, {"files": {}})
+            if step in ("as_before", "let_back"):
+                if node.is_held:
+                    require_permit(permit, self.guard, node.hash_file(node.source), OWN)
+                self._answer("put_back", name)
+            else:
+                require_permit(permit, self.guard, node.hash_file(target), STAGED)
+                node.source, node.was_on_timelock = target, True
+                self._answer(
+                    *(("configured", name, "configured") if step == "quiet_stop" else ("started", name, "serving"))
+                )
+            node.is_held = step == "quiet_stop"
 
-        starts = {"restart_first": 1, "migrated": 1, "put_back": 0, "let_back": 0, "unlock": 0}.get(step)
-        is_before = any(later in self.steps or later == step for later in BEFORE_THE_START)
-        started = results("serving", nodes=NODES[: 0 if is_before else starts])
-        found = {name: results() for name in ("staged", "tried", "put_back")}
-        found.update(stopped=[] if step in ("lock", "prepare") else results("hold", "process"))
-        found.update(configured=results("configured") if step.startswith("reverse_") else [])
-        found.update(started=started, sights=[{"serves": True}] * len(NODES))
-        return {name: [*ones[:-1], self.results.get(name, ones[-1])] if ones else [] for name, ones in found.items()}
+    def _stop(self, names: list) -> None:
+        """Hold and stop each node once: its proofs keep the time at which they were taken."""
+        for name in names:
+            if name not in self._done["stopped"]:
+                self.world.nodes[name].is_held = True
+                self._answer("stopped", name, "hold", "process")
+                if self._way == "rehearse":
+                    self._answer("tried", name)
+
+    def _answer(self, task: str, name: str, *kinds: str, **more) -> None:
+        self.world.nodes[name].obeyed_epoch = self.guard.epoch
+        proof = {**vars(self.guard), "node": name, "seen_before": True, "taken": stamp_now()}
+        self._done[task][name] = {"seconds": 1, "proofs": [{**proof, "kind": kind} for kind in kinds], **more}
+
+    def _of_nodes(self) -> dict:
+        found = {}
+        for task, done in {**self._done, "sights": {name: {"serves": True} for name in NODES}}.items():
+            assert done or task not in self.results, f"No node has had the task {task}."
+            replaced = {max(done): self.results[task]} if task in self.results else {}
+            found[task] = [{**done, **replaced}.get(name, {"skipped": True}) for name in NODES] if done else []
+        return found
 
 
 def begun(world: World, way: str, step: str) -> Run:
