@@ -193,6 +193,12 @@ def test_a_service_moves_to_timelock_only_if_nobody_uses_the_store_and_timelock_
     assert refusal_of(write, reading, Start(NEW, ["n1"], may_change=True), **{**SWITCH, **other}) == code
 
 
+@pytest.mark.parametrize("state", [ACTIVE, INVALIDATED])
+def test_no_service_moves_to_timelock_from_a_store_with_a_fault_whatever_is_proved(state):
+    reading = store(state, entry(each(EMBEDDED), bound=BOUND))._replace(fault=Refusal("bound-ambiguous", ""))
+    assert refusal_of(write, reading, Start(NEW, ["n1"], may_change=True), **SWITCH) == "bound-ambiguous"
+
+
 @pytest.mark.parametrize(
     ("last", "code"),
     [
@@ -385,6 +391,28 @@ def test_the_record_speaks_for_an_absent_node_unless_it_may_lack_a_write(reading
 def test_a_namespace_on_record_counts_only_on_its_own_cluster():
     reading, nodes = store(INVALIDATED, entry(each(NEW), [NEW])), read(NEW, n3=ABSENT)
     assert [begun(reading, nodes, is_same).nodes["n3"] for is_same in (True, False)] == [NEW, UNKNOWN]
+
+
+ADOPTED = {"is_adopted": True}
+
+
+@pytest.mark.parametrize(
+    ("record", "before", "third", "used", "unlisted"),
+    [
+        (MIGRATING, OLD, ADOPTED, [NEW], UNKNOWN),
+        (MIGRATING, OLD, {}, [NEW, OLD], OLD),
+        (MIGRATING, OLD, {**ADOPTED, "source": OLD}, [NEW, OLD], OLD),
+        (MIGRATING, OLD, ABSENT, [NEW, OLD], OLD),
+        (ROLLING_BACK, OLD, ADOPTED, [NEW, OLD], OLD),
+        (MIGRATING, NEW, ADOPTED, [NEW], NEW),
+    ],
+)
+def test_a_namespace_that_all_nodes_adopt_replaces_that_of_an_unfinished_migration(
+    record, before, third, used, unlisted
+):
+    reading = store(INVALIDATED, entry(each(before, n4=before), [before]), **record)
+    sources = begun(reading, read(NEW, **each(ADOPTED, n3=third)))
+    assert (sources.used, sources.nodes["n4"]) == (used, unlisted)
 
 
 @pytest.mark.parametrize(
