@@ -107,6 +107,8 @@ def require_reactivation(store: StoreReading, proofs: Proofs, at_least: int, is_
     If TimeLock is lost, that number is the operator's word.
     """
     sources = Sources.of_run(store, guard_of([*filter(None, [proofs.timelock]), *proofs.offline]))
+    if sources and not store.is_live:
+        proofs = proofs._replace(nodes=sorted({*proofs.nodes, *sources.permitted}))  # Each may have an embedded file.
     is_unused = sources is not None and not list_namespaces(sources.used)
     guard = require_proofs(store, proofs, None if is_timelock_lost or is_unused else store.number)
     if sources:
