@@ -270,7 +270,7 @@ def test_a_journal_tells_every_effect_as_it_came_and_in_its_order(story):
         told = [line for line in lines if line["service"] == service.name and "effect" in line]
         came = [(line["effect"], line["came"]) for line in told if line["node"] == service.nodes[0].name]
         expected = ["record", "record", "configure", "stop", "record", "fast-forward", "invalidate", "record", "start"]
-        expected.append("record")
+        expected += ["record", "record"]
         assert came == [each for effect in expected for each in ((effect, "begun"), (effect, "changed"))]
         assert [line["time"] for line in told] == sorted(line["time"] for line in told)
         (invalidated,) = [line for line in told if (line["effect"], line["came"]) == ("invalidate", "changed")]

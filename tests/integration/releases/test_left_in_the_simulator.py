@@ -33,9 +33,10 @@ ROW = re.compile(r"VALUES \('public._timestamp', (\d+), (?:NULL|'(.*)'), '(.*)'\
 
 
 def _moved_here(left: dict) -> dict:
-    """Return what was ``left``, with the paths and the store's address of the simulator in place of the lab's."""
+    """Return what was ``left``, with the paths and addresses of the simulator in place of the lab's."""
     text = re.sub(r"\$\{lab}/services/\S+?/var/conf", FOLDER, json.dumps(left)).replace("install.yml", NAME)
     text = text.replace("${lab}/security/ca.pem", f"{FOLDER}/trust.jks")
+    text = re.sub(r"127\.0\.0\.1:\$\{port_(\d)}", lambda found: f"127.0.1.{int(found[1]) + 1}:{PORT}", text)
     return json.loads(re.sub(r"127\.0\.0\.1(?=(:|\\n +port: )\$\{store_port)", "127.0.8.1", text))
 
 

@@ -78,7 +78,9 @@ def _state_of(world: World) -> State:
 
 
 def _compared(document: dict) -> dict:
-    return {key: document.get(key) for key in ("unfinished", "direction", "namespace", "sides")}
+    """Return the part of a record that has no timestamp."""
+    sides = {key: value for key, value in document.get("sides", {}).items() if key != "bound"}
+    return {**{key: document.get(key) for key in ("unfinished", "direction", "namespace")}, "sides": sides}
 
 
 def _playbooks_in(text: str) -> list[str]:
