@@ -154,7 +154,8 @@ class Interpreter:
             except EndOfRun:
                 self.failed = set(self.nodes)
                 return
-
+            finally:
+                self.pending.clear()  # A killed run begins no task, also while one of its calls is under way.
     def run_pending(self):
         """Give the current task to the hosts that have not begun it. A host that waits calls this, as forks overlap."""
         while self.pending:
