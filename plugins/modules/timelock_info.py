@@ -184,7 +184,7 @@ quiet_from:
 timelock_proof:
   description:
     - The proof for M(atlasdb.timelock.timestamp_restore) and M(atlasdb.timelock.handover_check). Null if no proof was
-      requested, or no timestamp was taken. Its C(was_idle) says whether it ends the idle period of O(earlier).
+      requested, or no timestamp was taken. Its C(was_idle) says whether it ends the idle period of O(quiet_since).
   returned: success
   type: dict
 asked:

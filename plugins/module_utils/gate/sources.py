@@ -210,8 +210,10 @@ def _infer_from_reading(store: StoreReading, used: Sequence[str], recorded: str,
     if node.source is None:
         return recorded
     is_usable = node.source != EMBEDDED or store.is_live
+    if node.is_held and node.is_down and recorded == UNKNOWN and is_usable and list(used) == [node.source]:
+        return node.source
     if node.is_held_and_down:  # Only the record knows what it was told, and may still obey.
-        return node.source if recorded == UNKNOWN and is_usable and list(used) == [node.source] else recorded
+        return recorded
     if node.is_held:
         return node.source if recorded in (HELD, node.source) and is_usable else UNKNOWN
     if node.source == EMBEDDED and may_have_old_block:

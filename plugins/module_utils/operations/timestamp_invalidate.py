@@ -76,7 +76,7 @@ def timestamp_invalidate(
         if before.state == INVALIDATED and not misplaced:
             return change_result(already_made(store, before, caller.check_mode), proofs)
         guard = require_handover_of_bound(read_for_gate(store, before), proofs)
-        fresh = None if misplaced else _given_out(store, fresh_timestamp, timelock_proof, expected)
+        fresh = None if misplaced else _given_out(store, before, fresh_timestamp, timelock_proof, expected)
         wrong = witness_above(expected, store.corroboration(), fresh)
         if wrong:
             raise wrong
@@ -87,10 +87,12 @@ def timestamp_invalidate(
         return change_result((store.repair if misplaced else store.invalidate)(expected, guard), proofs)
 
 
-def _given_out(store: Store, declared: str | None, proof: Result | None, expected: int) -> int | None:
+def _given_out(
+    store: Store, state: StoreState, declared: str | None, proof: Result | None, expected: int
+) -> int | None:
     """TimeLock's fresh timestamp, if nodes were on TimeLock while the bound was live; else None.
 
-    Either an operator who invalidates by hand declares that, or a node was started to migrate itself and has not.
+    An operator who invalidates by hand may declare that. Or a node was to migrate itself, or waits on a closed store.
     """
     if declared:
         fresh = parse_number(declared, "fresh_timestamp")
@@ -99,8 +101,5 @@ def _given_out(store: Store, declared: str | None, proof: Result | None, expecte
             raise Refusal("timelock-behind", found)
         return fresh
     record = store.record()
-    return (
-        int(proof["fresh_timestamp"])
-        if proof and record and StoredRunHistory(record.flatten()).client_may_self_migrate
-        else None
-    )
+    may_have_punched = state.guarded or (record and StoredRunHistory(record.flatten()).client_may_self_migrate)
+    return int(proof["fresh_timestamp"]) if proof and may_have_punched else None

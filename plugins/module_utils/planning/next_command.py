@@ -12,6 +12,7 @@ from typing import Any, Callable, NamedTuple
 
 from ..bound import ACTIVE, LARGEST_BOUND
 from ..findings import Finding
+from ..node.failed_start.kinds import PROCESS_EXITED
 from ..printable import limit_to
 from ..refusal import Refusal
 from .action_plan import NEW_SERVER_LIST, RENAME, ROLL_BACK, ROLLING, RUN_ACTIONS
@@ -118,9 +119,10 @@ def choose_next_command(service: ServiceFacts, plan: ServicePlan, findings: Sequ
 
 
 def _list_sound_nodes(service: ServiceFacts) -> list[Node]:
-    """Return the nodes that a run can work on, unless their last start has left them without a process."""
+    """Return the nodes that a run can work on, unless their last start has failed of a known cause."""
+    kinds = {node.name: (node.probe.get("cause") or {}).get("kind", PROCESS_EXITED) for node in service.nodes}
     present = [node for node in service.nodes if not node.is_absent]
-    return [node for node in present if node.running or node.hold or not node.probe.get("cause")]
+    return [node for node in present if node.running or node.hold or kinds[node.name] == PROCESS_EXITED]
 
 
 def _count_serving_after(service: ServiceFacts, choice: Choice, plan: ServicePlan) -> int:

@@ -126,6 +126,14 @@ def test_a_run_that_is_killed_while_it_gives_a_node_its_former_list_is_gone_on_w
     assert serving(simulation) == dict.fromkeys((ONE, TWO, THREE), "orders")
 
 
+def test_no_rollback_is_printed_whose_leader_block_names_nodes_that_are_forgotten():
+    simulation = after(
+        Event("destroy", TWO), Command(f"migrate.yml -e timelock_confirmed_down={TWO}"), Event("destroy", THREE),
+        Event("break_start", ONE), Command(f"{RENAME} -e timelock_confirmed_down={THREE}"),
+    )  # fmt: skip
+    assert simulation.screen.offers and "reverse.yml" not in simulation.screen.text
+
+
 def test_a_rollback_whose_first_step_fails_keeps_every_node_in_the_run_and_can_be_resumed():
     events = (Event("break_new_file", step="restart_first"), Event("lose_store", step="give_up"))
     simulation = after(MIGRATE._replace(events=events))
@@ -407,6 +415,28 @@ LEFT_NODES_DOWN = {
         ),
         options=(FENCE,),
     ),
+    "a node waits on a closed store once TimeLock is above its bound": History(
+        (MIGRATE, REVERSE, Command("migrate.yml", (Event("deploy_for_timelock", ONE, "invalidate"),))), waits=True
+    ),
+    "a node that no probe has seen was to migrate the store itself": History(
+        (
+            Command("migrate.yml", (Event("release", ONE, "fast_forward"),)),
+            Command(f"resume.yml -e timelock_confirmed_down={ONE}", (Event("break_start", ONE, "fast_forward"),)),
+        ),
+        nodes=1, options=(FENCE, OWN_MIGRATION, "no rollback after a failed start"), names_itself=True,
+    ),
+    "a node that a rollback has left behind has lost its hold": History(
+        (
+            MIGRATE, killed("reverse.yml", "reverse_configure"), Event("drop", ONE), Command("abort.yml"),
+            Event("deploy_embedded", ONE),
+        ),
+        waits=True,
+    ),
+    "a node is down without a cause beside one that does not start": History((
+        killed(f"migrate.yml{VOUCHING}", "invalidate"), Event("break_start", ONE), Command("abort.yml"),
+        Event("rename", TWO), Event("die", "orders-106"), Command("resume.yml -e timelock_confirmed_down=orders-106"),
+        Event("come_back", "orders-106"),
+    )),
     "a renamed node has lost its hold": History((
         MIGRATE, REVERSE, killed("migrate.yml", "stop", 1), Event("deploy_embedded", ONE), Event("rename", ONE),
         Event("lose_ssh", THREE), Event("crash", "orders-111"),

@@ -156,6 +156,7 @@ class Interpreter:
                 return
             finally:
                 self.pending.clear()  # A killed run begins no task, also while one of its calls is under way.
+
     def run_pending(self):
         """Give the current task to the hosts that have not begun it. A host that waits calls this, as forks overlap."""
         while self.pending:

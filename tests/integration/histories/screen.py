@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from ansible_collections.atlasdb.timelock.plugins.filter import fleet
 
-from .world import INVALIDATED, SERVICE, Violation, parse
+from .world import CLOSED, INVALIDATED, SERVICE, Violation, parse
 
 _COMMAND = re.compile(r"^(?:orders: |  )(.*), type:\s+(.*)$", re.MULTILINE)
 
@@ -107,8 +107,10 @@ def check_words(screen, world, was_touched):
         r"timelock-behind": is_behind,
         r"reverse-timelock-lost": is_behind or not world.has_timelock,
         r"kvs-identity": world.timeline > 1,
+        # A node that waits on a closed store writes TimeLock's timestamps into it.
+        r"bound-contradicted": world.store == CLOSED and any(punch > world.bound for _at, punch in world.punches),
         # Neither store nor TimeLock ever loses anything here.
-        r"bound-(contradicted|below)|timestamps-went-back": False,
+        r"bound-below|timestamps-went-back": False,
     }
     for pattern, is_true in claims.items():
         if not is_true and (found := re.search(pattern, screen.text, re.MULTILINE)):

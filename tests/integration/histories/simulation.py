@@ -254,8 +254,7 @@ class Simulation:
         if not self._list_down():
             return
         self.world.pass_time(600)
-        before = pickle.dumps(self)
-        typed = self._follow_status()
+        before, typed = self._follow_status()
         if missing := self._missing():
             cause = " ".join(sorted(set(re.findall(r"^orders: ([a-z]+-[a-z-]+): ", self.screen.text, re.MULTILINE))))
             raise Violation(f"nodes stay down that could serve: {cause}", ", ".join(host.name for host in missing))
@@ -302,9 +301,9 @@ class Simulation:
     def _follow_status(self):
         """Do what the status says until every node serves that can, and return the commands that this has taken.
 
-        A later one that has only ended the run is not among them.
+        A later one that has only ended the run is not among them. They follow a copy of all as it was before the first.
         """
-        typed, needed = [], 0
+        typed, needed, before = [], 0, None
         for _look in range(4 * PRINTED_COMMANDS):
             if not self._list_down():
                 break
@@ -318,12 +317,12 @@ class Simulation:
             if not offers or len(typed) == PRINTED_COMMANDS:
                 break
             typed.append(min((offer.command for offer in ready or offers), key=typed.count))
-            serving = self._count_serving()
+            serving, before = self._count_serving(), before or pickle.dumps(self)
             self.type(typed[-1])
             if self._stop_unread_clients():
                 typed.pop()
             needed = len(typed) if self._count_serving() > serving else needed
-        return typed[:needed]
+        return before or pickle.dumps(self), typed[:needed]
 
     def _stop_unread_clients(self):
         """Stop the nodes out of reach whose sessions the run has refused, and return whether there were any."""

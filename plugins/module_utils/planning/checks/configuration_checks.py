@@ -112,7 +112,9 @@ def _count_leaders(node: Node, action_plan: ActionPlan) -> int | None:
     """
     if node.own_mode == LEADER:
         return node.config["shared"].get("leader_count")
-    return node.config.get("leaders_back") if action_plan.todo == ROLL_BACK else None
+    # The status weighs a rollback by the kept file, since no look has planned the new one.
+    kept = len(block.leaders) if (block := node.voter.block) and block.leaders else None
+    return node.config.get("leaders_back", kept) if action_plan.todo == ROLL_BACK else None
 
 
 def check_same_timelock(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:

@@ -170,11 +170,11 @@ def check_down_nodes_once_seen_running(service: ServiceFacts, action_plan: Actio
         service.store_state == ACTIVE if service.request.procedure.starts_embedded else service.is_bound_invalidated
     ):
         return []
-    # A client's own migration has a stricter check of the nodes that are not held.
-    stopped = () if service.record.client_may_self_migrate and service.is_bound_live else action_plan.stop
-    seen = list_nodes_seen_with_session(service)
-    down = [node for node in service.nodes if node.name in stopped and node.mode != HELD and node.is_down]
-    unseen = [node.name for node in down if not (node.was_seen and node.name in seen)]
+    # A client's own migration has a stricter check of the embedded nodes that are not held.
+    is_own = service.record.client_may_self_migrate and service.is_bound_live
+    seen, modes = list_nodes_seen_with_session(service), (HELD, *EMBEDDED_MODES) if is_own else (HELD,)
+    down = [node for node in service.nodes if node.name in action_plan.stop and node.mode not in modes and node.is_down]
+    unseen = [node.name for node in down if not (node.was_seen and (is_own or node.name in seen))]
     if not (service.request.puts_back or action_plan.only_back):
         unseen += [node.name for node in service.nodes if node.mode == HELD and not node.was_seen]
     return refuse_nodes_never_seen_running(service, unseen)

@@ -75,8 +75,8 @@ def contradiction(
 
     The store's other numbers and all recorded numbers must be at or below the bound. Timestamps from TimeLock, fresh or
     in the punch table, may exceed a backup, but not a live bound. There are two exceptions: a node was started to
-    migrate itself and has not, or the store has ``lost`` its invalidation with nodes on TimeLock. Then the punch table
-    must be below ``fresh``, if TimeLock was asked.
+    migrate itself and has not, or the caller says ``lost``: the store has lost its invalidation, or is closed and left
+    for TimeLock, so that nodes may wait on it. Then the punch table must be below ``fresh``, if TimeLock was asked.
     """
     number = state["bound"] if state["state"] == ACTIVE else state["backup"]
     if number is None:

@@ -154,7 +154,9 @@ def check_no_timestamp_above_bound(service: ServiceFacts, _action_plan: ActionPl
     if service.store_state is None or is_closed_mid_rollback(service):
         return []
     store = service.store
-    refusal = contradiction(store, service.record.document, service.fresh_timestamp, service.store_lost_invalidation)
+    is_leaving = service.state.is_migrating and not (service.request.puts_back or service.request.rehearsal)
+    may_be_timelocks = service.store_lost_invalidation or bool(store.get("guarded") and is_leaving)
+    refusal = contradiction(store, service.record.document, service.fresh_timestamp, may_be_timelocks)
     if refusal is None:
         return []
     if refusal.code == "bound-below-record" and (

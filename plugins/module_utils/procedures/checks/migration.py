@@ -144,7 +144,7 @@ def verify_handover_bound(plan: ServicePlan, store: Result, fresh: int | None = 
     TimeLock's ``fresh`` timestamp, if given, must exceed the punches of nodes that are on TimeLock already. The store
     must be the one that the run wrote its intent into.
     """
-    lost = store["state"] == ACTIVE and was_any_node_on_timelock(plan)
+    lost = store["state"] == ACTIVE and (was_any_node_on_timelock(plan) or store.get("guarded", False))
     later_identity(get_stored_lock_and_run_state(store).get("identity") or {}, store["identity"])
     ts = get_bound_or_backup(store, plan.repairing)
     refusal = contradiction(cast(StoreSnapshot, store), store["record"], fresh, lost)
