@@ -119,10 +119,10 @@ def choose_next_command(service: ServiceFacts, plan: ServicePlan, findings: Sequ
 
 
 def _list_sound_nodes(service: ServiceFacts) -> list[Node]:
-    """Return the nodes that a run can work on, unless their last start has failed of a known cause."""
+    """Return the nodes that a run can work on, without those whose last start is known to have failed, if not all."""
     kinds = {node.name: (node.probe.get("cause") or {}).get("kind", PROCESS_EXITED) for node in service.nodes}
     present = [node for node in service.nodes if not node.is_absent]
-    return [node for node in present if node.running or node.hold or kinds[node.name] == PROCESS_EXITED]
+    return [node for node in present if node.running or node.hold or kinds[node.name] == PROCESS_EXITED] or present
 
 
 def _count_serving_after(service: ServiceFacts, choice: Choice, plan: ServicePlan) -> int:

@@ -437,6 +437,10 @@ LEFT_NODES_DOWN = {
         Event("rename", TWO), Event("die", "orders-106"), Command("resume.yml -e timelock_confirmed_down=orders-106"),
         Event("come_back", "orders-106"),
     )),
+    "a node has joined during a rollback, and is dead": History(
+        (MIGRATE, killed("reverse.yml", "reverse_configure"), Event("add"), Event("die", "orders-103")),
+        nodes=1, names_itself=True,
+    ),
     "a renamed node has lost its hold": History((
         MIGRATE, REVERSE, killed("migrate.yml", "stop", 1), Event("deploy_embedded", ONE), Event("rename", ONE),
         Event("lose_ssh", THREE), Event("crash", "orders-111"),

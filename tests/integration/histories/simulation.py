@@ -282,7 +282,10 @@ class Simulation:
     def _check_no_command_is_better(self, before, typed):
         """Try every command on a copy of the world as it was ``before`` the operator ``typed`` the printed ones."""
         printed = self._count_serving(), -_count_confirmations(typed)
-        for command in pickle.loads(before)._list_every_command():
+        start = pickle.loads(before)
+        if any(host.defect and (host.client or faults.kept_file(host) or not host.log) for host in start.world.listed):
+            return  # No status can know that a node would not start.
+        for command in start._list_every_command():
             if (printed[0] + len(self._list_down()), -_count_confirmations([command])) <= printed:
                 continue
             copy = pickle.loads(before)
@@ -295,7 +298,7 @@ class Simulation:
                 ):
                     raise Violation(f"a command does better than the printed ones: {command.split()[0]}", command)
             except Violation:
-                self.story += ["In place of all since the last fault:", *copy.story[len(pickle.loads(before).story) :]]
+                self.story += ["In place of all since the last fault:", *copy.story[len(start.story) :]]
                 raise
 
     def _follow_status(self):

@@ -150,7 +150,8 @@ def timestamp_source(service: ServiceFacts, course: ActionPlan) -> list:
         return []
     going_on = service.state is ServiceState.ROLLING_BACK
     if service.is_bound_invalidated:
-        return _old_configuration(service, course) + _logins_that_would_stay(service, course)
+        is_undone = service.request.puts_back or course.only_back
+        return ([] if is_undone else _old_configuration(service, course)) + _logins_that_would_stay(service, course)
     if service.is_bound_live and service.timelock_node_names:
         return [timestamp_source_checks.refuse_live_bound_with_timelock(service, None if going_on else _AS_STATUS_SAYS)]
     if service.store_state == ACTIVE and service.all_nodes_readable and not (is_back(service) or going_on):
