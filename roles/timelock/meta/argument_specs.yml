@@ -305,7 +305,7 @@ argument_specs:
         version_added: 0.6.0
         description:
           - The nodes, by their names in the inventory or the record, that you have seen to be down and that no run can
-            prove so. Each must stay down until the run is finished, and never start with an outdated file for TimeLock.
+            prove so. Each must stay down until the run is finished, and never start with an outdated file.
           - Such a node leaves the record if it cannot be read, and the report says so. Every other proof is taken.
           - Give it with C(-e) for one run. In the inventory it would still count after the node has come back.
       timelock_accept_identity:

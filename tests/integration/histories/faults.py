@@ -31,6 +31,7 @@ from .world import (
 )
 
 BETWEEN, INSIDE, ANY_TIME = (False,), (True,), (False, True)
+DEFECTS = ("OutOfMemoryError", "NoClassDefFoundError", "KeyStoreException")
 
 
 class Fault(NamedTuple):
@@ -90,7 +91,9 @@ def start_from_outside(world, host, run, is_idle=False):
         return
     if namespace and _is_unknown(host) and not (_serves_on(world, namespace, run) or world.is_rolled_back):
         return
-    is_further_leader = configuration and not namespace and not _fits_election(world, host)
+    others = [other for other in world.listed if (own := parse(other.content)) and not own.namespace]
+    voters = [host, *others] if host.is_confirmed_down else [host]
+    is_further_leader = configuration and not namespace and not all(_fits_election(world, one) for one in voters)
     if not (is_further_leader and _is_unknown(host) and world.store != INVALIDATED):
         world.start(host, is_idle)
 
@@ -263,7 +266,7 @@ def crash(_world, host, _run):
 
 @fault("each start of {} fails from now on, of a cause of its own", 4, when=lambda _w, host, _r: not host.defect)
 def break_start(_world, host, _run):
-    host.defect = ("OutOfMemoryError", "NoClassDefFoundError", "KeyStoreException")[host.number % 3]
+    host.defect = DEFECTS[host.number % len(DEFECTS)]
 
 
 @fault("each start on TimeLock fails in this run", 3, INSIDE)

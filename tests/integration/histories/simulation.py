@@ -38,6 +38,11 @@ def _count_confirmations(commands):
     return len({name for text in commands for name in _named_as_down(text) if name})
 
 
+def _find_visible_defect(host):
+    """Return the cause of its own for which the node is seen to be down; None if there is none."""
+    return host.log if host.log in faults.DEFECTS and not (host.client or faults.kept_file(host)) else None
+
+
 class Simulation:
     """A world, with the ``history`` that it has had so far, and the ``story`` of that in sentences."""
 
@@ -283,8 +288,8 @@ class Simulation:
         """Try every command on a copy of the world as it was ``before`` the operator ``typed`` the printed ones."""
         printed = self._count_serving(), -_count_confirmations(typed)
         start = pickle.loads(before)
-        if any(host.defect and (host.client or faults.kept_file(host) or not host.log) for host in start.world.listed):
-            return  # No status can know that a node would not start.
+        if any(host.defect != _find_visible_defect(host) for host in start.world.listed):
+            return  # No status can know which nodes would start.
         for command in start._list_every_command():
             if (printed[0] + len(self._list_down()), -_count_confirmations([command])) <= printed:
                 continue

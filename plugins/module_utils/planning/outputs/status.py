@@ -205,7 +205,7 @@ class Instruction(NamedTuple):
 
 _TO_CONFIRM = (
     "Or see that the nodes in timelock_confirmed_down are stopped, stay so until the run is finished, and never start"
-    " with an outdated file for TimeLock. Nothing can check that, and one that runs corrupts the data. Then"
+    " with an outdated file. Nothing can check that, and one that runs corrupts the data. Then"
 )
 
 
