@@ -111,6 +111,9 @@ def choose_next_command(service: ServiceFacts, plan: ServicePlan, findings: Sequ
     if by_hand and not service.split_of_embedded_nodes:
         can_elect = len(_list_sound_nodes(service)) >= service.quorum or not service.is_bound_live
         return NextCommandAdvice(start=by_hand, otherwise=None if can_elect or other.serving < 1 else other.do)
+    if waits_for_node and not other.do:  # The operator is told what would block the command after a confirmation, too.
+        later = build_plan(mark_nodes_confirmed_down(service, list_nodes_to_confirm_down(service)), preferred.choice)
+        refusals = [*refusals, *(one for one in later.refusals if one["code"] not in _SINGLE_NODE_CODES)]
     if not refusals and serving < 1 <= other.serving:
         found = f"Too few nodes of {service.name} can start to elect a leader."
         refusals = [Refusal(UNHEALTHY_CODE, found, "Bring the other nodes into service.").result()]

@@ -165,7 +165,7 @@ def _old_configuration(service: ServiceFacts, course: ActionPlan) -> list:
     """Findings on whether the nodes will elect a leader."""
     count, needed = service.replica_count, service.quorum
     found: list = []
-    awaited = service.awaited_node_names
+    awaited = [] if service.has_node_that_leads_alone else service.awaited_node_names
     if awaited and count < max(needed, (count + len(awaited)) // 2 + 1):
         said = f"Without {', '.join(awaited)}, too few nodes of {service.name} are left to elect a leader."
         found.append(Refusal("node-unreachable", said))
