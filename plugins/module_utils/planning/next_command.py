@@ -92,9 +92,8 @@ def choose_next_command(service: ServiceFacts, plan: ServicePlan, findings: Sequ
     if preferred is None:
         return NextCommandAdvice(again=_find_best_command(service, _list_retry_commands(service), build_plan).do)
     preferred_plan = build_plan(service, preferred.choice)
-    refusals: Sequence[Mapping[str, Any]] = preferred_plan.refusals or _explain_why_no_node_starts(
-        service, preferred_plan
-    )
+    refusals: Sequence[Mapping[str, Any]]
+    refusals = preferred_plan.refusals or _explain_why_no_node_starts(service, preferred_plan)
     waits_for_node = bool(refusals) and all(refusal["code"] in _SINGLE_NODE_CODES for refusal in refusals)
     starts_no_more = waits_for_node or (not refusals and (preferred.choice.puts_back or preferred.choice.rehearsal))
     stopped_nodes = _list_restartable_nodes(service) if starts_no_more else []
@@ -247,7 +246,8 @@ def _list_ordinary_commands(service: ServiceFacts) -> Iterator[CandidateCommand 
     yield _build_resume_or_abort_command(service, ABORT)
     if service.record.has_unfinished_run:
         yield _build_resume_or_abort_command(service, RESUME)
-    if service.is_bound_invalidated:
+    is_at_its_goal = not service.record.has_unfinished_run and any(node.serves for node in service.nodes)
+    if service.is_bound_invalidated and not is_at_its_goal:
         yield _build_rollback_command(service)
     if service.state.is_migrating or service.state is ServiceState.ROLLING_BACK:
         yield CandidateCommand(_format_command_for_service(service, MIGRATE_FLEET_COMMAND), Choice())

@@ -221,6 +221,7 @@ def _with_run(plan: ServicePlan, service: ServiceFacts, course: ActionPlan, todo
             if (moves or todo == NEW) and node.name not in without_new_file
         },
         absent=list(service.absent),
+        sessions_seen=sorted({*plan.sessions_seen, *session_visibility.list_nodes_seen_with_session(service)}),
         nodes_left_out={name: why.result() for name, why in course.left_out.items()},
         only_back=course.only_back,
         has_left_source=bool(way_back and way_back.concerns == LEFT_SOURCE),

@@ -441,6 +441,13 @@ LEFT_NODES_DOWN = {
         (MIGRATE, killed("reverse.yml", "reverse_configure"), Event("add"), Event("die", "orders-103")),
         nodes=1, names_itself=True,
     ),
+    "a new node runs while another cannot be read": History((
+        killed("migrate.yml", "invalidate"), Event("replace", ONE), Event("lose_ssh", THREE),
+    )),
+    "the kept leader block needs a node that is gone": History(
+        (MIGRATE, Event("destroy", TWO), killed(f"reverse.yml -e timelock_confirmed_down={TWO}", "reverse_configure")),
+        nodes=2,
+    ),
     "a renamed node has lost its hold": History((
         MIGRATE, REVERSE, killed("migrate.yml", "stop", 1), Event("deploy_embedded", ONE), Event("rename", ONE),
         Event("lose_ssh", THREE), Event("crash", "orders-111"),

@@ -34,8 +34,8 @@ def _named_as_down(text):
     return _variables_in(text).get("timelock_confirmed_down", "").split(",")
 
 
-def _count_confirmations(commands):
-    return len({name for text in commands for name in _named_as_down(text) if name})
+def _count_confirmations(commands, earlier=()):
+    return len({name for text in commands for name in _named_as_down(text) if name and name not in earlier})
 
 
 def _find_visible_defect(host):
@@ -152,8 +152,11 @@ class Simulation:
         if was_typed and shown.refused and not self.screen.refused:
             raise Violation(f"a refusal is cured by repeating the command: {shown.refused[0]}")
 
+    def _get_entry_on_nodes(self):
+        return self.world.record.document.get("sides", {}) if self.world.record else {}
+
     def _names_on_record(self):
-        return set(self.world.record.document.get("sides", {}).get("nodes", ())) if self.world.record else set()
+        return set(self._get_entry_on_nodes().get("nodes", ()))
 
     def _check_record_forgets_none(self, on_record):
         """Raise Violation if a node that was ``on_record`` has left it, and no command has named it as down."""
@@ -286,8 +289,9 @@ class Simulation:
 
     def _check_no_command_is_better(self, before, typed):
         """Try every command on a copy of the world as it was ``before`` the operator ``typed`` the printed ones."""
-        printed = self._count_serving(), -_count_confirmations(typed)
         start = pickle.loads(before)
+        earlier = start._get_entry_on_nodes().get("confirmed_down", ()) if faults.is_unfinished(start.world) else ()
+        printed = self._count_serving(), -_count_confirmations(typed, earlier)
         if any(host.defect != _find_visible_defect(host) for host in start.world.listed):
             return  # No status can know which nodes would start.
         for command in start._list_every_command():

@@ -352,7 +352,9 @@ class World:
                 continue
             if punches:
                 client.punched = self.now
-                self.punches = [(int(self.now * 1000), taken), *self.punches[:9]]
+                # The table has one row for a millisecond.
+                at = max([int(self.now * 1000), *(latest + 1 for latest, _taken in self.punches[:1])])
+                self.punches = [(at, taken), *self.punches[:9]]
             if client.is_waiting:  # It gives its application no timestamp.
                 continue
             if taken <= self.highest:
