@@ -262,8 +262,10 @@ class Simulation:
         if not self._list_down():
             return
         self.world.pass_time(600)
+        # One whose disk is freed on advice, after the printed commands, has its turn in the second stage.
+        full = [host for host in self.world.hosts if host.has_full_disk]
         before, typed = self._follow_status()
-        if missing := self._missing():
+        if missing := [host for host in self._missing() if host not in full]:
             cause = " ".join(sorted(set(re.findall(r"^orders: ([a-z]+-[a-z-]+): ", self.screen.text, re.MULTILINE))))
             raise Violation(f"nodes stay down that could serve: {cause}", ", ".join(host.name for host in missing))
         if self._list_down() or _count_confirmations(typed):
@@ -378,7 +380,7 @@ class Simulation:
         if "no copy of the configuration file" in said:
             return "give_embedded_file"
         own, right = faults.kept_file(host) or host.content, faults.right_file(self.world, host)
-        is_outvoted = re.search("differ in (namespace|mode)", said) and is_any_in_doubt
+        is_outvoted = re.search("differ in (namespace|mode|leader_count)", said) and is_any_in_doubt
         is_stale = host.has_foreign_file or host.is_confirmed_down or host.was_unlisted or is_outvoted
         is_blamed = re.search("config-(?!not-writable)|rename-not-migrated|store-reactivated", said)
         is_asked_for = re.search("that the others have|(the file for TimeLock|their embedded file) again", said)

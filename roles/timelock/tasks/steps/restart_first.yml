@@ -15,6 +15,7 @@
       ansible.builtin.import_tasks: steps/start_node.yml
       vars: {timelock_permitting_step: timelock_read_back}
       when: timelock_starts_first
+
     # Waits until the namespace moves by more than our own calls.
     - name: See whether it takes timestamps from TimeLock
       atlasdb.timelock.handover_step:
