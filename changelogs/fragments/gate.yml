@@ -8,3 +8,15 @@ minor_changes:
     migrate, reverse, rename_namespace, rehearse, resume and abort - no node is restored or started unless the handover
     record can be written first, also after a failed rollback or rename. The nodes stay held until the store is back
     and you run ``resume`` or ``abort``. The nodes after the canary need one further write.
+  - >-
+    status, and every failed run - of the commands that the plan accepts, the one is printed after which the most nodes
+    would serve.
+bugfixes:
+  - >-
+    migrate, resume - a migration goes on after a node with ``initializeAsync`` has waited on the closed store. Its
+    timestamps from TimeLock were taken for a contradiction of the bound (``bound-contradicted``).
+  - >-
+    abort - a rollback is undone even if too few nodes are left to elect an embedded leader.
+  - >-
+    reverse, resume - the runbook says that lost nodes must be destroyed if the others go on with another leader block,
+    or with none. A lost node that came back with its old embedded file could become a second timestamp service.

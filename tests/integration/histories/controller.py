@@ -311,7 +311,7 @@ class Run(Interpreter):
         )
 
     def _without_crash(self, result):
-        if result.get("failed") and "code" not in result:
+        if result.get("failed") and "code" not in result and self.world.has_true_record:
             raise Violation(f"the product has crashed in {result['msg']}", result.get("exception", ""))
         return result
 
@@ -334,10 +334,12 @@ class Run(Interpreter):
         params = _with_defaults(work.argument_spec, arguments)
         ansible = SimpleNamespace(params=params, check_mode=False, exit_json=_exit, fail_json=_exit)
 
+        deaths = host.deaths if host.is_on else None
+
         def make():
             outer, MACHINE.host, before = MACHINE.host, host, (dict(host.files), host.client)
             try:
-                if host.is_reachable:
+                if host.is_reachable and host.deaths == deaths:
                     module_base.run_module(ansible, functools.partial(work.work, ansible))
             except _Exit as ended:
                 return ended.args[0] if host.is_reachable else dict(_UNREACHABLE)

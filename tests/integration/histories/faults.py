@@ -242,7 +242,7 @@ def _is_unknown(host):
 
 @fault("the host of {} dies", 9, when=lambda _w, host, _r: host.is_on)
 def die(_world, host, _run):
-    host.is_on, host.client = False, None
+    host.is_on, host.client, host.deaths = False, None, host.deaths + 1
 
 
 @fault("the host of {} is back", 7, when=lambda _w, host, _r: not host.is_reachable)

@@ -140,10 +140,6 @@ class HostileRun(Run):
     def _tell(self, deed):
         self._story.append(f"  The run {deed}.")
 
-    def _without_crash(self, result):
-        """A step that is given nonsense may crash. It has then failed, as it would under Ansible."""
-        return result
-
     def perform(self, task, host, value_of):
         self._tasks += 1
         if self._tasks > _MOST_TASKS:

@@ -200,6 +200,8 @@ class Simulation:
             run.play(playbook)
             screen = Screen.of(run, playbook)._replace(repeated=VOUCHING if VOUCHING in text else "")
         except Exception as error:
+            if not world.has_true_record:
+                return Screen()
             raise Violation(f"the run has crashed: {error!r}", traceback.format_exc()) from error
         # What follows a failure is in no plan.
         refusals = [refusal for step, refusal in run.refused_by_gate if step != "put_back"]

@@ -138,6 +138,8 @@ class Host:
     was_unlisted: bool = False
     was_released: bool = False
     is_on: bool = True
+    deaths: int = 0
+    """How often it has lost its power. No call outlasts that, or reaches it while it is off."""
     has_ssh: bool = True
     has_network: bool = True
     has_full_disk: bool = False
@@ -178,7 +180,7 @@ class World:
         self.failed_starts = set()
         """The number of the host and the cause, for each start that has failed since the last run began."""
         self.has_true_record = True
-        """False once a hostile run may have put another namespace on record than the one that it uses."""
+        """False once a hostile run may have put nonsense on record, such as another namespace. Runs may then crash."""
         self.last_namespace = SERVICE
         self.is_rolled_back = False
         """Whether a run has said that it has rolled back and closed the store, and none has begun to migrate it."""
