@@ -121,10 +121,10 @@ def choose_next_command(service: ServiceFacts, plan: ServicePlan, findings: Sequ
 
 
 def _list_sound_nodes(service: ServiceFacts) -> list[Node]:
-    """Return the nodes that a run can work on, without those whose last start is known to have failed, if not all."""
-    kinds = {node.name: (node.probe.get("cause") or {}).get("kind", PROCESS_EXITED) for node in service.nodes}
+    """Return the nodes that a run can work on. Those whose last start has failed count only if there are no others."""
     present = [node for node in service.nodes if not node.is_absent]
-    return [node for node in present if node.running or node.hold or kinds[node.name] == PROCESS_EXITED] or present
+    failed = [node.name for node in present if (why := node.probe.get("cause")) and why["kind"] != PROCESS_EXITED]
+    return [node for node in present if node.running or node.hold or node.name not in failed] or present
 
 
 def _count_serving_after(service: ServiceFacts, choice: Choice, plan: ServicePlan) -> int:

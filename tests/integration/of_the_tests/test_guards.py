@@ -330,7 +330,7 @@ GUARDS = {
         f"{NEXT}::test_a_node_that_does_not_serve_is_no_obstacle_if_its_process_and_session_were_seen", "",
     ),
     "a_node_that_is_down_was_seen_at_the_store": Guard(
-        "planning/checks/node_checks.py", " and node.name in seen",
+        "planning/checks/node_checks.py", " and (is_own or node.name in seen)",
         f"{NEXT}::test_a_node_that_does_not_serve_is_no_obstacle_if_its_process_and_session_were_seen", "",
     ),
     "a_node_that_serves_shows_its_session_now": Guard(
