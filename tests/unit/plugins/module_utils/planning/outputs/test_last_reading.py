@@ -170,7 +170,7 @@ def test_a_service_that_was_put_back_runs_as_before_only_if_it_is_read_so(second
 
 
 def test_the_last_screen_has_the_state_the_cause_and_the_commands_and_the_report_has_the_evidence():
-    cause = probe(cause={"line": "OutOfMemoryError", "evidence": "at Main.java:1"})
+    cause = probe(cause={"kind": "logged-error", "line": "OutOfMemoryError", "evidence": "at Main.java:1"})
     told = ended(DONE, read(("timelock down seen",) * 3, {**MIGRATED, "sessions": []}, spoil=cause))
     screen = [line.strip() for line in told["last_screen"]]
     assert screen[1:3] == [
