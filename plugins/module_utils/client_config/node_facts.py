@@ -181,13 +181,12 @@ class NodeConfig:
 
         With ``new_list`` only the list of servers changes.
         """
-        said = {**self._word_of_operator(), "names": self.names}
         if new_list:
-            servers = self._options["timelock"]["servers"]
+            servers, said = self._options["timelock"]["servers"], {**self._word_of_operator(), "names": self.names}
             about = {"version": self.version, "java_options": self._java_options, **self._where(), **said}
             return replace_servers(self.install, self.runtime, servers, **about)
         if namespace:
-            return to_namespace(self.install, self.runtime, namespace, version=self.version, **self._where(), **said)
+            return self._rename(self.install, self.runtime, namespace)
         if embedded:
             return to_embedded(self.install, self.runtime, self.former, names=self.names, **self._about())
         return self._for_timelock(self.install, self.runtime)
@@ -200,12 +199,18 @@ class NodeConfig:
     def anew(self) -> Transformed:
         """The files for TimeLock, made once more from those that the node had before, as the options say now.
 
-        The runtime file is not taken from before, since others may have written into it.
+        The runtime file is not taken from before, since others may have written into it. Nor is the namespace, which
+        may have been renamed since.
         """
         about = {**self._about(), "login": None}
         runtime = to_embedded(self.install, self.runtime, self.former, names=self.names, **about).runtime_text
-        new = self._for_timelock(self.former.install, runtime)
-        return Transformed.between((self.install, self.runtime), (new.install_text, new.runtime_text), new.summary)
+        made = self._for_timelock(self.former.install, runtime)
+        new = self._rename(made.install_text, made.runtime_text, self.read().namespace)
+        return Transformed.between((self.install, self.runtime), (new.install_text, new.runtime_text), made.summary)
+
+    def _rename(self, install: str, runtime: str | None, namespace: str) -> Transformed:
+        about = {"version": self.version, "names": self.names, **self._where(), **self._word_of_operator()}
+        return to_namespace(install, runtime, namespace, **about)
 
     def _about(self) -> dict:
         timelock = self._options["timelock"]

@@ -358,6 +358,17 @@ LEFT_NODES_DOWN = {
         MIGRATE, Event("rename", ONE), Event("deploy_embedded", TWO), Event("add_fence"),
         Event("isolate", "orders-107"),
     )),
+    "a late fence and a node that has died on TimeLock": History(
+        (
+            Command("migrate.yml", (Event("die", ONE, "invalidate"),)), Event("die", TWO), Event("come_back", ONE),
+            Event("add_fence"),
+        ),
+        nodes=2,
+    ),
+    "a node that was renamed, and has missed the rollback, gets its file anew": History((
+        MIGRATE, Command(RENAME), Event("die", ONE), Command(f"reverse.yml -e timelock_confirmed_down={ONE}"),
+        Command(f"migrate.yml -e timelock_confirmed_down={ONE}", (Event("time_out", None, "restart_first"),)),
+    )),
     "a release under a run": History(
         (killed("migrate.yml", "own_migration"), Command("resume.yml", (Event("release", ONE, "fast_forward"),))),
         options=(FENCE, OWN_MIGRATION),

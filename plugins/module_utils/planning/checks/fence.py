@@ -129,12 +129,9 @@ def _changed(service: ServiceFacts, look: LoginFenceSnapshot, before: FenceOldAn
 def _check_none_is_cut_off(service: ServiceFacts, look: LoginFenceSnapshot) -> list[Refusal]:
     """Refuse a fence that would shut out nodes on TimeLock, which the run does not give the new login."""
     left = [node.name for node in service.nodes if node.mode == TIMELOCK and node.config.get("login") == look["old"]]
-    if service.was_handed_over and not service.record.document.get("fence"):
-        left += [
-            name
-            for name in service.absent
-            if service.recorded_timestamp_sources.get(name) == get_target_source(service)
-        ]
+    if not service.record.document.get("fence"):
+        recorded, target = service.recorded_timestamp_sources, get_target_source(service)
+        left += [name for name in service.absent if recorded.get(name) == target]
     found = f"{', '.join(left)} is on TimeLock already, with the login {look['old']} that would be shut out."
     return [Refusal("fence-changed", found, f"For this service, {_NO_FENCE}.")] if left else []
 
