@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ..module_utils.procedures.arguments import collect_database_host_sockets, gather_step_arguments
+from ..module_utils.procedures.arguments import collect_database_host_sockets, gather_readings, gather_step_arguments
 from ..module_utils.procedures.handover_step import ARGUMENT_SPEC, handover_step
 from ..module_utils.refusal import Refusal
 from ..plugin_utils.actions.operation_action import OperationAction
@@ -24,8 +24,10 @@ class ActionModule(OperationAction):
     def perform(self, task_vars: dict[str, Any]) -> dict[str, Any]:
         _validated, params = self.validate_argument_spec(ARGUMENT_SPEC)
         options = {name: value for name, value in params.items() if value is not None}
-        if "known" in options:
-            return handover_step(options, self.caller(task_vars))
+        if known := options.get("known"):
+            hostvars = task_vars["hostvars"]
+            nodes = [hostvars.raw_get(name) if name in hostvars else {} for name in known.get("nodes", ())]
+            return handover_step(options, self.caller(task_vars), gather_readings(known, nodes) if nodes else None)
         if not isinstance(task_vars.get("timelock_settings"), dict):
             do = "Give the option known, or run one of the collection's playbooks."
             return Refusal("inventory-vars-invalid", "handover_step is called outside a handover.", do).result()

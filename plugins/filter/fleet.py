@@ -166,7 +166,7 @@ def fleet_nodes(hosts, hostvars) -> list[FleetNode]:
                 "service": _service(variables),
                 "host": _text(variables, "ansible_host") or host,
                 "port": str(variables.get("ansible_port") or 22),
-                "is_local": _text(variables, "ansible_connection").rpartition(".")[2] == "local",
+                "is_local": step_arguments.is_local_connection(variables),
                 "config_path": _text(variables, "atlasdb_config_path"),
                 "runtime_path": _text(variables, "atlasdb_runtime_config_path"),
                 "unit": _text(variables, "atlasdb_service_unit"),

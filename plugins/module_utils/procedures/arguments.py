@@ -75,16 +75,22 @@ def gather_step_arguments(
     # A rollback has answered the failure, which its first step still finds among the variables.
     if not coordinator.get("timelock_has_failed"):
         results["failure"] = None
+    return {**results, **gather_readings(settings, nodes), "context": context}
+
+
+def gather_readings(settings: RoleSettings, nodes: Sequence[HostVariables]) -> Result:
+    """Return what the gate must know of the ``nodes``: their readings and hosts, and which are confirmed to be down."""
     by_name = dict(zip(settings["nodes"], nodes))
-    results["readings"] = {name: _read_node(name, node) for name, node in by_name.items()}
-    results["hosts"] = {name: node.get("ansible_host", name) for name, node in by_name.items()}
     named = (node.get("timelock_settings", settings).get("confirmed_down") for node in nodes)
-    context["confirmed_down"] = sorted({name for given in named for name in parse_node_names(given)})
-    return {**results, "context": context}
+    return {
+        "readings": {name: _read_node(name, node) for name, node in by_name.items()},
+        "hosts": {name: node.get("ansible_host", name) for name, node in by_name.items()},
+        "confirmed_down": sorted({name for given in named for name in parse_node_names(given)}),
+    }
 
 
 def _read_node(name: str, variables: HostVariables) -> Result:
-    host = "localhost" if _is_local_connection(variables) else str(variables.get("ansible_host", name))
+    host = "localhost" if is_local_connection(variables) else str(variables.get("ansible_host", name))
     adopts = boolean(variables.get("timelock_adopt_namespace") or False, strict=False)
     node = Node.of({"name": name, "look": _get_node_snapshot(variables), "host": host, "adopt_namespace": adopts})
     return node.reading._asdict()
@@ -312,7 +318,7 @@ def collect_socket_snapshots(
     return [_build_socket_snapshot(item, hostvars[item["item"]]) for item in items]
 
 
-def _is_local_connection(variables: HostVariables) -> bool:
+def is_local_connection(variables: HostVariables) -> bool:
     return str(variables.get("ansible_connection")).rpartition(".")[2] == "local"
 
 
@@ -326,6 +332,6 @@ def _build_socket_snapshot(item: Result, variables: HostVariables) -> HostSocket
             snapshot[key] = item[key]
     if POOLERS in variables.get("group_names", []):
         snapshot["pooler"], snapshot["servers"] = True, item.get("servers", [])
-        if _is_local_connection(variables):
+        if is_local_connection(variables):
             snapshot["is_local"] = True
     return snapshot

@@ -49,7 +49,7 @@ def collect_observations(
         timelock_proof=proofs[0] if proofs else None,
         sessions=None if sessions is None else describe_strangers(sessions["sessions"], ()),
         # The operator may have named the nodes of other services too.
-        confirmed_down=[name for name in context.confirmed_down if name in inputs.plan.confirmed_down],
+        confirmed_down=[name for name in inputs.confirmed_down if name in inputs.plan.confirmed_down],
         accept_unproven=context.accept_unproven,
         max_proof_age=context.max_proof_age,
         servers=context.timelock["servers"],

@@ -74,7 +74,6 @@ class ServiceContext(NamedTuple):
     """The longest atlasdb_start_timeout of its nodes. The default is for a caller that gives its own context."""
     take_over: str | None = None
     accept_unproven: str | None = None
-    confirmed_down: Sequence[str] = ()
     highest_issued: str | None = None
     """The operator's number for a lost TimeLock. It is empty if TimeLock is said to be lost, and None if it is not."""
     ignore_sessions: Sequence[SessionUserAndApp] = ()
@@ -171,6 +170,7 @@ class StepInput(CoordinatorResults, NodeResults):
     readings: Mapping[str, Result]
     """What the probes have read of each node before the lock, as a readings.NodeReading."""
     hosts: Mapping[str, str]
+    confirmed_down: Sequence[str]
 
     @classmethod
     def from_arguments(cls, arguments: Result) -> StepInput:
@@ -178,7 +178,7 @@ class StepInput(CoordinatorResults, NodeResults):
         results: dict[str, Any] = {
             name: result_class.from_registered(arguments.get(name)) for name, result_class in RESULT_CLASSES.items()
         }
-        results.update({name: arguments.get(name) or [] for name in (*NODE_RESULT_NAMES, "host_looks")})
+        results.update({name: arguments.get(name) or [] for name in (*NODE_RESULT_NAMES, "host_looks", "confirmed_down")})
         results.update({name: arguments.get(name) or {} for name in ("readings", "hosts")})
         return cls(context=ServiceContext.from_dict(arguments["context"]), turn=arguments.get("turn") or 0, **results)
 
