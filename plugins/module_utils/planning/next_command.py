@@ -12,6 +12,8 @@ from typing import Any, Callable, NamedTuple
 
 from ..bound import ACTIVE, LARGEST_BOUND
 from ..findings import Finding
+from ..gate.sources import list_namespaces
+from ..gate.starts import SECOND_SERVICE_CODE
 from ..node.failed_start.kinds import PROCESS_EXITED
 from ..printable import limit_to
 from ..refusal import Refusal
@@ -112,7 +114,9 @@ def choose_next_command(service: ServiceFacts, plan: ServicePlan, findings: Sequ
         return NextCommandAdvice(start=by_hand, otherwise=None if can_elect or other.serving < 1 else other.do)
     if waits_for_node and not other.do:  # The operator is told what would block the command after a confirmation, too.
         later = build_plan(mark_nodes_confirmed_down(service, list_nodes_to_confirm_down(service)), preferred.choice)
-        refusals = [*refusals, *(one for one in later.refusals if one["code"] not in _SINGLE_NODE_CODES)]
+        # A node that is only supposed to be down would pass for a second timestamp service.
+        ignored = (*_SINGLE_NODE_CODES, SECOND_SERVICE_CODE)
+        refusals = [*refusals, *(one for one in later.refusals if one["code"] not in ignored)]
     if not refusals and serving < 1 <= other.serving:
         found = f"Too few nodes of {service.name} can start to elect a leader."
         refusals = [Refusal(UNHEALTHY_CODE, found, "Bring the other nodes into service.").result()]
@@ -148,10 +152,10 @@ def _find_best_command(
     best = _Prospect()
     for candidate in filter(None, candidates):
         plan = build_plan(service, candidate.choice)
-        if (
-            plan.todo in RUN_ACTIONS
-            and (serving := _count_serving_after(service, candidate.choice, plan)) > best.serving
-        ):
+        # A rollback needs TimeLock above the backup. Only a run can see whether a manual migration has seen to that.
+        may_be_behind = plan.todo == ROLL_BACK and plan.repair and not list_namespaces(service.sources.used)
+        is_accepted = plan.todo in RUN_ACTIONS and not (may_be_behind and plan.highest_issued is None)
+        if is_accepted and (serving := _count_serving_after(service, candidate.choice, plan)) > best.serving:
             best = _Prospect(candidate.do, serving)
         if best.serving == len(_list_sound_nodes(service)):
             break

@@ -79,8 +79,7 @@ def safe_number(world):
 
 def kept_file(host):
     """Return the file that the hold of ``host`` has replaced; None if it is not held."""
-    marker = _marker_of(host)
-    return marker and host.files[json.loads(host.files[marker][0])["kept"]][0]
+    return host.marker and host.files[json.loads(host.files[host.marker][0])["kept"]][0]
 
 
 def start_from_outside(world, host, run, is_idle=False):
@@ -458,7 +457,7 @@ def deploy_current(world, host, run):
 
 
 def _is_embedded_and_at_rest(world, _host, _run):
-    are_plain = all(host.is_reachable and not _marker_of(host) for host in world.hosts)
+    are_plain = all(host.is_reachable and not host.marker for host in world.hosts)
     return world.store == OPEN and are_plain and not (is_unfinished(world) or world.stray.client or world.late)
 
 
@@ -521,11 +520,7 @@ def accept_failover(world, _host, _run):
     world.options.append(ACCEPTS_FAILOVER)
 
 
-def _marker_of(host):
-    return next((path for path in host.files if path.endswith("-held")), None)
-
-
-@fault("{} is given its kept file back", 0, BETWEEN, lambda _w, host, _r: _marker_of(host))
+@fault("{} is given its kept file back", 0, BETWEEN, lambda _w, host, _r: host.marker)
 def give_kept_file(world, host, _run):
     host.client = None
     world.write(host, CONFIG, kept_file(host))
@@ -533,7 +528,7 @@ def give_kept_file(world, host, _run):
 
 @fault("{} is given the right file, and not started", 0, BETWEEN, lambda _w, host, _r: not host.has_full_disk)
 def give_right_file(world, host, _run, is_embedded=False):
-    host.files.pop(_marker_of(host), None)
+    host.files.pop(host.marker, None)
     world.write(host, CONFIG, right_file(world, host, is_embedded))
     host.client, host.has_foreign_file = None, True
 

@@ -88,7 +88,11 @@ def check_words(screen, world, was_touched):
     is_migrated = world.store == INVALIDATED and on_timelock == serving
     is_embedded = world.store != INVALIDATED and not on_timelock
     is_behind = world.store == INVALIDATED and world.namespaces.get(world.namespace, 0) <= world.bound
-    has_unknown_client = any(host.was_released or (host.client and not host.is_listed) for host in world.hosts)
+    # A held node that somebody has started with another file is such a client to the run, too.
+    has_unknown_client = any(
+        host.was_released or (host.client and (not host.is_listed or (host.has_foreign_file and host.marker)))
+        for host in world.hosts
+    )
     claims = {
         r"^orders is up\.": are_up,
         r"is down\. (It|The plan)": not any(map(world.serves, nodes)),

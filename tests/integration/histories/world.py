@@ -161,6 +161,11 @@ class Host:
         return self.files[CONFIG][0]
 
     @property
+    def marker(self):
+        """The path of its hold's marker; None if it has none."""
+        return next((path for path in self.files if path.endswith("-held")), None)
+
+    @property
     def is_reachable(self):
         return self.is_on and self.has_ssh and self.has_network
 
