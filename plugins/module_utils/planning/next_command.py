@@ -253,7 +253,7 @@ def _list_ordinary_commands(service: ServiceFacts) -> Iterator[CandidateCommand 
     is_at_its_goal = not service.record.has_unfinished_run and any(node.serves for node in service.nodes)
     if service.is_bound_invalidated and not is_at_its_goal:
         yield _build_rollback_command(service)
-    if service.state.is_migrating or service.state is ServiceState.ROLLING_BACK:
+    if service.record.has_unfinished_run or service.is_bound_invalidated:
         yield CandidateCommand(_format_command_for_service(service, MIGRATE_FLEET_COMMAND), Choice())
 
 

@@ -369,6 +369,19 @@ LEFT_NODES_DOWN = {
         MIGRATE, Command(RENAME), Event("die", ONE), Command(f"reverse.yml -e timelock_confirmed_down={ONE}"),
         Command(f"migrate.yml -e timelock_confirmed_down={ONE}", (Event("time_out", None, "restart_first"),)),
     )),
+    "a repair is interrupted before TimeLock is above the backup": History((
+        Event("invalidate_by_hand"),
+        Command(f"repair.yml -e timelock_confirmed_down={ONE},{TWO},{THREE}", (Event("lose_ssh", THREE, "stop", 1),)),
+        Event("come_back", THREE), Event("die", ONE),
+    )),
+    "the node that serves on a reactivated bound cannot be read": History((
+        MIGRATE, Command("reverse.yml", (Event("die", THREE, "quiet_stop", 1),)), Event("rebuild", THREE),
+        Command(f"resume.yml -e timelock_confirmed_down={THREE}"), Event("die", ONE), Event("lose_ssh", TWO),
+    )),
+    "a node that a rollback has permitted runs on TimeLock again": History((
+        MIGRATE, killed("reverse.yml", "reverse_configure"), Event("drop", TWO), Event("drop", THREE),
+        Command(f"abort.yml{VOUCHING}"), Event("deploy_current", THREE),
+    )),
     "a release under a run": History(
         (killed("migrate.yml", "own_migration"), Command("resume.yml", (Event("release", ONE, "fast_forward"),))),
         options=(FENCE, OWN_MIGRATION),
