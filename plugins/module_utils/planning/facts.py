@@ -226,13 +226,9 @@ class ServiceFacts:
         is_undoing = self.state is ServiceState.ROLLING_BACK or renames_back
         if not is_undoing or not self.is_bound_invalidated or document.get("highest_issued"):
             return False
-        present, old_source = (
-            [node.name for node in self.nodes if not node.is_absent],
-            format_timelock_source(document["namespace"]),
-        )
-        return any(
-            source == old_source for name, source in self.recorded_timestamp_sources.items() if name not in present
-        )
+        present = [node.name for node in self.nodes if not node.is_absent]
+        of_absent = [source for name, source in self.recorded_timestamp_sources.items() if name not in present]
+        return format_timelock_source(document["namespace"]) in of_absent
 
     @property
     def request_abandons_blocked_undo(self) -> bool:

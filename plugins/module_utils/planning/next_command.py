@@ -172,13 +172,10 @@ def _find_command_if_nodes_are_down(service: ServiceFacts, build_plan: _Planner)
     """Return the best command if the operator confirms some nodes to be down. It names no node needlessly."""
 
     def find_command(names: list[str]) -> _Prospect:
-        confirmed = mark_nodes_confirmed_down(service, names)
+        if (confirmed := mark_nodes_confirmed_down(service, names)) is service:
+            return _Prospect()
         candidates = (_choose_preferred_command(confirmed), *_list_ordinary_commands(confirmed))
-        return (
-            _Prospect()
-            if confirmed is service
-            else _find_best_command(confirmed, dict.fromkeys(candidates), build_plan)
-        )
+        return _find_best_command(confirmed, dict.fromkeys(candidates), build_plan)
 
     names = [name for name in list_nodes_to_confirm_down(service) if name not in service.confirmed_down]
     best = find_command(names) if names else _Prospect()
@@ -236,13 +233,10 @@ def _list_retry_commands(service: ServiceFacts) -> Iterator[CandidateCommand | N
         yield CandidateCommand(_format_command_for_service(service, "server_list.yml"), Choice(NEW_SERVER_LIST))
     elif record.document.get("renames_back"):
         yield _build_rename_command(service, record.document.get("renamed_from"))
+    elif _was_restored_after_failure(service) and record.procedure.enters_new_namespace:
+        yield _build_rename_command(service, record.document.get("rename_to"))
     elif _was_restored_after_failure(service) and record.procedure.leaves_namespace:
-        is_rename = record.procedure.enters_new_namespace
-        yield (
-            _build_rename_command(service, record.document.get("rename_to"))
-            if is_rename
-            else _build_rollback_command(service)
-        )
+        yield _build_rollback_command(service)
 
 
 def _list_ordinary_commands(service: ServiceFacts) -> Iterator[CandidateCommand | None]:
@@ -280,12 +274,9 @@ def _list_restartable_nodes(service: ServiceFacts) -> list[Node]:
 
     A run restores only the nodes that were running. The record must have each on that source, and none may be held.
     """
-    procedure, recorded, fence = (
-        service.record.procedure,
-        service.recorded_timestamp_sources,
-        service.store.get("fence"),
-    )
+    procedure, recorded = service.record.procedure, service.recorded_timestamp_sources
     origin, present = get_original_source(service, procedure), [node for node in service.nodes if not node.is_absent]
+    fence = service.store.get("fence")
     is_fenced = fence and (login := fence.get("state")) and not login["enabled"]
     is_shut_out = fence and is_fenced and any(node.config["login"] == fence["old"] for node in service.readable_nodes)
     if is_shut_out or service.blocking_lock_holder or not service.record.has_unfinished_run:
@@ -301,15 +292,10 @@ def _list_restartable_nodes(service: ServiceFacts) -> list[Node]:
 def _build_resume_or_abort_command(service: ServiceFacts, resume_or_abort: str) -> CandidateCommand | None:
     highest_issued = number_to_vouch_for(service)
     choice = choose(resume_or_abort, service, highest_issued)
-    return (
-        CandidateCommand(
-            _format_command_for_service(service, f"{resume_or_abort}.yml")
-            + format_lost_timelock_options(highest_issued),
-            choice,
-        )
-        if choice
-        else None
-    )
+    if choice is None:
+        return None
+    command = _format_command_for_service(service, f"{resume_or_abort}.yml")
+    return CandidateCommand(command + format_lost_timelock_options(highest_issued), choice)
 
 
 def format_lost_timelock_options(highest_issued: str | None) -> str:

@@ -47,10 +47,8 @@ def reverse_restore(caller: StepModuleCaller, inputs: StepInput) -> BoundReactiv
     if plan.live:
         timestamp_info(caller, kvs=context.kvs, await_standbys=True)
     else:
-        vouched = get_vouched_number(inputs)
-        at_least = (
-            max(at_least, checks.reverse_to(plan, int(vouched), context.margin)) if vouched and not last else at_least
-        )
+        if (vouched := get_vouched_number(inputs)) and not last:
+            at_least = max(at_least, checks.reverse_to(plan, int(vouched), context.margin))
         result = _reactivate_bound(caller, inputs, configured, last, at_least, True, bool(vouched))
         restored.bound, restored.accepted_unproven = result["bound"], result["accepted_unproven"]
     return restored
