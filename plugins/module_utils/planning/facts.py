@@ -252,10 +252,9 @@ class ServiceFacts:
     def quorum(self) -> int:
         """The number of nodes that must be up before one leads and issues timestamps; all nodes if unknown."""
         quorum = max(node.config.get("quorum", 1) or self.replica_count for node in self.nodes)
-        is_read = self.embedded_node_names or any("leaders_back" in node.config for node in self.readable_nodes)
-        if quorum > 1 or is_read or self.has_node_that_leads_alone:
+        if quorum > 1 or self.embedded_node_names or self.has_node_that_leads_alone:
             return quorum
-        # The status weighs a rollback by the kept leader block. Without one, that needs a majority at least.
+        # A rollback is weighed by the kept leader block. Without one, it needs a majority at least.
         kept = max((block.quorum for node in self.readable_nodes if (block := node.voter.block)), default=0)
         return kept or self.replica_count // 2 + 1
 

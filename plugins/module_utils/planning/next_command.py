@@ -136,8 +136,10 @@ def _count_serving_after(service: ServiceFacts, choice: Choice, plan: ServicePla
     sound = _list_sound_nodes(service)
     if plan.todo not in RUN_ACTIONS:
         return sum(node.serves for node in sound)
-    started = [node for node in sound if node.name not in plan.nodes_left_out]
     goes_back = choice.puts_back or plan.only_back
+    # A restore starts only the nodes that a run has stopped.
+    started = [node for node in sound if not goes_back or node.running or node.hold or node.is_put_back_to_run]
+    started = [node for node in started if node.name not in plan.nodes_left_out]
     is_embedded = choice.procedure.starts_embedded if goes_back else choice.procedure.ends_embedded
     has_leader = sum(node.replicas for node in started) >= service.quorum or any(
         node.serves for node in started if node.runs_old

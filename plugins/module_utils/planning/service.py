@@ -197,6 +197,7 @@ def _with_run(plan: ServicePlan, service: ServiceFacts, course: ActionPlan, todo
     """The ``plan`` with what a run would do with the nodes that are present."""
     on_record = service.record.document.get("fence")
     moves = todo in RUN_ACTIONS and todo != RESTORE_NODES
+    may_fence = moves and service.request.procedure.may_fence_old_login and not course.only_back
     corrected = [node.name for node in first_start.find_nodes_to_reconfigure(service)]
     without_new_file = {*course.left_out, *(set(service.node_names) - set(course.stop) if todo == START else ())}
     in_the_way = other_sessions.find_blocking_sessions(service, course)
@@ -214,7 +215,7 @@ def _with_run(plan: ServicePlan, service: ServiceFacts, course: ActionPlan, todo
         repair=service.required_repair_kind,
         repairing=get_requested_repair(service),
         # The recorded fence is written again if another run has finished the service since the first plan.
-        fence=_fence(service) if moves and service.request.procedure.may_fence_old_login else on_record,
+        fence=_fence(service) if may_fence else on_record,
         diffs={
             node.name: (node.anew if node.name in corrected else node.facts.get("planned") or {}).get("diff", "")
             for node in service.nodes

@@ -382,6 +382,22 @@ LEFT_NODES_DOWN = {
         MIGRATE, killed("reverse.yml", "reverse_configure"), Event("drop", TWO), Event("drop", THREE),
         Command(f"abort.yml{VOUCHING}"), Event("deploy_current", THREE),
     )),
+    "the only node that can be read has no file to roll back to": History((
+        MIGRATE, Event("destroy", THREE), killed(f"reverse.yml -e timelock_confirmed_down={THREE}", "reverse_configure"),
+        killed("resume.yml", "quiet_stop", 6), Event("die", ONE), Event("rebuild", TWO),
+    )),
+    "a restore would start none of the nodes that got their files by hand": History(
+        (
+            MIGRATE, Command(RENAME),
+            Command("reverse.yml", (Event("lose_answer", None, "reverse_restore"), Event("isolate", ONE, "put_back"))),
+            Event("deploy_embedded", TWO),
+        ),
+        options=(FENCE,),
+    ),
+    "a late fence beside a second timestamp service, in a run that can only restore": History((
+        Command("migrate.yml", (Event("start_stray", None, "read"),)), Event("lose_ssh", THREE), Event("add_fence"),
+        RESUME,
+    )),
     "a release under a run": History(
         (killed("migrate.yml", "own_migration"), Command("resume.yml", (Event("release", ONE, "fast_forward"),))),
         options=(FENCE, OWN_MIGRATION),

@@ -41,6 +41,8 @@ class Screen(NamedTuple):
     refused: tuple[str, ...] = ()
     nodes: Sequence[str] = ()
     repeated: str = ""
+    foreseen: tuple[str, ...] = ()
+    """The codes with which the plan has said that it would leave nodes down."""
 
     @classmethod
     def of(cls, run, playbook):
@@ -48,8 +50,10 @@ class Screen(NamedTuple):
         if playbook == "status.yml":
             return cls("\n".join(fleet.fleet_status(plan)["lines"]), (), plan["services"][SERVICE]["nodes"])
         verdict = run.hostvars[run.nodes[0]].get("timelock_verdict") or run.reported_verdict
-        refused = tuple(refusal["code"] for refusal in plan["services"][SERVICE]["refusals"])
-        return cls("\n".join(verdict["last_screen"] or verdict["lines"]), refused, plan["services"][SERVICE]["nodes"])
+        own = plan["services"][SERVICE]
+        refused = tuple(refusal["code"] for refusal in own["refusals"])
+        foreseen = tuple(reason["code"] for reason in own["nodes_left_out"].values())
+        return cls("\n".join(verdict["last_screen"] or verdict["lines"]), refused, own["nodes"], foreseen=foreseen)
 
     @property
     def offers(self):
@@ -79,8 +83,9 @@ def _is_true_of_node(words, world, host):
 
 def check_words(screen, world, was_touched):
     """Raise Violation if the ``screen`` says something about the service that is not so."""
-    # A node that is confirmed to be down counts only while it runs, or a run can work on it.
-    planned = [host for host in world.listed if host.name in screen.nodes]
+    # A node that is confirmed to be down counts only while it runs, or a run can work on it or has recorded it again.
+    on_record = world.record.document.get("sides", {}).get("nodes", ()) if world.record else ()
+    planned = [host for host in world.listed if host.name in screen.nodes and (host.is_on or host.name in on_record)]
     taking_part = [host for host in planned if host.client or not host.has_full_disk]
     nodes = [host for host in world.listed if not host.is_confirmed_down or host in taking_part]
     serving = [host for host in nodes if host.is_reachable and world.serves(host)]

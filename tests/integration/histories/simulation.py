@@ -139,7 +139,8 @@ class Simulation:
         if self.screen.refused and any(offer.command == text and not offer.needs_a_fix for offer in shown.offers):
             raise Violation(f"a printed command is refused: {self.screen.refused[0]}")
         cause = re.search(r"Cause \((.*?)\)", self.screen.text)
-        if cause and is_sound and not (self.screen.refused or self.history.entries[-1].events):
+        is_unforeseen = cause and not (self.screen.refused or cause[1] in self.screen.foreseen)
+        if is_unforeseen and is_sound and not self.history.entries[-1].events:
             raise Violation(f"a run that its plan has accepted fails without any fault: {cause[1]}")
         ended = re.match(r"orders: (started|put back)\b", self.screen.text)
         if (

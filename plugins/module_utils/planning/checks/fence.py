@@ -57,6 +57,8 @@ def shuts_out_the_old_login(service: ServiceFacts, course: ActionPlan) -> list:
     look, record = service.store.get("fence"), service.record
     if service.store_state is None or look is None:
         return []
+    if course.only_back:
+        return lets_the_old_login_in(service, course)
     if not service.all_nodes_readable:
         return _check_none_is_cut_off(service, look) if course.changes_store and look["new"] else []
     if not course.changes_store:

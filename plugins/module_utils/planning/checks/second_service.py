@@ -39,13 +39,11 @@ def find_second_timestamp_service(service: ServiceFacts) -> list[Refusal]:
     )
 
 
-def check_no_second_timestamp_service(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
+def check_no_second_timestamp_service(service: ServiceFacts, action_plan: ActionPlan) -> list[Refusal]:
     """Refuse to start nodes while a second timestamp service is live, unless the run will lock out its login.
 
     The record then notes that fence.
     """
-    request = service.request
-    is_shut_out = will_fence_old_login(service.store, request.procedure) and not (
-        request.puts_back or request.rehearsal
-    )
+    goes_back = service.request.puts_back or service.request.rehearsal or action_plan.only_back
+    is_shut_out = will_fence_old_login(service.store, service.request.procedure) and not goes_back
     return [] if is_shut_out else find_second_timestamp_service(service)
