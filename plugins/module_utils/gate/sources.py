@@ -219,7 +219,9 @@ def _infer_from_reading(store: StoreReading, used: Sequence[str], recorded: str,
     if node.source == EMBEDDED and may_have_old_block:
         # The store refuses its file, as AtlasDB refuses a hold.
         is_inert = node.is_absent and node.is_down
-        return HELD if is_inert else _get_source_in_use(store, used) if node.is_reverted else UNKNOWN
+        # It has no block if both it and the record of a finished run say that it was stopped and switched.
+        has_no_block = node.is_reverted or (node.was_on_timelock and list(used) == [recorded] and not store.unfinished)
+        return HELD if is_inert else _get_source_in_use(store, used) if has_no_block else UNKNOWN
     is_other_namespace = len(list_namespaces([recorded, node.source])) > 1
     is_borne_out = is_usable and not (node.may_use_former_file or is_other_namespace)
     return node.source if recorded == node.source or is_borne_out else UNKNOWN

@@ -18,7 +18,7 @@ from support.fleets.fleet import UNVERIFIED, fleet, lab
 
 __all__ = ["lab"]
 
-pytestmark = pytest.mark.long("faults")
+pytestmark = pytest.mark.long("slow")
 
 SECONDS = 30
 

@@ -26,7 +26,7 @@ from threading import Lock
 
 from checks import model, package, sanity, site, style, suites, typed, workflows
 from checks.outcome import LOGS, ROOT, Check, Log, Outcome, perform
-from checks.parts import PARTS
+from checks.parts import PARTS, WAITING
 
 SHOWN_LINES = 80
 SHOWN_TESTS = 3
@@ -80,13 +80,14 @@ STORES = [
     then("molecule", suites.molecule),
     then("properties", suites.properties, reads=("plugins/", "tests/conftest.py", "tests/unit/")),
     then("histories", suites.histories, reads=(*COLLECTION, "tests/integration/histories/")),
+    *map(long, WAITING),
 ]
 FLEETS = [
     first("stories", suites.stories, "integration"),
     first("controls", suites.controls, "integration"),
     # It begins at once, and outlasts the other lanes, which use one core each and leave it idle at times.
     then("integration", suites.integration),
-    *map(long, PARTS),
+    *(long(part) for part in PARTS if part not in WAITING),
     Check("real", suites.real, frozenset({"real"})),
 ]
 LANES = (FILES, SANITY, STORES, FLEETS)

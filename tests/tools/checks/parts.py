@@ -6,7 +6,10 @@
 
 from __future__ import annotations
 
-PARTS = ("faults", "draws", "kills", "cassandra", "hosts", "kubernetes", "lab", "pairs")
+PARTS = ("faults", "draws", "kills", "cassandra", "hosts", "kubernetes", "lab", "pairs", "slow")
+
+WAITING = ("slow",)
+"""Their tests mostly wait, so they run beside the other parts."""
 
 DEALT_SINGLY = ("draws", "kills", "kubernetes", "pairs")
 """Most of their time is spent in a few files, whose tests must be dealt out singly to use all processors."""

@@ -25,7 +25,7 @@ _WHY_HELD = {
     decision.OLD_LOGIN_DISABLED: "the old login could not be let in again",
     decision.HALF_ROLLED_BACK: "the rollback has begun",
     decision.HALF_RENAMED: "nodes may have the new namespace",
-    decision.NODE_MAY_USE_OTHER_SOURCE: "a node that cannot be reached may take timestamps from another source",
+    decision.NODE_MAY_USE_OTHER_SOURCE: "a node that is not proved stopped may take timestamps from another source",
     decision.RECORD_NOT_WRITTEN: "the record says that they are held, and could not be written",
     decision.HAS_SECOND_SERVICE: "another timestamp service uses the store, and the two would corrupt its data",
     decision.UNKNOWN: "nobody knows what the store holds",

@@ -429,6 +429,17 @@ def test_a_node_may_be_on_any_source_unless_its_file_and_the_record_show_one(rec
     assert begun(reading, read(NEW, n3=node)).nodes["n3"] == source
 
 
+@pytest.mark.parametrize(
+    ("recorded", "was_switched", "source"), [(NEW, True, NEW), (NEW, False, UNKNOWN), (EMBEDDED, True, UNKNOWN)]
+)
+def test_an_embedded_file_beside_an_invalidated_store_is_harmless_only_on_a_node_that_was_migrated(
+    recorded, was_switched, source
+):
+    reading = store(INVALIDATED, entry(each(NEW, n3=recorded), [NEW]), **{**MIGRATING, "unfinished": False})
+    drifted = {"source": EMBEDDED, "is_running": True, "was_on_timelock": was_switched}
+    assert begun(reading, read(NEW, n3=drifted)).nodes["n3"] == source
+
+
 @pytest.mark.parametrize(("node", "bound"), [({"serves": True}, BOUND), (IS_HELD, 7)])
 def test_a_block_that_was_taken_between_two_runs_is_the_nodes_own_only_if_they_serve(node, bound):
     assert begun(store(ACTIVE, entry(each(HELD), bound=7), **MIGRATING), read(**each(node))).bound == bound
