@@ -398,6 +398,13 @@ LEFT_NODES_DOWN = {
         Command("migrate.yml", (Event("start_stray", None, "read"),)), Event("lose_ssh", THREE), Event("add_fence"),
         RESUME,
     )),
+    "the rollback of a repair is killed": History(
+        (
+            Event("invalidate_by_hand"), killed(f"repair.yml -e timelock_confirmed_down={ONE}", "invalidate"),
+            killed("abort.yml", "reverse_restore", 2),
+        ),
+        nodes=1,
+    ),
     "a release under a run": History(
         (killed("migrate.yml", "own_migration"), Command("resume.yml", (Event("release", ONE, "fast_forward"),))),
         options=(FENCE, OWN_MIGRATION),
