@@ -79,6 +79,8 @@ def test_the_status_tells_a_wrong_file_from_the_pods_and_its_command_costs_no_ou
 
         services.succeed("reverse.yml", "--limit", ",".join(shared.units))
 
+        # The rollback has left Recreate, with which the worker would lose its only other voter. A chart takes it away.
+        shared.kubectl("patch", shared.unit, '--patch={"spec": {"strategy": {"type": "RollingUpdate"}}}')
         pod = _deploy(shared, migrated[shared])
         right = [name for name in shared.pod_names() if "worker" in name]
 

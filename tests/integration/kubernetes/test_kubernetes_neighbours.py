@@ -99,7 +99,9 @@ def test_a_pause_keeps_no_deployment_down_and_a_hold_without_a_run_is_released(c
         # A paused Deployment gives its newest ReplicaSet the replicas, and the run has seen to it that this is gated.
         _pause_as_reloader_does(workload, "2")
         workload.kubectl("scale", workload.unit, "--replicas=1")
-        (pod,) = until(workload.pods, workload.described)
+        (pod,) = until(
+            lambda: [pod for pod in workload.pods() if "deletionTimestamp" not in pod["metadata"]], workload.described
+        )
         assert pod["spec"]["schedulingGates"]
 
         with lab.postgres.connect(workload.name) as session:

@@ -144,7 +144,7 @@ def test_a_short_lived_pod_gets_no_traffic_and_what_keeps_it_from_the_truth_only
         (serving,) = workload.pods()
 
         def die(command):
-            if "logs" in command or "delete" in command:
+            if ("logs" in command or "delete" in command) and "atlasdb-timelock-trial-" in " ".join(command):
                 raise Killed
 
         with pytest.raises(Killed):
