@@ -13,7 +13,7 @@ from typing import Any, Callable, NamedTuple
 from ..bound import ACTIVE, LARGEST_BOUND
 from ..findings import Finding
 from ..gate.sources import list_namespaces
-from ..gate.starts import SECOND_SERVICE_CODE
+from ..gate.starts import SECOND_SERVICE_CODE, list_nodes_that_may_run
 from ..node.failed_start.kinds import PROCESS_EXITED
 from ..printable import limit_to
 from ..refusal import Refusal
@@ -141,10 +141,16 @@ def _count_serving_after(service: ServiceFacts, choice: Choice, plan: ServicePla
     started = [node for node in sound if not goes_back or node.running or node.hold or node.is_put_back_to_run]
     started = [node for node in started if node.name not in plan.nodes_left_out]
     is_embedded = choice.procedure.starts_embedded if goes_back else choice.procedure.ends_embedded
-    has_leader = sum(node.replicas for node in started) >= service.quorum or any(
-        node.serves for node in started if node.runs_old
-    )
+    votes = sum(node.replicas for node in started) + (_count_unread_voters(service) if goes_back else 0)
+    has_leader = votes >= service.quorum or any(node.serves for node in started if node.runs_old)
     return len(started) if has_leader or not is_embedded else 0
+
+
+def _count_unread_voters(service: ServiceFacts) -> int:
+    """Return how many nodes that were not read are running, by the hosts from which the store has sessions."""
+    unread = set(list_nodes_that_may_run(service.sources, service.readings)) - {n.name for n in service.readable_nodes}
+    hosts = {session["address"] for session in service.store.get("sessions") or ()}
+    return max(0, min(len(unread), len(hosts) - sum(node.running for node in service.nodes)))
 
 
 def _find_best_command(

@@ -405,6 +405,9 @@ LEFT_NODES_DOWN = {
         ),
         nodes=1,
     ),
+    "a node that has left the inventory runs, and completes the quorum": History(
+        (killed("migrate.yml", "stop", 1), Event("drop", THREE), Event("die_and_drop", TWO))
+    ),
     "a release under a run": History(
         (killed("migrate.yml", "own_migration"), Command("resume.yml", (Event("release", ONE, "fast_forward"),))),
         options=(FENCE, OWN_MIGRATION),
