@@ -85,9 +85,8 @@ def choose_next_command(service: ServiceFacts, plan: ServicePlan, findings: Sequ
 
     if service.store_state is None:
         is_held = any(node.mode == HELD for node in service.nodes)
-        return NextCommandAdvice(
-            _format_command_for_service(service, f"{RESUME}.yml") if is_held else None, plan.refusals
-        )
+        resume = _format_command_for_service(service, f"{RESUME}.yml")
+        return NextCommandAdvice(resume if is_held else None, plan.refusals)
     if service.blocking_lock_holder and service.request.holder_lives(service.blocking_lock_holder):
         return NextCommandAdvice(refusals=[refuse_locked_service(service, service.blocking_lock_holder).result()])
     preferred = _choose_preferred_command(service)
@@ -201,30 +200,22 @@ def _choose_preferred_command(service: ServiceFacts) -> CandidateCommand | None:
     resume = _build_resume_or_abort_command(service, ABORT if record.is_being_restored else RESUME)
     if record.has_unfinished_run:
         repairs = bool(service.required_repair_kind)
-        return resume or CandidateCommand(
-            _format_command_for_service(service, "repair.yml" if repairs else "migrate.yml"), Choice(repair=repairs)
-        )
+        command = _format_command_for_service(service, "repair.yml" if repairs else "migrate.yml")
+        return resume or CandidateCommand(command, Choice(repair=repairs))
     if resume:
         may_be_down = any(node.is_down or node.mode == HELD or node.is_absent for node in service.nodes)
         return resume if may_be_down else None
     if record.incomplete_rehearsal_kind and service.store_state == ACTIVE and _was_restored_after_failure(service):
         rolling = f"-e timelock_rehearse_rolling={str(record.incomplete_rehearsal_kind == ROLLING).lower()}"
-        return CandidateCommand(
-            f"{_format_command_for_service(service, 'rehearse.yml')} {rolling}",
-            Choice(rehearsal=record.incomplete_rehearsal_kind),
-        )
+        command = f"{_format_command_for_service(service, 'rehearse.yml')} {rolling}"
+        return CandidateCommand(command, Choice(rehearsal=record.incomplete_rehearsal_kind))
     if service.state is ServiceState.NEEDS_REPAIR:
-        return CandidateCommand(
-            _format_command_for_service(service, "repair.yml") if service.confirmed_down else "repair.yml",
-            Choice(repair=True),
-        )
+        command = _format_command_for_service(service, "repair.yml") if service.confirmed_down else "repair.yml"
+        return CandidateCommand(command, Choice(repair=True))
     # The command for the whole fleet keeps the --limit of this call, which may have left a node out.
-    fits_fleet_command = all(node.facts for node in service.nodes) and not (
-        service.confirmed_down or service.workloads_with_reverted_config
-    )
-    command = (
-        MIGRATE_FLEET_COMMAND if fits_fleet_command else _format_command_for_service(service, MIGRATE_FLEET_COMMAND)
-    )
+    is_special = service.confirmed_down or service.workloads_with_reverted_config
+    needs_own = is_special or not all(node.facts for node in service.nodes)
+    command = _format_command_for_service(service, MIGRATE_FLEET_COMMAND) if needs_own else MIGRATE_FLEET_COMMAND
     return None if service.is_fully_on_timelock or service.request.is_new else CandidateCommand(command, Choice())
 
 
@@ -324,13 +315,10 @@ def _build_rollback_command(service: ServiceFacts, lost_number: str | None = Non
     lost_options = format_lost_timelock_options(lost_number)
     highest = str(LARGEST_BOUND) if lost_number else lost_number
     if not service.record.has_unfinished_run or service.state is ServiceState.JOINING:
-        return CandidateCommand(
-            _format_command_for_service(service, "reverse.yml") + lost_options,
-            Choice(ROLL_BACK, highest_issued=highest),
-        )
-    resume_or_abort = (
-        RESUME if service.state is ServiceState.ROLLING_BACK and not service.record.is_being_restored else ABORT
-    )
+        command = _format_command_for_service(service, "reverse.yml") + lost_options
+        return CandidateCommand(command, Choice(ROLL_BACK, highest_issued=highest))
+    is_under_way = service.state is ServiceState.ROLLING_BACK and not service.record.is_being_restored
+    resume_or_abort = RESUME if is_under_way else ABORT
     choice = choose(resume_or_abort, service, highest)
     if choice is None or not choice.procedure.reactivates_bound:
         return None

@@ -408,6 +408,13 @@ LEFT_NODES_DOWN = {
     "a node that has left the inventory runs, and completes the quorum": History(
         (killed("migrate.yml", "stop", 1), Event("drop", THREE), Event("die_and_drop", TWO))
     ),
+    "a node gets another name beside one that no run has seen": History(
+        (
+            MIGRATE, killed("reverse.yml", "reverse_configure", 1), Event("add"),
+            killed(f"resume.yml{VOUCHING}", "quiet_stop", 8), Event("rename", TWO),
+        ),
+        nodes=2,
+    ),
     "a release under a run": History(
         (killed("migrate.yml", "own_migration"), Command("resume.yml", (Event("release", ONE, "fast_forward"),))),
         options=(FENCE, OWN_MIGRATION),

@@ -18,7 +18,18 @@ from .faults import FAULTS
 from .history import Command, Event
 from .hostile import HostileRun
 from .screen import Screen, check_words
-from .world import ACCEPTS_FAILOVER, CLOSED, INVALIDATED, OPENS_STORE, OPTIONS, SERVERS, SERVICE, Violation, World
+from .world import (
+    ACCEPTS_FAILOVER,
+    CLOSED,
+    INVALIDATED,
+    NO_NETWORK,
+    OPENS_STORE,
+    OPTIONS,
+    SERVERS,
+    SERVICE,
+    Violation,
+    World,
+)
 
 PRINTED_COMMANDS = 2
 VOUCHING = " -e timelock_accept_unproven=checked"
@@ -40,7 +51,8 @@ def _count_confirmations(commands, earlier=()):
 
 def _find_visible_defect(host):
     """Return the cause of its own for which the node is seen to be down; None if there is none."""
-    return host.log if host.log in faults.DEFECTS and not (host.client or faults.kept_file(host)) else None
+    is_down = not (host.client or faults.kept_file(host))
+    return host.log if is_down and host.log in (*faults.DEFECTS, NO_NETWORK) else None
 
 
 class Simulation:
@@ -336,7 +348,7 @@ class Simulation:
             typed.append(min((offer.command for offer in ready or offers), key=typed.count))
             serving, before = self._count_serving(), before or pickle.dumps(self)
             self.type(typed[-1])
-            if self._stop_unread_clients():
+            if self._list_down() and self._stop_unread_clients():
                 typed.pop()
             needed = len(typed) if self._count_serving() > serving else needed
         return before or pickle.dumps(self), typed[:needed]

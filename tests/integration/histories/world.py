@@ -22,6 +22,7 @@ SERVERS = [f"https://127.0.9.{number}:8421" for number in (1, 2, 3)]
 OPEN, CLOSED, INVALIDATED = "open", "closed", "invalidated"
 BLOCK, PUNCH_SECONDS = 1_000_000, 60
 WENT_BACK = "a timestamp went back"
+NO_NETWORK = "Network is unreachable"
 FENCE, OWN_MIGRATION, OPENS_STORE = "a fence", "the client's own migration", "a rollback that opens the store"
 ACCEPTS_FAILOVER = "leave to go on after a failover"
 OPTIONS = {
@@ -275,7 +276,9 @@ class World:
     def _why_start_fails(self, host, configuration):
         if configuration is None:
             return "Unrecognized field"
-        if not host.has_network or (configuration.login == OLD_LOGIN and not self.old_login_works):
+        if not host.has_network:
+            return NO_NETWORK
+        if configuration.login == OLD_LOGIN and not self.old_login_works:
             return "Could not connect to the database"
         if configuration.namespace and not self.has_timelock:
             return "Could not connect to TimeLock"

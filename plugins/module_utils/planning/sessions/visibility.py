@@ -406,7 +406,8 @@ def list_nodes_seen_with_session(service: ServiceFacts) -> list[str]:
     seen, known = service.record.document.get("sessions_seen", []), service.record.document.get("nodes", [])
     # A node that a run has seen, and the record does not name, had another name in the inventory then.
     renamed = [node.name for node in service.nodes if node.obeyed_epoch and node.was_seen and node.name not in known]
-    earlier = [name for name in recalled if name in seen or (name in renamed and known and set(known) <= set(seen))]
+    were_former_seen = known and set(known) - set(service.node_names) <= set(seen)
+    earlier = [name for name in recalled if name in seen or (name in renamed and were_former_seen)]
     now = [name for name, proof in get_node_visibility(service).items() if proof["sessions"]]
     return [name for name in service.node_names if name in (*now, *earlier, *service.confirmed_down)]
 
