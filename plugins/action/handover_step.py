@@ -25,8 +25,8 @@ class ActionModule(OperationAction):
         _validated, params = self.validate_argument_spec(ARGUMENT_SPEC)
         options = {name: value for name, value in params.items() if value is not None}
         if known := options.get("known"):
-            hostvars = task_vars["hostvars"]
-            nodes = [hostvars.raw_get(name) if name in hostvars else {} for name in known.get("nodes", ())]
+            hostvars, names = task_vars["hostvars"], known.get("nodes", ())
+            nodes: list[Any] = [hostvars.raw_get(name) if name in hostvars else {} for name in names]
             return handover_step(options, self.caller(task_vars), gather_readings(known, nodes) if nodes else None)
         if not isinstance(task_vars.get("timelock_settings"), dict):
             do = "Give the option known, or run one of the collection's playbooks."

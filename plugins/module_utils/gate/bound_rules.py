@@ -95,9 +95,8 @@ def require_handover_of_bound(store: StoreReading, proofs: Proofs) -> Guard | No
     guard = require_proofs(store, proofs, store.number)
     if sources := Sources.of_run(store, guard):
         namespace = require_timelock(proofs, store.identity, store.number)["namespace"]
-        require_one_source(
-            after_stop(sources, store, {}, list_proved_stopped(proofs)), format_timelock_source(namespace)
-        )
+        sources = after_stop(sources, store, {}, list_proved_stopped(proofs))
+        require_one_source(sources, format_timelock_source(namespace))
     return guard
 
 

@@ -18,6 +18,7 @@ from ..bound import INVALIDATED
 from ..proofs import Guard
 from ..readings import NodeReading, Readings, StoreReading
 from ..refusal import Refusal
+from .election import LeaderBlock, Voter
 
 HELD, EMBEDDED, UNKNOWN = "held", "embedded", "unknown"
 """A HELD node is on no source: it was proved stopped, and cannot start. An UNKNOWN one may be on any."""
@@ -44,6 +45,7 @@ class Sources(NamedTuple):
     retired: Sequence[str] = ()
     confirmed_down: Sequence[str] = ()
     bound: int = 0
+    voters: Mapping[str, Mapping[str, Any]] = {}
 
     @classmethod
     def of_run(cls, store: StoreReading, guard: Guard | None) -> Sources | None:
@@ -51,12 +53,16 @@ class Sources(NamedTuple):
         entry = store.entry
         if not guard or "used" not in entry or entry["epoch"] != guard.epoch:
             return None
-        return cls(
-            **{**{key: entry[key] for key in cls._fields}, "used": _read_used(store), "bound": int(entry["bound"])}
-        )
+        return cls(*(entry[key] for key in cls._fields))._replace(used=_read_used(store), bound=int(entry["bound"]))
 
     def with_nodes(self, names: Iterable[str], source: str) -> Sources:
         return self._replace(nodes={**self.nodes, **dict.fromkeys(names, source)})
+
+    def get_voter(self, name: str, node: NodeReading) -> Voter:
+        """Return a node's part in the election. The record speaks for an embedded one whose file was not read."""
+        is_embedded = self.nodes.get(name) == EMBEDDED and name not in self.retired
+        voter = node.voter or (self.voters.get(name) if is_embedded else None)
+        return Voter.from_data(voter) if voter else Voter(name, LeaderBlock())
 
     def find_elsewhere(self, source: str) -> dict[str, str]:
         """Return the nodes that may take timestamps from another source than this one."""
@@ -145,10 +151,14 @@ def read_sources(store: StoreReading, nodes: Readings, confirmed: Collection[str
         source = source if is_same_cluster or source in (HELD, EMBEDDED) else UNKNOWN
         sources[name] = _infer_from_reading(store, used, source, node) if name in nodes else source
     # The store shows the sessions of an embedded node, and refuses it once it is invalidated. So one that has left the
-    # inventory is a client like any other, unless a migration has begun with it.
-    begun = store.record.get("nodes", ()) if store.unfinished == "migrate" and store.is_live else ()
+    # inventory is a client like any other, unless the unfinished run has begun with it.
+    begun = store.record.get("nodes", ()) if store.unfinished and store.is_live else ()
     retired = [name for name, source in sources.items() if source == EMBEDDED and name not in (*nodes, *begun)]
-    return Sources(sources, used, {}, retired, sorted(confirmed))
+    read = {name: node.voter for name, node in nodes.items() if node.voter}
+    # A node that has only got another name in the inventory is not its own twin.
+    machines, earlier = {voter["machine"] for voter in read.values()}, store.entry.get("voters", {})
+    kept = [name for name in sources if name in earlier and (name in nodes or earlier[name]["machine"] not in machines)]
+    return Sources(sources, used, {}, retired, sorted(confirmed), 0, {**{name: earlier[name] for name in kept}, **read})
 
 
 def _find_used_sources(

@@ -12,7 +12,7 @@ from ..bound import INVALIDATED
 from ..proofs import SERVICE_KIND, TAKE_AGAIN, UNCONNECTED
 from ..readings import NodeReading, Readings, StoreReading
 from ..refusal import Refusal
-from .election import LeaderBlock, Voter, choose_one_election
+from .election import choose_one_election
 from .proof_rules import Proofs, require_after_holds, require_offline, require_proof, require_timelock
 from .sources import (
     EMBEDDED,
@@ -168,8 +168,5 @@ def find_outside_election(
     ignored = () if store.state == INVALIDATED else sources.retired
     running = [name for name in list_nodes_that_may_run(sources, nodes) if name not in ignored]
     readings = {name: nodes.get(name, NodeReading()) for name in (*wanted, *running)}
-    voters = [
-        Voter.from_data(node.voter) if node.voter else Voter(name, LeaderBlock())
-        for name, node in sorted(readings.items(), key=lambda entry: not entry[1].was_running)
-    ]
+    voters = [sources.get_voter(*one) for one in sorted(readings.items(), key=lambda one: not one[1].was_running)]
     return {name: why for name, why in choose_one_election(voters, running).items() if name in wanted}

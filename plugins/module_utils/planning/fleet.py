@@ -207,10 +207,8 @@ def _with_confirmation(service: ServiceFacts, members: list[FleetNode], settings
     named = {name for member in members for name in member.get("confirmed_down", ())}
     if settings.get("is_automatic") or settings.get("own_run"):
         named = named.union(service.trusted_node_sources_record.get("confirmed_down", ())) - set(settings["playing"])
-    left_out = (
-        ServicePlan.from_result(get_saved_service_plan(settings["kept"], service.name)).confirmed_down if named else ()
-    )
-    return mark_nodes_confirmed_down(service, named, left_out)
+    saved = get_saved_service_plan(settings["kept"], service.name)
+    return mark_nodes_confirmed_down(service, named, ServicePlan.from_result(saved).confirmed_down if named else ())
 
 
 def choice_of(name: str, settings: Settings) -> Choice:
@@ -247,9 +245,8 @@ def _as_way_out(service: ServiceFacts, plan: ServicePlan, settings: Settings) ->
 
 def _limit(members: list[FleetNode], kept: SavedPlan | None) -> str:
     """The service's group, if that has just its nodes. Only the fleet's plan has looked, which is ``kept`` later."""
-    known = (
-        members[0].get("group") or ServicePlan.from_result(get_saved_service_plan(kept, members[0]["service"])).limit
-    )
+    saved = get_saved_service_plan(kept, members[0]["service"])
+    known = members[0].get("group") or ServicePlan.from_result(saved).limit
     return known or ",".join(node["name"] for node in members)
 
 

@@ -178,8 +178,8 @@ class StepInput(CoordinatorResults, NodeResults):
         results: dict[str, Any] = {
             name: result_class.from_registered(arguments.get(name)) for name, result_class in RESULT_CLASSES.items()
         }
-        results.update({name: arguments.get(name) or [] for name in (*NODE_RESULT_NAMES, "host_looks", "confirmed_down")})
-        results.update({name: arguments.get(name) or {} for name in ("readings", "hosts")})
+        results.update((key, arguments.get(key) or []) for key in (*NODE_RESULT_NAMES, "host_looks", "confirmed_down"))
+        results.update((key, arguments.get(key) or {}) for key in ("readings", "hosts"))
         return cls(context=ServiceContext.from_dict(arguments["context"]), turn=arguments.get("turn") or 0, **results)
 
     @property

@@ -125,6 +125,8 @@ class NodeTimestampSources(TypedDict, total=False):
     """The embedded nodes that have left the inventory, and that only their sessions give away. Since 1.0.0."""
     bound: str
     """A number that no timestamp of the service's nodes exceeded when they last could serve. Since 1.0.0."""
+    voters: dict[str, dict[str, Any]]
+    """Each node's part in the election as it was last read: a gate.election.Voter. Since 1.0.0."""
 
 
 class TimestampsConsumedByPlans(TypedDict):

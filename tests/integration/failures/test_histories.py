@@ -252,6 +252,18 @@ def test_a_single_node_that_has_got_a_second_one_on_timelock_is_rolled_back_alon
     assert serving(simulation) == {ONE: None}
 
 
+@pytest.mark.parametrize("loss", ["lose_ssh", "drop"])
+@pytest.mark.parametrize("was_left_out", [False, True])
+def test_a_copy_of_a_node_that_serves_unread_is_not_started_under_its_name(loss, was_left_out):
+    entries = MIGRATE, killed("reverse.yml", "reverse_configure"), Event("add_embedded")
+    simulation = as_told(History(entries, options=(FENCE,)))
+    copy = simulation.world.hosts[-1].name
+    resume = f"resume.yml -e timelock_confirmed_down={copy}"
+    simulation.replay([Command(resume) if was_left_out else killed(resume, "reverse_start_others"), Event(loss, ONE)])
+    simulation.replay([RESUME, Event("wait")])
+    assert serving(simulation) == dict.fromkeys((ONE, TWO, THREE)), simulation.story
+
+
 def _beside_an_idle_copy():
     """Return a service of one node that leads itself, and of an idle second one with the same file."""
     simulation = Simulation(History((), nodes=1, names_itself=True))
@@ -383,7 +395,8 @@ LEFT_NODES_DOWN = {
         Command(f"abort.yml{VOUCHING}"), Event("deploy_current", THREE),
     )),
     "the only node that can be read has no file to roll back to": History((
-        MIGRATE, Event("destroy", THREE), killed(f"reverse.yml -e timelock_confirmed_down={THREE}", "reverse_configure"),
+        MIGRATE, Event("destroy", THREE),
+        killed(f"reverse.yml -e timelock_confirmed_down={THREE}", "reverse_configure"),
         killed("resume.yml", "quiet_stop", 6), Event("die", ONE), Event("rebuild", TWO),
     )),
     "a restore would start none of the nodes that got their files by hand": History(
@@ -414,6 +427,9 @@ LEFT_NODES_DOWN = {
             killed(f"resume.yml{VOUCHING}", "quiet_stop", 8), Event("rename", TWO),
         ),
         nodes=2,
+    ),
+    "the only node that is left for a reactivated bound has the fence's login": History(
+        (MIGRATE, Event("add"), REVERSE, Event("die_and_drop", ONE)), nodes=1, options=(FENCE,)
     ),
     "a release under a run": History(
         (killed("migrate.yml", "own_migration"), Command("resume.yml", (Event("release", ONE, "fast_forward"),))),

@@ -12,6 +12,7 @@ from ...findings import ELECTION, build_note, build_unchecked_note
 from ...gate.election import LeaderBlock, Voter, choose_one_election, judge_election
 from ...gate.sources import EMBEDDED
 from ...gate.starts import SECOND_SERVICE_CODE
+from ...readings import NodeReading
 from ...refusal import Refusal
 from ..action_plan import MIGRATE, ActionPlan
 from ..facts import Findings, ServiceFacts
@@ -56,7 +57,7 @@ def list_voters_of_restore(service: ServiceFacts) -> list[Voter]:
     nodes = sorted(service.embedded_clients, key=lambda node: not node.reading.was_running)
     sources = service.sources.nodes
     unread = [name for name in (*service.absent, *find_sources_of_removed_nodes(service)) if sources.get(name) != HELD]
-    return [node.voter for node in nodes] + _list_unread_voters(unread)
+    return [node.voter for node in nodes] + _list_unread_voters(service, unread)
 
 
 def list_voters_of_rollback(service: ServiceFacts, left_out: Collection[str]) -> list[Voter]:
@@ -68,7 +69,7 @@ def list_voters_of_rollback(service: ServiceFacts, left_out: Collection[str]) ->
     files = {voter.shared_file for voter in voters if voter.name not in left_out} - {""}
     unread = [*service.absent, *service.awaited_node_names * (not service.is_bound_live), *list_unlisted(service)]
     started = [voter for voter in voters if voter.name not in left_out or voter.shared_file in files]
-    return started + _list_unread_voters(unread)
+    return started + _list_unread_voters(service, unread)
 
 
 def list_unlisted(service: ServiceFacts) -> list[str]:
@@ -78,8 +79,8 @@ def list_unlisted(service: ServiceFacts) -> list[str]:
     return [name for name, source in sources.items() if source == EMBEDDED and name not in listed]
 
 
-def _list_unread_voters(names: Iterable[str]) -> list[Voter]:
-    return [Voter(name, LeaderBlock()) for name in names]
+def _list_unread_voters(service: ServiceFacts, names: Iterable[str]) -> list[Voter]:
+    return [service.sources.get_voter(name, NodeReading()) for name in names]
 
 
 def find_nodes_outside_election(

@@ -150,8 +150,7 @@ def timestamp_source(service: ServiceFacts, course: ActionPlan) -> list:
         return []
     going_on = service.state is ServiceState.ROLLING_BACK
     if service.is_bound_invalidated:
-        is_undone = service.request.puts_back or course.only_back
-        return ([] if is_undone else _old_configuration(service, course)) + _logins_that_would_stay(service, course)
+        return [] if service.request.puts_back or course.only_back else _old_configuration(service, course)
     if service.is_bound_live and service.timelock_node_names:
         return [timestamp_source_checks.refuse_live_bound_with_timelock(service, None if going_on else _AS_STATUS_SAYS)]
     if service.store_state == ACTIVE and service.all_nodes_readable and not (is_back(service) or going_on):
@@ -302,6 +301,7 @@ CHECKS = (
     wall_clock_checks.note_timelock_clock_skew,
     *RECORD_CHECKS,
     timestamp_source,
+    _logins_that_would_stay,
     check_one_election,
     timelock,
     fence.lets_the_old_login_in,
