@@ -159,9 +159,9 @@ def _find_best_command(
     best = _Prospect()
     for candidate in filter(None, candidates):
         plan = build_plan(service, candidate.choice)
-        # A rollback needs TimeLock above the backup. Only a run can see whether a manual migration has seen to that.
+        # All but a repair need TimeLock above the backup. Only a run can see whether a manual migration has done that.
         is_known = list_namespaces(service.sources.used) or service.state is ServiceState.ROLLING_BACK
-        may_be_behind = plan.todo == ROLL_BACK and plan.repair and not (is_known or plan.highest_issued is not None)
+        may_be_behind = plan.repair and not (candidate.choice.repair or is_known or plan.highest_issued is not None)
         is_accepted = plan.todo in RUN_ACTIONS and not may_be_behind
         if is_accepted and (serving := _count_serving_after(service, candidate.choice, plan)) > best.serving:
             best = _Prospect(candidate.do, serving)

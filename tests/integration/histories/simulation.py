@@ -258,13 +258,17 @@ class Simulation:
             for host in self.world.hosts:
                 self.happen(Event(fault, host.name))
 
-    def _missing(self):
-        """Return the nodes that could serve safely, and do not. It takes a majority, and none that runs unseen."""
+    def _list_sound(self):
         world = self.world
         sound = [host for host in world.listed if host.is_reachable and not (host.defect or host.has_full_disk)]
-        sound = [host for host in sound if host.number <= world.size or world.store == INVALIDATED]
-        has_quorum = 2 * sum(host.number <= world.size for host in sound) > world.size
-        return [host for host in sound if not world.serves(host)] if has_quorum else []
+        return [host for host in sound if host.number <= world.size or world.store == INVALIDATED]
+
+    def _has_majority(self):
+        return 2 * sum(host.number <= self.world.size for host in self._list_sound()) > self.world.size
+
+    def _missing(self):
+        """Return the nodes that could serve safely, and do not. It takes a majority, and none that runs unseen."""
+        return [host for host in self._list_sound() if not self.world.serves(host)] if self._has_majority() else []
 
     def _bring_up(self):
         if self.history.is_hostile:
@@ -277,8 +281,9 @@ class Simulation:
         if not self._list_down():
             return
         self.world.pass_time(600)
-        # One whose disk is freed on advice, after the printed commands, has its turn in the second stage.
+        # A disk may be freed on advice. Its node, and a majority that needs it, have their turn in the second stage.
         full = [host for host in self.world.hosts if host.has_full_disk]
+        full = list(self.world.hosts) if full and not self._has_majority() else full
         before, typed = self._follow_status()
         if missing := [host for host in self._missing() if host not in full]:
             cause = " ".join(sorted(set(re.findall(r"^orders: ([a-z]+-[a-z-]+): ", self.screen.text, re.MULTILINE))))
