@@ -13,6 +13,13 @@ minor_changes:
     would serve.
 bugfixes:
   - >-
+    resume, abort - no node is started under the ``localServer`` of a node that may be running and cannot be read.
+  - >-
+    migrate, resume - a file that is written anew for a node that does not serve keeps its renamed namespace.
+  - >-
+    resume - a fence that is added to an unfinished migration is refused while an absent node may be on TimeLock with
+    the old login.
+  - >-
     migrate, resume - a migration goes on after a node with ``initializeAsync`` has waited on the closed store. Its
     timestamps from TimeLock were taken for a contradiction of the bound (``bound-contradicted``).
   - >-
