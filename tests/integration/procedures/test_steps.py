@@ -756,17 +756,24 @@ def test_a_run_that_has_lost_its_lock_does_not_roll_back_and_says_so(world):
 
 
 @pytest.mark.parametrize(
-    ("mode", "way", "nodes"), [("held", "back", NODES[:1]), ("embedded", "elsewhere", []), ("timelock", "back", NODES)]
-)
-def test_a_failed_rollback_starts_no_held_node_with_its_embedded_file_and_none_beside_one(world, mode, way, nodes):
+    ("mode", "was_switched", "way", "nodes", "permitted"),
+    [
+        ("held", True, "back", NODES[:1], NODES[:1]), ("embedded", True, "back", NODES, NODES[:1]),
+        ("embedded", False, "elsewhere", [], []), ("timelock", True, "back", NODES, NODES),
+    ],
+)  # fmt: skip
+def test_a_failed_rollback_starts_no_node_with_its_embedded_file_and_none_beside_one_that_may_have_a_block(
+    world, mode, was_switched, way, nodes, permitted
+):
     Run(world, "migrate").until()
+    world.nodes["n2"].was_on_timelock = was_switched
     if mode != "timelock":
         world.nodes["n2"].source, world.nodes["n2"].is_held = "embedded", mode == "held"
     run = Run(world, "reverse").until("quiet_stop")
     run.plan.update(embedded=[] if mode == "timelock" else NODES[1:], modes={"n2": mode}, nodes_to_stop=NODES[:1])
     run.take("put_back", failure={"step": "quiet_stop"})
     allowed = run.take("let_back")
-    assert (allowed["way"], allowed["nodes"], list(allowed.get("permits") or ())) == (way, nodes, nodes)
+    assert (allowed["way"], allowed["nodes"], list(allowed.get("permits") or ())) == (way, nodes, permitted)
 
 
 @pytest.mark.parametrize(
