@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import os
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from ..refusal import Refusal
 from ..snapshot import ProcessSnapshot
@@ -35,6 +35,8 @@ class LocalNode:
     processes: Processes
     probe: Probe
     before: ProcessSnapshot
+    leftovers: list[str] = field(default_factory=list)
+    """A warning for each part of the clean-up that has failed in this call."""
 
     @property
     def files(self) -> list[Beside]:

@@ -67,20 +67,22 @@ def node_online(module: AnsibleModule, result: dict[str, Any]) -> None:
             marker = hold.read_marker(node.install)
             result["held"] = marker is not None and hold.is_intact(node.install, marker)
             raise
-        result.update({"started": False, "proof": None, "proofs": [], WARNINGS: []})
+        result.update({"started": False, "proof": None, "proofs": [], WARNINGS: [*node.leftovers]})
         # A restore needs no permit for a node that it has not held, and leaves that as it is.
         is_left_alone = parameters["state"] != "timelock" and is_denied(parameters["handover"])
         if parameters["start"] and wants_start(node, parameters["state"]) and not is_left_alone:
             content = disk.read(node.install.path) or b""
             require_permit(parameters["handover"], run.guard, disk.sha256(content), OWN, STAGED)
             _start_and_await_service(node, parameters, began, result, restarts)
-            saved_environment.move_to_tmpfs(node)
+            with disk.cleaning_up(result[WARNINGS]):
+                saved_environment.move_to_tmpfs(node)
             switching.note_served(node.install, run)
         elif parameters["state"] == "timelock":
             result["elapsed_at_proof"] = time.monotonic() - began
             result["proofs"] = [prove_configured(node, restarts)]
         elif not wants_start(node, parameters["state"]):
-            saved_environment.move_to_tmpfs(node)
+            with disk.cleaning_up(result[WARNINGS]):
+                saved_environment.move_to_tmpfs(node)
         if restarts.pids:
             result["changed"] = True
             ended = "That has ended, since it began while the node was held."

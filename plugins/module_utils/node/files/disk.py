@@ -253,6 +253,15 @@ def discard(path: str) -> bool:
     return True
 
 
+@contextlib.contextmanager
+def cleaning_up(warnings: list[str]) -> Iterator[None]:
+    """Run a block that the service does not need. A Refusal in it only adds to the ``warnings``."""
+    try:
+        yield
+    except Refusal as refusal:
+        warnings.append(f"The clean-up is incomplete: {refusal.found} Remove what is left once that is mended.")
+
+
 def not_writable(path: str, error: OSError) -> Refusal:
     """The Refusal for a failed write."""
     if error.errno in (errno.ENOENT, errno.ENOTDIR):

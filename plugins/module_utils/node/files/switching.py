@@ -213,9 +213,15 @@ def is_clear(node: LocalNode) -> bool:
 def clear(node: LocalNode) -> bool:
     """Remove the handover's temporary files, and return whether there were any.
 
-    The marker goes last, so that a rerun finishes an interrupted cleanup.
+    The marker goes last, so that a rerun finishes an interrupted cleanup. A failure is only noted in the node's
+    ``leftovers``, unless both the manager's barrier and the marker stay: together they keep the service down.
     """
-    runtime = staging.unstage(node.runtime) if node.runtime is not None else False
-    install = staging.unstage(node.install)
-    barrier = node.manager.remove_barrier()
-    return disk.discard(node.install.marker) or runtime or install or barrier
+    removed, has_barrier = False, True
+    for beside in reversed(node.files):
+        with disk.cleaning_up(node.leftovers):
+            removed |= staging.unstage(beside)
+    with disk.cleaning_up(node.leftovers):
+        removed, has_barrier = node.manager.remove_barrier() or removed, False
+    with contextlib.nullcontext() if has_barrier else disk.cleaning_up(node.leftovers):
+        removed |= disk.discard(node.install.marker)
+    return removed

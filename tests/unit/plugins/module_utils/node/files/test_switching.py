@@ -328,3 +328,22 @@ def test_a_start_that_brings_the_old_file_back_is_refused_and_its_service_is_sto
     held.config.write_bytes(OLD)
     assert refused(starting.await_service, None).code == "config-rewritten"
     assert held.signals
+
+
+@pytest.mark.parametrize("release", [online.switch_in, online.put_back])
+@pytest.mark.parametrize("stuck", ["staged", "staged_about", "marker", "barrier"])
+def test_what_cannot_be_removed_after_the_hold_is_a_warning_and_keeps_no_node_down(held, monkeypatch, release, stuck):
+    node, remove = held.node(), disk.remove
+    path = getattr(node.install, stuck, str(held.folder / "barrier"))
+
+    def remove_others(name):
+        if name == path:
+            raise PermissionError(1, "Operation not permitted")
+        remove(name)
+
+    monkeypatch.setattr(disk, "remove", remove_others)
+    monkeypatch.setattr(PidCommand, "remove_barrier", lambda _manager: disk.discard(str(held.folder / "barrier")))
+    assert release(node, RUN, True) and not is_hold(held.config.read_bytes())
+    assert [path in warning for warning in node.leftovers] == [True]
+    assert online.wants_start(node, "timelock" if release is online.switch_in else "embedded")
+    assert bool(hold.read_marker(node.install)) == (stuck == "marker")
