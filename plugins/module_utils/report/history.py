@@ -34,8 +34,13 @@ def history(lines: list[JournalLine], service: str) -> dict:
         "witnesses": _witnesses(own),
         "proofs": _proofs(own),
         "standbys": _standbys(own),
-        "warnings": list(dict.fromkeys(f"{line['node']}: {one}" for line in own for one in line.get("warnings", ()))),
+        "warnings": list_warnings(own),
     }
+
+
+def list_warnings(lines: list[JournalLine]) -> list[str]:
+    """Return each warning in the ``lines`` once, after the name of its node."""
+    return list(dict.fromkeys(f"{line['node']}: {one}" for line in lines for one in line.get("warnings", ())))
 
 
 def _steps(lines: list[JournalLine]) -> list:

@@ -14,6 +14,7 @@ from ..planning.service_plan import ServicePlan, parse_service_plans
 from ..procedures.table import RECOVERY_STEP
 from ..run import journal
 from ..run.journal_line import JournalLine
+from .history import list_warnings
 from .outage import (
     SUCCESS_OUTCOMES,
     JournaledServiceRun,
@@ -28,7 +29,7 @@ from .outage import (
 
 
 def ends_of(lines: Mapping[str, list[JournalLine]], services: Mapping, directory: str) -> dict:
-    """``ended`` and ``node_times`` for each of the planned ``services``, from a run's ``lines`` by service.
+    """``ended``, ``node_times`` and ``warnings`` of the planned ``services``, from a run's ``lines`` by service.
 
     The outage of a resumed run began in an earlier one, whose journal is looked for in ``directory``.
     """
@@ -38,6 +39,7 @@ def ends_of(lines: Mapping[str, list[JournalLine]], services: Mapping, directory
     ends = {name: ended(lines[name], plan, earlier.get(name, ())) for name, plan in plans.items()}
     for name, part in begun.items():
         ends[name]["node_times"] = compute_node_downtimes([*earlier[name], part])
+        ends[name]["warnings"] = list_warnings(lines[name])
     return ends
 
 

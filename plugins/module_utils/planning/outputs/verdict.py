@@ -128,6 +128,8 @@ def verdict(
         if end["outcome"] not in _GOOD:
             failed.append(_failed(plan, service, ends[name], voices[name], now, terminal.playbook))
     lines += describe_unverified({name: end["now"] for name, end in ends.items() if end["now"]})
+    # These come last, so that all that a chart must get stands beside the name of its patch.
+    lines += [warning for end in ends.values() for warning in end["warnings"]]
     for one in failed:
         ends[one.service].update(build_report_commands(one.instructions, terminal.command_for))
     return {
@@ -264,7 +266,7 @@ def _failed(
     again = None if any(one["code"] in _NOT_FOR_THIS_SERVICE for one in causes) else playbook
     was_touched = bool((voice.get("timelock_intent") or {}).get("document"))
     needs = service.rollback_needs if (voice.get("timelock_restored") or {}).get("bound") else []
-    needs = [*_describe_closed(end, now), *needs]
+    needs = [*_describe_closed(end, now), *needs, *end["warnings"]]
     if again == f"{ABORT}.yml":
         again = list_commands_after_interruption([service], again)[0].do
     return FailedService.from_final_state(
@@ -298,6 +300,7 @@ def _end(service: ServicePlan, voice: dict, times: dict) -> dict:
         "window_seconds": times.get("window_seconds"),
         "down_since": times.get("down_since"),
         "node_times": times.get("node_times", {}),
+        "warnings": times.get("warnings", []),
         "failure": failure and {"step": failure["step"], **_told(failure)},
         "left": left.get("words") or lost,
         "watched_seconds": None,

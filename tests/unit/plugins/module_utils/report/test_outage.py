@@ -134,3 +134,9 @@ def test_a_run_that_has_failed_says_for_how_long_it_has_kept_the_service_down(ca
     now = {**plan["services"]["orders"], "node_states": dict.fromkeys(runs.NODES, read)}
     told = verdict(plan, {"orders": FAILED}, {"orders": times(*calls)}, False, {"orders": now})
     assert told["lines"][0].endswith(f", {said}") and said[1:] in told["last_screen"][0]
+
+
+def test_the_warnings_of_a_run_are_its_last_lines():
+    end = times(start("orders-1", 1, 2, warnings=["The chart needs more."]))
+    said = verdict(runs.plan(), {"orders": FAILED}, {"orders": end}, False)
+    assert said["lines"][-1] == "orders-1: The chart needs more."
