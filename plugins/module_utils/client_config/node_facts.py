@@ -36,6 +36,7 @@ from .transform import SSL_OPTIONS, TimelockBlock, Transformed, tls_problems, to
 
 _FROM_ENVIRONMENT = ("hosts", "port", "database", "user", "password", "service_user")
 """The options of ``kvs`` that a workload's variables may give, in the place of the operator."""
+_UNRESOLVED_CODE = "config-secret-encrypted"
 
 
 def text_of(content_b64: str | None, name: str = "The file") -> str | None:
@@ -82,17 +83,28 @@ class NodeConfig:
         self._overrides = options["kvs_overrides"] or {}
         self._environment = probe.get("environment") or {}
         self._is_template = bool((probe.get("workload") or {}).get("template"))
-        self.filled = self._filled_from(self._environment)
+        self._unread_sources = (probe.get("workload") or {}).get("unread_sources", [])
+        as_written = Transformed(self.install, self.runtime, [], "", [])
+        filled = self.read(_fill_in(as_written, self._environment)) if self._environment else None
+        self._problems_when_filled = filled.problems if filled else []
+        self.filled = None if self._problems_when_filled else filled
         if self.filled and self.filled.kvs:
             resolved = {key: self.filled.kvs[key] for key in _FROM_ENVIRONMENT if key in self.filled.kvs}
             self._overrides = {**resolved, NAMESPACE: self.filled.namespace, **given_of(self._overrides)}
 
-    def _filled_from(self, environment: dict[str, str]) -> ClientConfig | None:
-        """The configuration as a service with this ``environment`` reads it; None unless that has no problem."""
-        if not environment:
-            return None
-        config = self.read(_fill_in(Transformed(self.install, self.runtime, [], "", []), environment))
-        return None if config.problems else config
+    def list_problems(self, config: ClientConfig) -> list[Finding]:
+        """Return the problems of ``config`` that a workload's variables do not settle, and name what was not read."""
+        problems, left = config.problems, self._problems_when_filled
+        # Any other problem comes of a variable's value, and could quote a secret.
+        if problems and left and all(one.code == _UNRESOLVED_CODE or one in problems for one in left):
+            problems = left
+        unresolved = [one for one in problems if one.code == _UNRESOLVED_CODE]
+        if not (unresolved and self._unread_sources):
+            return problems
+        sources = ", ".join(self._unread_sources)
+        found = " ".join([f"The login cannot read the pod's variables in {sources}.", *(p.found for p in unresolved)])
+        do = f"Give it the right to get {sources}, or give the values with atlasdb_kvs_overrides."
+        return [Finding(_UNRESOLVED_CODE, found, do), *(one for one in problems if one not in unresolved)]
 
     @staticmethod
     def _refuse_unreadable(files: ConfigFiles) -> None:
@@ -283,7 +295,7 @@ def describe(probe: NodeInfo, options: dict, rendered: str | None = None) -> Nod
             "differs_in_pod": _compare_with_pod(config, probe, options),
         }
         look["config"].update(node.describe_election(config))
-        look["problems"] += [_name_file(problem, node.names) for problem in config.problems]
+        look["problems"] += [_name_file(problem, node.names) for problem in node.list_problems(config)]
         if config.mode != TIMELOCK:
             look["problems"] += _of_tls_files(probe)
         reverse, namespace = bool(options.get("reverse")), options.get("rename_to")

@@ -60,6 +60,18 @@ def read_config_renderer_variables(workload: Workload) -> dict[str, ContainerVar
     }
 
 
+def list_unread_sources(workload: Workload, files: bytes) -> list[str]:
+    """Return the ConfigMaps and Secrets that could not be read, and that may give a variable to the ``files``."""
+    sources = set()
+    for container in (workload.container, *workload.templates.renderers.values()):
+        entries = container.get("env", [])
+        values = " ".join(entry.get("value", "") for entry in entries)
+        used = [one for one in entries if f"${{{one['name']}".encode() in files or f"$({one['name']})" in values]
+        sources |= {_get_referenced_object_name(entry.get("valueFrom", {}), "KeyRef") for entry in used}
+        sources |= {_get_referenced_object_name(entry, "Ref") for entry in container.get("envFrom", [])}
+    return sorted(source for source in sources if workload.objects.get(source) == {})
+
+
 def join_command_and_variables(container: ApiObject, values: Iterable[str]) -> str:
     """Return a container's command, arguments and variable ``values`` as one text, to search for Java options.
 

@@ -9,7 +9,6 @@ from __future__ import annotations
 import base64
 import contextlib
 import posixpath
-import shlex
 import time
 from collections.abc import Sequence
 from typing import cast
@@ -23,22 +22,29 @@ from ..snapshot import (
     ConfigFileInfo,
     HoldMarker,
     InitContainerTemplate,
+    LastConfigSwitch,
     NodeInfo,
     PodRenderedConfig,
     PreMigrationFiles,
     ProcessInfo,
 )
-from .environment import join_command_and_variables, read_config_renderer_variables, read_container_environment
+from .environment import (
+    join_command_and_variables,
+    list_unread_sources,
+    read_config_renderer_variables,
+    read_container_environment,
+)
 from .failure_cause import diagnose_failure
+from .kubectl import ApiObject, format_patch_command
 from .mounts import MountedKey
-from .pods import parse_api_time
+from .pods import GATE_AND_FINALIZER, parse_api_time
 from .replaced_file import inspect_overwritten_config
-from .saved_state import SavedState, get_known_record_fields, get_state_secret_name
+from .saved_state import SavedState, Switch, get_known_record_fields, get_state_secret_name
 from .sharing import count_ready_pods_sharing_config
 from .stop_checks import check_stoppable
 from .switching import get_last_switch_kind
 from .timeouts import estimate_prestop_seconds, get_start_timeout
-from .workload import Workload
+from .workload import HELD_BY_ANNOTATION, Workload
 
 _MESH_SIDECAR_NAMES = ("istio-proxy", "linkerd-proxy", "consul-dataplane", "envoy-sidecar", "kuma-sidecar")
 _PER_SIBLING_SETTINGS = ("path", "runtime_path", "container", "templates", "paused", "stop_timeout")
@@ -89,7 +95,7 @@ def inspect_workload(workload: Workload) -> NodeInfo:
         "hold_intact": bool(hold) and workload.is_hold_intact,
         "hold_undone": bool(hold) and not workload.is_hold_intact and workload.can_overwrite_config,
         "seen_before": workload.has_or_had_pods,
-        "switched": {"how": switch.how, "run_id": switch.run_id, "sha256": switch.new.install} if switch else None,
+        "switched": _describe_switch(switch) if switch else None,
         "as_switched": get_last_switch_kind(workload) == SWITCHED,
         "epoch": saved.epoch,
         "process": _build_process_info(workload),
@@ -100,9 +106,7 @@ def inspect_workload(workload: Workload) -> NodeInfo:
             join_command_and_variables(workload.container, environment.values())
         ),
         "objections": [finding.as_stop_check_entry() for finding in findings],
-        "start_command": shlex.join(
-            [*workload.kubectl.command, "scale", workload.name, f"--replicas={workload.target_replicas}"]
-        ),
+        "start_command": _format_start_command(workload),
         "manager_state": workload.readiness_text,
         "why_not_startable": None,
         "health": {"ok": workload.is_fully_ready, "detail": workload.readiness_text},
@@ -130,6 +134,7 @@ def inspect_workload(workload: Workload) -> NodeInfo:
                 name for uid, name in workload.pods_not_confirmed_ended.items() if uid not in {pod.uid for pod in live}
             ),
             "is_secret": any(key.is_secret for key in workload.config_keys),
+            "unread_sources": list_unread_sources(workload, texts),
             "template": template,
             "replaced": replaced,
             "shared_with": list(shared_with),
@@ -142,6 +147,20 @@ def inspect_workload(workload: Workload) -> NodeInfo:
             },
         },
     }
+
+
+def _describe_switch(switch: Switch) -> LastConfigSwitch:
+    was_running = switch.hold.replicas > 0
+    return {"how": switch.how, "run_id": switch.run_id, "sha256": switch.new.install, "was_running": was_running}
+
+
+def _format_start_command(workload: Workload) -> str:
+    """Return the command that starts the workload by hand. ``kubectl scale`` would need a right of its own."""
+    patch: ApiObject = {"spec": {"replicas": workload.target_replicas}}
+    if workload.is_gated and not workload.saved.hold:
+        patch["spec"]["template"] = {"spec": {"schedulingGates": [{"name": GATE_AND_FINALIZER, "$patch": "delete"}]}}
+        patch["metadata"] = {"annotations": {HELD_BY_ANNOTATION: None}}
+    return format_patch_command(workload.kubectl.command, [workload.name], patch)
 
 
 def _build_file_info(path: str, content: bytes) -> ConfigFileInfo:

@@ -9,6 +9,7 @@ from __future__ import annotations
 import itertools
 import json
 import re
+import shlex
 from collections.abc import Iterator, Sequence
 from typing import Any, Callable, Dict, List, NamedTuple
 
@@ -61,6 +62,8 @@ class WriteRequest(NamedTuple):
     names: tuple[str, ...]
     body: ApiObject | None = None
     """The object to create, or a JSON merge patch."""
+    as_user: str = ""
+    """The user in whose name a dry run is sent; empty for the login itself."""
 
 
 class DryRunRejection(NamedTuple):
@@ -69,10 +72,20 @@ class DryRunRejection(NamedTuple):
     refusal: Refusal
     printed: str
 
+    @property
+    def is_by_rule(self) -> bool:
+        """Whether an admission policy or a webhook has rejected the request. Those may judge by who sends it."""
+        return bool(_ADMISSION_RULE_PATTERN.search(self.printed))
+
 
 def get_kind_and_name(manifest: ApiObject) -> str:
     """Return an object's name in kubectl's form KIND/NAME, such as ``deployment/orders``."""
     return f"{manifest['kind'].lower()}/{manifest['metadata']['name']}"
+
+
+def format_patch_command(kubectl: Sequence[str], names: Sequence[str], patch: ApiObject) -> str:
+    """Return the shell command with which an operator applies a strategic merge ``patch`` to the named objects."""
+    return shlex.join([*kubectl, "patch", *names, f"--patch={json.dumps(patch, separators=(',', ':'))}"])
 
 
 class Kubectl:
@@ -131,7 +144,8 @@ class Kubectl:
         Raises RetryableRefusal if the server was not reached.
         """
         names = () if write.verb == "create" else write.names
-        arguments = (write.verb, *names, *_WRITE_OPTIONS[write.verb], "--dry-run=server")
+        user = [f"--as={write.as_user}"] if write.as_user else []
+        arguments = (write.verb, *names, *_WRITE_OPTIONS[write.verb], *user, "--dry-run=server")
         call = f"kubectl {write.verb} {' '.join(write.names)}"
         answer = self._run_ignoring_exit_status(call, arguments, write.body, _TIMEOUT_SECONDS)
         if answer.status and answer.words.startswith(("Unable to connect", "The connection to the server")):

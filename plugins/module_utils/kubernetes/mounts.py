@@ -14,7 +14,10 @@ from typing import NamedTuple
 from ..refusal import Refusal
 from .kubectl import ApiObject
 
-_MOUNT_ADVICE = "Mount the file from a ConfigMap or a Secret, and deploy that."
+_MOUNT_ADVICE = (
+    "Mount the file from a ConfigMap or a Secret, and deploy that. A Deployment of one embedded pod needs the strategy"
+    " Recreate first, or that rollout lets timestamps go back."
+)
 
 
 class MountedKey(NamedTuple):

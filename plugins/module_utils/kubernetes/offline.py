@@ -22,7 +22,7 @@ from .pods import parse_api_time
 from .revisions import find_ungated_replica_sets
 from .saved_state import Hold
 from .sharing import refresh_config_siblings, require_no_other_config_reader
-from .stale_plan import refuse_if_pods_replaced, refuse_if_scaled_up_from_one
+from .stale_plan import refuse_if_pods_replaced, refuse_if_scaled_up_from_one, warn_if_pods_overlapped
 from .timeouts import get_start_timeout, get_stop_timeout
 from .workload import Workload
 
@@ -47,6 +47,7 @@ def place_hold(workload: Workload, run: Run, planned: Mapping[str, str], is_sibl
     saved, progress = workload.saved, workload.stop_progress
     if saved.hold:
         _warn_if_hold_was_removed(workload, saved.hold)
+    warn_if_pods_overlapped(workload)
     # A pod that has come and been deleted since the last reading takes no finalizer, and may leave unseen. If the hold
     # has lasted, it has read that.
     has_lasted = progress.has_hold_text or (saved.stopped and is_hold(workload.get_config_content(workload.install)))
@@ -182,7 +183,7 @@ def stop_workload(workload: Workload, run: Run, planned: Mapping[str, str], insi
         replace(workload.saved, awaited=awaited, given_up=sorted(awaited), stopped=workload.is_hold_intact)
     )
     require_pods_ended(workload)
-    workload.remove_finalizers_and_killed_pods()
+    workload.release_pods()
     if not insists:
         _refuse_if_hold_removed_twice(workload)
 
@@ -194,6 +195,9 @@ def _place_and_watch_hold(workload: Workload, run: Run, planned: Mapping[str, st
     """
     progress, held = workload.stop_progress, workload.saved.hold
     is_new = held is None or bool(workload.siblings and held.epoch == run.epoch and not workload.is_gated)
+    if held is None:
+        workload.require_finalizer_removable()
+        workload.refresh_if_stale()
     if not progress.watched_until:
         progress.next_watch_seconds = progress.next_watch_seconds or workload.settings.watch_seconds
     while True:

@@ -15,6 +15,7 @@ from ..node.files.epoch import Run
 from ..node.files.switching import SWITCHED
 from ..refusal import FailedStart, Refusal
 from . import offline
+from .chart_patch import describe_chart_needs
 from .failure_cause import diagnose_failure
 from .kubectl import FIELD_MANAGER, get_kind_and_name
 from .other_writers import describe_last_writer
@@ -34,8 +35,9 @@ def ungate_and_scale_up(workload: Workload, at_least: int) -> bool:
     """Remove the scheduling gate, and give the workload its former replicas. Return whether that was needed."""
     switch = workload.saved.switch
     had = switch.replicas if switch and not (switch.served and workload.replicas) else workload.replicas
-    workload.remove_finalizers_and_killed_pods()
-    return workload.set_replicas_and_gate(max(had, at_least), held_by=None)
+    was_needed = workload.set_replicas_and_gate(max(had, at_least), held_by=None)
+    workload.release_pods()
+    return was_needed
 
 
 def wait_until_ready(workload: Workload, run: Run) -> dict[str, Any]:
@@ -81,7 +83,8 @@ def wait_until_ready(workload: Workload, run: Run) -> dict[str, Any]:
         if workload.is_paused:
             workload.set_replicas_and_gate(workload.replicas, held_by=None)
         # A StatefulSet waits for such a pod for ever.
-        workload.delete_pods([pod for pod in workload.pods if is_gated(pod.spec)])
+        with workload.cleaning_up("delete the pods with the scheduling gate"):
+            workload.delete_pods([pod for pod in workload.pods if is_gated(pod.spec)])
         if workload.starts_pods_in_order and (
             workload.skipped_ordinals or failing or waited > 1 / 2 or _may_be_awaiting_quorum(workload)
         ):
@@ -139,34 +142,27 @@ def clean_up_after_start(workload: Workload) -> None:
     """Remove the run's finalizers, gated revisions and field ownership from a started workload.
 
     ``rollout undo`` must find no revision with the gate, and a deployment no other owner of the replicas.
+
+    Only a Deployment on TimeLock gets its strategy back, since a second pod does no harm there. Otherwise nobody can
+    tell when the last reaction to the run's writes has come.
     """
-    workload.remove_finalizers_and_killed_pods()
-    _restore_update_strategy_if_safe(workload)
-    saved, metadata = workload.saved, workload.manifest["metadata"]
+    workload.release_pods()
+    saved = workload.saved
+    if needs := describe_chart_needs(workload):
+        workload.warnings.append(needs)
+    if (former := saved.former.get("strategy")) and get_last_switch_kind(workload) == SWITCHED:
+        with workload.cleaning_up(f"give {workload.name} the strategy {former['type']} back"):
+            if not workload.can_surge:
+                workload.patch_manifest({"strategy": former})
     if saved.switch and not saved.switch.served:
         awaited = {} if workload.settings.accept_unproven else workload.pods_not_confirmed_ended
         saved = replace(saved, switch=replace(saved.switch, served=True), awaited=awaited)
-    workload.save_state(replace(saved, former={}))
-    if gated := [get_kind_and_name(revision) for revision in read_revisions(workload) if is_revision_gated(revision)]:
-        workload.kubectl.delete(gated)
-    managers = metadata.get("managedFields", [])
-    if (others := [manager for manager in managers if manager["manager"] != FIELD_MANAGER]) != managers:
-        workload.kubectl.patch(workload.manifest, {"metadata": {"managedFields": others or [{}]}})
-
-
-def _restore_update_strategy_if_safe(workload: Workload) -> None:
-    """Give a Deployment its original update strategy back if it is on TimeLock, or else warn that Recreate stays.
-
-    On TimeLock a second pod does no harm. Otherwise nobody can tell when the last reaction to the run's writes has
-    come.
-    """
-    former = workload.saved.former.get("strategy")
-    if former is None or workload.can_surge:
-        return
-    if get_last_switch_kind(workload) == SWITCHED:
-        workload.patch_manifest({"strategy": former})
-    else:
-        workload.warnings.append(
-            f"{workload.name} keeps the strategy Recreate, which the run has given it: with {former['type']} a rollout"
-            " lets timestamps go back. Put that into its chart."
-        )
+    with workload.cleaning_up("record that the pods serve"):
+        workload.save_state(replace(saved, former={}))
+    with workload.cleaning_up("delete the revision with the scheduling gate, to which no rollout may be undone"):
+        if gated := [get_kind_and_name(one) for one in read_revisions(workload) if is_revision_gated(one)]:
+            workload.kubectl.delete(gated)
+    managers = workload.manifest["metadata"].get("managedFields", [])
+    with workload.cleaning_up(f"remove the field manager {FIELD_MANAGER}"):
+        if (others := [manager for manager in managers if manager["manager"] != FIELD_MANAGER]) != managers:
+            workload.kubectl.patch(workload.manifest, {"metadata": {"managedFields": others or [{}]}})

@@ -43,6 +43,10 @@ class Pod(NamedTuple):
         return str(self.manifest["metadata"]["uid"])
 
     @property
+    def created_at(self) -> float:
+        return parse_api_time(self.manifest["metadata"]["creationTimestamp"])
+
+    @property
     def spec(self) -> ApiObject:
         return dict(self.manifest["spec"])
 
@@ -141,6 +145,15 @@ class Pod(NamedTuple):
         """Return when the ``container`` started, by its machine's clock; None if it is not running."""
         running = (status["state"].get("running") for status in self.container_statuses if status["name"] == container)
         return next((parse_api_time(state["startedAt"]) for state in running if state), None)
+
+    def get_run_period(self, container: str) -> tuple[float, float] | None:
+        """Return when the ``container`` started and ended; None if it waits. While it runs, the end is infinity."""
+        states = (one["state"] for one in self.container_statuses if one["name"] == container)
+        times = next((state.get("running") or state.get("terminated") for state in states), None)
+        if not (times and times.get("startedAt")):
+            return None
+        end = times.get("finishedAt")
+        return parse_api_time(times["startedAt"]), parse_api_time(end) if end else float("inf")
 
     def belongs_to(self, workload: str) -> bool:
         """Return whether the pod is owned by the ``workload``, which is given as KIND/NAME.

@@ -4,7 +4,8 @@
 
 """Detects and repairs a configuration file that a deployment has overwritten after a run switched it.
 
-A process reads its file once. So a pod has the earlier file if it began before the key was last written.
+A process reads its file once. So a pod has the earlier file if it began before the key was last written. One that
+began later may still have it, since the kubelet fetches the file before the start.
 """
 
 from __future__ import annotations
@@ -14,13 +15,12 @@ import shlex
 from ..node.files.switching import SWITCHED
 from ..refusal import Refusal
 from ..snapshot import PodsAfterConfigOverwrite
+from .kubectl import ApiObject, format_patch_command
 from .mounts import MountedKey, is_key_mounted_in_pod
 from .other_writers import describe_last_writer
 from .pods import Pod, parse_api_time
 from .saved_state import Switch
-from .workload import Workload
-
-_RECREATE_PATCH_OPTION = '--patch={"spec":{"strategy":{"type":"Recreate","rollingUpdate":null}}}'
+from .workload import RECREATE_SPEC, Workload
 
 
 def inspect_overwritten_config(workload: Workload) -> PodsAfterConfigOverwrite | None:
@@ -35,12 +35,18 @@ def inspect_overwritten_config(workload: Workload) -> PodsAfterConfigOverwrite |
     pods = [pod for pod in workload.live_pods if not pod.is_terminating]
     earlier = [pod for pod in pods if _runs_with_pre_overwrite_config(workload, pod, since)]
     later = [pod.name for pod in pods if pod not in earlier]
+    unknown = [pod for pod in pods if pod not in earlier and _may_have_either_file(workload, pod, since)]
     # In a stalled rollout the later pod would come up with the embedded file, beside the earlier one.
-    ended_first = [pod.name for pod in earlier] if later and _may_start_second_embedded_pod(workload, switch) else []
+    # An unknown pod may be embedded, and would serve beside its successor while it ends.
+    may_overlap = "strategy" in _find_lost_limits(workload, switch) or (
+        unknown and switch.how != SWITCHED and workload.is_single_pod_deployment
+    )
+    ended_first = [pod.name for pod in (*earlier, *unknown)] if later and may_overlap else []
     return {
         "earlier": [pod.name for pod in earlier],
-        "serving": sum(pod.is_ready for pod in earlier),
+        "serving": sum(pod.is_ready for pod in (*earlier, *unknown)),
         "later": later,
+        "unknown": [pod.name for pod in unknown],
         "command": _build_repair_command(workload, switch, ended_first, later),
         "costs_outage": bool(ended_first),
     }
@@ -67,7 +73,7 @@ def find_overwrite_time(workload: Workload) -> float | None:
         for key, now, expected in zip(workload.config_keys, workload.current_config_hashes, switch.new)
         if now != expected
     ]
-    return min(filter(None, (_find_key_write_time(workload, key) for key in changed)), default=None)
+    return min(filter(None, (find_key_write_time(workload, key) for key in changed)), default=None)
 
 
 def delete_pods_with_wrong_config(workload: Workload) -> None:
@@ -80,11 +86,13 @@ def delete_pods_with_wrong_config(workload: Workload) -> None:
         writer = describe_last_writer(workload.objects[workload.install.source], workload.install.key)
         found = f"{writer} has rewritten {workload.install} once more."
         raise Refusal("config-rewritten", found, "Pause whatever deploys it.")
-    restored_at = _find_key_write_time(workload, workload.install) or float("inf")
+    restored_at = find_key_write_time(workload, workload.install) or float("inf")
+    workload.read_waiting_pods()
+    since = workload.saved.replaced_at
+    # The invalidated store gives no timestamp to a pod with the old file, so it is safe to keep one that is ready.
+    kept = [pod for pod in workload.ready_pods if _may_have_either_file(workload, pod, since)]
     pods = [
-        pod
-        for pod in workload.live_pods
-        if not _runs_with_pre_overwrite_config(workload, pod, workload.saved.replaced_at)
+        pod for pod in workload.live_pods if not (pod in kept or _runs_with_pre_overwrite_config(workload, pod, since))
     ]
     if names := [
         pod.name for pod in pods if not pod.is_terminating and _find_config_read_time(workload, pod) <= restored_at
@@ -99,7 +107,7 @@ def delete_pods_stuck_on_hold(workload: Workload) -> bool:
     They have rendered their file from the hold's text, and would fail for ever. Only a restore meets them, of a
     workload that was held and not yet stopped.
     """
-    switch, written_at = workload.saved.switch, _find_key_write_time(workload, workload.install)
+    switch, written_at = workload.saved.switch, find_key_write_time(workload, workload.install)
     if not (workload.templates.renderers and switch and switch.hold.since and written_at) or switch.served:
         return False
     service, held_at = workload.container["name"], parse_api_time(switch.hold.since)
@@ -120,6 +128,21 @@ def _runs_with_pre_overwrite_config(workload: Workload, pod: Pod, since: float) 
     )
 
 
+def _may_have_either_file(workload: Workload, pod: Pod, since: float) -> bool:
+    """Return whether nothing shows which file a ``pod`` has that began after the overwrite at ``since``.
+
+    It was made by then, to the second, and has not failed. Or it passes its probe, although the file is the one from
+    before the migration, with which it should not.
+    """
+    if pod.uid in workload.waiting_uids:
+        return False
+    if not pod.is_ready:
+        return pod.created_at <= since and not pod.count_failures(workload.container["name"])
+    switch = workload.saved.switch
+    is_old_file = workload.saved.is_repairing_drift or (switch and switch.embedded == workload.current_config_hashes)
+    return pod.created_at <= since or bool(is_old_file and workload.is_probed)
+
+
 def _find_config_read_time(workload: Workload, pod: Pod) -> float:
     """Return when the ``pod`` read its configuration: the start of the container that reads or renders it.
 
@@ -133,7 +156,7 @@ def _find_config_read_time(workload: Workload, pod: Pod) -> float:
     return max(map(parse_api_time, filter(None, times)))
 
 
-def _find_key_write_time(workload: Workload, key: MountedKey) -> float | None:
+def find_key_write_time(workload: Workload, key: MountedKey) -> float | None:
     """Return when a key of a ConfigMap or a Secret was last written, according to ``managedFields``.
 
     That is its field manager's last change. Of several managers, the earliest wrote the text.
@@ -145,12 +168,16 @@ def _find_key_write_time(workload: Workload, key: MountedKey) -> float | None:
     return min((parse_api_time(owner["time"]) for owner in owners if owner.get("time")), default=None)
 
 
-def _may_start_second_embedded_pod(workload: Workload, switch: Switch) -> bool:
-    """Return whether a rollout after the repair could run two pods with embedded timestamps side by side.
+def _find_lost_limits(workload: Workload, switch: Switch) -> ApiObject:
+    """Return what the ``spec`` needs before the embedded files of the ``switch`` are written back.
 
-    The repair writes the files of the ``switch`` back.
+    The deployment that has overwritten them may also have brought more replicas, or a rolling update.
     """
-    return switch.how != SWITCHED and workload.can_surge
+    if switch.how == SWITCHED:
+        return {}
+    spec: ApiObject = {"replicas": switch.replicas} if 0 < switch.replicas < workload.replicas else {}
+    becomes_single = spec == {"replicas": 1} and workload.manifest["kind"] == "Deployment"
+    return {**spec, **RECREATE_SPEC} if becomes_single or workload.can_surge else spec
 
 
 def _build_repair_command(workload: Workload, switch: Switch, ended_first: list[str], later: list[str]) -> str:
@@ -159,8 +186,8 @@ def _build_repair_command(workload: Workload, switch: Switch, ended_first: list[
     It writes the saved files of the ``switch`` back, and deletes the ``later`` pods.
     """
     kubectl, commands = shlex.join(workload.kubectl.command), []
-    if _may_start_second_embedded_pod(workload, switch):
-        commands.append(f"{kubectl} patch {workload.name} {shlex.quote(_RECREATE_PATCH_OPTION)}")
+    if spec := _find_lost_limits(workload, switch):
+        commands.append(format_patch_command(workload.kubectl.command, [workload.name], {"spec": spec}))
     if ended_first:
         commands.append(f"{kubectl} delete {' '.join(ended_first)} --wait --ignore-not-found")
     for key, now, expected in reversed(list(zip(workload.config_keys, workload.current_config_hashes, switch.new))):
@@ -171,4 +198,6 @@ def _build_repair_command(workload: Workload, switch: Switch, ended_first: list[
             commands.append(
                 f"{kubectl} get {workload.state_secret} {patch} | {kubectl} patch {key.source} --patch-file=/dev/stdin"
             )
-    return " && ".join([*commands, *([f"{kubectl} delete {' '.join(later)}"] if later else [])])
+    if later:
+        commands.append(f"{kubectl} delete {' '.join(later)}{' --ignore-not-found' if spec or ended_first else ''}")
+    return " && ".join(commands)

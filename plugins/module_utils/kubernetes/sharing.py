@@ -13,17 +13,15 @@ from __future__ import annotations
 
 import contextlib
 import fcntl
-import shlex
 from collections.abc import Callable, Iterator, Sequence
 
 from ..refusal import Refusal
 from ..snapshot import ConfigSharingWorkload
-from .kubectl import ApiObject, get_kind_and_name
+from .kubectl import ApiObject, format_patch_command, get_kind_and_name
 from .pods import Pod
 from .workload import Workload, WorkloadSettings
 
 _WORKLOAD_KINDS, _JOB_KINDS = ("Deployment", "StatefulSet"), ("Job", "CronJob")
-_SUSPEND_PATCH_OPTION = '--patch={"spec":{"suspend":true}}'
 
 
 def link_workloads_sharing_config(
@@ -160,5 +158,5 @@ def _mounts_same_config(workload: Workload, other: ApiObject) -> bool:
 
 
 def _format_suspend_advice(workload: Workload, jobs: Sequence[str]) -> str:
-    command = shlex.join([*workload.kubectl.command, "patch", *jobs, _SUSPEND_PATCH_OPTION])
+    command = format_patch_command(workload.kubectl.command, jobs, {"spec": {"suspend": True}})
     return f"Suspend that until the run is over, which ends the pods of a Job; or let a Job finish. Type: {command}"

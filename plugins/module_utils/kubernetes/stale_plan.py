@@ -2,16 +2,50 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Refuses to stop a workload whose pods were replaced or scaled up since the plan."""
+"""Finds pods that the cluster has replaced or added since the plan."""
 
 from __future__ import annotations
 
+import itertools
 from collections.abc import Mapping
 
+from ..node.files.names import is_hold
+from ..node.files.switching import SWITCHED
 from ..refusal import Refusal
+from .replaced_file import find_key_write_time
 from .workload import Workload
 
 _WAIT_FOR_PODS_ADVICE = "Wait until all its pods are ready. A new run takes them as they are then."
+_OVERLAP_ADVICE = "If their logs show that both served at once, see 'Several elections' in the runbook."
+
+
+def warn_if_pods_overlapped(workload: Workload) -> None:
+    """Warn if the only embedded pod of a Deployment has run beside another one, as after its deletion.
+
+    A pod that was made under the hold has read that, and does not count unless it passes a readinessProbe.
+    """
+    if not _has_one_embedded_pod(workload):
+        return
+    is_held = is_hold(workload.get_config_content(workload.install))
+    held_at = (is_held and find_key_write_time(workload, workload.install)) or float("inf")
+    periods = {
+        pod.name: period
+        for pod in workload.pods
+        if pod.may_run or pod.uid in workload.saved.awaited
+        if pod.created_at <= held_at or (pod.is_ready and workload.is_probed)
+        if (period := pod.get_run_period(workload.container["name"]))
+    }
+    for (one, (start, end)), (other, (other_start, other_end)) in itertools.combinations(sorted(periods.items()), 2):
+        if start < other_end and other_start < end:
+            found = f"Timestamps may have gone back: the embedded {one} and {other} have run at the same time."
+            workload.warnings.append(f"{found} {_OVERLAP_ADVICE}")
+
+
+def _has_one_embedded_pod(workload: Workload) -> bool:
+    """Return whether the run is stopping a Deployment whose single pod issues its own timestamps."""
+    switch = workload.saved.switch
+    is_migrated = workload.is_on_timelock or (switch and switch.how == SWITCHED)
+    return workload.is_single_pod_deployment and bool(workload.saved.staged) and not (is_migrated or workload.siblings)
 
 
 def refuse_if_pods_replaced(workload: Workload, planned: Mapping[str, str]) -> None:
@@ -32,7 +66,8 @@ def refuse_if_pods_replaced(workload: Workload, planned: Mapping[str, str]) -> N
     if leaving.keys() <= {event["involvedObject"].get("uid") for event in events}:
         successors = ", ".join(_find_unplanned_pods(workload, planned))
         found = f"The cluster has replaced {', '.join(sorted(leaving.values()))} since the plan"
-        raise Refusal("plan-stale", f"{found}, by {successors}." if successors else f"{found}.", _WAIT_FOR_PODS_ADVICE)
+        do = f"{_OVERLAP_ADVICE} {_WAIT_FOR_PODS_ADVICE}" if _has_one_embedded_pod(workload) else _WAIT_FOR_PODS_ADVICE
+        raise Refusal("plan-stale", f"{found}, by {successors}." if successors else f"{found}.", do)
 
 
 def refuse_if_scaled_up_from_one(workload: Workload, planned: Mapping[str, str]) -> None:

@@ -14,7 +14,7 @@ import contextlib
 import posixpath
 import re
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
@@ -25,7 +25,7 @@ from ..node.files.epoch import Run, is_new_run
 from ..node.files.names import is_hold
 from ..node.waiting import WAITING
 from ..refusal import Refusal
-from .kubectl import ApiObject, CommandRunner, Kubectl
+from .kubectl import ApiObject, CommandRunner, Kubectl, RetryableRefusal, format_patch_command
 from .mounts import MountedKey, find_service_container, is_key_mounted_in_pod
 from .other_writers import describe_last_writer
 from .pods import GATE_AND_FINALIZER, KILL_DEADLINE_SECONDS, Pod, is_gated
@@ -33,10 +33,14 @@ from .saved_state import Files, Hold, SavedState, get_state_secret_name
 from .templates import ConfigTemplateFinder
 
 HELD_BY_ANNOTATION = "atlasdb.timelock/held-by"
+RECREATE_SPEC = {"strategy": {"type": "Recreate", "rollingUpdate": None}}
+_ADD_FINALIZER = {"metadata": {"finalizers": [GATE_AND_FINALIZER]}}
+_REMOVE_FINALIZER = {"metadata": {"$deleteFromPrimitiveList/finalizers": [GATE_AND_FINALIZER]}}
 _WORKLOAD_NAME_PATTERN = re.compile(r"(deployment|statefulset)/[a-z0-9][a-z0-9.-]*")
 _WRONG_NAME_ADVICE = "Correct atlasdb_service_unit, atlasdb_kubernetes_namespace or atlasdb_kubernetes_context."
 _REDEPLOY_ADVICE = (
-    "Deploy it again. If it is gone for good, see docs/kubernetes.md for how its pods lose their finalizers."
+    "Deploy it again once those pods have ended. If it is gone for good, see docs/kubernetes.md for how its pods lose"
+    " their finalizers."
 )
 _LOG_OF_ONE_ATTEMPT = ("--since=90s", "--tail=-1", "--limit-bytes=10000000")
 """A waiting client may need a minute for one attempt, and logs thousands of lines meanwhile."""
@@ -131,6 +135,8 @@ class Workload:
         """The UIDs of the pods that pass for ready while their AtlasDB client waits: see ``read_waiting_pods``."""
         self.stop_progress = StopProgress()
         self.warnings: list[str] = []
+        self.leftovers: dict[str, str] = {}
+        """A warning for each part of the clean-up whose last attempt has failed."""
         self.served_for = 0.0
         """The total seconds between consecutive reads that both showed a ready pod."""
         self.is_stale = False
@@ -447,7 +453,7 @@ class Workload:
         """Give a Deployment of one pod the strategy Recreate, so that any rollout ends that pod first."""
         if self.can_surge:
             self.save_original_spec_field("strategy")
-            self.patch_manifest({"strategy": {"type": "Recreate", "rollingUpdate": None}})
+            self.patch_manifest(RECREATE_SPEC)
 
     def set_replicas_and_gate(self, replicas: int, held_by: str | None, skipped: int = 0) -> bool:
         """Set the replica count, and add or remove the scheduling gate, in one patch. Return whether it was needed.
@@ -481,7 +487,7 @@ class Workload:
     def add_finalizers(self) -> None:
         """Add the run's finalizer to each live pod, except those being deleted, which accept none."""
         pods = [pod for pod in self.live_pods if not (pod.has_finalizer or pod.is_terminating)]
-        self._patch_pods(pods, {"metadata": {"finalizers": [GATE_AND_FINALIZER]}})
+        self._patch_pods(pods, _ADD_FINALIZER)
         for pod in pods:
             pod.manifest["metadata"].setdefault("finalizers", []).append(GATE_AND_FINALIZER)
 
@@ -495,12 +501,48 @@ class Workload:
 
     def remove_finalizers_and_killed_pods(self) -> None:
         """Remove the run's finalizers, and delete the pods ended by a kill deadline: nothing else collects them."""
-        kept = [pod for pod in self.pods if pod.has_finalizer]
-        self._patch_pods(kept, {"metadata": {"$deleteFromPrimitiveList/finalizers": [GATE_AND_FINALIZER]}})
-        if names := [
-            pod.name for pod in self.pods if pod.has_kill_deadline and not (pod.may_run or pod.is_terminating)
-        ]:
-            self.kubectl.delete(names)
+        try:
+            self._remove_finalizers([pod for pod in self.pods if pod.has_finalizer])
+        finally:
+            if names := [
+                pod.name for pod in self.pods if pod.has_kill_deadline and not (pod.may_run or pod.is_terminating)
+            ]:
+                self.kubectl.delete(names)
+
+    def _remove_finalizers(self, pods: Sequence[Pod]) -> None:
+        try:
+            self._patch_pods(pods, _REMOVE_FINALIZER)
+        except Refusal as refusal:
+            command = format_patch_command(self.kubectl.command, [pod.name for pod in pods], _REMOVE_FINALIZER)
+            do = f"{refusal.do} Then remove the run's finalizer: {command}"
+            raise type(refusal)(refusal.code, refusal.found, do) from None
+
+    def require_finalizer_removable(self) -> None:
+        """Give one serving pod of a StatefulSet the finalizer, and remove it again. No dry run can test that."""
+        pods = self.ready_pods[:1] if self.manifest["kind"] == "StatefulSet" else []
+        self._patch_pods(pods, _ADD_FINALIZER)
+        self._remove_finalizers(pods)
+        self.is_stale = self.is_stale or bool(pods)
+
+    def release_pods(self) -> None:
+        """Let the pods leave the API. A failure is only a warning, unless a StatefulSet needs such a pod's name."""
+        is_needed = self.manifest["kind"] == "StatefulSet" and any(pod.is_terminating for pod in self.pods)
+        with contextlib.nullcontext() if is_needed else self.cleaning_up("let the old pods go"):
+            self.remove_finalizers_and_killed_pods()
+
+    @contextlib.contextmanager
+    def cleaning_up(self, task: str) -> Iterator[None]:
+        """Run a ``task`` that the service does not need. If the cluster rejects it, note that in ``leftovers``."""
+        self.leftovers.pop(task, None)
+        try:
+            yield
+        except Refusal as refusal:
+            if isinstance(refusal, RetryableRefusal):
+                if refusal.code != "node-unreachable":
+                    raise
+                # If the API is away, this raises and the call is repeated. If only a webhook is, the run goes on.
+                self.kubectl.get([self.name])
+            self.leftovers[task] = f"The run could not {task}: {refusal.found} {refusal.do}"
 
     def prune_awaited_pods(self) -> None:
         """Prune the saved list of pods that a stop must wait for: drop those that have ended or are still in the API.

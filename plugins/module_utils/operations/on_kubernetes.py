@@ -127,8 +127,10 @@ def _dispatch_module(
         _retry_on_conflict_or_outage(run_attempt, workload, parameters.get("lock_timeout", 0))
     finally:
         result.update(changed=workload.changed, elapsed_at_proof=workload.read_at - workload.began_at)
-        if workload.warnings:
-            result["warnings"] = list(dict.fromkeys(workload.warnings))
+        # The start tries again whatever an earlier call could not clean up.
+        leftovers = workload.leftovers.values() if parameters.get("start") else ()
+        if warnings := [*leftovers, *workload.warnings]:
+            result["warnings"] = list(dict.fromkeys(warnings))
         if module in ("node_offline", "node_online"):
             result["served_for"] = round(workload.served_for, 3)
 
@@ -216,7 +218,7 @@ def _run_node_online(workload: Workload, run: Run, parameters: ModuleParameters,
         result["started"] |= _start_pods(workload, at_least=int(forward))
         _wait_until_ready_and_clean_up(workload, run, result)
     else:
-        workload.remove_finalizers_and_killed_pods()
+        workload.release_pods()
 
 
 def _start_pods(workload: Workload, at_least: int) -> bool:

@@ -34,7 +34,7 @@ def mark_nodes_that_cannot_serve(service: ServiceFacts) -> ServiceFacts:
 
 def _find_obstacle(service: ServiceFacts, node: Node) -> str | None:
     replaced = node.workload.get("replaced")
-    if node.process.older_than_file or (replaced and replaced["earlier"]):
+    if node.process.older_than_file or (replaced and (replaced["earlier"] or replaced["serving"])):
         return None  # nothing tells which file it has read
     if node.mode == TIMELOCK and node.switched.get("how") == REVERSED and is_closed_to_timelock_starts(service):
         return "it has started with a file for TimeLock, and waits for the closed store to open"

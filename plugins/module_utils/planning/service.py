@@ -41,7 +41,7 @@ from .checks.second_service import find_second_timestamp_service
 from .checks.templates import check_pods_match_templates
 from .checks.timestamp_source_checks import find_unsafe_drift, note_config_rewritten_at_start
 from .checks.unlisted_nodes import find_nodes_elsewhere
-from .checks.workloads import check_workloads
+from .checks.workloads import add_recreate_advice, check_workloads
 from .confirmation import note_confirmed_down
 from .facts import Findings, OperatorRequest, ServiceFacts
 from .node_state import NodeState
@@ -93,6 +93,7 @@ def plan_service(service: ServiceFacts, inventory_refusals: Iterable[Finding]) -
     drifted = find_unsafe_drift(service) + find_second_timestamp_service(service)
     drifted += find_split_election(service) + wall_clock_checks.find_past_timestamp_regression(service)
     drifted += find_reverted_workloads(service)
+    refusals = add_recreate_advice(service, refusals)
     refusals, drifted = add_pod_details_to_refusals(service, refusals), add_pod_details_to_refusals(service, drifted)
     plan = _seen(service)._replace(
         refusals=[refusal.result() for refusal in refusals], drifted=[one.result() for one in drifted]

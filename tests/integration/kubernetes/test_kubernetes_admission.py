@@ -9,9 +9,10 @@ import pytest
 
 from lab.kubernetes.cluster import OPERATOR, until
 from lab.kubernetes.shape import STATEFUL_SET, Quota, Shape
+from lab.kubernetes.workload import is_ready
 from support.fleets.cluster_only import grant_documented_role
 from support.fleets.fleet import ACTIVE, seconds_by
-from support.fleets.workloads import cluster, lab, workloads
+from support.fleets.workloads import await_timestamps, cluster, lab, workloads
 
 __all__ = ["cluster", "lab"]
 
@@ -36,10 +37,10 @@ def _quota(**spec):
     return make
 
 
-def _rule(operation: str, resource: str, expression: str):
+def _rule(operations: str, resource: str, expression: str):
     def make(workload) -> None:
         named = {"apiVersion": "admissionregistration.k8s.io/v1", "metadata": {"name": workload.name}}
-        rule = {"apiGroups": ["*"], "apiVersions": ["*"], "operations": [operation], "resources": [resource]}
+        rule = {"apiGroups": ["*"], "apiVersions": ["*"], "operations": operations.split(), "resources": [resource]}
         namespace = {"matchLabels": {"kubernetes.io/metadata.name": workload.namespace}}
         matched = {"resourceRules": [rule], "namespaceSelector": namespace}
         policy = {"matchConstraints": matched, "validations": [{"expression": expression}]}
@@ -78,7 +79,9 @@ def test_the_plan_refuses_each_write_and_pod_that_the_cluster_would_reject_and_n
             workload.start()
         for workload in services.workloads:
             workload.wait_healthy()
-        _rule("CREATE", "pods", "has(object.metadata.ownerReferences)")(with_an_owner_rule)
+        # The lab's controllers have the administrator's login, so only its dry runs stand for a person's requests.
+        by_controller = "!request.dryRun || request.userInfo.username.endsWith(':statefulset-controller')"
+        _rule("CREATE", "pods", f"has(object.metadata.ownerReferences) && ({by_controller})")(with_an_owner_rule)
         services.own[with_the_role] = AS_OPERATOR
         for workload, (make, variables, _words) in zip(refused, REJECTED.values(), strict=True):
             make(workload)
@@ -119,3 +122,43 @@ def test_a_rule_that_comes_in_the_outage_leaves_the_seen_ends_proved_for_the_rol
 
         assert typed.ok, typed.tail
         services.assert_as_before()
+
+
+def test_rules_against_the_logins_pods_and_its_clean_up_stop_no_migration_and_no_rollback(cluster, lab, tmp_path):
+    with workloads(cluster, lab, tmp_path, Shape(replicas=1, pre_stop_seconds=3)) as services:
+        (workload,), services.user = services.workloads, OPERATOR
+        grant_documented_role(workload, "## Kubernetes", workload.namespace)
+        workload.kubectl("create", "role", "pods", "--verb=create", "--resource=pods")
+        workload.kubectl("create", "rolebinding", "pods", "--role=pods", f"--user={OPERATOR}")
+        keeps = "oldObject != null && (!has(oldObject.metadata.finalizers) || has(object.metadata.finalizers))"
+        _rule("CREATE UPDATE", "pods", f"request.userInfo.username != '{OPERATOR}' || {keeps}")(workload)
+
+        run = services.migrate()
+
+        assert "only reserves pods for controllers" in " ".join(run.said()), run.tail
+        assert "could not let the old pods go" in " ".join(run.last_screen), run.tail
+
+        run = services.succeed("reverse.yml")
+
+        *_earlier, left, chart, patch, _report = filter(None, run.last_screen)
+        assert "strategy: {type: Recreate}" in chart and ".patch" in patch, run.tail
+        cluster.run("sh", "-c", f"kubectl --namespace={workload.namespace} patch {left.rpartition(' patch ')[2]}")
+        services.assert_as_before()
+
+
+def test_a_rule_against_updates_that_comes_while_a_lone_pod_ends_keeps_no_service_down(cluster, lab, tmp_path):
+    with workloads(cluster, lab, tmp_path, Shape(replicas=1, pre_stop_seconds=8)) as services:
+        (workload,), services.user = services.workloads, OPERATOR
+        grant_documented_role(workload, "## Kubernetes", workload.namespace)
+        run = services.begin("migrate.yml")
+        try:
+            until(lambda: any("activeDeadlineSeconds" in pod["spec"] for pod in workload.pods()), lambda: run.tail)
+            _rule("UPDATE", "pods", f"request.userInfo.username != '{OPERATOR}'")(workload)
+            run.wait()
+        finally:
+            run.kill()
+
+        screen = " ".join(run.last_screen)
+        assert (run.ok or f"{workload.name} is up." in screen) and "could not let the old pods go" in screen, run.tail
+        await_timestamps(workload, [pod["metadata"]["name"] for pod in workload.pods() if is_ready(pod)])
+        services.assert_clean()

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import json
+import time
 from dataclasses import replace
 
 import pytest
@@ -32,6 +33,7 @@ def _deploy(workload, data: dict[str, str]) -> str:
     """Put this `data` into its source and begin a rollout, as a chart with a checksum does. Return the new pod."""
     serving = workload.pod_names()
     workload.kubectl("patch", workload.source, "--patch-file=/dev/stdin", given=json.dumps({"data": data}))
+    time.sleep(1)  # The API's times are whole seconds, and a pod of the file's own second may have read either one.
     workload.kubectl("rollout", "restart", workload.unit)
 
     def started() -> list[str]:

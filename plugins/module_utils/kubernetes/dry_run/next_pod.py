@@ -14,7 +14,7 @@ from decimal import Decimal
 
 from ...findings import NOTE, Finding
 from ...refusal import Refusal
-from ..kubectl import ApiObject, WriteRequest, get_kind_and_name
+from ..kubectl import ApiObject, DryRunRejection, WriteRequest, get_kind_and_name
 from ..workload import Workload
 
 _EXCEEDED_QUOTA_PATTERN = re.compile(r"exceeded quota: \S+ requested: (\S+), used: (\S+), limited: (\S+)")
@@ -29,26 +29,48 @@ _ADMISSION_ADVICE = (
     "Have the cluster's administrator raise the quota or make an exception, or deploy a template that is admitted."
     " Until then, a pod that ends is not replaced."
 )
+_CONTROLLER_ACCOUNTS = {"Deployment": "replicaset-controller", "StatefulSet": "statefulset-controller"}
+"""The service accounts in kube-system that create the pods of each kind of workload."""
+_ASK_ADMINISTRATOR_ADVICE = (
+    "Ask the cluster's administrator before the run. If the rule also rejects the controller's pods, none comes back."
+)
 
 
 def check_new_pod_admission(workload: Workload) -> Iterator[Finding]:
-    """Yield a refusal if the cluster would reject a new pod of the workload, or a note if the login may not ask."""
-    namespace = workload.manifest["metadata"]["namespace"]
-    (may_create,) = workload.kubectl.query_permissions([{"verb": "create", "resource": "pods", "namespace": namespace}])
-    if reason := _find_new_pod_rejection(workload) if may_create else _find_pod_security_rejection(workload):
-        found = f"The pods of {workload.name} would not come back after the stop. {reason}"
-        yield Refusal("workload-denied", found, _ADMISSION_ADVICE)
-    elif not may_create:
+    """Yield a refusal if the cluster would reject a new pod of the workload, or a note if the login cannot find out."""
+    namespace, account = workload.manifest["metadata"]["namespace"], _CONTROLLER_ACCOUNTS[workload.manifest["kind"]]
+    may_create, may_impersonate = workload.kubectl.query_permissions([
+        {"verb": "create", "resource": "pods", "namespace": namespace},
+        {"verb": "impersonate", "resource": "serviceaccounts", "namespace": "kube-system", "name": account},
+    ])  # fmt: skip
+    create = WriteRequest("create", ("pod",), _build_new_pod_manifest(workload))
+    rejection, doubt = workload.kubectl.dry_run(create) if may_create else None, None
+    if not may_create:
         found = (
             "The login may not create pods, so the cluster was not asked whether a quota or an admission rule keeps"
             f" the pods of {workload.name} from coming back."
         )
-        yield Finding("workload-denied", found, "Give it that right for a dry run.", NOTE)
+        doubt = Finding("workload-denied", found, "Give it that right for a dry run.", NOTE)
+    elif rejection and rejection.is_by_rule and may_impersonate:
+        rejection = workload.kubectl.dry_run(create._replace(as_user=f"system:serviceaccount:kube-system:{account}"))
+        if not rejection:
+            found = f"A rule rejects a pod of {workload.name} from this login, and admits it from the {account}."
+            yield Finding("workload-denied", found, "Nothing is to be done.", NOTE)
+    elif rejection and rejection.is_by_rule:
+        found = (
+            f"A rule rejects a pod of {workload.name} from this login, which does no harm if it only reserves pods for"
+            f" controllers. In a dry run, {rejection.refusal.found}"
+        )
+        doubt = Finding("workload-denied", found, _ASK_ADMINISTRATOR_ADVICE, NOTE)
+    if reason := _find_pod_security_rejection(workload) if doubt else _explain_rejection(workload, rejection):
+        found = f"The pods of {workload.name} would not come back after the stop. {reason}"
+        yield Refusal("workload-denied", found, _ADMISSION_ADVICE)
+    elif doubt:
+        yield doubt
 
 
-def _find_new_pod_rejection(workload: Workload) -> str | None:
-    """Create a pod as a dry run, and return why the pods would be rejected after the stop; None if they would not."""
-    rejection = workload.kubectl.dry_run(WriteRequest("create", ("pod",), _build_new_pod_manifest(workload)))
+def _explain_rejection(workload: Workload, rejection: DryRunRejection | None) -> str | None:
+    """Return why the pods would be rejected after the stop, given the dry run of one; None if they would not."""
     if rejection and _fits_quota_after_stop(workload, rejection.printed):
         return _find_exceeded_quota(workload)
     return f"In a dry run, {rejection.refusal.found}" if rejection else None

@@ -65,7 +65,7 @@ class _WriteRecorder:
 
     def __init__(self, workload: Workload) -> None:
         self._workload = workload
-        self.pods = {pod.name: pod.manifest for pod in (*workload.pods, *workload.other_pods)}
+        self.pods = {pod.name: pod.manifest for pod in (*workload.live_pods, *workload.other_pods)}
         self._stored: dict[str, ApiObject | None] = {workload.state_secret: None, **workload.objects, **self.pods}
         self.revisions = read_revisions(workload)
         self._writes: list[WriteRequest] = []
@@ -105,6 +105,8 @@ class _WriteRecorder:
 
 class _InMemoryKubectl:
     """An in-memory stand-in for Kubectl. Pods end at once when told to, and the same ones return at the start."""
+
+    command = ("kubectl",)
 
     def __init__(self, workload: Workload, writes: _WriteRecorder) -> None:
         self._workload, self._writes = workload, writes

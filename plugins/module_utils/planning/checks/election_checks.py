@@ -30,6 +30,10 @@ _KEEP_ONE_ADVICE = (
     "Keep one node. Stop the others for good, take them out of the service's group, and name them in"
     f" timelock_confirmed_down: {_SEE_RUNBOOK}"
 )
+_REPLACED_POD_ADVICE = (
+    "A pod runs beside its successor, after a deletion or in a rollout. Wait until it has ended. While the service is"
+    f" embedded, delete or evict no pod, and deploy only with the strategy Recreate. For the damage, {_SEE_RUNBOOK}"
+)
 _STAYS_HELD_ADVICE = (
     "Do not start a node that stays held, or release its hold. Take it out of the service's group, and name it in"
     f" timelock_confirmed_down: {_SEE_RUNBOOK}"
@@ -129,10 +133,12 @@ def _advise_scaling(nodes: Sequence[Node]) -> str | None:
     for node in nodes:
         voter = node.voter._replace(processes=max(node.replicas, node.issuing_processes))
         if node.workload and judge_election([voter]).split:
+            if not judge_election([node.voter]).split:
+                return _REPLACED_POD_ADVICE
             size = voter.block.size if voter.block and voter.block.shuts_out_strangers else 1
             if node.hold:
                 return f"It is held with its replicas. Take it to TimeLock, and scale it to {size} before a rollback."
-            return f"Scale {node.name} to {size}, and keep any autoscaler from raising that."
+            return f"Scale {node.name} to {size}, also in its chart, and keep any autoscaler from raising that."
     if len(nodes) > 1 and all(node.workload for node in nodes):
         return f"Take all but {nodes[0].name} out of the cluster and the inventory: {_SEE_RUNBOOK}"
     return None

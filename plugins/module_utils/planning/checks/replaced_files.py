@@ -16,6 +16,10 @@ from .closed_store import is_closed_to_timelock_starts
 
 _WRONG_CONFIG_CODES = ("config-mixed-active", "config-drifted", "config-other-timelock")
 _PATCH_CHART_ADVICE = "Give its chart the patch that the run has left, or the next deployment brings that file again."
+_ONE_ELECTION_ADVICE = (
+    "The chart also needs the replicas of the rollback, and for a Deployment of one pod the strategy Recreate. First"
+    " remove any autoscaler that may add pods."
+)
 
 
 def find_reverted_workloads(service: ServiceFacts) -> list[Refusal]:
@@ -60,7 +64,8 @@ def add_pod_details_to_refusals(service: ServiceFacts, refusals: list[Refusal]) 
     commands = " && ".join(replaced["command"] for node in wrong if (replaced := node.workload["replaced"]))
     costs_outage = any(replaced.get("costs_outage") for node in wrong if (replaced := node.workload["replaced"]))
     how = "with an outage, lest two embedded pods run" if costs_outage else "and end only the wrong pods"
-    do = f"{_PATCH_CHART_ADVICE} To put the right file back now, {how}, type: {commands}"
+    limits = f" {_ONE_ELECTION_ADVICE}" if service.is_bound_live else ""
+    do = f"{_PATCH_CHART_ADVICE}{limits} To put the right file back now, {how}, type: {commands}"
     return [
         Refusal(refusal.code, f"{refusal.found} {pods}", do) if refusal.code in _WRONG_CONFIG_CODES else refusal
         for refusal in refusals
@@ -69,6 +74,12 @@ def add_pod_details_to_refusals(service: ServiceFacts, refusals: list[Refusal]) 
 
 def _describe_pod_configs(node: Node, right: str, wrong: str) -> str:
     replaced = node.workload["replaced"]
-    earlier, later = (replaced["earlier"], replaced["later"]) if replaced else ([], [])
-    sentences = [f"{right}, since before that file came: {', '.join(earlier)}."] * bool(earlier)
-    return " ".join(sentences + [f"{wrong}: {', '.join(later)}."] * bool(later)) or "It has no pod."
+    if not replaced:
+        return "It has no pod."
+    unknown = replaced.get("unknown", [])
+    groups = {
+        f"{right}, since before that file came": replaced["earlier"],
+        "With an unknown timestamp source, since either file may have been read": unknown,
+        wrong: [name for name in replaced["later"] if name not in unknown],
+    }
+    return " ".join(f"{label}: {', '.join(pods)}." for label, pods in groups.items() if pods) or "It has no pod."

@@ -18,7 +18,8 @@ _ALLOW_POD_READ_ADVICE = (
 _OVERRIDE_ADVICE = "Give the real value in atlasdb_kvs_overrides."
 _TEMPLATE_ADVICE = (
     "Write the real value into the template, or ${NAME} for a variable of the container, and deploy that. If the pod is"
-    " older than the template, restart it. If this is the wrong template, name another in atlasdb_kubernetes_templates."
+    " older than the template, use kubectl rollout restart, and delete no pod. If this is the wrong template, name"
+    " another in atlasdb_kubernetes_templates."
 )
 _LOGIN_KEYS = {"hosts", "port", "user", "service_user", "password"}
 

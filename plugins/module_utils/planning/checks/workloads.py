@@ -12,11 +12,11 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from ...findings import Finding, build_note
+from ...findings import NAMED_NODE, Finding, build_note
 from ...refusal import Refusal
 from ..action_plan import NEW_SERVER_LIST, ROLLING, RUN_ACTIONS, ActionPlan
 from ..facts import Findings, ServiceFacts
-from ..nodes import Node
+from ..nodes import TIMELOCK, Node
 from ..store_snapshot import is_login_fence_requested, will_fence_old_login
 from .client_migration import AUTOMATED
 
@@ -26,6 +26,8 @@ _AWAIT_DELETION_ADVICE = (
     "Wait until it has. If its machine is lost, a migration needs a fence (atlasdb_kvs_new_login). Or see that its"
     " processes are gone, and say so in timelock_accept_unproven."
 )
+_MAY_NEED_DEPLOYMENT = ("config-", "workload-", "node-unhealthy", "kvs-rejected", "probe-blind", "inventory-node")
+"""The prefixes of the refusal codes that an operator may mend by changing or restarting the workload."""
 _FENCE_ADVICE = "Put up a fence (atlasdb_kvs_new_login)"
 
 
@@ -43,6 +45,23 @@ def check_workloads(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
     findings = [finding for node in nodes for check in checks for finding in check(service, node)]
     stopped = [node for node in nodes if action_plan.todo == NEW_SERVER_LIST and node.name in action_plan.stop]
     return findings + [_note_server_list_outage(service, node) for node in stopped if node.process.listening_anywhere]
+
+
+def add_recreate_advice(service: ServiceFacts, refusals: list[Refusal]) -> list[Refusal]:
+    """Begin the advice of the ``refusals`` with a warning, if a deployment that mends one would add an embedded pod."""
+    nodes = [node for node in service.nodes if node.workload.get("can_surge") and node.own_mode != TIMELOCK]
+    if not nodes or service.is_bound_invalidated:
+        return refusals
+    first = (
+        f"Before any deployment or restart, give {', '.join(node.workload['name'] for node in nodes)} the strategy"
+        " Recreate, also in its chart, or timestamps go back."
+    )
+    return [
+        Refusal(refusal.code, refusal.found, f"{first} {refusal.do}", refusal.concerns)
+        if refusal.concerns == NAMED_NODE or refusal.code.startswith(_MAY_NEED_DEPLOYMENT)
+        else refusal
+        for refusal in refusals
+    ]
 
 
 def _note_server_list_outage(service: ServiceFacts, node: Node) -> Finding:
@@ -130,7 +149,7 @@ def _note_rollout_surge(service: ServiceFacts, node: Node) -> Iterator[Finding]:
         yield build_note(
             f"{node.name}: a rollout of {node.workload['name']} starts a second pod beside its only one, and with"
             " embedded timestamps these then go back. The run sets the strategy Recreate, and leaves it so unless the"
-            " service ends on TimeLock. Put that into its chart"
+            " service ends on TimeLock. Put that into its chart before you deploy anything"
         )
 
 

@@ -261,7 +261,7 @@ class Cluster:
 
     def delete(self, names):
         self._write()
-        for name in names:
+        for name in self.objects.keys() & names:  # as with --ignore-not-found
             _delete(self.objects[name])
 
 

@@ -169,6 +169,24 @@ def test_a_login_that_may_not_create_pods_is_warned_unless_pod_security_answers(
     assert not any(write.names == ("pod",) for write in cluster.asked)
 
 
+@pytest.mark.parametrize("name", ["ValidatingAdmissionPolicy 'pods'", 'admission webhook "pods.example"'])
+@pytest.mark.parametrize(
+    ("may_impersonate", "admitted", "is_grave"),
+    [(False, "replicaset-controller", False), (True, "replicaset-controller", False), (True, "nobody", True)],
+)
+def test_a_rule_against_pods_is_refused_only_if_it_rejects_the_controllers(
+    monkeypatch, name, may_impersonate, admitted, is_grave
+):
+    def rule(write):
+        return f"{name} denied the request" * (write.names == ("pod",) and admitted not in write.as_user)
+
+    cluster = Admitting(rule=rule).stand_in(monkeypatch)
+    cluster.pods[0]["spec"]["containers"][0]["image"] = "orders:1"
+    cluster.query_permissions = lambda requests: [may_impersonate or one["verb"] != "impersonate" for one in requests]
+    assert [one["is_grave"] for one in ask(Run(1))] == [is_grave]
+    assert any(write.as_user for write in cluster.asked) == may_impersonate
+
+
 def test_the_pod_of_a_statefulset_has_its_claims_and_no_gate(monkeypatch):
     cluster = Admitting(1, "StatefulSet", volumeClaimTemplates=[{"metadata": {"name": "data"}}]).stand_in(monkeypatch)
     claim = {"name": "data", "persistentVolumeClaim": {"claimName": "data-orders-0"}}

@@ -275,3 +275,6 @@ def test_the_containers_variables_give_the_stores_address_and_stay_out_of_the_fi
     del cluster.objects["secret/db"]
     problems = describe(Run(1).info(), {**options, "kvs_overrides": {}})["problems"]
     assert {one["code"] for one in problems} == {"config-secret-encrypted"}
+    (problem,) = problems
+    assert "secret/db" in problem["found"] and "dbPassword" in problem["found"] and "host" not in problem["found"]
+    assert describe(Run(1).info(), {**options, "kvs_overrides": {"password": "hunter22"}})["problems"] == []

@@ -134,3 +134,29 @@ def test_another_file_that_comes_while_the_pods_still_serve_ends_the_hold(monkey
     facts = run.info()
     assert facts["health"]["ok"] and facts["hold"] is None and cluster.files == {**OLD, **other}
     assert not any(pod["metadata"].get("finalizers") for pod in cluster.pods)
+
+
+@pytest.mark.parametrize("strategy", [ROLLING, {"type": "Recreate"}])
+def test_the_warning_and_the_patch_of_a_rollback_say_what_the_chart_needs(monkeypatch, tmp_path, strategy):
+    Cluster(replicas=1, strategy=strategy).stand_in(monkeypatch)
+    Run(1).migrate()
+    back = Run(2, reports=str(tmp_path))
+    back.stage(OLD, embedded=True, from_timelock=True), back.stop()
+    (warning,), (patch,) = back.start()["warnings"], tmp_path.iterdir()
+    assert "'replicas: 1', 'strategy: {type: Recreate}'" in warning and warning in patch.read_text()
+
+
+@pytest.mark.parametrize("write", range(1, 9))
+def test_a_lone_pod_that_is_deleted_during_the_stop_is_reported_if_it_has_run_beside_another(monkeypatch, write):
+    cluster, run = Cluster(replicas=1).stand_in(monkeypatch), run_of(1)
+    cluster.end_seconds, (pod,) = 8, cluster.pods
+    run.stage()
+
+    def delete(at=cluster.writes + write):
+        if cluster.writes == at:
+            pod["metadata"]["deletionTimestamp"] = "now"
+            cluster.settle()
+
+    cluster.before_write = delete
+    warnings = run.stop().get("warnings", [])
+    assert sum("pod/orders-1 and pod/orders-2 have run" in one for one in warnings) == cluster.most_embedded - 1

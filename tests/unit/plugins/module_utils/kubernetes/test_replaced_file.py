@@ -122,8 +122,9 @@ def type_command(cluster, command):
         elif verb == "patch":
             cluster.patch(cluster.workload, json.loads(options[0].removeprefix("--patch=")))
         else:
-            cluster.delete([name])
-            while name in cluster.objects:
+            names = {name, *options} & cluster.objects.keys()
+            cluster.delete(names)
+            while names & cluster.objects.keys():
                 cluster.sleep(1)
 
 
@@ -148,3 +149,31 @@ def test_the_command_for_an_undone_rollback_starts_no_second_embedded_pod(monkey
 
     assert cluster.most_embedded == 1 and [pod["read"] for pod in cluster.pods] == [OLD]
     assert replaced["costs_outage"] == has_rollout
+
+
+def test_the_command_for_an_undone_rollback_takes_back_the_replicas_that_the_chart_has_brought(monkeypatch):
+    cluster = Dated(1).stand_in(monkeypatch)
+    Run(1).migrate()
+    back = Run(2)
+    back.stage(OLD, embedded=True, from_timelock=True), back.stop(), back.start()
+    cluster.sleep(10)
+    cluster.deploy(NEW, replicas=3, replace=True)
+
+    type_command(cluster, Run(3).info()["workload"]["replaced"]["command"])
+    cluster.restart()
+    cluster.sleep(100)
+
+    assert cluster.most_embedded == 1 and [pod["read"] for pod in cluster.pods] == [OLD]
+
+
+def test_a_pod_that_came_together_with_the_old_file_is_unknown_and_is_kept_while_it_serves(monkeypatch):
+    cluster = Dated(1).stand_in(monkeypatch)
+    Run(1).migrate()
+    cluster.sleep(10)
+    cluster.restart()
+    cluster.settle()
+    cluster.write_file(OLD)
+    cluster.sleep(10)
+    (pod,), replaced = cluster.pods, Run(2).info()["workload"]["replaced"]
+    assert replaced["serving"] == 1 and replaced["unknown"] == [f"pod/{pod['metadata']['name']}"]
+    assert restore(2)[-1]["proof"] and cluster.pods == [pod] and cluster.files == NEW

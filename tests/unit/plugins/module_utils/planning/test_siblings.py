@@ -166,3 +166,9 @@ def test_only_the_pods_of_a_workload_that_was_rolled_back_are_called_embedded(ho
     store = fleets.store(guarded=True, record=fleets.record(nodes=["orders-1"], outcome="reversed", **ENDED))
     found = plan_fleet([node], {"orders": store}, fleets.TIMELOCK, fleets.settings(playing=["orders-1"]))
     assert ("Embedded, since before that file came: pod/a" in "\n".join(fleet_status(found)["lines"])) is is_spared
+
+
+def test_the_status_gives_no_timestamp_source_to_a_pod_that_may_have_either_file():
+    replaced = {**REPLACED, "earlier": [], "later": ["pod/b"], "unknown": ["pod/b"]}
+    said = "\n".join(fleet_status(plan([workload(1, is_shared=False, replaced=replaced)], ENDED))["lines"])
+    assert "unknown timestamp source" in said and "no timestamps" not in said and "costs no outage" in said

@@ -152,3 +152,16 @@ def test_the_hosts_of_cassandra_must_show_each_pod_and_nobody_else():
     assert list(on_cassandra("hosts", *pods[1:])) == ["probe-blind"]
     assert list(on_cassandra("hosts", *pods, "10.0.0.4")) == ["kvs-session-open"]
     assert list(on_cassandra("hosts", *pods, known_clients=["10.0.0.0/16"])) == ["proof-missing"]
+
+
+@pytest.mark.parametrize("can_surge", [True, False])
+def test_a_refusal_that_takes_a_deployment_asks_for_recreate_first(can_surge):
+    node = workload("embedded", replicas=1, addresses=PODS[:1], can_surge=can_surge)
+    node["look"]["problems"] = [{"code": "config-tls-missing", "found": "There is no trust store."}]
+    (refusal,) = planned(node)["refusals"]
+    assert ("deployment/orders the strategy Recreate" in refusal["do"]) == can_surge
+
+
+def test_one_replica_beside_its_deleted_pod_is_not_to_be_scaled():
+    (alarm,) = planned(workload("embedded", replicas=1, ready=1, ending=["pod/a"]))["drifted"]
+    assert alarm["code"] == "second-timestamp-service" and "Wait until it has ended" in alarm["do"]
