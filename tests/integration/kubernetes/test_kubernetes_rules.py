@@ -10,7 +10,7 @@ import pytest
 from lab.kubernetes.cluster import until
 from lab.kubernetes.pod import CONF, PORT
 from lab.kubernetes.shape import RECREATE, STATEFUL_SET, Restarts, Shape
-from support.fleets.fleet import seconds_by
+from support.fleets.fleet import seconds_by, wait_for
 from support.fleets.workloads import await_timestamps, cluster, lab, workloads
 
 __all__ = ["cluster", "lab"]
@@ -119,3 +119,25 @@ def test_a_pod_that_passes_its_probe_and_waits_for_timelock_is_not_said_to_serve
         end = services.report()[0]["services"][workload.name]["end"]
         assert (end["outcome"], end["serving"]) == ("failed", []), run.tail
         assert "AtlasDbDependencyException" in end["failure"]["cause"] and "initializeAsync" in end["failure"]["found"]
+
+
+def test_a_lone_pod_that_is_deleted_just_before_the_hold_is_named_with_its_successor(cluster, lab, tmp_path):
+    with workloads(cluster, lab, tmp_path, Shape(replicas=1, pre_stop_seconds=25)) as services:
+        (workload,) = services.workloads
+        (first,), run = workload.pod_names(), services.begin("migrate.yml", LAB_HOLD_WRITES="1")
+
+        def has_ended() -> bool:
+            for written in run.folder.glob("*.written"):
+                if f"patch pod/{first}" in written.read_text() and len(workload.requests()) == 1:
+                    workload.kubectl("delete", f"pod/{first}", "--wait=false")
+                    until(lambda: len(workload.requests()) == 2, workload.described)
+                written.unlink()
+            return "PLAY RECAP" in run.output
+
+        try:
+            wait_for(has_ended, "the end of the run", 600)
+            run.wait()
+        finally:
+            run.kill_with_all()
+
+        assert any("may have gone back" in line and first in line for line in run.last_screen), run.tail

@@ -259,7 +259,7 @@ def cleaning_up(warnings: list[str]) -> Iterator[None]:
     try:
         yield
     except Refusal as refusal:
-        warnings.append(f"The clean-up is incomplete: {refusal.found} Remove what is left once that is mended.")
+        warnings.append(f"The clean-up is incomplete: {refusal.found} Remove what is left once that is fixed.")
 
 
 def not_writable(path: str, error: OSError) -> Refusal:
