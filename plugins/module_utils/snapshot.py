@@ -290,8 +290,9 @@ class PodsAfterConfigOverwrite(TypedDict):
     """A workload's pods, split by whether they began before or after others overwrote the run's config file. [0.6.0]"""
 
     earlier: list[str]  # Those in which the service has run since before the present file came.
-    serving: int  # How many of them are ready.
-    later: list[str]  # The others, which have the present file.
+    serving: int  # How many of them, and of the unknown ones, are ready.
+    later: list[str]  # The others, which have the present file unless they are unknown.
+    unknown: list[str]  # Those of the later pods that may have either file. [1.0.0]
     command: str  # What restores the run's file, and deletes the later pods.
     costs_outage: bool  # Whether it ends the earlier pod first, lest two embedded ones run at once.
 
@@ -325,6 +326,7 @@ class WorkloadInfo(TypedDict, total=False):
     replaced: PodsAfterConfigOverwrite | None  # None if its file is as a run has left it, or nothing tells. [0.6.0]
     shared_with: list[str]  # The other workloads that mount its file. [0.6.0]
     is_probed: bool  # Whether a readinessProbe asks the service, and does not only try its port. [1.0.0]
+    unread_sources: list[str]  # The unreadable ConfigMaps and Secrets with variables for its files. [1.0.0]
     ready_beside: int  # How many of their pods are ready. [0.6.0]
     namespace_id: str  # Its context and namespace. [0.6.0]
     settings: dict[str, Any]  # What the call for a sibling needs to find it. [0.6.0]
