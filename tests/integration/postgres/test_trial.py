@@ -116,6 +116,21 @@ def test_a_trial_gives_way_to_a_transaction_of_the_service(world, database):
 
 
 @real
+def test_aurora_is_known_by_a_function_that_its_catalog_does_not_list(world, database, request):
+    run = begun(world, "migrate", "prepare")
+    database.run_as_superuser(
+        "CREATE FUNCTION pg_catalog.aurora_version() RETURNS text LANGUAGE sql AS 'SELECT 1::text'",
+        "CREATE VIEW public.pg_proc AS SELECT * FROM pg_catalog.pg_proc WHERE proname <> 'aurora_version'",
+        "GRANT SELECT ON public.pg_proc TO PUBLIC",
+        f"ALTER ROLE {database.name} SET search_path = public, pg_catalog",
+    )
+    request.addfinalizer(lambda: database.run_as_superuser("DROP FUNCTION pg_catalog.aurora_version"))
+    database.session(autocommit=False).execute("TABLE _timestamp")
+    result = trial_of(run)
+    assert not result.get("failed") and not result["cautions"]
+
+
+@real
 def test_a_trial_takes_no_exclusive_lock_on_a_server_that_does_not_list_its_readers(world, database):
     run = begun(world, "migrate", "prepare")
     database.run_as_superuser("CREATE FUNCTION aurora_version() RETURNS text LANGUAGE sql AS 'SELECT 1::text'")

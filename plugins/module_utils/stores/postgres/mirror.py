@@ -16,13 +16,13 @@ from contextlib import suppress
 from typing import TYPE_CHECKING
 
 from .table import CLOSED_COMMENT, LEGACY, LIVE, MIRROR_TRIGGER, Place, has_mirror_trigger, state
+from .withheld import execute_if_accepted
 
 if TYPE_CHECKING:
     from psycopg import Cursor
 
 # The store was opened before, which refuses without the library.
 with suppress(ImportError):
-    import psycopg
     from psycopg import sql
 
 _EXPLANATION = (
@@ -89,11 +89,6 @@ def _attempt(cursor: Cursor, place: Place, name: str, *statements: str, **values
         "table": sql.Identifier(schema, name), "function": sql.Identifier(schema, f"{name}_copy_bound"),
         "trigger": sql.Identifier(MIRROR_TRIGGER), "live": sql.Identifier(LIVE), "legacy": sql.Identifier(LEGACY),
     }  # fmt: skip
-    cursor.execute("SAVEPOINT mirror")
-    try:
-        # A deferred trigger of the user's would fail the commit, or a later ALTER TABLE.
-        for statement in (*statements, "SET CONSTRAINTS ALL IMMEDIATE"):
-            cursor.execute(sql.SQL(statement).format(**names, **values))
-    except psycopg.Error:
-        cursor.execute("ROLLBACK TO SAVEPOINT mirror")
-    cursor.execute("RELEASE SAVEPOINT mirror")
+    # A deferred trigger of the user's would fail the commit, or a later ALTER TABLE.
+    statements += ("SET CONSTRAINTS ALL IMMEDIATE",)
+    execute_if_accepted(cursor, *(sql.SQL(statement).format(**names, **values) for statement in statements))

@@ -19,13 +19,18 @@ from . import publications as postgres_publications
 from .connection import ANSWER_SECONDS, as_itself
 from .standbys import ReplicationStatus, read_replication_status
 from .table import Place
-from .withheld import query_value_if_allowed
+from .withheld import execute_if_accepted, query_value_if_allowed
 
 if TYPE_CHECKING:
     from psycopg import Cursor
 
 _DELAY_SETTING = "max_standby_streaming_delay"
 _UNLIMITED_DELAY = "-1"
+_CALL_AURORA_SQL = (
+    "DO $$ BEGIN PERFORM pg_catalog.aurora_version(); SET LOCAL atlasdb_timelock.aurora = 'yes';"
+    " EXCEPTION WHEN undefined_function THEN NULL; END $$"
+)
+"""Aurora's catalog may lack the function, so only a call tells. The block keeps an error out of other servers' logs."""
 
 
 def may_standby_replay_locks(cursor: Cursor) -> bool:
@@ -36,7 +41,12 @@ def may_standby_replay_locks(cursor: Cursor) -> bool:
     standbys = _read_standbys_with_role_none(cursor)
     if not standbys.listed or any(receiver.replays for receiver in standbys.receivers):
         return True
-    is_aurora = "EXISTS (SELECT FROM pg_proc WHERE proname = 'aurora_version')"
+    if not execute_if_accepted(cursor, _CALL_AURORA_SQL):
+        return True
+    is_aurora = (
+        "current_setting('atlasdb_timelock.aurora', true) IS NOT DISTINCT FROM 'yes'"
+        " OR EXISTS (SELECT FROM pg_proc WHERE proname = 'aurora_version')"
+    )
     return (
         query_value_if_allowed(cursor, f"SELECT current_setting('archive_mode') <> 'off' OR {is_aurora}") is not False
     )

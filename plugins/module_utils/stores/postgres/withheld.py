@@ -91,6 +91,19 @@ def query_value_if_allowed(cursor: Cursor, statement: str) -> Any:
     return rows[0][0] if rows else None
 
 
+def execute_if_accepted(cursor: Cursor, *statements: Any) -> bool:
+    """Run all ``statements`` or none, and return whether PostgreSQL has accepted them. The transaction goes on."""
+    cursor.execute("SAVEPOINT attempted")
+    try:
+        for statement in statements:
+            cursor.execute(statement)
+    except psycopg.Error:
+        cursor.execute("ROLLBACK TO attempted; RELEASE attempted")
+        return False
+    cursor.execute("RELEASE attempted")
+    return True
+
+
 def is_standby(cursor: Cursor) -> bool:
     """Return whether the server is a standby: by ``in_hot_standby`` since version 14, else by pg_is_in_recovery()."""
     ((setting,),) = cursor.execute("SELECT current_setting('in_hot_standby', true)").fetchall()
