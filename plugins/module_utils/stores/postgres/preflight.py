@@ -183,7 +183,8 @@ def check_triggers(cursor: Cursor, oid: int | None) -> list[Finding]:
         cursor,
         "SELECT 'the event trigger ' || evtname FROM pg_event_trigger WHERE evtenabled IN ('O', 'A')"
         " AND evtevent IN ('ddl_command_start', 'ddl_command_end', 'sql_drop')"
-        " AND (evttags IS NULL OR evttags && ARRAY['ALTER TABLE', 'CREATE TABLE', 'CREATE SCHEMA']) ORDER BY 1",
+        " AND (evttags IS NULL OR evttags && ARRAY['ALTER TABLE', 'CREATE TABLE', 'CREATE SCHEMA', 'GRANT'])"
+        " ORDER BY 1",
     )
     table_triggers = query_rows_if_allowed(
         cursor,

@@ -24,14 +24,15 @@ _MAKE_TABLE = (
     f"CREATE TABLE IF NOT EXISTS {_TABLE}"
     " (bound text PRIMARY KEY, epoch bigint NOT NULL, holder jsonb, document jsonb NOT NULL)"
 )
-MAKE = (f"CREATE SCHEMA IF NOT EXISTS {SCHEMA}", _MAKE_TABLE)
+LET_ALL_READ = (f"GRANT USAGE ON SCHEMA {SCHEMA} TO PUBLIC", f"GRANT SELECT ON {_TABLE} TO PUBLIC")
+MAKE = (f"CREATE SCHEMA IF NOT EXISTS {SCHEMA}", _MAKE_TABLE, *LET_ALL_READ)
 
 
 def making(cursor) -> list:
     """The statements by which an administrator makes the table for this login."""
     cursor.execute("SELECT quote_ident(current_user)")
     (user,) = cursor.fetchone()
-    return [*MAKE, f"GRANT USAGE ON SCHEMA {SCHEMA} TO {user}", f"ALTER TABLE {_TABLE} OWNER TO {user}"]
+    return [*MAKE, f"ALTER SCHEMA {SCHEMA} OWNER TO {user}", f"ALTER TABLE {_TABLE} OWNER TO {user}"]
 
 
 def oid(cursor) -> int | None:

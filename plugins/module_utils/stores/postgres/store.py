@@ -45,6 +45,7 @@ from . import (
     publications as postgres_publications,
     punch as postgres_punch,
     record as postgres_record,
+    record_access as postgres_record_access,
     replayed_locks as postgres_replayed_locks,
     server as postgres_server,
     sessions as postgres_sessions,
@@ -158,6 +159,7 @@ class PostgresStore(Store):
                 *postgres_preflight.check_triggers(cursor, place.oid),
                 *postgres_settings.check_session_settings(cursor, self._login, self._service_settings),
                 *postgres_replayed_locks.check_standby_lock_replay(cursor, place, self._table),
+                *postgres_record_access.check_record_access(cursor, place.oid),
             ]
 
         return self._connection.read(look)
@@ -288,14 +290,13 @@ class PostgresStore(Store):
         claim: lock.Claim | None = None,
     ) -> HandoverRecord:  # fmt: skip
         def work(cursor) -> HandoverRecord:
-            place = self._place(cursor)
-            for finding in (
-                [] if postgres_record.oid(cursor) else postgres_publications.check_publications(cursor, place.oid)
-            ):
+            place, is_new = self._place(cursor), not postgres_record.oid(cursor)
+            for finding in postgres_publications.check_publications(cursor, place.oid) if is_new else []:
                 if finding.is_refusal and finding.concerns == ANY_RUN:
                     raise Refusal(finding.code, finding.found, finding.do)
             key = self._record_key(place)
             record = postgres_record.take_lock(cursor, key, holder, service, take_over, above, planned, claim)
+            postgres_record_access.share_record(cursor, place.oid, is_new)
             # A node that is put back begins with a new block of timestamps.
             postgres_publications.ensure_replica_identity(cursor, place.oid)
             postgres_mirror.add_if_closed(cursor, place, self._table)

@@ -1,0 +1,104 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Keeps the record's schema from breaking the backups, restores and tools of the database's other users.
+
+pg_dump fails at a table that it may not read, and a restore at an owner that it may not name. So every login may read
+the record, which has no secret, and the record belongs to the owner of the timestamp table. Grants to single logins
+would miss those that are made later, and keep the others from being dropped.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, NamedTuple
+
+from ...findings import NOTE, Finding
+from ...printable import brief
+from ..interface import ANY_RUN, THE_STORE
+from .record import LET_ALL_READ, SCHEMA
+from .replayed_locks import may_standby_replay_locks
+from .withheld import execute_if_accepted, query_rows_if_allowed
+
+if TYPE_CHECKING:
+    from psycopg import Cursor
+
+_ACCESS_SQL = """
+SELECT ARRAY(
+    SELECT rolname::text FROM pg_roles r WHERE rolcanlogin AND has_table_privilege(r.oid, bound.oid, 'SELECT')
+    AND NOT (has_schema_privilege(r.oid, n.oid, 'USAGE') AND has_table_privilege(r.oid, c.oid, 'SELECT')) ORDER BY 1),
+  n.nspacl IS NULL OR c.relacl IS NULL,
+  c.oid IS NOT NULL,
+  quote_ident(pg_get_userbyid(bound.relowner)),
+  (n.nspowner <> bound.relowner OR c.relowner <> bound.relowner)
+    AND pg_has_role(n.nspowner, bound.relowner, 'USAGE') AND pg_has_role(c.relowner, bound.relowner, 'USAGE')
+    AND NOT EXISTS (
+      SELECT FROM pg_class other JOIN pg_attribute ON attrelid = other.oid AND attname LIKE '%%last_allocated'
+      WHERE other.relkind = 'r' AND other.relname LIKE '%%_timestamp' AND other.relowner <> bound.relowner),
+  pg_has_role(n.nspowner, 'USAGE') AND pg_has_role(coalesce(c.relowner, n.nspowner), 'USAGE'),
+  has_database_privilege(bound.relowner, current_database(), 'CREATE'),
+  quote_ident(current_database())
+FROM pg_class bound LEFT JOIN pg_namespace n ON n.nspname = %s
+LEFT JOIN pg_class c ON c.relnamespace = n.oid AND c.relname = 'record' WHERE bound.oid = %s::oid
+"""
+
+
+class _Access(NamedTuple):
+    """Who may read the record, and who owns it. Names of ``owner`` and ``database`` are quoted for SQL."""
+
+    locked_out: list[str]
+    """The logins that may read the timestamp table, but not the record."""
+    has_default_rights: bool
+    """Whether nobody has chosen the record's readers."""
+    has_table: bool
+    owner: str
+    """The owner of the timestamp table."""
+    needs_owner: bool | None
+    """Whether the record can go to ``owner``: its present owner keeps its rights, and no other service has a claim."""
+    may_grant: bool | None
+    may_owner_make_schema: bool
+    database: str
+
+    @property
+    def change_owner_sql(self) -> list[str]:
+        return [f"ALTER SCHEMA {SCHEMA} OWNER TO {self.owner}", f"ALTER TABLE {SCHEMA}.record OWNER TO {self.owner}"]
+
+
+def _read_access(cursor: Cursor, oid: int | None) -> _Access | None:
+    rows = query_rows_if_allowed(cursor, _ACCESS_SQL, (SCHEMA, oid))
+    return _Access(*rows[0]) if rows else None
+
+
+def share_record(cursor: Cursor, oid: int | None, is_new: bool) -> None:
+    """Give the record its readers, and the owner of the timestamp table ``oid``, as far as the database allows."""
+    access = _read_access(cursor, oid)
+    if is_new or (access and (access.locked_out or access.has_default_rights)):
+        execute_if_accepted(cursor, *LET_ALL_READ)
+    # A change of the owner takes an exclusive lock, which must wait for no backup, here or on a standby.
+    if access and access.needs_owner and access.may_grant and (is_new or not may_standby_replay_locks(cursor)):
+        execute_if_accepted(cursor, f"LOCK TABLE {SCHEMA}.record NOWAIT", *access.change_owner_sql)
+
+
+def check_record_access(cursor: Cursor, oid: int | None) -> list[Finding]:
+    """Return notes on the backups and restores that the record hinders, with what mends them. Writes nothing."""
+    access = _read_access(cursor, oid)
+    if access is None:
+        return []
+    findings = []
+    if access.locked_out and (access.has_table or not access.may_grant):
+        logins = brief(", ".join(access.locked_out))
+        found = f"pg_dump of this database fails for {logins}, who may not read the record in the schema {SCHEMA}."
+        if not access.has_table:
+            found = f"After the first run, {found}"
+        do = f"As a database administrator, run: {'; '.join(LET_ALL_READ if access.has_table else LET_ALL_READ[:1])}."
+        do += " The next run that takes the service's lock tries that itself." if access.may_grant else ""
+        findings.append(Finding("", found, do, NOTE, THE_STORE))
+    if access.needs_owner:
+        found = f"{access.owner} owns the service's tables but not the record, so its restore of a dump fails there."
+        do = f"As a database administrator, while no backup runs, run: {'; '.join(access.change_owner_sql)}."
+        findings.append(Finding("", found, do, NOTE, THE_STORE))
+    if not access.may_owner_make_schema:
+        found = f"A dump has the schema {SCHEMA} after a run, and {access.owner} may not create a schema."
+        do = f"If that login restores dumps, run: GRANT CREATE ON DATABASE {access.database} TO {access.owner}."
+        findings.append(Finding("", found, do, NOTE, ANY_RUN))
+    return findings
