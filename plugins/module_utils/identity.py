@@ -110,6 +110,25 @@ def later_identity(before: Identity, now: Identity) -> None:
         )
 
 
+def describe_original(recorded: Identity, now: Identity) -> str | None:
+    """Where a record with the identity ``recorded`` was written, if not in the store ``now``; else None.
+
+    A failover or a restart makes no other store.
+    """
+
+    def differs(*keys: str) -> bool:
+        return any(recorded.get(key) and now.get(key) and recorded.get(key) != now.get(key) for key in keys)
+
+    kind = "keyspace" if "keyspace" in recorded else "database"
+    name = f"{kind} {recorded.get(kind)}"
+    has_other_hosts = differs("host_ids") and set(recorded["host_ids"]).isdisjoint(now["host_ids"])
+    if has_other_hosts or differs("system_identifier", "cluster_name"):
+        return f"the {name} of another cluster"
+    if differs(kind):
+        return f"the {name}"
+    return f"the {name} with another timestamp table" if differs("database_oid", "table_oid", "table_id") else None
+
+
 def bound_of(identity: Identity) -> str | None:
     """A unique identifier of the bound, or None if there is no timestamp table."""
     kind = identity.get("type")

@@ -162,6 +162,7 @@ def _build_run_intent_to_store(context: ServiceContext) -> RecordedRunState:
         "renames_back": bool(plan.renames_back),
         **(RecordedRunState(skipped=skipped) if skipped else RecordedRunState()),
         **(RecordedRunState() if plan.rehearsal else claimed),
+        **(RecordedRunState(rehearsed=plan.rehearsed) if "rehearsed" in (plan.record or {}) else RecordedRunState()),
     }
 
 

@@ -242,8 +242,8 @@ class RecordedRunState(TypedDict, total=False):
     """The meaning of a failed run's ``outcome`` text: ``put back`` or ``left held``. Since 0.6.0."""
     outcome_kind_of: str
     """The ``outcome`` text that ``outcome_kind`` was written with. Beside any other the kind is void. Since 0.6.0."""
-    rehearsed: RehearsalTimings
-    """The timings of the last rehearsal that restarted every node. Since 0.3.0."""
+    rehearsed: RehearsalTimings | None
+    """The timings of the last rehearsal that restarted every node; None once a copy has dropped them. Since 0.3.0."""
     released: PastLockHolder | None
     """The run that has released the lock, so that it can repeat that; None after any other write. Since 0.1.0."""
     freed: PastLockHolder

@@ -137,6 +137,55 @@ def test_the_runbook_opens_no_store_until_the_node_that_waits_to_migrate_it_is_r
         services.assert_as_before()
 
 
+@pytest.mark.refuses("store-copied")
+@pytest.mark.parametrize("has_record", [True, False])
+def test_staging_is_refreshed_from_production_before_and_after_its_own_migration(lab, tmp_path, has_record):
+    with fleet(lab, tmp_path, 1, 1, rate=2) as services:
+        production, staging = services.services
+        services.migrate("--limit", production.name)
+        copy = Fleet(lab, tmp_path / "staging", [staging])
+
+        def refresh(issued: int) -> None:
+            """With the first three steps of the runbook."""
+            staging.stop()
+            by_hand.fast_forward(lab, production.name, issued)
+            production.stop()
+            production.start()  # A node punches at its start.
+            production.wait_healthy()
+            options = ["--inserts", "--no-owner", "--clean", "--if-exists"]
+            options += [] if has_record else ["--exclude-schema=atlasdb_timelock"]
+            with lab.postgres.connect(production.name) as session:
+                wait_for(lambda: session.execute("SELECT FROM _punch WHERE ts > %s", [issued]).rowcount, "a punch")
+            dumped = dump("pg_dump", lab.postgres, *options, production.name)
+            with lab.postgres.connect(staging.name) as session:
+                session.execute(f"SET ROLE {staging.name}; {dumped}")
+                before = copy.look_at(staging)
+                status = copy.play("status.yml", "-e", "timelock_fresh=true")
+                said = "\n".join(status.said())
+                assert not status.ok and "'The store is a copy'" in said and copy.look_at(staging) == before, said
+                assert (f"a copy of that of {production.name}" in said) == has_record, said
+                assert production.nodes[0].name not in said and f"namespace {production.name}" not in said, said
+                for statement in re.findall("DELETE FROM .*?;", said):
+                    session.execute(statement)
+
+        refresh(500_000_000)
+        _of_nodes_on_timelock, raise_it = _of_the_runbook("Somebody restored a backup", "timestamp_restore")
+        raised = _by_hand(copy, staging, tmp_path, [raise_it, raise_it])
+        assert raised.ok, raised.tail
+        staging.start()
+        staging.wait_healthy()
+        assert staging.nodes[0].fresh() > production.nodes[0].fresh()
+        copy.migrate()
+
+        refresh(2_000_000_000)
+        by_hand.fast_forward(lab, staging.name, production.nodes[0].fresh())
+        staging.start()
+        staging.wait_healthy()
+        status = copy.play("status.yml", "-e", "timelock_fresh=true")
+        assert status.ok, status.tail
+        services.assert_migrated()
+
+
 def _of_the_runbook(section: str, module: str) -> list[dict]:
     """The tasks with the module that stand in a section of the runbook."""
     text = (playbooks.ROOT / "docs/runbook.md").read_text().partition(f"\n## {section}\n")[2].partition("\n## ")[0]
@@ -146,7 +195,8 @@ def _of_the_runbook(section: str, module: str) -> list[dict]:
 
 def _by_hand(services: Fleet, service: Service, folder: Path, tasks: list[dict]) -> Run:
     """A playbook of one's own with these tasks, which name the service's store."""
-    kept = min(service.nodes[0].config_path.parent.glob(".install.yml.timelock-kept-*"), key=os.path.getsize)
+    config = service.nodes[0].config_path
+    kept = min(config.parent.glob(".install.yml.timelock-kept-*"), key=os.path.getsize, default=config)
     kvs = read_config(kept.read_text(), None, version=service.settings.version).kvs
     for task in tasks:
         (options,) = (task[key] for key in task if key.startswith("atlasdb.timelock."))

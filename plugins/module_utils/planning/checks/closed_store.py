@@ -22,8 +22,9 @@ from .client_migration import AUTOMATED, unsuitable
 _POSTGRES_START_ERROR = "last_allocated column still exists"
 _CASSANDRA_START_ERROR = "both backup and active timestamp bounds readable"
 _REMOVE_BACKUP_ADVICE = (
-    "Somebody rolled the service back by hand, and left the backup. Its embedded timestamps go on from the live bound,"
-    " but nothing migrates it. 'Repair the bound by hand' in the runbook says how to remove the backup."
+    "Either the store was restored without its record, or somebody rolled the service back by hand. Its embedded"
+    " timestamps go on from the live bound, but nothing migrates it. 'Repair the bound by hand' in the runbook says how"
+    " to remove the backup."
 )
 
 

@@ -74,7 +74,7 @@ def _describe_manual_steps(service: ServiceFacts, repair: str | None) -> str | N
         known = f"has a namespace {namespace}" if listed else f"has no namespace {namespace}"
         return (
             f"invalidated by hand at {store['backup']}, no node is configured for TimeLock, and TimeLock {known}."
-            " repair.yml does the rest."
+            " repair.yml does the rest. A copy of a migrated store can look the same, and must not be repaired."
         )
     manual = [entry["number"] for entry in store["corroboration"] if entry["source"] == MANUAL_BACKUP]
     if store["state"] == ACTIVE and manual:

@@ -10,6 +10,7 @@ from ...findings import build_note
 from ...gate.sources import check_one_source
 from ...refusal import Refusal
 from ..action_plan import RUN_ACTIONS, ActionPlan
+from ..copied_store import has_foreign_record
 from ..facts import Findings, ServiceFacts
 from ..timestamp_sources import get_original_source, get_target_source
 
@@ -32,6 +33,8 @@ def check_unlisted_nodes(service: ServiceFacts, action_plan: ActionPlan) -> Find
     elsewhere = find_nodes_elsewhere(service, action_plan)
     if refusal := check_one_source({name: elsewhere[name] for name in unlisted if name in elsewhere}):
         return [Refusal("inventory-changed", f"The record has nodes that the service's group lacks: {refusal.found}")]
+    if has_foreign_record(service):
+        return []
     return [
         build_note(
             f"{', '.join(unlisted)}: on record, and not in the group any more. Should it come back, put it into the"

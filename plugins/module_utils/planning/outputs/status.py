@@ -40,7 +40,7 @@ from .conditions import (
 from .table import align_columns, format_note_lines
 
 MUST_NOT_BE = (
-    "timestamps-went-back", "second-timestamp-service",
+    "timestamps-went-back", "second-timestamp-service", "store-copied",
     "store-reactivated", "config-mixed-active", "timelock-behind-backup", "bound-below-record", "bound-contradicted",
     "config-rewritten", "config-drifted", "config-other-timelock", "node-on-old-service", "invalidated-after-rollback",
 )  # fmt: skip

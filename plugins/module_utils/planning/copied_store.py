@@ -1,0 +1,145 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Recognises a store that was restored from a backup of another one, as when staging is refreshed from production.
+
+The record in such a copy speaks of the original's nodes, namespace and logins, so no advice may come from it. A service
+that has moved to another database has a copy too, but its nodes show that the record is their own.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import cast
+
+from ..findings import Finding, FindingData, build_accepted_risk_note, build_note
+from ..identity import describe_original
+from ..refusal import Refusal
+from ..run.journal import CHANGED, EFFECTS
+from ..stores.cassandra.rights import RECORD_KEYSPACE, quoted
+from ..stores.postgres.record import SCHEMA
+from ..timelock.servers import in_common
+from .facts import ServiceFacts
+from .nodes import TIMELOCK, Node
+from .service_plan import ServicePlan
+
+_SECTION = "'The store is a copy' in the runbook"
+
+_CODES_OF_A_COPY = {
+    "timelock-behind-backup", "store-reactivated", "bound-ambiguous", "bound-below-record", "kvs-identity",
+    "config-other-timelock", "config-drifted", "node-on-old-service", "inventory-changed", "operator-locked",
+    "invalidated-after-rollback",
+}  # fmt: skip
+"""What the checks find if they take a copy's record and bound for the service's own."""
+
+
+def has_foreign_record(service: ServiceFacts) -> bool:
+    """Return whether the record was written for another installation, as far as the store and the nodes show."""
+    document = service.record.document
+    if not _has_recorded_run(service) or any(_is_on_record(service, node) for node in service.nodes):
+        return False
+    if describe_original(document["identity"], service.store["identity"]):
+        return True
+    if document["service"] in service.request.namespaces:
+        return False  # That service is in this inventory, whose checks find a shared store.
+    # A physical copy has the identity of its original. New nodes alone are no sign of one.
+    has_other_namespace = service.namespace not in service.record.namespaces
+    is_elsewhere = bool(document.get("servers")) and (has_other_namespace or not service.uses_recorded_timelock_cluster)
+    return _has_only_new_nodes(service) and (document["service"] != service.name or is_elsewhere)
+
+
+def _has_recorded_run(service: ServiceFacts) -> bool:
+    return service.store_state is not None and {"identity", "service", "nodes"} <= set(service.record.document)
+
+
+def _has_only_new_nodes(service: ServiceFacts) -> bool:
+    return {*service.node_names, *service.absent}.isdisjoint(service.record.document["nodes"])
+
+
+def _is_on_record(service: ServiceFacts, node: Node) -> bool:
+    """Return whether a node may belong to the installation of the record. Its name alone does not show that."""
+    record, document = service.record, service.record.document
+    last_run, obeyed = document.get("holder") or document.get("released"), node.probe.get("epoch")
+    if last_run and obeyed and obeyed.get("run_id") == last_run["run_id"]:
+        return True
+    if node.own_mode == TIMELOCK and node.namespace in record.namespaces:
+        in_its_file = timelock["servers"] if (timelock := node.config["timelock"]) else []
+        if service.uses_recorded_timelock_cluster or in_common(document.get("servers") or [], in_its_file):
+            return True
+    # The record names no run of another epoch. But a node that its run has stopped cannot be at an earlier one.
+    effects = [(entry["node"], entry["effect"], entry["came"]) for entry in document.get("journal") or ()]
+    was_stopped = not document.get("holder") and (node.name, EFFECTS["node_offline"], CHANGED) in effects
+    may_lag = 0 < node.obeyed_epoch < record.epoch and not was_stopped
+    is_unknown = not node.config or may_lag or node.obeyed_epoch > record.epoch
+    return is_unknown and node.name in document["nodes"] and document["service"] == service.name
+
+
+def explain_copy(service: ServiceFacts, plan: ServicePlan) -> ServicePlan:
+    """Return the ``plan`` with what is known of a copied store, and without the advice that a foreign record gave."""
+    is_amiss = any(finding["code"] in _CODES_OF_A_COPY for finding in plan.refusals_and_drift_findings)
+    if not has_foreign_record(service):
+        return _add_notes(plan, _note_signs_of_copy(service, is_amiss))
+    record, found = service.record, _describe_foreign_record(service)
+    if service.request.accept_identity:
+        return _add_notes(plan, [build_accepted_risk_note(service.request.accept_identity, found)])
+    # A run on the copy would finish the original's, or alter the original's login if they share a server.
+    has_fence = record.document.get("fence") and not record.last_run_ended_embedded
+    if is_amiss or record.has_unfinished_run or has_fence:
+        refusals = [cast(FindingData, Refusal("store-copied", found, _advise(service)).result())]
+        refusals += [one for one in plan.refusals if one["code"] == "bound-contradicted"]
+        drifted = [one for one in plan.drifted if one["code"] not in _CODES_OF_A_COPY]
+        plan = plan._replace(
+            record=None, rehearsed=None, resuming=False, unlisted=[], in_place=[], drifted=drifted,
+            next={"refusals": refusals},
+        )  # fmt: skip
+        return plan.copy_as_refused(refusals).copy_with_notes([])
+    plan = plan._replace(rehearsed=None, record={**record.document, "released": None})
+    do = "TimeLock must be above the original's timestamps" if service.timelock_node_names else "remove that record"
+    return _add_notes(plan, [build_note(f"{found} Unless the service itself has moved here, {do}: see {_SECTION}")])
+
+
+def _add_notes(plan: ServicePlan, notes: Sequence[Finding]) -> ServicePlan:
+    return plan.copy_with_notes([*notes, *plan.notes_as_findings]) if notes else plan
+
+
+def _describe_foreign_record(service: ServiceFacts) -> str:
+    document = service.record.document
+    original = describe_original(document["identity"], service.store["identity"])
+    whose = f"another {service.name}" if document["service"] == service.name else document["service"]
+    if original:
+        return f"This store is a copy of that of {whose}: its record was written in {original}, for other nodes."
+    return f"This store is that of {whose}, or a physical copy of it: its record was written for other nodes."
+
+
+def _advise(service: ServiceFacts) -> str:
+    identity = service.store["identity"]
+    if "keyspace" in identity:
+        place, table = identity["keyspace"], f"{RECORD_KEYSPACE}.{quoted(identity['keyspace'])}"
+    else:
+        place, table = identity["schema"] or "", f"{SCHEMA}.record"
+    key = f"{place}.{identity['table']}".replace("'", "''")
+    effect = f"fast-forward the namespace {service.namespace}" if service.timelock_node_names else "raise the bound"
+    return (
+        f"Stop the nodes of {service.name}, and make sure that no other service uses this store. Remove the copied"
+        f" record (DELETE FROM {table} WHERE bound = '{key}';). Then {effect} far above"
+        f" {service.store_reading.highest}: see {_SECTION}. If the service itself has moved here, say so in"
+        " timelock_accept_identity instead."
+    )
+
+
+def _note_signs_of_copy(service: ServiceFacts, is_amiss: bool) -> list[Finding]:
+    """Return a note on what points to a copy, where the store has no record, or one that may be the service's own."""
+    document, is_closed = service.record.document, service.store.get("guarded")
+    if _has_recorded_run(service):
+        if original := describe_original(document["identity"], service.store["identity"]):
+            found = f"its store was restored or moved: the last run, for {document['service']}, worked in {original}"
+        elif _has_only_new_nodes(service) and not any(_is_on_record(service, node) for node in service.nodes):
+            found = "the last run on record had none of these nodes"
+        else:
+            return []
+    elif is_amiss and not document and service.embedded_node_names and (service.is_bound_invalidated or is_closed):
+        found = f"its store is {'closed' if is_closed else 'invalidated'}, and has no record of a run that did that"
+    else:
+        return []
+    return [build_note(f"{found}. If the data is from a backup of another installation, follow only {_SECTION}")]
