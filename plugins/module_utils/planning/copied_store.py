@@ -46,6 +46,8 @@ def has_foreign_record(service: ServiceFacts) -> bool:
     # A physical copy has the identity of its original. New nodes alone are no sign of one.
     has_other_namespace = service.namespace not in service.record.namespaces
     is_elsewhere = bool(document.get("servers")) and (has_other_namespace or not service.uses_recorded_timelock_cluster)
+    machines = {voter["machine"] for voter in service.store_reading.entry.get("voters", {}).values()}
+    is_elsewhere &= not any(node.machine and node.machine in machines for node in service.nodes)
     return _has_only_new_nodes(service) and (document["service"] != service.name or is_elsewhere)
 
 

@@ -125,6 +125,12 @@ def test_a_store_that_two_services_of_the_inventory_share_is_no_copy():
     assert "inventory-namespace-shared" in fleets.codes(plan["services"]["orders"])
 
 
+def test_a_renamed_node_with_a_wrong_namespace_makes_no_copy():
+    sides = {"voters": {"shop-1": {"machine": "10.0.0.1"}}}
+    store = fleets.invalidated(record=original(service="orders", identity=fleets.IDENTITY, sides=sides))
+    assert "config-other-timelock" in planned(fleets.nodes(*ON_TIMELOCK), store)[1]["codes"]
+
+
 def test_a_failover_makes_no_copy():
     record = original(namespace="orders", identity={**fleets.IDENTITY, "timeline": 2}, **OWN_NAMES)
     assert "copy" not in planned(fleets.nodes(*ON_TIMELOCK), fleets.invalidated(record=record), LISTED)[2]
