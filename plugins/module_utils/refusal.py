@@ -171,9 +171,10 @@ CODES = {
         " the primary that the service itself uses, with hosts and port in atlasdb_kvs_overrides.",
     ),
     "kvs-lock-held": Code("window", "If that database session is not needed, end it; otherwise wait for it."),
+    "store-copied": Code("plan", "Stop the service's nodes, and see 'The store is a copy' in the runbook."),
     "store-reactivated": Code(
         "plan",
-        "Start no node with an old configuration. Find out who reactivated the store, and see 'Somebody restored a "
+        "Start no node with an old configuration. Find out how the store became active, and see 'Somebody restored a "
         "backup' in the runbook.",
     ),
     "timestamps-went-back": Code(
@@ -254,9 +255,9 @@ CODES = {
     ),
     "timelock-behind-backup": Code(
         "plan",
-        "Start nothing. If the inventory names another cluster than the service's, correct it. If not, TimeLock has"
-        " lost data: restore TimeLock first. If no client ever ran on it, see step 4 of 'TS was too small' in the"
-        " runbook.",
+        "Start nothing. If the inventory names another cluster than the service's, correct it. If the store was"
+        " filled from another installation, see 'The store is a copy' in the runbook. If TimeLock once had these"
+        " timestamps, restore it first. If no client ever ran on it, see step 4 of 'TS was too small' in the runbook.",
     ),
     "timelock-too-old": Code("plan", "Upgrade TimeLock to 0.643.0 or later first."),
     "timelock-client-limit": Code(

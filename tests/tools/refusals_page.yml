@@ -169,6 +169,9 @@ Where timestamps come from:
     client, such as a job with a copy of the old file, may be issuing timestamps. The nodes stay held. In the
     status and in a rehearsal also: the service's own embedded nodes or pods have [several
     elections](runbook.md#several-elections).
+  store-copied: |
+    *Plan, status.* The store has the handover record of another installation, as after a refresh of staging from a
+    backup of production. Its timestamps come from that installation's source.
   store-reactivated: |
     *Plan, window, status.* Every node is configured for TimeLock, but the store is active. Somebody restored a backup,
     rolled back by hand, or changed only the nodes' configuration.

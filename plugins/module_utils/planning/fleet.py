@@ -20,6 +20,7 @@ from .checks import fence, inventory, kept_plan, task_files
 from .checks.dependents import dependents, depends, unseen, words
 from .checks.shared_files import find_shared_runtime_files
 from .confirmation import mark_nodes_confirmed_down
+from .copied_store import explain_copy
 from .facts import OperatorRequest, ServiceFacts, TimelockSnapshot
 from .next_command import choose_next_command
 from .nodes import FleetNode, Node, config_of
@@ -159,6 +160,7 @@ def _plan_services(nodes: list[FleetNode], stores: StoreSnapshots, timelock: dic
             task_files=task_files.collect_task_files(members), task_file_options=request.task_file_options
         )
         plan = task_files.check_no_task_file_missing(plan, members, is_resume_or_abort=bool(way_out))
+        plan = explain_copy(service, plan)
         plan = plan if binding is None else kept_plan.hold_to(binding, name, plan)
         if plan.todo == MIGRATE:
             left_out = [other for other in services if other not in playing]
