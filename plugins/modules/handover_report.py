@@ -82,6 +82,7 @@ summary:
   type: dict
 patches:
   description: The paths of the run's patches, C(RUN.HOST.patch), one for each host or workload whose files it changed.
+    Hosts of a service that have the same change share one file, to which the other paths are symbolic links.
   returned: success, with O(plan)
   type: list
   elements: str

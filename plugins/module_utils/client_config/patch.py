@@ -43,7 +43,7 @@ def write_patch(path: str, changes: Sequence[FileChange]) -> None:
     file = Path(path)
     with contextlib.suppress(OSError):
         file.unlink(missing_ok=True)
-        if patch := _build_patch(changes):
+        if patch := build_patch(changes):
             file.touch(0o600)
             try:
                 file.write_bytes(patch.encode(errors="surrogateescape"))
@@ -51,7 +51,7 @@ def write_patch(path: str, changes: Sequence[FileChange]) -> None:
                 file.unlink()  # A part of a patch would apply, and give a wrong file.
 
 
-def _build_patch(changes: Sequence[FileChange]) -> str:
+def build_patch(changes: Sequence[FileChange]) -> str:
     """Return a unified diff of the ``changes`` without secrets."""
     changed = [change for change in changes if change.before != change.after]
     lines = [line for change in changed for line in _diff_file(change)]

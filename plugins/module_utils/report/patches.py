@@ -6,11 +6,14 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 from base64 import b64decode
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 
-from ..client_config.patch import FileChange, write_patch
+from ..client_config.patch import FileChange, build_patch, write_patch
+from ..planning.grouping import group_by_key
+from ..planning.nodes import EMBEDDED_MODES
 from ..planning.service_plan import RunPlan, parse_service_plans
 from ..run.journal import patch_file
 from ..snapshot import LastConfigChange, NodeSnapshot
@@ -18,15 +21,17 @@ from .folder import find_newest_patches
 
 
 def leave_patches(folder: str, plan: RunPlan, get_snapshot: Callable[[str], NodeSnapshot]) -> list[str]:
-    """Write a patch for each host that the run has changed, and return the lines that name the run's patches.
+    """Write the patches of the hosts that the run has changed, and return the lines that name the run's patches.
 
     A host that a killed run has changed gets its patch now. A workload's was written when its pods were ready.
     """
     run_id, newest_patches = plan["run_id"], find_newest_patches(folder)
     of_hosts: list[str] = []
     of_workloads: list[str] = []
+    undone: set[str] = set()
     for service in () if plan.get("refused") else parse_service_plans(plan["services"]).values():
         holder = (service.record or {}).get("holder")
+        changes: dict[str, list[FileChange]] = {}
         for node in service.nodes:
             path, snapshot = patch_file(folder, run_id, node), get_snapshot(node)
             if change := snapshot.get("content", {}).get("last_change"):
@@ -36,13 +41,38 @@ def leave_patches(folder: str, plan: RunPlan, get_snapshot: Callable[[str], Node
                 )
                 has_patch = newest_patches.get(os.path.basename(path).partition(".")[2], "") >= changed_by
                 if changed_by == run_id or (is_known_run and not has_patch):
-                    write_patch(path, _list_file_changes(change))
-            if os.path.exists(path):
-                (of_hosts if change else of_workloads).append(path)
+                    changes[node] = _list_file_changes(change)
+                    is_embedded = (config := snapshot.get("config")) and config["mode"] in EMBEDDED_MODES
+                    undone.add("the file for TimeLock" if is_embedded else "the old file")
+            elif os.path.exists(path):
+                of_workloads.append(path)
+        of_hosts += _write_shared_patches(folder, run_id, changes)
+    danger = f"Configuration management would bring {' or '.join(sorted(undone))} back."
     return [
-        *_name_patches("Configuration management brings the old file back, unless it gets", of_hosts),
+        *_name_patches(f"{danger} Keep it paused until it has", of_hosts),
         *_name_patches("The next deployment brings the old file back, unless the chart gets", of_workloads),
     ]
+
+
+def _write_shared_patches(folder: str, run_id: str, changes: Mapping[str, list[FileChange]]) -> list[str]:
+    """Write one patch for all nodes with the same ``changes``, and return the patches' paths.
+
+    The other nodes get a link to it, since programs and later runs look for a patch by the name of its node.
+    """
+    nodes_by_patch = group_by_key(
+        (build_patch([file._replace(title="") for file in files]), node) for node, files in changes.items()
+    )
+    written = []
+    for nodes in nodes_by_patch.values():
+        path, *links = (patch_file(folder, run_id, node) for node in nodes)
+        title = f"Only for {', '.join(nodes)}"
+        write_patch(path, [file._replace(title=f"{title}: {file.title}") for file in changes[nodes[0]]])
+        if os.path.exists(path):
+            written.append(path)
+            with contextlib.suppress(OSError):
+                for link in links:
+                    os.symlink(os.path.basename(path), link)
+    return written
 
 
 def _list_file_changes(change: LastConfigChange) -> list[FileChange]:

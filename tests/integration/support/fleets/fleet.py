@@ -37,7 +37,7 @@ from lab.service import Node, Service
 PATIENCE_SECONDS = 300
 LONGEST_RUN_SECONDS = 1200
 TAIL_LINES = 60
-PATCH_LINE = "Configuration management brings the old file back, unless it gets "
+PATCH_LINE = "Configuration management would bring "
 UNVERIFIED = "It is unverified that these running nodes serve: "
 NO_WAITS = {"timelock_steady_seconds": 0, "timelock_store_timeout": 0}
 """Tests of these waits ask for them."""

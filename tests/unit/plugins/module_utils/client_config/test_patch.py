@@ -130,11 +130,15 @@ def text_of(entries, file, depth=0):
 
 
 def edited(entries, random):
-    """The ``entries`` as a repository has them: here and there a comment or a key more, or one moved."""
+    """The ``entries`` as a repository has them: here and there a comment or a key more, less, changed or moved."""
     entries = [(line, own, edited(below, random) if below and own == BOTH else below) for line, own, below in entries]
     if random.random() < 0.3:
         extra = random.choice([("# Ours.", BOTH, []), ("ours: 1", BOTH, []), None])
         entries.insert(random.randrange(len(entries)), extra or entries.pop(random.randrange(len(entries))))
+    at = random.randrange(len(entries))
+    line, own, _below = entries[at]
+    if own == BOTH and line in ("d: 1", "e: 1", "# note", "", PASSWORD) and random.random() < 0.5:
+        entries[at : at + 1] = random.choice([[], [(line.replace(": ", ": our"), own, [])]])
     return entries
 
 

@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+from base64 import b64encode
+
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.patches import leave_patches
 
 FILE = {"path": "/srv/install.yml", "before_b64": "YTogMQo=", "after_b64": "YTogMgo="}
@@ -20,8 +22,30 @@ def test_one_line_names_the_patches_of_all_hosts_and_another_those_of_workloads(
     (tmp_path / "r1.workload.patch").touch()
     hosts, workloads = leave(tmp_path, "r1", "r1", ["workload", *(f"n{number}.example" for number in range(200))])
     assert hosts.startswith("Configuration management ") and len(list(tmp_path.iterdir())) == 201
-    assert hosts.endswith(f"these patches: {tmp_path}/r1.n0.example.patch and 199 more beside it")
+    assert hosts.endswith(f"this patch: {tmp_path}/r1.n0.example.patch")
     assert workloads.endswith(f"unless the chart gets this patch: {tmp_path}/r1.workload.patch")
+
+
+def leave_own(folder, new_files, mode="timelock"):
+    """The lines of a run that has given each node its text in ``new_files``, in a folder of its own."""
+
+    def get_snapshot(node):
+        file = {**FILE, "path": f"/{node}/install.yml", "after_b64": b64encode(new_files[node].encode())}
+        return {"config": {"mode": mode}, "content": {"last_change": {"run_id": "r1", "files": [file]}}}
+
+    return leave_patches(str(folder), {"run_id": "r1", "services": {"orders": {"nodes": [*new_files]}}}, get_snapshot)
+
+
+def test_nodes_with_the_same_change_share_one_patch_which_names_them(tmp_path):
+    (line,) = leave_own(tmp_path, {"a": "a: 2\n", "b": "a: 3\n", "c": "a: 2\n"})
+    a, b, c = sorted(tmp_path.iterdir())
+    assert line.endswith(f"these patches: {a} and 1 more beside it") and c.samefile(a)
+    assert "# Only for a, c: " in a.read_text() and "# Only for b: " in b.read_text()
+
+
+def test_after_a_rollback_the_danger_is_the_file_for_timelock(tmp_path):
+    (line,) = leave_own(tmp_path, {"a": "a: 2\n"}, "leader")
+    assert "would bring the file for TimeLock back. Keep it paused" in line
 
 
 def test_the_next_run_leaves_the_patch_of_a_killed_one_and_a_third_leaves_none(tmp_path):
