@@ -6,8 +6,10 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Mapping
 
+from ansible import context
 from ansible.utils.display import Display
 
 from ..module_utils.findings import NODE_REACH
@@ -25,11 +27,7 @@ from ..module_utils.run.operation import Call
 from ..plugin_utils.actions.operation_action import OperationAction
 from ..plugin_utils.ansible_insides.features import SIDE_BY_SIDE, describe_missing_private_apis
 from ..plugin_utils.inventory.internal_variables import refuse_internal, refuse_left_in_the_inventory
-from ..plugin_utils.inventory.misspelt_options import (
-    find_misspelt_options,
-    find_non_option_variables,
-    format_misspelling_warnings,
-)
+from ..plugin_utils.inventory.misspelt_options import find_non_option_variables
 from ..plugin_utils.inventory.options import (
     OF_THE_PLAN,
     file_warnings,
@@ -39,12 +37,16 @@ from ..plugin_utils.inventory.options import (
 )
 from ..plugin_utils.inventory.service_names import annotate_nodes_with_services
 from ..plugin_utils.inventory.task_variables import TaskVariables
+from ..plugin_utils.inventory.unread_variables import UnreadVariables, find_team_folders
 from ..plugin_utils.inventory.variable_origins import (
     EXTRA_VARS_ORIGIN,
     PLAY_VARS_ORIGIN,
     VariableOrigin,
     VariableOriginReader,
 )
+from ..plugin_utils.output.last_screen import save_warnings_for_exit
+
+_HOST_GROUPS = ("atlasdb_services", "timelock_servers", "cassandra_nodes", "postgres_poolers")
 
 
 class ActionModule(OperationAction):
@@ -60,7 +62,7 @@ class ActionModule(OperationAction):
                 self._task.args = {**self._task.args, "kept": parse_plan(kept, "timelock_plan_file")}
         except Refusal as refusal:
             return refusal.result()
-        given = self._look_at_inventory(task_vars)
+        given, warnings = self._look_at_inventory(task_vars)
         result = super().perform(task_vars)
         if "services" not in result:
             return result
@@ -77,11 +79,8 @@ class ActionModule(OperationAction):
         for refusal in filter(None, (*refusals, astray)):
             result = _refused(result, refusal)
         result = self._check_side_by_side(result, task_vars)
-        warnings = [
-            *format_misspelling_warnings(find_misspelt_options(given)),
-            *version_warnings(given),
-            *file_warnings(task_vars, self._value_of),
-        ]
+        warnings += [*version_warnings(given), *file_warnings(task_vars, self._value_of)]
+        save_warnings_for_exit(warnings)
         warnings += report_warnings(task_vars, self._value_of)
         warnings += format_hook_warnings(self._task.args.get("nodes") or [], result["services"])
         return {**result, "table": [*format_fleet_plan_table(result, bool(self._task.args.get("way_out"))), *warnings]}
@@ -108,23 +107,49 @@ class ActionModule(OperationAction):
         refusal = Refusal("controller-requirements", found, "Add -e timelock_side_by_side=1.")
         return _refused({**plan, "in_waves": True}, refusal)
 
-    def _look_at_inventory(self, task_vars: dict) -> list[VariableOrigin]:
-        """Add to each node the services that it is assigned to. Return the places that set the nodes' variables.
+    def _look_at_inventory(self, task_vars: dict) -> tuple[list[VariableOrigin], list[str]]:
+        """Add to each node the services that it is assigned to, and the safeguards that the run would not read.
 
+        Return the places that set the nodes' variables, and the warnings on those that are not read.
         This is done for the whole fleet only: when a service is planned again at its turn, none of it has changed.
         """
         groups, nodes = task_vars.get("groups", {}), self._task.args.get("nodes") or []
         fleet = groups.get("atlasdb_services")
         if not fleet or [isinstance(node, Mapping) and node.get("name") for node in nodes] != fleet:
-            return []
+            return [], []
         places = VariableOriginReader(
             self._task.get_play(), self._loader, task_vars.get("ansible_inventory_sources", [])
         )
-        named = annotate_nodes_with_services(
-            nodes, places, TaskVariables(task_vars["hostvars"], self._task), self._templar
-        )
+        variables = TaskVariables(task_vars["hostvars"], self._task)
+        named = annotate_nodes_with_services(nodes, places, variables, self._templar)
+        unread = self._find_unread_variables(task_vars, places, variables)
+        for node in named:
+            node["unread_safeguards"] = {
+                one.option: {"found": one.found, "do": one.do} for one in unread.safeguards if one.node == node["name"]
+            }
+        # A host outside the run whose service may be named in an unreadable file counts as one outside the inventory.
+        named = [node for node in named if node["service"] or not variables.is_read_in_part(node["name"])]
         self._task.args = {**self._task.args, "nodes": named}
-        return places.list_origins(*map(places.inventory.get_host, fleet))
+        return places.list_origins(*map(places.inventory.get_host, fleet)), unread.warnings
+
+    def _find_unread_variables(
+        self, task_vars: dict, places: VariableOriginReader, variables: TaskVariables
+    ) -> UnreadVariables:
+        """Return what the team has set in vain. Only the plans before a run's first step look for it."""
+        groups, get_host = task_vars["groups"], places.inventory.get_host
+        nodes = [get_host(name) for name in self._task.args.get("playing") or () if name in groups["atlasdb_services"]]
+        unread = UnreadVariables(nodes, places, variables)
+        if not nodes or "timelock_step" in task_vars or self._task.args.get("own_run"):
+            return unread
+        team = find_team_folders(context.CLIARGS.get("args") or (), self._loader)
+        # After a mere plan, a play of the team's may take the steps, and that one reads its own folder.
+        may_be_read_later = team.has_own_plays and "timelock_applied_plan" not in task_vars
+        for folder in dict.fromkeys(map(os.path.realpath, team.paths)):
+            unread.check_folder(folder, may_be_read_later)
+        unread.check_spelling()
+        unread.check_run_options()
+        unread.check_unreadable_files([get_host(name) for group in _HOST_GROUPS for name in groups.get(group, ())])
+        return unread
 
     def _value_of(self, value):
         return self._templar.template(value)

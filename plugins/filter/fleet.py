@@ -55,7 +55,7 @@ from ..module_utils.run import journal
 from ..module_utils.server import configuration
 from ..module_utils.snapshot import NodeSnapshot
 from ..plugin_utils.inventory.options import refuse_options, unread
-from ..plugin_utils.inventory.task_variables import add_task_variables
+from ..plugin_utils.inventory.task_variables import add_task_variables, read_without_task
 from ..plugin_utils.output.call_secrets import mask_secrets_in_result
 from ..plugin_utils.output.command_line import (
     add_omitted_options_field,
@@ -85,7 +85,7 @@ SERVICE_VARIABLES = (
 
 def server_urls(hosts, hostvars, protocol, port, context_path):
     """The base URL of each TimeLock server. A setting in which the inventory's servers differ is each one's own."""
-    urls, own, seen = [], {host: hostvars[host] for host in hosts}, add_task_variables(hostvars)
+    urls, own, seen = [], {host: read_without_task(hostvars, host) for host in hosts}, add_task_variables(hostvars)
     common = ("timelock_protocol", "timelock_port", "timelock_context_path")
     differing = [name for name in common if len({str(_Readable(one).get(name)) for one in own.values()}) > 1]
     for host in hosts:
@@ -180,7 +180,7 @@ def fleet_nodes(hosts, hostvars) -> list[FleetNode]:
                 **_task_files(host, given, hostvars),
                 "variables": {
                     **{name: str(variables.get(name, "")) for name in SERVICE_VARIABLES},
-                    "atlasdb_kvs_new_login": str(_new_login(variables).get("username", "")),
+                    "atlasdb_kvs_new_login": str(_Readable(_new_login(variables)).get("username", "")),
                 },
                 "look": _without_secrets(_look(variables, given)),
             }
@@ -195,18 +195,21 @@ def _task_files(host: str, given: Mapping, hostvars: Mapping) -> FleetNode:
         # A name that is made of facts cannot be read for a node that is lost.
         if variables.get(name) or name not in variables or name in load_extra_vars(DataLoader()):
             named[name] = _text(variables, name)
-    own = [name for name, path in named.items() if path and path != _text(_Readable(hostvars[host]), name)]
-    return {"task_files": named, "set_by_playbook": own} if named else {}
+    if not named:
+        return {}
+    plain = _Readable(read_without_task(hostvars, host))
+    own = [name for name, path in named.items() if path and path != _text(plain, name)]
+    return {"task_files": named, "set_by_playbook": own}
 
 
 def _read(variables, name):
     """The value of a host variable. Raises KeyError if it is unset, and AnsibleFilterError if it is unreadable.
 
-    Inside a template, an unreadable variable is an undefined value that raises only when used.
+    Inside a template, an unreadable variable is an undefined value that raises only when used. So is an item of a list.
     """
     try:
         value = variables[name]
-        if isinstance(value, Undefined):
+        if isinstance(value, Undefined) or name in (*SERVICE_VARIABLES, "timelock_confirmed_down"):
             str(value)
     except UndefinedError as error:
         raise AnsibleFilterError(unread(error)) from error
@@ -338,6 +341,12 @@ def released_locks(results: list, nodes: list) -> dict:
     )
     lines = [f"{service}: {msg}" for service, msg in {**said, **dict.fromkeys(unread, lost)}.items()]
     return {"lines": lines, "all_are_free": not unread and all("epoch" in result for result in results)}
+
+
+def host_looks(results: list, hostvars: Mapping) -> list:
+    """The sockets of the stores' hosts. The probe of a host with an unreadable file of variables has failed."""
+    hosts = [item["item"] for result in results for item in result.get("results") or []]
+    return collect_socket_snapshots(results, {host: _Readable(read_without_task(hostvars, host)) for host in hosts})
 
 
 def known_so_far(settings: Mapping, hostvars: Mapping) -> dict:
@@ -473,7 +482,7 @@ class FilterModule:
             "fleet_nodes": fleet_nodes,
             "fleet_stores": fleet_stores,
             "released_locks": released_locks,
-            "host_looks": collect_socket_snapshots,
+            "host_looks": host_looks,
             "known_so_far": known_so_far,
             "node_results": node_results,
             "registered_results": select_registered_results,

@@ -154,6 +154,10 @@ def _plan_services(nodes: list[FleetNode], stores: StoreSnapshots, timelock: dic
         split = inventory.split_services(name, taking_part, settings["playing"])
         service = without_timelock(service) if settings.get("is_automatic") else service
         plan = plan_service(service, [*split, *found])._replace(**shared[name])
+        begins_outage = plan.todo in RUN_ACTIONS and not (way_out or plan.resuming or plan.down)
+        if begins_outage and (unread := inventory.refuse_unread_safeguards(members, service.is_bound_live)):
+            found += unread
+            plan = plan.copy_as_refused([refusal.result() for refusal in unread])
         plan = plan._replace(next=choose_next_command(service, plan, found)._asdict())
         plan = _as_way_out(service, plan, settings) if way_out else plan
         plan = plan._replace(

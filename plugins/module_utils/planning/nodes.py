@@ -12,7 +12,7 @@ from functools import cached_property
 from typing import Any, NamedTuple, TypedDict
 
 from ..addresses import split
-from ..findings import NAMED_NODE, Finding
+from ..findings import NAMED_NODE, Finding, FindingData
 from ..gate.election import LeaderBlock, Voter
 from ..gate.sources import EMBEDDED, HELD as HELD, format_timelock_source
 from ..node.files import switching
@@ -72,6 +72,8 @@ class FleetNode(TypedDict, total=False):
     """The path of each hook and of the clean-up, by option. It is empty if unreadable, or if -e sets it so."""
     set_by_playbook: list[str]
     """Those options that have their value from a playbook, which a printed command does not run."""
+    unread_safeguards: dict[str, FindingData]
+    """By option, why the run would not read a fence, hook or clean-up that the team has set."""
 
     # See annotate_nodes_with_services in plugin_utils/inventory/service_names.py.
     named: dict[str, str]

@@ -12,11 +12,12 @@ from ...module_utils.planning.checks.workflow_job import JOB_VARIABLE
 from ...module_utils.printable import key_name, printable
 from .internal_variables import internal_names
 from .option_kinds import OPTION_NAMES
-from .variable_origins import EXTRA_VARS_ORIGIN, VariableOrigin, iterate_nested_strings
+from .variable_origins import EXTRA_VARS_ORIGIN, VariableOrigin, find_template_words
 
 OPTION_PREFIXES = ("atlasdb", "timelock")
 MIN_SIMILARITY = 0.8
 """The similarity ratio from which one word counts as a misspelling of another. 1 means equal."""
+_SYNONYMS = {"pre": "before", "post": "after", "hook": "tasks", "hooks": "tasks"}
 
 _RAW_PARAMS_VARIABLE = "_raw_params"
 """The variable in which Ansible keeps the words of ``-e`` that have no ``=``."""
@@ -36,13 +37,10 @@ def find_misspelt_options(origins: list[VariableOrigin]) -> dict[str, tuple[str,
     near = {name: option for name in given if (option := _guess_intended_option(name, OPTION_NAMES))}
     if given.get(_RAW_PARAMS_VARIABLE) == EXTRA_VARS_ORIGIN:
         near[_RAW_PARAMS_VARIABLE] = ""
-    internal = {JOB_VARIABLE, *internal_names()} if near else set()
-    return {
-        name: (option, given[name])
-        for name, option in near.items()
-        if name not in internal
-        and not any(name in text for origin in origins for text in iterate_nested_strings(origin.variables))
-    }
+    if not near:
+        return {}
+    known = {JOB_VARIABLE, *internal_names(), *find_template_words([origin.variables for origin in origins])}
+    return {name: (option, given[name]) for name, option in near.items() if name not in known}
 
 
 def find_non_option_variables(origins: list[VariableOrigin]) -> dict[str, str]:
@@ -51,10 +49,7 @@ def find_non_option_variables(origins: list[VariableOrigin]) -> dict[str, str]:
 
 
 def format_misspelling_warnings(misspelt: dict[str, tuple[str, str]]) -> list[str]:
-    """Return a warning for each variable that looks like a misspelt option.
-
-    None is refused: it may be the user's own, and an option that is not set is safe.
-    """
+    """Return a warning for each variable that looks like a misspelt option."""
     return [
         printable(f"Warning: {key_name(name)} ({where}) is no option, and is not read. Is {option} meant?")
         if option
@@ -68,7 +63,7 @@ def _guess_intended_option(name: str, options: frozenset[str]) -> str | None:
     letters = name.lower().replace("_", "")
     if same := [option for option in options if option.replace("_", "") == letters]:
         return same[0]
-    prefix, *words = name.lower().replace("-", "_").split("_")
+    prefix, *words = (_SYNONYMS.get(word, word) for word in name.lower().replace("-", "_").split("_"))
     if not get_close_matches(prefix, OPTION_PREFIXES, 1, MIN_SIMILARITY):
         return None
     longer = [option for option in options if [prefix, *words] in _list_variants_missing_a_word(option)]

@@ -13,10 +13,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any, Mapping, cast
 
+from ansible.errors import AnsibleError
 from ansible.vars.hostvars import HostVars, HostVarsVars
 
 from ..ansible_insides.objects import find_inventory, find_running_task, get_task_role
 from .internal_variables import COLLECTION, read_yaml
+from .unreadable_files import read_host_variables
 
 if TYPE_CHECKING:
     from ansible.playbook.task import Task
@@ -33,6 +35,14 @@ def add_task_variables(hostvars: Mapping[str, Variables]) -> Mapping[str, Variab
     return TaskVariables(hostvars, task) if task and isinstance(hostvars, HostVars) else hostvars
 
 
+def read_without_task(hostvars: Mapping[str, Variables], name: str) -> Variables:
+    """Return ``hostvars[name]``, or what can be read of that host if one of its files cannot."""
+    try:
+        return hostvars[name]
+    except AnsibleError:
+        return add_task_variables(hostvars)[name]
+
+
 def collect_inherited_variables(task: Task) -> dict[str, Any]:
     """Return the variables that the user's roles, blocks and includes give ``task``, to pass on to a nested play."""
     role = get_task_role(task)
@@ -45,26 +55,39 @@ class TaskVariables(Mapping[str, Variables]):
     """A mapping like ``hostvars`` that has each host's variables as ``task`` sees them, in Ansible's precedence.
 
     The collection's defaults are left out: which of them a task sees depends on the roles that ran before it. The
-    roles' internal variables do not hide the inventory's of the same name.
+    roles' internal variables do not hide the inventory's of the same name. Unreadable files are skipped: Ansible has
+    ended the run before if one of its own hosts has any.
     """
 
     def __init__(self, hostvars: HostVars, task: Task):
         self._hostvars = hostvars
         self._task = task
         self._cache: dict[str, dict[str, Any]] = {}
+        self._read_in_part: set[str] = set()
 
     def raw_get(self, name: str) -> dict[str, Any]:
         """Return the variables of the host ``name``, with their templates unresolved."""
         if name not in self._cache:
             play = self._task.get_play()
             manager = play.get_variable_manager()
-            self._cache[name] = manager.get_vars(play, find_inventory(manager).get_host(name), self._task)
+            host = find_inventory(manager).get_host(name)
+            try:
+                self._cache[name] = manager.get_vars(play, host, self._task)
+            except AnsibleError:
+                self._cache[name] = read_host_variables(play, host)
+                self._read_in_part.add(name)
         return self._cache[name]
+
+    def is_read_in_part(self, name: str) -> bool:
+        """Return whether a file of the host ``name`` cannot be read."""
+        self.raw_get(name)
+        return name in self._read_in_part
 
     def __getitem__(self, name: str) -> Variables:
         if name not in self._hostvars:
             return cast(Variables, self._hostvars[name])  # Undefined, which says so when it is used.
-        variables, plain = self.raw_get(name), self._hostvars.raw_get(name)
+        variables = self.raw_get(name)
+        plain = {} if name in self._read_in_part else self._hostvars.raw_get(name)
         unset = {key for key, value in _ROLE_DEFAULTS.items() if key not in plain and variables.get(key) == value}
         own = {key: plain[key] for key in _ROLE_VARS if key in plain}
         return _FilteredVariables(HostVarsVars({**variables, **own}, self._task.get_loader(), name), unset)

@@ -15,13 +15,15 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from ansible import constants as C
+from ansible.errors import AnsibleError
 from ansible.inventory.data import InventoryData
 from ansible.inventory.group import Group
 from ansible.parsing.dataloader import DataLoader
 from ansible.plugins.loader import inventory_loader
-from ansible.vars.plugins import get_vars_from_inventory_sources, get_vars_from_path
+from ansible.vars.plugins import get_vars_from_inventory_sources
 
 from ..ansible_insides.objects import find_inventory
+from .unreadable_files import SkippingLoader
 
 if TYPE_CHECKING:
     from ansible.inventory.host import Host
@@ -80,13 +82,16 @@ class _InventoryHostVarsRecorder(InventoryData):  # type: ignore[misc]  # Ansibl
 class VariableOriginReader:
     """Reads each source of a run's variables separately, where Ansible's variable manager would merge them.
 
-    ``sources`` are those of the inventory, as in ``ansible_inventory_sources``.
+    ``sources`` are those of the inventory, as in ``ansible_inventory_sources``. ``unreadable`` has the files that were
+    skipped so far, by group or host.
     """
 
     def __init__(self, play: Play, loader: DataLoader, sources: Sequence[str]):
         manager = play.get_variable_manager()
         self._loader = loader
         self._sources = sources
+        self.play = play
+        self.unreadable: dict[Group | Host, list[str]] = {}
         self.inventory = find_inventory(manager)
         self._run_wide_origins = [
             VariableOrigin(PLAY_VARS_ORIGIN, None, (), 3, play.get_vars()),
@@ -100,10 +105,31 @@ class VariableOriginReader:
 
     def list_origins(self, *hosts: Host) -> list[VariableOrigin]:
         """Return every source that sets variables for ``hosts``: their groups, themselves, the play and -e."""
-        entities = dict.fromkeys(entity for host in hosts for entity in (*host.get_groups(), host))
         return [
-            origin for entity in entities for origin in self._list_group_or_host_origins(entity)
+            origin for entity in _list_with_groups(hosts) for origin in self._list_group_or_host_origins(entity)
         ] + self._run_wide_origins
+
+    def list_folder_origins(self, folder: str, *hosts: Host) -> list[VariableOrigin]:
+        """Return what group_vars/ and host_vars/ in ``folder`` set for ``hosts``, unless the run reads that folder."""
+        read = [source if os.path.isdir(source) else os.path.dirname(source) for source in self._sources]
+        if os.path.realpath(folder) in map(os.path.realpath, filter(None, [*read, self._loader.get_basedir()])):
+            return []
+        return [
+            VariableOrigin(f"for {entity.name}, in {folder}", entity, (), 2, given)
+            for entity in _list_with_groups(hosts)
+            if (given := self._read_beside(folder, entity))
+        ]
+
+    def _read_beside(self, path: str, entity: Group | Host) -> Mapping[str, Any]:
+        """Return what the vars plugins can read for ``entity`` beside an inventory or in a folder."""
+        loader, found = SkippingLoader(self._loader), {}
+        try:
+            found = get_vars_from_inventory_sources(loader, [path], [entity], "all")
+        except AnsibleError:
+            loader.skipped.append(f"a file beside {path}")
+        if loader.skipped:
+            self.unreadable.setdefault(entity, []).extend(loader.skipped)
+        return found
 
     def _has_host_in_several_groups(self) -> bool:
         """Return whether any host is listed in several groups, so that a later line may have replaced a value."""
@@ -147,11 +173,13 @@ class VariableOriginReader:
             yield line, 0, variables
         yield where, 0, entity.get_vars()
         for source in self._sources:
-            found = get_vars_from_inventory_sources(self._loader, [source], [entity], "all")
-            yield f"{where}, beside the inventory {source}", 1, found
+            yield f"{where}, beside the inventory {source}", 1, self._read_beside(source, entity)
         playbooks = self._loader.get_basedir()
-        found = get_vars_from_path(self._loader, playbooks, [entity], "all")
-        yield f"{where}, beside the playbook in {playbooks}", 2, found
+        yield f"{where}, beside the playbook in {playbooks}", 2, self._read_beside(playbooks, entity)
+
+
+def _list_with_groups(hosts: Sequence[Host]) -> list[Group | Host]:
+    return list(dict.fromkeys(entity for host in hosts for entity in (*host.get_groups(), host)))
 
 
 def _list_inventory_files(sources: Sequence[str]) -> Iterator[str]:
@@ -168,6 +196,12 @@ def is_ignored_in_inventory(name: str) -> bool:
     """Return whether Ansible ignores a file or a folder of this ``name`` inside an inventory directory."""
     by_pattern = any(re.search(pattern, name) for pattern in C.INVENTORY_IGNORE_PATTERNS)
     return by_pattern or name[0] == "." or name in _NON_INVENTORY_FOLDERS or name.endswith((*C.INVENTORY_IGNORE_EXTS,))
+
+
+def find_template_words(value: Any) -> set[str]:
+    """Return the words in the Jinja expressions of ``value``, among which are the variables that it uses."""
+    expressions = (found for text in iterate_nested_strings(value) for found in re.findall(r"(?s)\{[{%].*[%}]\}", text))
+    return {word for expression in expressions for word in re.findall(r"\w+", expression)}
 
 
 def iterate_nested_strings(value: Any) -> Iterator[str]:

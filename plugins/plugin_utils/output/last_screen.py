@@ -31,7 +31,7 @@ from ...module_utils.report.outage import SUCCESS_OUTCOMES
 from ...module_utils.report.outcome import left_down
 from ...module_utils.run import journal
 from ...module_utils.run.journal_line import JournalLine
-from ..memory_files import open_memory_file, read_whole_file
+from ..memory_files import append_json_line, open_memory_file, read_json_lines, read_whole_file
 from .command_line import find_invoked_playbook, format_command_hint
 from .exit_hook import register_exit_callback
 from .run_reports import write_report_from_journal
@@ -43,6 +43,14 @@ _PLAYBOOKS_WITHOUT_STATUS_HINT = (STATUS, _SERVERS_PLAYBOOK, "awx_workflow.yml")
 """The playbooks after whose interruption status.yml is not suggested, since it would show nothing new."""
 _EXIT_STATE = mmap.mmap(-1, 1 << 16)
 _JOURNAL_COPY = open_memory_file()
+_WARNINGS = open_memory_file()
+
+
+def save_warnings_for_exit(warnings: list[str]) -> None:
+    """Save the plan's warnings on variables, to repeat them above the final message, however the run ends."""
+    with contextlib.suppress(OSError):
+        for warning in warnings:
+            append_json_line(_WARNINGS, warning)
 
 
 def save_journal_line_for_exit(path: str, playbook: str, line: JournalLine) -> None:
@@ -91,6 +99,9 @@ def _store_exit_state(state: Mapping[str, object]) -> None:
 
 
 def _print_final_message(was_interrupted: bool) -> None:
+    with contextlib.suppress(OSError, RuntimeError):
+        for warning in dict.fromkeys(read_json_lines(_WARNINGS)):
+            Display().display(warning, color=constants.COLOR_WARN, stderr=not uses_default_stdout_callback())
     state = json.loads(_EXIT_STATE[: _EXIT_STATE.find(b"\0", 0)] or b"{}")
     if "journal" in state:
         written = journal.parse(read_whole_file(_JOURNAL_COPY).splitlines())

@@ -27,6 +27,7 @@ from .version_checks import check_server_version
 
 Members = Dict[str, List[FleetNode]]
 
+FENCE_OPTION = "atlasdb_kvs_new_login"
 _START_COMMAND, _STOP_COMMAND = "start command", "stop command"
 
 
@@ -253,6 +254,17 @@ def disagreeing_variables(nodes: list[FleetNode]) -> list:
         for variable in sorted(nodes[0]["variables"])
         if (found := describe_difference(variable, {node["name"]: node["variables"][variable] for node in nodes}))
     ]
+
+
+def refuse_unread_safeguards(nodes: list[FleetNode], can_fence: bool) -> list[Refusal]:
+    """Return a refusal for each fence, hook or clean-up that is set for ``nodes`` in a way that no run reads."""
+    advice = {
+        unread["found"]: unread["do"]
+        for node in nodes
+        for option, unread in node.get("unread_safeguards", {}).items()
+        if can_fence or option != FENCE_OPTION
+    }
+    return [Refusal("inventory-vars-invalid", found, do) for found, do in advice.items()]
 
 
 def reasons_of(node: FleetNode) -> tuple:

@@ -41,6 +41,8 @@ def given(where=EXTRA_VARS_ORIGIN, **variables):
         ("timelock_take_over", "timelock_take_over_run"),
         ("atlas_db_health_url", "atlasdb_health_url"),
         ("timelockSkipRefused", "timelock_skip_refused"),
+        ("atlasdb_pre_stop_tasks", "atlasdb_before_stop_tasks"),
+        ("atlasdb_after_start_hook", "atlasdb_after_start_tasks"),
         ("timelock_server_user_name", None),
         ("timelock_server_tls_port", None),
         ("atlasdb_rename_to", None),
