@@ -43,6 +43,8 @@ argument_specs:
         description:
           - A Jinja2 template on the controller, by its absolute path. It gives the whole of O(atlasdb_config_path),
             with TimeLock in it. By default the collection edits the file on the node.
+          - Nothing else may deploy it before the migration. A node that starts with it migrates the store beside the
+            embedded nodes, which corrupts the data.
           - The result must meet the same rules as an edited file. Otherwise the plan refuses it (C(config-template)).
           - A separate runtime configuration file is edited all the same.
       atlasdb_config_root:

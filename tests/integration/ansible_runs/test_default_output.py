@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import re
+from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
@@ -55,6 +56,25 @@ def test_the_verdict_is_below_the_recap(story):
     assert unverified.startswith(UNVERIFIED + ", ".join(node.name for node in story.fleet.nodes))
     assert patches.startswith(PATCH_LINE) and patches.endswith(".patch and 2 more beside it")
     assert verdict.startswith(f"{story.name}: migrated, TS ") and report.startswith("The report of this run: ")
+
+
+def test_the_manuals_playbook_removes_the_kept_files_unless_a_node_is_held_and_the_status_still_works(story, tmp_path):
+    page = (Path(__file__).parents[3] / "docs/quick-start.md").read_text()
+    playbook = re.search(r"(?s)## When nobody will roll back.*?```yaml\n(.*?)```", page)[1]
+    site = tmp_path / "site.yml"
+    site.write_text(playbook.replace("orders", "atlasdb_services") + "- import_playbook: atlasdb.timelock.status\n")
+    folders = [node.config_path.parent for node in story.fleet.nodes]
+
+    def count_passwords():
+        return sum("dbPassword" in path.read_text() for folder in folders for path in folder.glob(".*.timelock-*"))
+
+    (marker := folders[1] / ".other.yml.timelock-held").touch()
+    refused = story.fleet.play(str(site))
+    marker.unlink()
+    assert "A node is held" in refused.output and count_passwords() == 3, refused.tail
+    run = story.fleet.play(str(site))
+    assert run.ok and re.search(rf"(?m)^{story.name} +migrated +nothing ", run.output), run.tail
+    assert count_passwords() == 0
 
 
 @pytest.mark.parametrize(("settings", "shows_ours"), [({}, False), ({"ANSIBLE_DISPLAY_SKIPPED_HOSTS": "true"}, True)])

@@ -28,7 +28,8 @@ _KEYS_OF_A_NAMESPACE = ("namespace", "timelock_client")
 
 COPY_PEER_CONFIG_ADVICE = (
     "Do not release it as its file says: the file that is kept may be out of date. Give it the file that the others "
-    "have, and remove its hold: see 'A node is gone for good' in the runbook."
+    "have, and remove its hold. An embedded file needs a leader block that lists all nodes, with this node's own "
+    "localServer. See 'A node is gone for good' in the runbook."
 )
 
 
@@ -54,7 +55,7 @@ def check_node_configs_agree(service: ServiceFacts, _action_plan: ActionPlan) ->
 
 _SERVICE_MIXUP_ADVICE = (
     "If these are nodes of two services, correct atlasdb_service_name, or the groups of the inventory. Only if"
-    " they are one service, make their configuration files agree."
+    " they are one service, stop all its nodes, and then make their configuration files agree."
 )
 
 

@@ -256,8 +256,8 @@ _RESTORE_CONFIG_ADVICE = (
 _MIXED_CONFIGS_ADVICE = (
     "Start none of these nodes with this configuration: they would use TimeLock, while the others use the store."
     " The others may go on. Read the service's log on these nodes. If none has served on TimeLock with this file,"
-    " give each the configuration file of the others, and only then start it. Otherwise stop the service, and see"
-    " 'Nodes use both sources' in the runbook."
+    " give each its own former file, and only then start it: with a copy of another node's, both may lead. Otherwise"
+    " stop the service, and see 'Nodes use both sources' in the runbook."
 )
 _CHECK_IF_SERVED_ADVICE = (
     "The nodes' logs say whether one has served on TimeLock with this file. If none has, and none runs, give each the "

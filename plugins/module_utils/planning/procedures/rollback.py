@@ -278,15 +278,15 @@ _AS_STATUS_SAYS = (
 _GIVE_UP = "A migration of it began, and did not end. Finish it first, or give it up."
 _NO_COPY = "There is no copy of the configuration file that the node {} had before it was switched to TimeLock."
 _GIVE_IT_ONE = (
-    "It stays held. When the others serve, give it a file like theirs, or take it out of the service's group: see 'Back"
-    " to embedded timestamps' in the runbook."
+    "It stays held. When the others serve, give it a file like theirs with its own localServer, or take it out of the"
+    " service's group: see 'Back to embedded timestamps' in the runbook."
 )
 _TAKE_IT_OUT = (
     "It stays held: the other embedded file has no election for a second node. Take it out of the service's group."
 )
 _COPY_ONE = (
-    "Stop it, give it an embedded file like the one that another node has kept, and do not start it: see 'Back to"
-    " embedded timestamps' in the runbook."
+    "Stop it, give it an embedded file like the one that another node has kept, with its own localServer, and do not"
+    " start it: see 'Back to embedded timestamps' in the runbook."
 )
 _NO_FORMER = (
     "Without it, only a single node can be rolled back to embedded timestamps. Keep any one node, and add the"
