@@ -73,7 +73,7 @@ def test_the_manuals_playbook_removes_the_kept_files_unless_a_node_is_held_and_t
     marker.unlink()
     assert "A node is held" in refused.output and count_passwords() == 3, refused.tail
     run = story.fleet.play(str(site))
-    assert run.ok and re.search(rf"(?m)^{story.name} +migrated +nothing ", run.output), run.tail
+    assert run.ok and re.search(rf"(?m)^{story.name} +migrated .* nothing$", run.output), run.tail
     assert count_passwords() == 0
 
 
