@@ -4,7 +4,8 @@
 """Applies the operator's confirmation that named nodes are down (timelock_confirmed_down).
 
 Such a node leaves the service and its record if it cannot be read or written to. Otherwise it takes part, although no
-probe has seen it run. If it is seen to run, the confirmation counts for nothing.
+probe has seen it run: a new migration holds it, and any other run also starts it. If it is seen to run, the
+confirmation counts for nothing.
 """
 
 from __future__ import annotations
@@ -15,6 +16,7 @@ from dataclasses import replace
 from ..findings import Finding, build_accepted_risk_note
 from ..gate.sources import list_confirmed
 from .facts import ServiceFacts
+from .nodes import TIMELOCK, Node
 
 
 def parse_node_names(given: object) -> list[str]:
@@ -34,10 +36,22 @@ def mark_nodes_confirmed_down(
     """
     own = [name for name in named if name in (*service.readings, *service.recorded_timestamp_sources, *left_out)]
     names = list_confirmed(service.store_reading, service.readings, own, service.request.accept_unproven)
-    remaining = tuple(node for node in service.nodes if (node.config and not node.is_absent) or node.name not in names)
+    remaining = tuple(node for node in service.nodes if node.name not in names or _takes_part(service, node))
     if not (names and remaining) or (service.readable_nodes and not any(node.config for node in remaining)):
         return service
     return replace(service, nodes=remaining, confirmed_down=tuple(sorted({*service.confirmed_down, *names})))
+
+
+def _takes_part(service: ServiceFacts, node: Node) -> bool:
+    """Return whether a run has anything to do with a ``node`` that is confirmed to be down."""
+    is_new_rehearsal = service.request.rehearsal and not service.record.has_unfinished_run
+    return bool(node.config) and not (node.is_absent or is_new_rehearsal or is_left_behind(service, node))
+
+
+def is_left_behind(service: ServiceFacts, node: Node) -> bool:
+    """Return whether a migration has found the ``node`` down, has held it, and has finished without it."""
+    is_as_found = node.is_held_and_down and node.own_mode != TIMELOCK and not node.hold.get("was_running")
+    return is_as_found and service.was_handed_over and not service.record.has_unfinished_run
 
 
 def find_nodes_confirmed_down_earlier(service: ServiceFacts) -> set[str]:

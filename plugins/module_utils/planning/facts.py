@@ -347,6 +347,12 @@ class ServiceFacts:
         return not (self.request.procedure.leaves_namespace or self.is_in_between)
 
     @property
+    def broken_node_names(self) -> list[str]:
+        """The nodes that a migration which has not begun would hold and not start, since they are confirmed down."""
+        may_stay = self.requires_healthy_nodes and self.is_bound_live and any(node.serves for node in self.nodes)
+        return [node.name for node in self.nodes if may_stay and node.name in self.confirmed_down and not node.workload]
+
+    @property
     def is_in_between(self) -> bool:
         """Whether the service has an unfinished run, or is migrated but still has nodes to switch to TimeLock."""
         return self.record.has_unfinished_run or self.migrates_remaining_nodes

@@ -19,7 +19,7 @@ from .cannot_serve import mark_nodes_that_cannot_serve
 from .checks import fence, inventory, kept_plan, task_files
 from .checks.dependents import dependents, depends, unseen, words
 from .checks.shared_files import find_shared_runtime_files
-from .confirmation import mark_nodes_confirmed_down
+from .confirmation import is_left_behind, mark_nodes_confirmed_down
 from .copied_store import explain_copy
 from .facts import OperatorRequest, ServiceFacts, TimelockSnapshot
 from .next_command import choose_next_command
@@ -212,7 +212,8 @@ def _with_confirmation(service: ServiceFacts, members: list[FleetNode], settings
     """Return the ``service`` with timelock_confirmed_down, which ends for a node once this run may have started it."""
     named = {name for member in members for name in member.get("confirmed_down", ())}
     if settings.get("is_automatic") or settings.get("own_run"):
-        named = named.union(service.trusted_node_sources_record.get("confirmed_down", ())) - set(settings["playing"])
+        started = set(settings["playing"]) - {node.name for node in service.nodes if is_left_behind(service, node)}
+        named = named.union(service.trusted_node_sources_record.get("confirmed_down", ())) - started
     saved = get_saved_service_plan(settings["kept"], service.name)
     return mark_nodes_confirmed_down(service, named, ServicePlan.from_result(saved).confirmed_down if named else ())
 

@@ -255,6 +255,12 @@ class ServicePlan(NamedTuple):
         return [Finding.from_data({**data, "found": text}) for text, data in zip(self.notes, self.note_kinds)]
 
     @property
+    def broken_nodes(self) -> list[str]:
+        """The nodes that a migration leaves held, and is complete without, since they are confirmed to be down."""
+        left_out = self.nodes_left_out if self.procedure.starts_embedded else ()
+        return [name for name in left_out if name in self.confirmed_down and name not in self.absent]
+
+    @property
     def procedure(self) -> Procedure:
         """The procedure, such as a migration or a rollback, that the plan would perform."""
         return get_procedure(self.todo)

@@ -22,5 +22,6 @@ def watch(caller: StepModuleCaller, inputs: StepInput) -> None:
 def steady(caller: StepModuleCaller, inputs: StepInput) -> None:
     """Refuse unless every node still serves, and none has restarted within timelock_steady_seconds."""
     states = {node: NodeState(**probe.get("node", {})) for node, probe in zip(inputs.context.nodes, inputs.probed)}
+    states = {node: state for node, state in states.items() if node not in inputs.plan.broken_nodes}
     if refusal := check_nodes_serve_steadily(states, inputs.context.steady_seconds):
         raise refusal

@@ -115,7 +115,8 @@ def find_first_node_failure(inputs: StepInput, results: Sequence[Result]) -> Ref
         zip(inputs.context.nodes, fill_in_earlier_failures(inputs, results)),
         key=lambda pair: not was_task_sent(pair[1]),
     )
-    return next(filter(None, (check_node_result(node, result) for node, result in ordered)), None)
+    failures = (check_node_result(node, result) for node, result in ordered if node not in inputs.plan.broken_nodes)
+    return next(filter(None, failures), None)
 
 
 def has_failed_by_itself(result: Result) -> bool:

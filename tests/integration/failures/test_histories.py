@@ -642,3 +642,31 @@ def test_a_failing_history_is_shrunk_and_told():
     assert "The operator types reverse.yml." in finding.story
     assert f"The file for TimeLock is deployed to {THREE} again." in finding.story
     assert "Wrong: a timestamp went back." in finding.story
+
+
+@pytest.mark.parametrize("option", [(), *((option,) for option in OPTIONS)], ids=str)
+@pytest.mark.parametrize("name", [ONE, THREE])
+def test_a_node_that_is_broken_before_the_first_run_stays_held_and_the_others_move(name, option):
+    confirmed = f"--limit orders -e timelock_confirmed_down={name}"
+    simulation = as_told(History((Event("break_start", name), Event("crash", name), MIGRATE), options=option))
+    assert simulation.screen.refused
+    simulation.type(f"migrate.yml {confirmed}")
+    assert simulation.screen.text.startswith("orders: migrated,"), simulation.screen.text
+    assert f"{name} is confirmed to be down, so it stays held" in simulation.screen.text
+    assert simulation.world.host(name).marker and set(serving(simulation)) == {ONE, TWO, THREE} - {name}
+    simulation.type(f"migrate.yml {confirmed}")
+    assert "before this run" in simulation.screen.text
+    simulation.replay((Event("repair", name), MIGRATE))
+    assert serving(simulation) == dict.fromkeys((ONE, TWO, THREE), "orders")
+
+
+@pytest.mark.parametrize(
+    ("playbook", "events"),
+    [("rehearse.yml", ()), ("migrate.yml", _FAILED_START.events), ("migrate.yml", (Event("kill", None, "read"),))],
+)
+def test_a_broken_node_keeps_no_other_down_however_the_first_run_ends(playbook, events):
+    command = Command(f"{playbook} --limit orders -e timelock_confirmed_down={THREE}", events)
+    simulation = as_told(History((Event("break_start", THREE), Event("crash", THREE), command)))
+    assert not simulation.screen.refused
+    simulation.replay([] if simulation.screen.text else [RESUME])
+    assert set(serving(simulation)) == {ONE, TWO}, simulation.story

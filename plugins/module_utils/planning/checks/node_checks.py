@@ -40,6 +40,8 @@ def check_nodes_ready(service: ServiceFacts, action_plan: ActionPlan, store_ok: 
         if not node.facts or node.facts.get("unreachable") or node.facts.get("failed"):
             refusals.append(_refuse_uninspected_node(node))
             continue
+        if node.name in service.broken_node_names and not node.hold:
+            continue
         unsafe = _check_restart_is_safe(node, action_plan)
         # Why a file is not on the host says more than that it is not.
         ignored_codes = ("config-missing",) * bool(unsafe) + _MIGRATION_ONLY_PROBLEMS.get(service.request.direction, ())
@@ -55,6 +57,12 @@ def check_nodes_ready(service: ServiceFacts, action_plan: ActionPlan, store_ok: 
                 for file in backups
             ]
     return refusals
+
+
+def refuse_broken_node(name: str) -> Refusal:
+    """Return why a migration does not start a node that was confirmed to be down before it began."""
+    do = "Once it is repaired, another migration moves it. Otherwise take it out of the inventory."
+    return Refusal(UNHEALTHY_CODE, f"{name} is confirmed to be down, so it stays held.", do)
 
 
 def _check_restart_is_safe(node: Node, action_plan: ActionPlan) -> list[Refusal]:
@@ -228,7 +236,10 @@ _SERVICE_MANAGER_ADVICE = (
     "Correct atlasdb_service_manager and atlasdb_service_unit (atlasdb_pid_file, where there is one): they have to name"
     " what runs."
 )
-_START_ADVICE = "Bring the node into service first. If it does run, correct atlasdb_service_unit or atlasdb_pid_file."
+_START_ADVICE = (
+    "Bring the node into service first. If it does run, correct atlasdb_service_unit or atlasdb_pid_file. If it is"
+    " broken for good, name it in timelock_confirmed_down."
+)
 _UNHEALTHY_ADVICE = (
     "Bring the node into service first. If it does serve, correct atlasdb_health_url, which must"
     " answer 200. atlasdb_health_login or atlasdb_health_headers give it a login."

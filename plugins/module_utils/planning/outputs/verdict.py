@@ -369,7 +369,10 @@ def _lines(service: ServicePlan, end: dict, now: ServicePlan | None, command_for
     words = [f"{name}: {'would roll back' if end['outcome'] == ROLLBACK.check_mode_outcome else end['outcome']}"]
     if end["outcome"] == LEFT_OUT:
         words[0] += f" ({', '.join(end['refused_for'])})"
-    if state and (end["outcome"] == FAILED or state != "up"):
+    broken = service.broken_nodes if end["outcome"] in _done(service) else []
+    if broken:
+        words[0] += f", and is up on {len(service.nodes) - len(broken)} of {len(service.nodes)} nodes"
+    elif state and (end["outcome"] == FAILED or state != "up"):
         words[0] += f", and is {state}"
     if end["outcome"] == NEW:
         words.append("nothing to hand over")
@@ -391,6 +394,8 @@ def _lines(service: ServicePlan, end: dict, now: ServicePlan | None, command_for
     if end["left"]:
         lines.append(f"{name}: {end['left']}.")
     lines += [f"{name}: {line}" for line in _describe_closed(end, now)]
+    for node in broken:
+        lines.append(f"{name}: {service.nodes_left_out[node]['found']} {service.nodes_left_out[node]['do']}")
     if end["in_part"]:
         lines.append(f"{name}: {end['in_part']}. Nodes: {end['nodes']}.")
     if end["watched_seconds"] is not None:

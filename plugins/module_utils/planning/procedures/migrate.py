@@ -80,16 +80,18 @@ def plan_actions(service: ServiceFacts) -> ActionPlan:
     A service that is not on TimeLock is migrated. Every node is stopped unless a run has already moved it.
     """
     unfinished = service.record.has_unfinished_run
+    embedded = [node.name for node in service.readable_nodes if node.mode in EMBEDDED_MODES]
     return ActionPlan(
         todo=_choose_action(service),
         stop=tuple(_list_nodes_to_stop(service)),
-        watched=tuple(node.name for node in service.readable_nodes if node.mode in EMBEDDED_MODES),
+        watched=tuple(name for name in embedded if name not in service.broken_node_names),
         changes_store=not service.is_fully_on_timelock,
         held=unfinished
         or bool(service.request.accept_identity)
         or service.is_bound_invalidated
         or "refusal" in service.store,
         down=service.is_bound_invalidated or service.record.client_may_self_migrate,
+        left_out={name: node_checks.refuse_broken_node(name) for name in service.broken_node_names},
     )
 
 
