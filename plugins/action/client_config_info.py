@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import cast
 
 from ansible.module_utils.common.validation import check_type_list
@@ -16,6 +17,7 @@ from ..module_utils.client_config.transform import SSL_OPTIONS
 from ..module_utils.findings import NOTE, UNCHECKED, Finding
 from ..module_utils.operations.client_config_info import ARGUMENT_SPEC, CONFIG, TARGET, TIMELOCK_BLOCK
 from ..module_utils.operations.kvs_login_info import check_login_from_node
+from ..module_utils.operations.start_trial import NodeCalls, try_starts
 from ..module_utils.planning.reachability_request import build_default_reachability_request, get_or_retest_reachability
 from ..module_utils.printable import key_name
 from ..module_utils.proofs import stamp_now
@@ -23,6 +25,7 @@ from ..module_utils.refusal import Refusal
 from ..module_utils.route import VIA_KUBERNETES_VARIABLE
 from ..module_utils.run.operation import went_wrong
 from ..module_utils.snapshot import NodeInfo, NodeSnapshot, RenderedTemplate
+from ..plugin_utils.actions.login_attempts import try_login_sparingly
 from ..plugin_utils.actions.node_action import NodeAction, call_workload, is_workload
 from ..plugin_utils.actions.preload import preload_plugins
 from ..plugin_utils.ansible_insides.features import describe_missing_private_apis
@@ -171,6 +174,18 @@ class ActionModule(Rendering, NodeAction):
         if is_workload(params) and (change := _find_change(params, look, probe, rendered)):
             look["probe"]["objections"] = [*probe["objections"], *self._ask_cluster(params, change)]
         login = None if leaving else params["new_login"]
+
+        def try_login(asked: dict) -> dict:
+            call = partial(self.on_node, "kvs_login_info", asked, task_vars)
+            return try_login_sparingly(asked, call) if _is_first_look(task_vars) else call()
+
+        def find_files(paths: list[str]) -> NodeInfo:
+            return self.on_node("node_info", {**target, "required_files": paths}, task_vars)
+
+        is_sound = not (look["problems"] or probe["hold"])
+        if params["reach"] and is_sound and _is_first_look(task_vars) and self._would_stop(look, task_vars):
+            node, calls = NodeConfig(probe, config, rendered), NodeCalls(try_login, find_files)
+            look["start_trials"], look["content"]["logins"] = try_starts(look, node, params, calls)
         return {
             "changed": False,
             "ports": [int(port) for port in check_type_list(params["service"].get("ports") or [])],
@@ -179,8 +194,6 @@ class ActionModule(Rendering, NodeAction):
             "reach": get_or_retest_reachability(
                 params, config, look, rendered, lambda question: look_at_node(question).get("reach")
             ),
-            "login_tried": check_login_from_node(
-                look, login, lambda asked: self.on_node("kvs_login_info", asked, task_vars)
-            ),
+            "login_tried": check_login_from_node(look, login, try_login),
             **look,
         }

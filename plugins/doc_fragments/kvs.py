@@ -190,6 +190,27 @@ options:
             description: The password of the login. The plan uses it to test the login.
             type: str
             required: true
+      logins:
+        description: The logins in the files of nodes that cannot try them. The plan tries each once.
+        type: list
+        elements: dict
+        default: []
+        version_added: 1.0.0
+        suboptions:
+          username:
+            description: The login.
+            type: str
+            required: true
+          password:
+            description: Its password.
+            type: str
+            required: true
+          node:
+            description: The node whose files have it.
+            type: str
+          files:
+            description: Whether those are its V(present) or its V(planned) files.
+            type: str
       known_clients:
         description: The addresses and networks of this store's clients that belong to no service.
         type: list

@@ -316,8 +316,8 @@ def fleet_stores(hosts, hostvars):
     stores, seen = {}, add_task_variables(hostvars)
     for host in hosts:
         variables = _Readable(seen[host])
-        service, kvs = _service(variables), (variables.get("atlasdb_look") or {}).get("kvs")
-        if service and kvs and service not in stores:
+        service, look = _service(variables), variables.get("atlasdb_look") or {}
+        if service and (kvs := look.get("kvs")) and service not in stores:
             login, given = _new_login(variables), variables.get("timelock_ignore_sessions") or []
             stores[service] = {
                 "service": service,
@@ -327,6 +327,8 @@ def fleet_stores(hosts, hostvars):
                 "poolers": variables.get("timelock_kvs_poolers") or [],
                 **({"new_login": dict(login)} if login else {}),
             }
+        for own in look.get("content", {}).get("logins", ()):
+            stores[service].setdefault("logins", []).append({**own, "node": host})
     return list(stores.values())
 
 

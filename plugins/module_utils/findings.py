@@ -52,8 +52,13 @@ CLOSED_PORT = "closed port"
 """Marks the finding that nothing listens at a server's address."""
 NO_ANSWER = "no answer"
 """Marks the finding that a request to a server has timed out."""
+WRONG_PASSWORD = "wrong password"
+"""Marks the finding that a store has rejected a password."""
 NO_PROGRAM = "no program"
 """Marks the finding that a container lacks the program that was to run in it."""
+
+WOULD_NOT_START = "node-would-not-start"
+"""The code of all that a running node would lack at its next start, whether on its host or in its store."""
 
 NOT_CHECKED_PREFIX = "not checked: "
 """The prefix of the plan's notes of the kind UNCHECKED."""
@@ -106,6 +111,10 @@ class Finding:
     def copy_with(self, **changes: Any) -> Finding:
         """Return a copy of this finding with the ``changes`` to its fields, always as a plain Finding."""
         return Finding(**{**{field.name: getattr(self, field.name) for field in fields(Finding)}, **changes})
+
+    def as_note(self) -> Finding:
+        """Return this finding as one that stops no run."""
+        return self.copy_with(kind=NOTE) if self.is_refusal else self
 
     @classmethod
     def from_data(cls, data: Mapping[str, Any]) -> Finding:

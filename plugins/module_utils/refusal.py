@@ -281,6 +281,7 @@ CODES = {
         "plan", "Fix what keeps Ansible from probing the node. Leave the node in its group: it may be running."
     ),
     "node-unhealthy-before": Code("plan", "Bring the node into service first."),
+    "node-would-not-start": Code("plan", "Fix that while the node still serves."),
     "node-lost": Code("window", "Make the node reachable."),
     "node-still-running": Code(
         "window",

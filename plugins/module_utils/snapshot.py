@@ -348,6 +348,7 @@ class ConfigContents(TypedDict, total=False):
     last_change: LastConfigChange | None  # None until the node has served with one. A workload lacks it. [0.6.0]
     environment: dict[str, str]  # The variables of a workload that its files name. [0.4.0]
     in_pod: PodRenderedConfig | None  # None unless a workload has a template, and a pod has shown its file. [0.6.0]
+    logins: list[dict[str, str]]  # Only in NodeSnapshot: those of start_trials that the controller tries. [1.0.0]
     rendering: RenderedTemplate  # Only in NodeSnapshot: kept, since a template may give another text each time. [0.4.0]
 
 
@@ -356,6 +357,7 @@ class StopConsequences(TypedDict, total=False):
 
     why_not_startable: FindingData | None  # Why the service could not be started again.
     stops_along: list[str]  # The services that its manager stops with it, and does not start with it.
+    start_obstacles: list[FindingData]  # What its last start has used, and is gone. [1.0.0]
     not_carried: list[str]  # What it has now, and a start by a run would not give it. [0.3.0]
 
 
@@ -363,6 +365,7 @@ class JarAndKeyStoreInfo(TypedDict, total=False):
     atlasdb_version: AtlasdbVersion | None  # None for a workload.
     missing_files: list[str]  # The required files that do not exist.
     unreadable_files: list[str]  # Those that the service's user cannot read.
+    overrides_tls_stores: bool  # Whether a Java option may replace one of those paths. [1.0.0]
 
 
 class NodeInfo(ConfigContents, StopConsequences, JarAndKeyStoreInfo, total=False):
@@ -483,6 +486,22 @@ class LoginTestResult(TypedDict):
     sessions: list[LoginTestSession]  # Where the login was let in.
     denied: list[str]  # Where it was turned down, and why.
     untried: list[str]  # Where nothing was learnt, and why.
+    unreached: list[str]  # Those of them to which the service would get no connection either. [1.0.0]
+    wrong_password: bool  # Whether a server has rejected the password itself. [1.0.0]
+
+
+class StartTrial(TypedDict):
+    """What a node would meet at a start with one configuration. [1.0.0]"""
+
+    login: str | None  # The login for the store; None if only the service can resolve it or its password.
+    login_tried: LoginTestResult | None  # None if the node cannot try it, so that the controller does.
+    findings: list[FindingData]  # What is wrong with the files that the configuration names.
+    replication_factor: int | None  # The one that the client demands of its keyspace, if it does.
+
+
+class StartTrials(TypedDict):
+    present: StartTrial  # With the files that the node has.
+    planned: StartTrial  # With those that the run would give it.
 
 
 class NodeSnapshot(FindingData, total=False):
@@ -507,6 +526,7 @@ class NodeSnapshot(FindingData, total=False):
     )  # What a node would get now to which a run has given its file for TimeLock. [0.3.0]
     reach: TimelockReachability | None  # For the settings that it would start with. [0.3.0]
     login_tried: LoginTestResult | None  # None unless it is to get a new login on PostgreSQL. [0.3.0]
+    start_trials: StartTrials  # Only in a run's first look at a node that it would stop. [1.0.0]
     has_stop_hook: bool  # Whether a hook runs before its stop. [0.3.0]
     taken: Stamp  # The controller's stamp from before the node was read. [0.3.0]
     hook_warnings: list[str]  # The tasks in its hooks that may fail. [0.4.0]

@@ -226,6 +226,11 @@ login_tried:
   returned: success
   type: dict
   version_added: 0.3.0
+start_trials:
+  description: What a start would meet with the C(present) and the C(planned) files, for the plan to judge.
+  returned: when a playbook of the collection first reads a node that it would stop
+  type: dict
+  version_added: 1.0.0
 taken:
   description: When the check began, by the controller's clocks.
   returned: success

@@ -12,11 +12,12 @@ version_added: 0.3.0
 description:
   - Logs in to PostgreSQL from the host on which it runs, and tells where the login arrives, and as whom. A pooler or a
     line of C(pg_hba.conf) may treat a node otherwise than the controller.
-  - M(atlasdb.timelock.client_config_info) runs it for the new login of a fence.
+  - M(atlasdb.timelock.client_config_info) runs it for the login in a node's file, and for the new login of a fence.
   - Writes nothing. Uses nothing but Python's standard library, and needs no rights.
 options:
   servers:
-    description: The servers, each as V(host:port) or V([v6]:port). Every address of each is tried.
+    description: The servers, each as V(host:port) or V([v6]:port). Every address of each is tried, until one
+      rejects the password.
     type: list
     elements: str
     required: true
@@ -41,8 +42,8 @@ options:
     description: A PEM file on the host with the authorities that O(sslmode) verifies by. By default the system's own.
     type: path
   pid:
-    description: A process of the service. If it runs in a container, root tries the login with that container's names,
-      network and files.
+    description: A process of the service. Root tries the login as its user and in its folder. If it runs in a
+      container, root also uses that container's names, network and files.
     type: int
     version_added: 0.4.0
 extends_documentation_fragment: [atlasdb.timelock.roles_only, atlasdb.timelock.attributes.read_only]
@@ -88,14 +89,24 @@ untried:
   type: list
   elements: str
   sample: ["10.0.2.2:6432: Connection refused"]
+unreached:
+  description: Those of RV(untried) that the service would not reach either, or not with its O(sslmode).
+  returned: success
+  type: list
+  elements: str
+  version_added: 1.0.0
+wrong_password:
+  description: Whether one of RV(denied) has rejected the password itself.
+  returned: success
+  type: bool
+  version_added: 1.0.0
 """
 
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils.addresses import split
-from ..module_utils.node.commands.as_service import ExecutionContext, run_in_container
 from ..module_utils.node.postgres.client import LoginParameters
-from ..module_utils.node.postgres.login_check import check_login
+from ..module_utils.node.postgres.login_check import check_login_as_service
 
 
 def main() -> None:
@@ -117,8 +128,7 @@ def main() -> None:
     except ValueError:
         module.fail_json(msg="Each of servers must be host:port.")
     login = LoginParameters(*(module.params[key] for key in ("username", "password", "database", "sslmode", "ca_path")))
-    context = ExecutionContext(module.params["pid"], user=None, folder=None)
-    module.exit_json(changed=False, **run_in_container(context, lambda: check_login(servers, login)))
+    module.exit_json(changed=False, **check_login_as_service(servers, login, module.params["pid"]))
 
 
 if __name__ == "__main__":

@@ -301,6 +301,17 @@ not_carried:
   type: list
   elements: str
   version_added: 0.3.0
+start_obstacles:
+  description: What the last start of the service has used, and is gone. Each has C(found), C(do) and C(is_grave).
+  returned: success, on a host
+  type: list
+  elements: dict
+  version_added: 1.0.0
+overrides_tls_stores:
+  description: Whether a Java option of the service replaces the path of a key store or a trust store.
+  returned: when one of O(required_files) is missing or unreadable
+  type: bool
+  version_added: 1.0.0
 stops_along:
   description: The running services that the service manager stops with this service, but does not start with it.
   returned: success

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import math
+import secrets
 import shutil
 import signal
 import sys
@@ -206,6 +207,15 @@ def empty_database(_database):
     _database.empty()
     yield _database
     _database.close()
+
+
+@pytest.fixture
+def own_database(postgres):
+    """An empty database with a login that no other test uses, so that this one may break it."""
+    made = Database(postgres, f"orders_{secrets.token_hex(4)}")
+    yield made
+    with postgres.connect() as session:
+        session.execute(f"DROP DATABASE {made.name} WITH (FORCE)")
 
 
 @pytest.fixture

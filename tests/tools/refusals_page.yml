@@ -381,7 +381,11 @@ The nodes and their proofs:
   node-unhealthy-before: |
     A node is down, starting or unhealthy before its migration, so the run could not prove later that it has stopped. A
     node with its old configuration cannot become healthy once the store is invalidated: stop it, and run `migrate.yml`.
-    A rollback, a rename and a resumed run accept a node that is down.
+    A rollback, a rename and a resumed run accept a node that is down. A migration leaves a node held that is [broken
+    for good](runbook.md#a-node-is-gone-for-good), if you name it in `timelock_confirmed_down`.
+  node-would-not-start: |
+    A node serves, but lacks [something that its next start needs](procedures.md#what-a-start-needs). Do not restart it
+    before you have fixed that. `atlasdb_kvs_overrides` does not help, because it changes only the collection's login.
   node-lost: |
     *Prepare, window, end of a run.* A node stopped responding or missed a step, and may still issue timestamps. Before
     the invalidation, the other nodes are restored. After it, they continue if the node was proved stopped. If it is

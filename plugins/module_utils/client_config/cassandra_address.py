@@ -21,6 +21,7 @@ from .store_settings import (
     StoreAddress,
     given_of,
     is_unresolved,
+    read_login,
     told,
     told_by,
     told_number,
@@ -87,7 +88,7 @@ def cassandra_address(
         "thrift_port": servers.thrift_port,
         "user": user,
         "password": password,
-        "service_login": _in_the_open(user, password),
+        "service_login": read_login(user, password),
         "keyspace": namespace if keyspace is None else keyspace,
         "tls": block.get("sslConfiguration") is not None if ssl is None else ssl,
         "verify_names": wants_all_verified(overrides) or names or False,
@@ -189,9 +190,3 @@ def _untold(block: Mapping, key: str, option: str) -> Finding | None:
         return None
     said = told(block, key, "keyValueService")
     return said if isinstance(said, Finding) else unresolved(key, option)
-
-
-def _in_the_open(user: str | Finding | None, password: str | Finding | None) -> dict | None:
-    """The service's own login, even if the collection uses another; None if only the service can resolve it."""
-    is_told = all(isinstance(value, str) and value and not is_unresolved(value) for value in (user, password))
-    return {"username": user, "password": password} if is_told else None

@@ -141,6 +141,10 @@ class NodeConfig:
             **self._word_of_operator(),
         )
 
+    def read_as_service(self, planned: Transformed | None = None) -> ClientConfig:
+        """Like ``read``, with the placeholders filled in whose values are known."""
+        return self.read(_fill_in(planned or Transformed(self.install, self.runtime, [], "", []), self._environment))
+
     def describe_election(self, config: ClientConfig, planned: Transformed | None = None) -> NodeConfigSummary:
         """Return ``leaderless`` and ``leader_block`` of the embedded file: the ``planned``, present or former one.
 

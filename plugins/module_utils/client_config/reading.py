@@ -23,6 +23,7 @@ from .leader_block import read_leader_block
 from .logins import login_of
 from .namespaces import namespace_of
 from .service_route import read_service_postgres_settings
+from .start_needs import StartNeeds, read_start_needs
 from .store_address import store_address
 from .store_settings import drop_repeated
 from .values import mapping_of, text_of, texts_of
@@ -73,6 +74,7 @@ class ClientConfig:
     login: str | None = None
     kvs: dict | None = field(default=None, repr=False)
     way: ServicePostgresSettings | None = None
+    start_needs: StartNeeds = field(default=StartNeeds(), repr=False)
     harmless_keys: list = field(default_factory=list)
     remarks: list[str] = field(default_factory=list)
     timelock: ConfiguredTimelock | None = None
@@ -206,7 +208,9 @@ def _read(
     open_ = [one.problem for one in unsettled if one.problem.is_refusal]
     found["problems"] += open_
     found["kvs"] = None if open_ else address.kvs
-    found["way"] = read_service_postgres_settings(kvs, of_runtime, version) if found["kvs"] else None
+    if found["kvs"]:
+        found["way"] = read_service_postgres_settings(kvs, of_runtime, version)
+        found["start_needs"] = read_start_needs(document.root, install, kvs, of_runtime, version)
 
 
 def _runtime(found: dict, document, runtime_text, name, runtime_root) -> Mapping | None:

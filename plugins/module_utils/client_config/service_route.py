@@ -9,7 +9,7 @@ from __future__ import annotations
 from ..snapshot import ServicePostgresSettings
 from .documents import Mapping, Scalar, resolved
 from .driver_settings import read_driver_settings
-from .store_settings import is_unresolved, wrong_port
+from .store_settings import get_resolved_text, wrong_port
 from .values import mapping_of, text_of
 
 DEFAULT_APPLICATION_NAME = "PostgreSQL JDBC Driver"
@@ -31,19 +31,19 @@ def read_service_postgres_settings(
         return None
     same_type = runtime is not None and text_of(runtime, "type", "the runtime keyValueService") == "relational"
     settings = read_driver_settings(connection, runtime if same_type else None, version)
-    has_valid_ports = all(_get_resolved_text(port) and not wrong_port(port) for _host, port in settings.hosts)
+    has_valid_ports = all(get_resolved_text(port) and not wrong_port(port) for _host, port in settings.hosts)
     servers = settings.hosts if has_valid_ports else []
     name, ssl = settings.get(_APPLICATION_NAME_KEY), settings.get("ssl")
     name = _read_application_name(connection) if name is None else name
     default_mode = "verify-full" if ssl is not None and str(ssl).lower() != "false" else "prefer"
-    mode = _get_resolved_text(settings.get("sslmode") or default_mode)
+    mode = get_resolved_text(settings.get("sslmode") or default_mode)
     return ServicePostgresSettings(
-        hosts=[(_get_resolved_text(host) or "").strip("[]") or None for host, _port in servers],
+        hosts=[(get_resolved_text(host) or "").strip("[]") or None for host, _port in servers],
         ports=[int(str(port)) for _host, port in servers],
-        database=_get_resolved_text(settings.get("user") if settings.database is None else settings.database),
+        database=get_resolved_text(settings.get("user") if settings.database is None else settings.database),
         application=DEFAULT_APPLICATION_NAME if name is None else _cut_name_at_placeholder(name),
         sslmode=mode and mode.lower(),
-        ca_path=_get_resolved_text(settings.get("sslrootcert")),
+        ca_path=get_resolved_text(settings.get("sslrootcert")),
         shows_certificate=settings.get("sslcert") is not None,
     )
 
@@ -55,10 +55,6 @@ def _read_application_name(connection: Mapping) -> str | None:
     entry = block and block.entry(_APPLICATION_NAME_KEY)
     value = entry and resolved(entry.value)
     return value.value if isinstance(value, Scalar) else None
-
-
-def _get_resolved_text(value: object) -> str | None:
-    return value if isinstance(value, str) and not is_unresolved(value) else None
 
 
 def _cut_name_at_placeholder(name: object) -> str:

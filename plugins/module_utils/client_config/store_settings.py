@@ -58,6 +58,17 @@ def is_unresolved(value: object) -> bool:
     return isinstance(value, str) and "}" in value.partition("${")[2]
 
 
+def get_resolved_text(value: object) -> str | None:
+    """Return ``value`` if it is a text without a placeholder."""
+    return value if isinstance(value, str) and not is_unresolved(value) else None
+
+
+def read_login(user: object, password: object) -> dict[str, str] | None:
+    """Return the service's own login, even if the collection uses another; None if only the service can resolve it."""
+    name, secret = get_resolved_text(user), get_resolved_text(password)
+    return {"username": name, "password": secret} if name and secret else None
+
+
 def with_placeholders(text: str, replaced_by: Callable[[str], str]) -> str:
     """``text`` with each placeholder replaced. None ends after the last brace, so the search does not go there."""
     head, brace, tail = text.rpartition("}")

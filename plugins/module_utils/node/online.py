@@ -225,6 +225,7 @@ class Starting:
     The service must connect to one of ``endpoints`` (TimeLock's ``host:port``), unless the list is empty.
     ``rewritten`` has the files that the start has written anew, and ``started`` whether the start command was run.
     ``was_healthy`` says that the health URL has accepted the login earlier in this run.
+    ``withheld`` are the saved variables without which a second start was made, after the first had failed.
     """
 
     def __init__(
@@ -235,6 +236,8 @@ class Starting:
         self._health = partial(node.probe.health, was_accepted=was_healthy)
         self.rewritten: list[ConfigRewrittenAtStart] = []
         self.started = False
+        self.withheld: tuple[str, ...] = ()
+        self._as_login = False
         self._restarts = restarts or Restarts(node)
         self._mains: set[int] = set()
         self._while_held = switching.while_held(node)
@@ -291,14 +294,13 @@ class Starting:
         self._cause.logs.mark_current_end()
         switching.note(self._node.install, {"log_marks": self._cause.logs.marks})
 
-    def start(self, as_login: bool = False) -> Command:
+    def start(self) -> Command:
         """Launch the start command. The caller must pass it to ``await_service``."""
         manager = self._node.manager
         self.started = True
         manager.before_start()
-        return Command(
-            manager.start, manager.folder, False, launch.build_start_options(self._node, self._user, as_login)
-        )
+        options = launch.build_start_options(self._node, self._user, self._as_login, self.withheld)
+        return Command(manager.start, manager.folder, False, options)
 
     def await_service(self, command: Command | None) -> tuple[dict, float]:
         """Wait until the service serves. Return the proof, and the time.monotonic from before the look behind it.
@@ -330,7 +332,8 @@ class Starting:
             if command and outcome and not look.running and (given_up or outcome.status != 0):
                 printed = None if outcome.status is None else command.printed()
                 if launch.start_needs_root(self._node, command.launch, printed):
-                    return self.await_service(self.start(as_login=True))
+                    self._as_login = True
+                    return self.await_service(self.start())
             is_idle = given_up and looked_at < deadline and not look.running and (command is None or outcome)
             if owes_start and is_idle and not self._undone():
                 self.mark_logs()
@@ -341,7 +344,10 @@ class Starting:
             if well or given_up:
                 proof, missing = self._prove(look, answer, given_up)
                 if missing is None or given_up or (answer and self._undone()):
-                    self._conclude(command, missing, look, outcome)
+                    try:
+                        self._conclude(command, missing, look, outcome)
+                    except FailedStart as failure:
+                        return self._start_as_by_hand(failure, command, bool(is_idle))
                     self._keep_sight(look)
                     return proof, looked_at
             if look.running and not has_strays and is_wanted(self._node.install, self._epoch):
@@ -355,6 +361,23 @@ class Starting:
                 answer = self._health(look)
                 if not answer["ok"]:
                     _pause(began)
+
+    def _start_as_by_hand(self, failure: FailedStart, command: Command | None, has_ended: bool) -> tuple[dict, float]:
+        """Start a service that ``has_ended`` again, without the saved variables that may be the cause of that.
+
+        Raises the ``failure``, with what the run has supplied, if that does not help.
+        """
+        if command is None or self.withheld:
+            raise failure
+        if has_ended and command.launch.doubtful and failure.cause_kind not in kinds.NODE_LOCAL_KINDS:
+            self.withheld = command.launch.doubtful
+            try:
+                return self.await_service(self.start())
+            except FailedStart as second:
+                # The gate must hear of a process that runs, and is not on TimeLock.
+                failure = second if self._node.probe.look(self._seen).running else failure
+        do = failure.do + launch.describe_supplied(command.launch, self.withheld)
+        raise FailedStart(failure.code, failure.found, do, failure.cause_kind, failure.cause)
 
     def _prove(self, look: Look, answer: HealthCheckResult | None, is_last: bool) -> tuple[dict, _Missing | None]:
         seen = self._node.probe.sight(look)

@@ -43,6 +43,7 @@ from ..timelock.cluster import create_timelock_client, get_clock_offsets, inspec
 from ..timelock.exchange import require_requests_library
 from .kvs_sessions_info import HOST_LOOKS, IGNORE_SESSIONS, KNOWN_CLIENTS
 from .lagging_namespaces import record_timestamps_used_by_plans, subtract_timestamps_used_by_plans
+from .start_trial import try_store_for_start
 from .timestamp_info import describe_store
 
 _AGAINST = ("fence-unsupported", "fence-denied")
@@ -91,6 +92,12 @@ ARGUMENT_SPEC = {
             "service": {"type": "str", "required": True},
             "kvs": KVS,
             "new_login": LOGIN,
+            "logins": {
+                "type": "list",
+                "elements": "dict",
+                "default": [],
+                "options": {**LOGIN["options"], "node": {"type": "str"}, "files": {"type": "str"}},
+            },
             "ignore_sessions": IGNORE_SESSIONS,
             "known_clients": KNOWN_CLIENTS,
             "poolers": {"type": "list", "elements": "str", "default": []},
@@ -218,6 +225,8 @@ def _look_at_store(named: dict, params: dict, ahead: dict, fleet: SharedPoolerSc
             )
             view.update(trace_route_to_store(view, nodes, params["host_looks"], asked))
             view.update(UnusedPoolerClientScanner(named["service"], view, nodes, fleet, asked).scan(named["poolers"]))
+            # This comes last, so that no session of a trial is taken for a client's.
+            view.update(try_store_for_start(store, kvs, named["logins"], nodes, view))
     except Refusal as refusal:
         view["refusal"] = _with_way_into_cluster(refusal, members)
     except Exception as error:

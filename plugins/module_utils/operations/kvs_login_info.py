@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Tests from a node whether the new database login of a fence works, with the node's own connection settings."""
+"""Tests from a node whether a database login works, with the node's own connection settings."""
 
 from __future__ import annotations
 
@@ -25,6 +25,13 @@ def check_login_from_node(
     route = config.get("way")
     if not login or not route or config["shared"]["mode"] == TIMELOCK:
         return None
+    return try_login_by_route(facts, route, login, on_node)
+
+
+def try_login_by_route(
+    facts: NodeSnapshot, route: ServicePostgresSettings, login: Mapping[str, str], on_node: Callable[[Result], Result]
+) -> LoginTestResult:
+    """Have the node of these ``facts`` try a PostgreSQL ``login`` at the servers of a ``route``."""
     if facts["probe"].get("workload"):
         return _build_untested_result("nothing is run in a pod")
     servers = _list_database_servers(route, facts["probe"]["process"]["sockets"])
@@ -41,7 +48,10 @@ def check_login_from_node(
     has_own_network = process["sockets"] and not any(split(end)[1] in route["ports"] for end in process["connected"])
     unclear = [denial for denial in result["denied"] if has_own_network and "pg_hba.conf" in denial]
     denied = [denial for denial in result["denied"] if denial not in unclear]
-    return {"sessions": result["sessions"], "denied": denied, "untried": result["untried"] + unclear}
+    return {
+        "sessions": result["sessions"], "denied": denied, "untried": result["untried"] + unclear,
+        "unreached": result["unreached"], "wrong_password": result["wrong_password"],
+    }  # fmt: skip
 
 
 def _list_database_servers(route: ServicePostgresSettings, sockets: list[SocketEndpoints]) -> list[str]:
@@ -58,4 +68,4 @@ def _list_database_servers(route: ServicePostgresSettings, sockets: list[SocketE
 
 
 def _build_untested_result(reason: str) -> LoginTestResult:
-    return {"sessions": [], "denied": [], "untried": [reason]}
+    return {"sessions": [], "denied": [], "untried": [reason], "unreached": [], "wrong_password": False}

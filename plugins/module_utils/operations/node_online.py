@@ -113,6 +113,9 @@ def _start_and_await_service(
         result["rewritten"] = starting.rewritten
     if warning := starting.started and starting.other_user(result["proof"]):
         result[WARNINGS].append(warning)
+    if starting.withheld:
+        variables = f"the values of {', '.join(starting.withheld)} that its last process had"
+        result[WARNINGS].append(f"{node.service.name} did not start with {variables}, and has started without them.")
     for file in starting.rewritten:
         rewritten = f"has rewritten {file['path']}, with {REWRITE_ADJECTIVES[file['how']]} settings"
         result[WARNINGS].append(f"The start of {node.service.name} {rewritten}.")

@@ -38,6 +38,7 @@ from .checks.manual_migration import get_requested_repair
 from .checks.reach_checks import check_nodes_reach_timelock
 from .checks.replaced_files import add_pod_details_to_refusals, find_reverted_workloads, note_config_fix_without_outage
 from .checks.second_service import find_second_timestamp_service
+from .checks.start_checks import check_nodes_would_start
 from .checks.templates import check_pods_match_templates
 from .checks.timestamp_source_checks import find_unsafe_drift, note_config_rewritten_at_start
 from .checks.unlisted_nodes import find_nodes_elsewhere
@@ -70,6 +71,7 @@ def plan_service(service: ServiceFacts, inventory_refusals: Iterable[Finding]) -
     present, course = plan_actions_for_shared_configs(service, procedure.plan_actions)
     checks = (check_workloads, check_shared_config_mounts, check_pods_match_templates, *procedure.CHECKS)
     findings = [finding for check in checks for finding in check(present, course)]
+    findings += check_nodes_would_start(present, course)
     findings += _shown_by_absent(service, present, procedure, findings)
     by_inventory = list(inventory_refusals)
     sound = service.store_state is not None and not _unsound([*by_inventory, *findings])

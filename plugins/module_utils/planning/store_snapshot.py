@@ -125,6 +125,11 @@ class StoreSnapshot(SeenSessions, total=False):
     pod_sockets: dict[str, list[SocketEndpoints]]
     """The connections of each workload."""
 
+    start_obstacles: list[Finding]
+    """What in the store would keep the nodes from starting. It is read only if a node has start_trials."""
+    login_faults: dict[tuple[str, str], Finding]
+    """Why the controller did not get in with the login of a node, by its name and the key in its start_trials."""
+
     punches: PunchHistory
     elsewhere: list[RunStateOfOtherTimestampTable]
     fence: LoginFenceSnapshot

@@ -124,6 +124,14 @@ class LoginChange:
     ended: list
 
 
+@dataclass(frozen=True)
+class StartingClients:
+    """How many of a service's processes need a session of their own, and the replication factors in their files."""
+
+    count: int
+    replication_factors: frozenset[int] = frozenset()
+
+
 class Store:
     """A key-value service.
 
@@ -192,6 +200,10 @@ class Store:
 
     def hindrances(self) -> list[Finding]:
         """What a plan must say of the triggers, settings and readers that may hinder a run. Writes nothing."""
+        return []
+
+    def check_start(self, clients: StartingClients) -> list[Finding]:
+        """What in the store would keep the service's ``clients`` from starting again. Writes nothing."""
         return []
 
     def try_changes(self, trial: Trial) -> Obstacle | None:

@@ -162,7 +162,7 @@ class Machine(Manager):
             self.world.start(self.host)
         else:
             self.host.client = None
-        launched = SimpleNamespace(scope=None)
+        launched = launch.LaunchOptions()
         return SimpleNamespace(poll=lambda _: _ENDED_WELL, kill=_nothing, leave=_nothing, printed=str, launch=launched)
 
     # The processes.

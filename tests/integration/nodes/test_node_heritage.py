@@ -124,6 +124,7 @@ def test_the_environment_outlasts_a_failed_start_and_is_in_no_result_and_no_file
     orders.script.write_text("#!/bin/sh\necho no use for $ORDERS_ID; exit 1\n")
     results += [refused(host.online("embedded", **orders.options), "node-unhealthy"), host.info(**orders.options)]
     assert "no use for ********" in results[2]["found"] and "top-secret" not in str(results)
+    assert "ORDERS_ID" in results[2]["do"] and "A second start without JAVA_HOME" in results[2]["do"]
     having = {(path, stat.S_IMODE(found[1]), found[2]) for path, found in host.tree().items() if b"top-se" in found[0]}
     assert having == {(str(host.beside("heritage")), 0o600, 0)}
     orders.script.write_text(whole)
@@ -149,3 +150,25 @@ def test_a_service_that_has_gone_down_since_a_run_started_it_comes_back_as_it_wa
     host.pid_file.unlink()
     orders.restart()
     assert orders.process() == orders.was
+
+
+def test_a_service_whose_jdk_was_replaced_starts_as_by_hand_and_keeps_its_other_variables(service, monkeypatch):
+    monkeypatch.delenv("JAVA_HOME", raising=False)
+    orders = service("sls", AS_USER, PROFILE="prod", JAVA_OPTS="-Ddw.atlasdb.namespace=orders")
+    updated = ': "${JAVA_HOME:=/usr}"; [ "$1" = stop ] || [ -d "$JAVA_HOME" ]'
+    orders.script.write_text(orders.script.read_text().replace('[ "$JAVA_HOME" ]', updated))
+    assert "JAVA_HOME" in str(orders.restart()["warnings"])
+    now = orders.process()["environment"]
+    assert now.get("JAVA_HOME") != "/opt/jdk"
+    assert (now["PROFILE"], now["JAVA_OPTS"]) == ("prod", "-Ddw.atlasdb.namespace=orders")
+
+
+def test_a_program_and_a_key_store_that_are_gone_are_found_while_the_service_runs(service):
+    orders = service("sls", "", first='cp /bin/sleep var/sleep; PATH="$PWD/var:$PATH"')
+    program, asked = orders.script.parents[2] / "var/sleep", {**orders.options, "required_files": ["var/sleep"]}
+    found = done(orders.host.info(**asked))
+    assert (found["start_obstacles"], found["missing_files"]) == ([], [])
+    program.unlink()
+    found = done(orders.host.info(**asked))
+    (note,) = found["start_obstacles"]
+    assert (str(program) in note["found"], note["is_grave"], found["missing_files"]) == (True, False, [str(program)])

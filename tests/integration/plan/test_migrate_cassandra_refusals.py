@@ -95,6 +95,17 @@ def test_a_host_of_cassandra_that_nobody_can_look_at_is_refused(one):
     assert "proof-missing" in _codes(run, one.services[0]), run.reasons or run.tail
 
 
+@pytest.mark.refuses("node-would-not-start")
+def test_a_file_with_an_old_password_replication_factor_and_key_store_is_refused_for_each(one):
+    (node,), password = one.nodes, one.services[0].settings.password
+    text = node.config_path.read_text().replace(password, "of-before").replace("Factor: 1", "Factor: 3")
+    node.config_path.write_text(text.replace("server:\n", "server:\n  keyStorePath: var/gone.jks\n", 1))
+    one.set(atlasdb_kvs_overrides={"password": password})
+    run = one.refused()
+    assert _codes(run, one.services[0]) == ["node-would-not-start"] * 3, run.reasons or run.tail
+    assert all(words in str(run.reasons) for words in ("replicationFactor 3", "does not let", "var/gone.jks"))
+
+
 @pytest.mark.refuses("kvs-session-open")
 def test_a_client_that_the_inventory_does_not_know_is_refused(one):
     session = one.lab.cassandra[CASSANDRA].connect()

@@ -147,7 +147,8 @@ def status(refused):
     return run, json.loads(file.read_text())["services"], before, mistakes.fleet.look()
 
 
-@pytest.mark.parametrize("name", MISTAKES)
+# The status starts no node, and so tries nobody's password.
+@pytest.mark.parametrize("name", [name for name in MISTAKES if MISTAKES[name].code != "node-would-not-start"])
 def test_status_names_each_and_says_what_to_type_or_to_look_up_and_alarms_for_what_must_never_be(refused, status, name):
     """It alarms for no other: what only speaks against a handover is no danger to a service that serves."""
     _run, mistakes, _before, _after = refused

@@ -187,7 +187,7 @@ def test_a_node_sends_a_new_login_only_to_a_server_that_its_service_would_trust(
     def arrives(sslmode: str, authority: Path) -> bool:
         login = LoginParameters(NAME, server.password, NAME, sslmode, str(authority / certificates.AUTHORITY))
         tried = check_login([("127.0.0.1", server.server.port)], login)
-        assert tried["denied"] == []
+        assert tried["denied"] == [] and bool(tried["unreached"]) != bool(tried["sessions"])
         return bool(tried["sessions"])
 
     assert arrives("verify-full", tls) and arrives("require", others) and not arrives("verify-ca", others)

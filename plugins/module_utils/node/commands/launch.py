@@ -7,17 +7,21 @@
 from __future__ import annotations
 
 import contextlib
+import glob
 import os
 import re
 import resource
 import shlex
 import shutil
+from collections.abc import Collection
 from typing import NamedTuple
 
-from ...findings import Finding, FindingData
+from ...findings import NOTE, WOULD_NOT_START, Finding, FindingData
+from ...masking import is_secret_name
 from ...snapshot import ProcessUser, StopConsequences
 from ..files import disk
 from ..node import LocalNode
+from ..processes.java import parse_config_override_options
 from ..processes.probe import Look
 from . import logind, saved_environment
 from .program import Setting, variables_of
@@ -37,6 +41,8 @@ _UNSAFE_FOR_ROOT = re.compile(
 """Variables by which the service's user could have its own code run by root's shell. sudo withholds them too."""
 _JAVA_AGENT_OPTION = re.compile(r"(?:^|\s+)-(?:javaagent:|agentlib:|agentpath:|Xrun)\S*")
 """A Java agent's option, which keeps Java from starting if given twice. A script may append it to what it inherits."""
+_JAVA_VARIABLE = re.compile(r"\w*(JAVA|JDK|JRE|JVM|CLASSPATH)\w*|LD_\w+")
+_MAX_NAMES = 12
 
 _SU_COMMAND = re.compile(r"(?<![\w.-])(su|runuser)\s")
 _USER_SWITCH_COMMAND = re.compile(
@@ -66,27 +72,69 @@ class LaunchOptions(NamedTuple):
 
     ``scope`` names the service, if what the command leaves behind is to live outside the login's control group. With
     ``opens_session`` it leaves only after its start: outside a session, su opens one, which may take it along.
+
+    ``supplied`` names the saved variables that a start by hand from this login would lack. Those in ``doubtful`` may
+    be out of date.
     """
 
     user: ProcessUser | None = None
     setting: Setting | None = None
     scope: str | None = None
     opens_session: bool = False
+    supplied: tuple[str, ...] = ()
+    doubtful: tuple[str, ...] = ()
 
 
-def build_start_options(node: LocalNode, user: ProcessUser | None, as_login: bool = False) -> LaunchOptions:
+def build_start_options(
+    node: LocalNode, user: ProcessUser | None, as_login: bool = False, without: Collection[str] = ()
+) -> LaunchOptions:
     """Return the user, environment and systemd scope with which to run the service's start command.
 
     The service ran as ``user``. With ``as_login`` the command runs as Ansible's login, even if that user might run it.
+    The variables in ``without`` are as that login has them.
     """
     if node.manager.start_ends:
         return LaunchOptions(scope=node.service.name if node.manager.start_leaves_a_monitor else None)
     saved, scripts = saved_environment.load_environment(node), _collect_script_text(node.manager.start)
     as_user = not as_login and _starts_as_service_user(node, saved, scripts)
-    setting = _merge_environments(saved, user, as_user, scripts) if saved else None
-    return LaunchOptions(
-        user if as_user else None, setting, node.service.name, as_login or bool(_SU_COMMAND.search(scripts))
+    options = LaunchOptions(
+        user if as_user else None, None, node.service.name, as_login or bool(_SU_COMMAND.search(scripts))
     )
+    if saved is None:
+        return options
+    setting = _merge_environments(saved, user, as_user, scripts)
+    variables = {name: value for name, value in setting.environment.items() if name not in without}
+    variables.update((name, os.environ[name]) for name in without if name in os.environ)
+    by_hand = {**os.environ, **(variables_of(user["uid"]) if user and as_user else {})}
+    supplied = tuple(sorted(name for name, value in variables.items() if value != by_hand.get(name)))
+    doubtful = tuple(name for name in supplied if _may_be_out_of_date(node, name, variables[name], scripts))
+    return options._replace(setting=setting._replace(environment=variables), supplied=supplied, doubtful=doubtful)
+
+
+def _may_be_out_of_date(node: LocalNode, name: str, value: str, scripts: str) -> bool:
+    """Return whether a start may need another value of a saved variable, and is safe without the saved one.
+
+    An update may have replaced the JVM or a folder, and a script may fetch a new password. A variable that may choose
+    the service's file or its store always stays.
+    """
+    if name == "PATH":
+        return shutil.which("java") not in (None, shutil.which("java", path=value))
+    if parse_config_override_options(value) or os.path.basename(node.install.path) in value:
+        return False
+    is_gone = os.path.isabs(value) and not glob.glob(value.partition(":")[0])
+    is_fetched = is_secret_name(name) and re.search(rf"\b{re.escape(name)}:?=", scripts)
+    return bool(_JAVA_VARIABLE.fullmatch(name) or is_gone or is_fetched)
+
+
+def describe_supplied(launch: LaunchOptions, without: Collection[str]) -> str:
+    """Return sentences on what the run has given a start that has failed, and what it has tried ``without``."""
+    if launch.setting is None:
+        return ""
+    names = sorted(launch.supplied, key=lambda name: name not in launch.doubtful)
+    more = f" and {len(names) - _MAX_NAMES} more" if len(names) > _MAX_NAMES else ""
+    variables = f", and its variables {', '.join(names[:_MAX_NAMES])}{more}" if names else ""
+    retried = f" A second start without {', '.join(without)} has failed too." if without else ""
+    return f" The run gave the start the limits and umask of the last process{variables}.{retried}"
 
 
 def build_stop_options(node: LocalNode, user: ProcessUser | None) -> LaunchOptions:
@@ -190,7 +238,22 @@ def predict_stop_consequences(node: LocalNode, probe: Look) -> StopConsequences:
     """
     prediction = node.manager.after_stop()
     refusal = prediction["why_not_startable"] or _check_service_survives_logout(node)
-    return {**prediction, "why_not_startable": refusal, "not_carried": _list_settings_lost_on_restart(node, probe)}
+    return {
+        **prediction,
+        "why_not_startable": refusal,
+        "start_obstacles": prediction.get("start_obstacles") or _note_removed_code(node, probe),
+        "not_carried": _list_settings_lost_on_restart(node, probe),
+    }
+
+
+def _note_removed_code(node: LocalNode, probe: Look) -> list[FindingData]:
+    """Return a note if the service runs code that an update has removed. Its start command may well find the new."""
+    removed = [path for pid in probe.pids for path in node.processes.removed_code(pid)]
+    do = "Restart one node first, by hand or in a rehearsal."
+    return [
+        Finding(WOULD_NOT_START, f"Its process runs {path}, which is gone.", do, NOTE).as_stop_check_entry()
+        for path in removed[:1]
+    ]
 
 
 def _check_service_survives_logout(node: LocalNode) -> FindingData | None:

@@ -11,7 +11,9 @@ import re
 
 from ...snapshot import AtlasdbVersion, JarAndKeyStoreInfo
 from ..node import LocalNode
+from ..processes.java import overrides_tls_stores
 from ..processes.probe import Look
+from ..processes.procfs import DELETED
 from .file_view import ProcessFileView
 from .plain_file import unreadable
 
@@ -25,8 +27,19 @@ def inspect_jars_and_tls_stores(
     """Return the AtlasDB version of the service's jars, and which ``required`` files are missing or unreadable.
 
     The ``folders`` of the jars may be a container's or the host's. While a container is down, the version is the one
-    from before its hold, and no file counts as missing.
+    from before its hold, and no file counts as missing. A relative path counts only if all processes of the service
+    work in one folder.
     """
+    places = {node.processes.working_folder(pid) for pid in probe.pids if required}
+    folder = places.pop() if len(places) == 1 and not any(place.endswith(DELETED) for place in places) else ""
+    paths = list(filter(os.path.isabs, (os.path.join(folder, path) for path in required)))
+    found = _inspect(node, probe, folders, paths)
+    if found["missing_files"] or found["unreadable_files"]:
+        found["overrides_tls_stores"] = overrides_tls_stores(node.processes, probe.pids)
+    return found
+
+
+def _inspect(node: LocalNode, probe: Look, folders: list[str], required: list[str]) -> JarAndKeyStoreInfo:
     if node.lacks_its_container(probe):
         return _build_result(node.before.get("atlasdb_version") or find_atlasdb_version(folders), [], [])
     view = ProcessFileView(node.processes, probe.main) if probe.main else None

@@ -7,12 +7,13 @@
 from __future__ import annotations
 
 import contextlib
+import glob
 import os
 import re
 import shlex
 from dataclasses import replace
 
-from ...findings import Finding
+from ...findings import NOTE, REFUSAL, WOULD_NOT_START, Finding
 from ...refusal import Refusal
 from ...snapshot import ProcessSnapshot, ServiceManagerFacts, StopConsequences
 from ..commands import logind
@@ -47,6 +48,12 @@ _GROUP = re.compile(r"/(?:user@(\d+)\.service/(?:[^/]+/)*?)?(?!user@)([^/]+\.ser
 # These properties list the units that stop, or start, together with a unit.
 _STOP_ALONG = ("RequiredBy", "RequisiteOf", "BoundBy", "ConsistsOf", "PropagatesStopTo")
 _START_ALONG = ("Requires", "BindsTo", "Wants", "Upholds")
+_MAY_PROVIDE_PATHS = ("ExecStartPre", "RootDirectory", "RootImage", "BindPaths", "BindReadOnlyPaths")
+_AT_START = ("ExecStart", "EnvironmentFiles", "WorkingDirectory", "NeedDaemonReload", *_MAY_PROVIDE_PATHS)
+# Each command and each file has a line of its own.
+_REPEATED = ("Exec", "EnvironmentFiles")
+_PROGRAM = re.compile(r"\{ path=(.*?) ; ")
+_VARIABLES = re.compile(r"(/.*?) \(ignore_errors=(yes|no)\)")
 _LISTED = re.compile(r'"((?:[^"\\]|\\.)*)"|(\S+)')
 
 _NAME_IT = "Correct atlasdb_service_unit; systemctl list-units --type=service --all shows the names on that node."
@@ -201,7 +208,7 @@ class Systemd(Manager):
 
     def after_stop(self) -> StopConsequences:
         # An older systemd omits the properties that it does not know.
-        found = self._show(",".join(("LoadState", "CanStart", "Transient", *_STOP_ALONG, *_START_ALONG)))
+        found = self._show(",".join(("LoadState", "CanStart", "Transient", *_STOP_ALONG, *_START_ALONG, *_AT_START)))
         why_not = None
         if found.get("Transient") == "yes":
             said = f"{self._unit} is transient: once it stops, systemd does not know it any more."
@@ -216,7 +223,24 @@ class Systemd(Manager):
         )
         services = sorted(name for name in stopped - started if name.endswith(".service"))
         stay_down = [name for name in services if not self._triggers(self._show("TriggeredBy", name))]
-        return {"why_not_startable": why_not, "stops_along": [name for name in stay_down if self._is_up(name)]}
+        return {
+            "why_not_startable": why_not,
+            "stops_along": [name for name in stay_down if self._is_up(name)],
+            "start_obstacles": [finding.as_stop_check_entry() for finding in self._find_lost_paths(found)],
+        }
+
+    def _find_lost_paths(self, found: dict[str, str]) -> list[Finding]:
+        """Return a finding for each program, folder or file of variables that the unit must have, and that is gone."""
+        paths = [*_PROGRAM.findall(found.get("ExecStart", "")), found.get("WorkingDirectory", "")]
+        paths += [path for path, may_lack in _VARIABLES.findall(found.get("EnvironmentFiles", "")) if may_lack == "no"]
+        is_sure = os.geteuid() == 0 and not any(found.get(name) for name in _MAY_PROVIDE_PATHS)
+        is_sure &= found.get("NeedDaemonReload") != "yes"  # The hold reloads the unit's file.
+        do = "Put it back, or correct the unit."
+        return [
+            Finding(WOULD_NOT_START, f"{self._unit} needs {path}, which is gone.", do, REFUSAL if is_sure else NOTE)
+            for path in paths
+            if os.path.isabs(path) and not (os.path.exists(path) or glob.glob(path))
+        ]
 
     def _is_up(self, unit: str) -> bool:
         return self._show("ActiveState", unit).get("ActiveState") in ("active", "activating", "reloading")
@@ -225,8 +249,7 @@ class Systemd(Manager):
         found: dict[str, str] = {}
         for line in self._call("show", "-p", properties, unit or self._unit).splitlines():
             name, _equals, value = line.partition("=")
-            # Each command has a line of its own.
-            found[name] = f"{found[name]} {value}" if name in found and name.startswith("Exec") else value
+            found[name] = f"{found[name]} {value}" if name in found and name.startswith(_REPEATED) else value
         return found
 
     def _call(self, *arguments: str) -> str:

@@ -27,6 +27,10 @@ _TLS_REQUEST = 80877103
 _MAX_MESSAGE_BYTES = 1 << 16
 _MAX_SCRAM_ITERATIONS = 10_000_000
 _AUTH_OK, _AUTH_CLEARTEXT, _AUTH_MD5, _AUTH_SASL = 0, 3, 5, 10
+_OUT_OF_DATE, _UNKNOWN_AUTHORITY = (9, 10), (18, 19, 20)
+"""OpenSSL's codes for a certificate that it does not accept."""
+_VERIFY_PARTIAL_CHAIN = 0x80000
+"""Makes OpenSSL trust an intermediate authority, as Java does. Python has a name for it only since 3.10."""
 _TRANSIENT_SQLSTATES = ("53", "57")
 """The classes of SQLSTATE for a server that is full, or does not serve just now."""
 
@@ -45,8 +49,16 @@ class LoginDenied(Exception):
     """PostgreSQL, or a pooler before it, has rejected the login. The text is the server's own message."""
 
 
+class PasswordRejected(LoginDenied):
+    """The server has rejected the password itself. Further attempts with it could lock the account."""
+
+
 class LoginInconclusive(Exception):
     """A login attempt has shown neither that the credentials work nor that they are rejected. The text says why."""
+
+
+class NoConnection(LoginInconclusive):
+    """The server cannot be reached, or not with the TLS that is asked for. PostgreSQL's own driver would fail too."""
 
 
 def query_first_row(host: str, address: str, port: int, login: LoginParameters, query: str) -> list[str]:
@@ -57,23 +69,31 @@ def query_first_row(host: str, address: str, port: int, login: LoginParameters, 
     try:
         return _connect_and_query(host, address, port, login, query)
     except LoginDenied as denied:
-        if login.sslmode not in ("allow", "prefer"):
+        if login.sslmode not in ("allow", "prefer") or isinstance(denied, PasswordRejected):
             raise
         # The driver tries both, since pg_hba.conf may allow only one.
         try:
             return _connect_and_query(host, address, port, login._replace(sslmode="disable"), query)
+        except PasswordRejected:
+            raise
         except (LoginDenied, LoginInconclusive):
             raise denied from None
 
 
 def _connect_and_query(host: str, address: str, port: int, login: LoginParameters, query: str) -> list[str]:
     try:
-        with socket.create_connection((address, port), _TIMEOUT_SECONDS) as plain, _negotiate_tls(
-            plain, host, login
-        ) as wire:
+        plain = socket.create_connection((address, port), _TIMEOUT_SECONDS)
+    except OSError as error:
+        raise NoConnection(error.strerror or str(error)) from None
+    try:
+        with plain, _negotiate_tls(plain, host, login) as wire:
             session = _WireSession(wire)
             session.log_in(login)
             return session.fetch_first_row(query)
+    except ssl.SSLCertVerificationError as error:
+        # Java matches names by other rules, and has other authorities by default.
+        is_sure = error.verify_code in _OUT_OF_DATE or (login.ca_path and error.verify_code in _UNKNOWN_AUTHORITY)
+        raise (NoConnection if is_sure else LoginInconclusive)(error.strerror) from None
     except OSError as error:
         raise LoginInconclusive(error.strerror or str(error)) from None
     except (ValueError, KeyError, struct.error):
@@ -88,12 +108,13 @@ def _negotiate_tls(wire: socket.socket, host: str, login: LoginParameters) -> so
     if wire.recv(1) != b"S":
         if login.sslmode in ("allow", "prefer"):
             return wire
-        raise LoginInconclusive(f"it offers no TLS, and sslmode is {login.sslmode}")
+        raise NoConnection(f"it offers no TLS, and sslmode is {login.sslmode}")
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname = login.sslmode == "verify-full"
     if not login.sslmode.startswith("verify"):
         context.verify_mode = ssl.CERT_NONE
     elif login.ca_path:
+        context.verify_flags |= _VERIFY_PARTIAL_CHAIN
         context.load_verify_locations(login.ca_path)
     else:
         context.load_default_certs()
@@ -112,6 +133,14 @@ class _WireSession:
             b"", struct.pack("!I", _PROTOCOL_VERSION) + b"".join(setting.encode() + b"\0" for setting in settings)
         )
         method, payload = self._read_auth_request()
+        if method != _AUTH_OK:
+            try:
+                self._authenticate(login, method, payload)
+            except LoginDenied as denied:
+                raise PasswordRejected(str(denied)) from None
+        self._wait_for_message(b"Z")
+
+    def _authenticate(self, login: LoginParameters, method: int, payload: bytes) -> None:
         if method == _AUTH_CLEARTEXT:
             self._send_message(b"p", login.password.encode() + b"\0")
         elif method == _AUTH_MD5:
@@ -119,9 +148,9 @@ class _WireSession:
             self._send_message(b"p", b"md5" + hashlib.md5(stored.encode() + payload).hexdigest().encode() + b"\0")
         elif method == _AUTH_SASL and b"SCRAM-SHA-256" in payload.split(b"\0"):
             self._authenticate_by_scram(login.password)
-        elif method != _AUTH_OK:
+        else:
             raise LoginInconclusive("it asks for another proof than a password")
-        self._wait_for_message(b"Z")
+        self._read_auth_request()
 
     def _authenticate_by_scram(self, password: str) -> None:
         first = b"n=,r=" + base64.b64encode(os.urandom(18))

@@ -6,12 +6,19 @@
 
 from __future__ import annotations
 
+import codecs
+import contextlib
+import os
+
 from ...addresses import addresses_of
 from ...printable import brief
 from ...snapshot import LoginTestResult
+from ..commands.as_service import ExecutionContext, RunAsServiceError, run_in_container, run_in_service_context
+from ..processes.procfs import Processes
 from ..processes.sockets import endpoint
-from .client import LoginDenied, LoginInconclusive, LoginParameters, query_first_row
+from .client import LoginDenied, LoginInconclusive, LoginParameters, NoConnection, PasswordRejected, query_first_row
 
+_TIMEOUT_SECONDS = 120
 _IDENTITY_QUERY = (
     "SELECT session_user, (SELECT system_identifier FROM pg_control_system()), oid FROM pg_database"
     " WHERE datname = current_database()"
@@ -21,12 +28,13 @@ _IDENTITY_QUERY = (
 def check_login(servers: list[tuple[str, int]], login: LoginParameters) -> LoginTestResult:
     """Log in at each address of each PostgreSQL server, and return which accept, deny or cannot be tested.
 
-    This is the result of kvs_login_info. The service may get any of these addresses.
+    This is the result of kvs_login_info. The service may get any of these addresses. A server that has rejected the
+    password does not get it again at its other addresses.
     """
-    result: LoginTestResult = {"sessions": [], "denied": [], "untried": []}
+    result: LoginTestResult = {"sessions": [], "denied": [], "untried": [], "unreached": [], "wrong_password": False}
     for host, port in servers:
         addresses = addresses_of(host)
-        result["untried"] += [] if addresses else [f"{host} does not resolve"]
+        result["unreached"] += [] if addresses else [f"{host} does not resolve"]
         for address in addresses:
             at = endpoint(address, port)
             try:
@@ -37,6 +45,25 @@ def check_login(servers: list[tuple[str, int]], login: LoginParameters) -> Login
                 )
             except LoginDenied as error:
                 result["denied"].append(f"{at} says: {brief(str(error))}")
+                if isinstance(error, PasswordRejected):
+                    result["wrong_password"] = True
+                    break
+            except NoConnection as error:
+                result["unreached"].append(f"{at}: {brief(str(error))}")
             except (LoginInconclusive, ValueError) as error:
                 result["untried"].append(f"{at}: {brief(str(error))}")
+    result["untried"] += result["unreached"]
     return result
+
+
+def check_login_as_service(servers: list[tuple[str, int]], login: LoginParameters, pid: int | None) -> LoginTestResult:
+    """Call check_login with the user, folder and container of the process ``pid``, as far as this login can."""
+    processes = Processes()
+    if pid:
+        context = ExecutionContext(pid, processes.user(pid), processes.working_folder(pid))
+        codecs.lookup("idna")
+        with contextlib.suppress(RunAsServiceError):
+            if os.geteuid() == 0 or context.runs_as_service_user():
+                return run_in_service_context(context, lambda: check_login(servers, login), _TIMEOUT_SECONDS)
+    # The service may reach what another user or network does not.
+    return {**run_in_container(ExecutionContext(pid, None, None), lambda: check_login(servers, login)), "unreached": []}

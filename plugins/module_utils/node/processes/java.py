@@ -66,6 +66,11 @@ def list_proxy_and_dns_options(processes: Processes, pids: list[int]) -> list[st
     return sorted({name for pid in pids for name in _read_property_names(processes, pid) if ROUTING_OPTION.match(name)})
 
 
+def overrides_tls_stores(processes: Processes, pids: list[int]) -> bool:
+    """Return whether a Java option of the processes replaces the path of a key store or trust store in their file."""
+    return any(name.endswith("StorePath") for pid in pids for name in _read_property_names(processes, pid))
+
+
 def _read_property_names(processes: Processes, pid: int) -> set[str]:
     environment = processes.environment(pid)
     words = processes.command_line(pid)

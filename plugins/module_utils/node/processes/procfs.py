@@ -24,6 +24,8 @@ TICKS_PER_SECOND = os.sysconf("SC_CLK_TCK")
 _USUAL_EPHEMERAL_PORTS = (32768, 60999)
 GRAIN_SECONDS = 0.1
 """Process and file times have the resolution of a kernel tick, which is at most a hundredth of a second."""
+DELETED = " (deleted)"
+"""The kernel appends this to the path of a file that was removed or replaced since a process opened it."""
 _LONGEST_OPTIONS = 1 << 20
 
 
@@ -181,6 +183,12 @@ class Processes:
     def working_folder(self, pid: int) -> str:
         """The working directory; empty if it cannot be read."""
         return self._target(f"{pid}/cwd")
+
+    def removed_code(self, pid: int) -> list[str]:
+        """The paths of the process's program and open jars at which there is no file any more."""
+        jars = [path for path in self.open_files(pid) if path.endswith(f".jar{DELETED}")]
+        paths = [path[: -len(DELETED)] for path in (self._target(f"{pid}/exe"), *jars) if path.endswith(DELETED)]
+        return [path for path in paths if not os.path.exists(self.root_folder(pid) + path)]
 
     def stream(self, pid: int, number: int) -> str:
         """What a descriptor is open on, such as a path or ``pipe:[7]``; empty if it cannot be read."""

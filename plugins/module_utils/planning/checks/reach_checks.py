@@ -12,7 +12,6 @@ from ...client_config.versions import parse_version
 from ...findings import (
     NAMED_NODE,
     NODE_REACH,
-    NOTE,
     REFUSAL,
     UNCHECKED,
     Finding,
@@ -35,6 +34,7 @@ def check_nodes_reach_timelock(service: ServiceFacts, action_plan: ActionPlan) -
     if action_plan.todo in (NOTHING, LEFT_ALONE):
         return []
     started = [node for node in service.nodes if node.name in action_plan.stop or not node.serves]
+    started = [node for node in started if node.name not in service.broken_node_names]
     names = group_by_key((finding, node.name) for node in started for finding in _collect_node_findings(node, service))
     return [_add_node_names_to_finding(finding, ", ".join(nodes)) for finding, nodes in names.items()]
 
@@ -56,14 +56,14 @@ def _collect_node_findings(node: Node, service: ServiceFacts) -> list[Finding]:
     of_tls_stores = [_make_refusal_if_client_affected(Finding.from_data(data), node) for data in reach["findings"]]
     if reach["unchecked"]:
         skipped = f"the route to TimeLock and the handshake, by timelock_reach_unchecked ({reach['unchecked']})"
-        return [*map(_downgrade_to_note, of_tls_stores), Finding("", skipped, kind=UNCHECKED)]
+        return [*map(Finding.as_note, of_tls_stores), Finding("", skipped, kind=UNCHECKED)]
     if service.timelock.refusals:  # the controller has met the cause, and names it
         return of_tls_stores
     of_servers = _summarize_server_failures(reach["servers"], service.timelock.silent)
     if not reach["detours"]:
         return of_tls_stores + of_servers
     detour = f"the route that the service takes to TimeLock with its {', '.join(reach['detours'])}"
-    return [*of_tls_stores, *map(_downgrade_to_note, of_servers), Finding("", detour, kind=UNCHECKED)]
+    return [*of_tls_stores, *map(Finding.as_note, of_servers), Finding("", detour, kind=UNCHECKED)]
 
 
 def _make_refusal_if_client_affected(finding: Finding, node: Node) -> Finding:
@@ -72,10 +72,6 @@ def _make_refusal_if_client_affected(finding: Finding, node: Node) -> Finding:
     except Refusal:  # no version makes it sure, or the client's is not known
         return finding
     return finding.copy_with(kind=REFUSAL) if is_sure else finding
-
-
-def _downgrade_to_note(finding: Finding) -> Finding:
-    return finding.copy_with(kind=NOTE) if finding.is_refusal else finding
 
 
 def _summarize_server_failures(results: Mapping[str, FindingData | None], silent: Container[str]) -> list[Finding]:
@@ -89,4 +85,4 @@ def _summarize_server_failures(results: Mapping[str, FindingData | None], silent
     reported = [url for url in failed if all_refuse or url not in silent]
     urls = group_by_key((failed[url], url) for url in reported)
     findings = [finding.copy_with(found=f"at {', '.join(where)}: {finding.found}") for finding, where in urls.items()]
-    return findings if all_refuse else [_downgrade_to_note(finding) for finding in findings]
+    return findings if all_refuse else [finding.as_note() for finding in findings]

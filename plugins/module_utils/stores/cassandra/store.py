@@ -35,6 +35,7 @@ from ..interface import (
     LoginChange,
     LoginState,
     Obstacle,
+    StartingClients,
     Store,
     Trial,
     Untried,
@@ -49,6 +50,7 @@ from .record import CassandraRecord
 from .rights import missing_use
 from .row import TABLE, Cell, Cells
 from .sessions import list_other_sessions
+from .start_needs import check_keyspace_for_start
 
 SETTLE_SECONDS = 45
 _PAUSE_SECONDS = 0.3
@@ -110,6 +112,9 @@ class CassandraStore(Store):
         if self._thrift_port not in used:
             return []
         return cassandra_thrift.check_same_cluster(self._connection, self._hosts, self._thrift_port)
+
+    def check_start(self, clients: StartingClients) -> list[Finding]:
+        return check_keyspace_for_start(self._connection, self._keyspace, clients.replication_factors)
 
     def try_changes(self, trial: Trial) -> Obstacle | None:
         """Cassandra undoes nothing, so each batch has a condition that cannot hold. A fence's statements have none."""

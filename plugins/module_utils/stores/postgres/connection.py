@@ -14,6 +14,7 @@ import time
 from contextlib import contextmanager
 from functools import partial
 
+from ...findings import WRONG_PASSWORD
 from ...identity import Identity
 from ...printable import brief
 from ...refusal import Refusal
@@ -321,10 +322,11 @@ class PostgresConnection:
         )  # fmt: skip
         if any(denial in said for denial in denials):
             found = f"{self.where} does not let the login {self.user} in: {reason}."
-            stray = stray_space(self._kvs.get("password")) if _WRONG_PASSWORD.search(said) else None
+            concerns = WRONG_PASSWORD if _WRONG_PASSWORD.search(said) else ""
+            stray = stray_space(self._kvs.get("password")) if concerns else None
             if stray:
-                return Refusal("kvs-denied", f"{found} {stray[0]}", stray[1])
-            return Refusal("kvs-denied", found, _to_get_in(said))
+                return Refusal("kvs-denied", f"{found} {stray[0]}", stray[1], concerns)
+            return Refusal("kvs-denied", found, _to_get_in(said), concerns)
         if all("hot standby" in one for one in reasons):
             return Refusal("kvs-identity", f"None of {self.where} is a primary: {reason}.")
         do = self._of_certificate(said) or _to_get_in(said)

@@ -32,6 +32,7 @@ from ..interface import (
     LoginState,
     Obstacle,
     Standby,
+    StartingClients,
     Store,
     Trial,
     unseen,
@@ -55,6 +56,7 @@ from . import (
 )
 from .connection import ConnectionLost, PostgresConnection
 from .parameters import parse_kvs_hosts
+from .start_needs import check_rights_for_start
 from .table import LEGACY, LIVE, Place
 
 SESSIONS_END_SECONDS = 15
@@ -161,6 +163,12 @@ class PostgresStore(Store):
                 *postgres_replayed_locks.check_standby_lock_replay(cursor, place, self._table),
                 *postgres_record_access.check_record_access(cursor, place.oid),
             ]
+
+        return self._connection.read(look)
+
+    def check_start(self, clients: StartingClients) -> list[Finding]:
+        def look(cursor) -> list[Finding]:
+            return check_rights_for_start(cursor, self._login, self._place(cursor).schema, self._table, clients.count)
 
         return self._connection.read(look)
 

@@ -310,6 +310,12 @@ class Mistakes:
         self._set(service.nodes[0], atlasdb_kvs_overrides={"password": "wrong"})
         return "password authentication failed"
 
+    @_mistake("node-would-not-start")
+    def a_rotated_password_that_only_the_collection_is_given(self, service: Service) -> str:
+        self._edit(service.nodes[0], service.settings.password, "of-before-the-rotation")
+        self._set(service.nodes[0], atlasdb_kvs_overrides={"password": service.settings.password})
+        return "password authentication failed"
+
     @_mistake("kvs-denied")
     def a_table_that_belongs_to_another(self, service: Service) -> str:
         self._run(

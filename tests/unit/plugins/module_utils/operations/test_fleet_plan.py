@@ -33,7 +33,7 @@ def test_of_a_timelock_that_was_not_asked_nothing_is_said(monkeypatch):
     monkeypatch.setattr(fleet_plan, "trust_in", lambda kvs: None)
     monkeypatch.setattr(fleet_plan, "describe_store", lambda store: read)
     monkeypatch.setattr(fleet_plan, "sessions_of", lambda *_: {key: read[key] for key in ("sessions", "view")})
-    lists = {"known_clients": [], "ignore_sessions": [], "poolers": []}
+    lists = {"known_clients": [], "ignore_sessions": [], "poolers": [], "logins": []}
     params = {
         **dict.fromkeys(fleet_plan.ARGUMENT_SPEC),
         "nodes": [fleets.node(number, look=fleets.look(number, "timelock")) for number in (1, 2, 3)],

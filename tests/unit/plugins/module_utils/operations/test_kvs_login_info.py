@@ -54,5 +54,6 @@ def test_a_host_that_only_the_service_can_resolve_is_taken_from_its_connections(
 
 def test_a_rule_against_the_host_says_nothing_of_a_service_with_a_network_of_its_own():
     answer = {"sessions": [], "denied": ["no pg_hba.conf entry for host"], "untried": []}
+    answer |= {"unreached": [], "wrong_password": False}
     assert check_login_from_node(look(), LOGIN, lambda _question: answer) == answer
     assert check_login_from_node(look(connected=()), LOGIN, lambda _question: answer)["denied"] == []

@@ -1,0 +1,117 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Tries what the next start of a running node needs: its login, its rights in the store, and its files for TLS."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import closing
+from typing import Any, NamedTuple
+
+from ..client_config.node_facts import NodeConfig
+from ..client_config.reading import ClientConfig
+from ..findings import NOTE, REFUSAL, UNCHECKED, WOULD_NOT_START, WRONG_PASSWORD, Finding, FindingData
+from ..planning.grouping import group_by_key
+from ..planning.nodes import Node
+from ..planning.store_snapshot import StoreSnapshot
+from ..refusal import Refusal
+from ..run.operation import Result
+from ..snapshot import LoginTestResult, NodeSnapshot, StartTrial, StartTrials
+from ..stores.interface import StartingClients, Store
+from ..stores.opening import open_store
+from .kvs_login_info import try_login_by_route
+
+
+class NodeCalls(NamedTuple):
+    """Runs kvs_login_info with these options, and node_info with these ``required_files``."""
+
+    try_login: Callable[[Result], Result]
+    find_files: Callable[[list[str]], Mapping[str, Any]]
+
+
+def try_starts(
+    facts: NodeSnapshot, node: NodeConfig, params: Mapping[str, Any], calls: NodeCalls
+) -> tuple[StartTrials, list[dict[str, str]]]:
+    """Return what a start would meet, and the logins that the controller must try since the node cannot.
+
+    ``params`` are those of client_config_info, and ``facts`` is its result so far.
+    """
+    files = node.transformed(params["reverse"], params["rename_to"]) if facts["planned"]["changed"] else None
+    present, planned = node.read_as_service(), node.read_as_service(files)
+    is_same_login = (planned.start_needs.login, planned.way) == (present.start_needs.login, present.way)
+    # The fence has checks of its own, and a rollback lets the old login in only after the stop.
+    is_of_fence = params["new_login"] and planned.login != present.login
+    before = after = _try_start(facts, present, _try_login(facts, present, calls), calls)
+    if not is_same_login:
+        after = _try_start(facts, planned, None if is_of_fence else _try_login(facts, planned, calls), calls)
+    elif planned.start_needs != present.start_needs:
+        after = _try_start(facts, planned, before["login_tried"], calls)
+    left = {"present": None if before["login_tried"] else present.start_needs.login}
+    left["planned"] = None if after["login_tried"] or is_of_fence else planned.start_needs.login
+    return {"present": before, "planned": after}, [{**login, "files": name} for name, login in left.items() if login]
+
+
+def _try_login(facts: NodeSnapshot, config: ClientConfig, calls: NodeCalls) -> LoginTestResult | None:
+    needs, route = config.start_needs, config.way
+    if not (needs.login and route) or needs.has_own_connection or facts["probe"].get("workload"):
+        return None
+    tried = try_login_by_route(facts, route, needs.login, calls.try_login)
+    return {**tried, "unreached": []} if facts["probe"]["java_options"] else tried
+
+
+def _try_start(
+    facts: NodeSnapshot, config: ClientConfig, login_tried: LoginTestResult | None, calls: NodeCalls
+) -> StartTrial:
+    needs = config.start_needs
+    has_files = needs.files and not facts["probe"].get("workload")
+    return StartTrial(
+        login=needs.login["username"] if needs.login else None,
+        login_tried=login_tried,
+        findings=_describe_lost_files(calls.find_files(sorted(set(needs.files)))) if has_files else [],
+        replication_factor=needs.replication_factor,
+    )
+
+
+def _describe_lost_files(found: Mapping[str, Any]) -> list[FindingData]:
+    kind = NOTE if found.get("overrides_tls_stores") else REFUSAL
+    faults = (("missing_files", "does not exist"), ("unreadable_files", "the service's user cannot read"))
+    do = "Put a file there that the service can read, or correct the path."
+    return [
+        Finding(WOULD_NOT_START, f"Its configuration names {path}, which {fault}.", do, kind).as_stop_check_entry()
+        for key, fault in faults
+        for path in found.get(key, ())
+    ]
+
+
+def try_store_for_start(
+    store: Store, kvs: Result, logins: Sequence[Mapping[str, str]], nodes: Sequence[Node], view: StoreSnapshot
+) -> StoreSnapshot:
+    """Return what the controller finds against a start of the ``nodes``. It tries each of the ``logins`` once."""
+    trials = [node.facts["start_trials"]["planned"] for node in nodes if "start_trials" in node.facts]
+    if not trials:
+        return {}
+    factors = frozenset(filter(None, (trial["replication_factor"] for trial in trials)))
+    # Clients behind a pooler share its sessions.
+    clients = StartingClients(1 if view.get("shown") else sum(node.replicas for node in nodes), factors)
+    users = group_by_key(((one["username"], one["password"]), (one["node"], one["files"])) for one in logins)
+    faults: dict[tuple[str, str], Finding] = {}
+    for (user, password), starts in users.items():
+        is_tried = (user, password) == (kvs["user"], kvs["password"])
+        if not is_tried and (fault := _log_in({**kvs, "user": user, "password": password}, view)):
+            faults.update(dict.fromkeys(starts, fault))
+    return {"start_obstacles": store.check_start(clients), "login_faults": faults}
+
+
+def _log_in(kvs: Result, view: StoreSnapshot) -> Finding | None:
+    try:
+        with closing(open_store(kvs)) as store:
+            store.read()
+    except Refusal as refusal:
+        is_sure = refusal.code == "kvs-denied"
+        if kvs["type"] == "postgres":  # Its rules depend on the address, and a pooler has logins of its own.
+            has_session = any(session["user"] == kvs["user"] for session in view["sessions"])
+            is_sure = refusal.concerns == WRONG_PASSWORD and has_session
+        return Finding(WOULD_NOT_START, refusal.found, kind=REFUSAL if is_sure else UNCHECKED)
+    return None

@@ -1,0 +1,33 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Makes the checks of a keyspace that AtlasDB makes only at its start (CassandraVerifier, 0.905.0)."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from ...findings import NOTE, REFUSAL, WOULD_NOT_START, Finding
+from .cluster import replication
+from .connection import CassandraConnection
+
+
+def check_keyspace_for_start(connection: CassandraConnection, keyspace: str, factors: Collection[int]) -> list[Finding]:
+    """Return findings if the nodes disagree on the schema, or the keyspace has other replication ``factors``."""
+    own, others = connection.look_at_one(
+        [f"SELECT data_center, schema_version FROM system.{table}" for table in ("local", "peers")]
+    )
+    findings, settings = [], replication(connection, keyspace) or {}
+    # The tables do not say which nodes are down, and AtlasDB does not count those.
+    if len({row["schema_version"] for row in own + others} - {None}) > 1:
+        found = "The nodes of Cassandra have different versions of the schema, and AtlasDB waits for them to agree."
+        findings.append(Finding(WOULD_NOT_START, found, "Check that with nodetool describecluster.", NOTE))
+    copies = {name: str(settings[name]) for row in own + others if (name := row["data_center"]) in settings}
+    for factor in sorted(factor for factor in factors if {*copies.values()} - {str(factor)}):
+        listed = ", ".join(f"{number} in {name}" for name, number in sorted(copies.items()))
+        found = f"A node's file has replicationFactor {factor}, and the keyspace {keyspace} has {listed}."
+        # Later versions accept a second data centre that is being filled.
+        kind = NOTE if str(factor) in copies.values() else REFUSAL
+        findings.append(Finding(WOULD_NOT_START, found, "Correct replicationFactor in every node's file.", kind))
+    return findings

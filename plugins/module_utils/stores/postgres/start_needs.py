@@ -1,0 +1,60 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Finds what PostgreSQL would deny AtlasDB at its next start, although it lets the open sessions go on.
+
+Each start runs CREATE TABLE for tables that exist, CREATE INDEX on _metadata, and an INSERT into dual. It ignores only
+the error that these exist already (PostgresTableInitializer, InDbTimestampBoundStore; 0.49.0 to 0.905.0).
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from ...findings import WOULD_NOT_START, Finding
+from ...node.postgres.client import APPLICATION_NAME
+from .settings import read_login_settings
+from .withheld import query_rows_if_allowed
+
+if TYPE_CHECKING:
+    from psycopg import Cursor
+
+_MISSING = """
+WITH login AS (
+    SELECT * FROM pg_roles r WHERE rolname = %(login)s AND EXISTS (
+        SELECT FROM pg_stat_activity WHERE usesysid = r.oid AND datname = current_database()
+        AND strpos(application_name, %(own)s) <> 1)
+), acting AS (SELECT r.oid, r.rolname FROM pg_roles r, login WHERE r.rolname = %(role)s
+), place AS (SELECT oid, nspname FROM pg_namespace WHERE nspname = %(schema)s)
+SELECT format('ALTER ROLE %%I LOGIN', rolname) FROM login WHERE NOT rolcanlogin
+UNION ALL SELECT format('ALTER ROLE %%I CONNECTION LIMIT -1', rolname) FROM login
+    WHERE rolconnlimit BETWEEN 0 AND %(clients)s - 1 AND NOT rolsuper
+UNION ALL SELECT format('ALTER DATABASE %%I CONNECTION LIMIT -1', datname) FROM login, pg_database
+    WHERE datname = current_database() AND datconnlimit BETWEEN 0 AND %(clients)s - 1 AND NOT rolsuper
+UNION ALL SELECT format('GRANT CONNECT ON DATABASE %%I TO %%I', current_database(), rolname) FROM login
+    WHERE NOT has_database_privilege(oid, current_database(), 'CONNECT')
+UNION ALL SELECT format('GRANT CREATE ON SCHEMA %%I TO %%I', nspname, rolname) FROM acting, place
+    WHERE NOT has_schema_privilege(acting.oid, place.oid, 'CREATE')
+UNION ALL SELECT format('ALTER TABLE %%I._metadata OWNER TO %%I', nspname, rolname) FROM acting, place, pg_class
+    WHERE relnamespace = place.oid AND relname = '_metadata' AND %(table)s = '_timestamp'
+    AND NOT pg_has_role(acting.oid, relowner, 'USAGE')
+UNION ALL SELECT format('GRANT %%s ON %%I.%%I TO %%I', privilege, nspname, relname, rolname)
+    FROM acting, place, pg_class c JOIN (VALUES
+        (%(table)s, 'SELECT'), (%(table)s, 'UPDATE'), ('dual', 'SELECT'), ('dual', 'INSERT'),
+        ('pt_retriable_txn_log_v1', 'INSERT')
+    ) AS needed (name, privilege) ON c.relname = needed.name
+    WHERE relnamespace = place.oid AND NOT has_any_column_privilege(acting.oid, c.oid, privilege)
+"""
+"""A login without a session may be only a pooler's name. With a table prefix, _metadata may be another service's."""
+
+
+def check_rights_for_start(cursor: Cursor, login: str, schema: str | None, table: str, clients: int) -> list[Finding]:
+    """Return a refusal if so many ``clients`` with this ``login`` could not start. Reads only the catalog."""
+    settings = read_login_settings(cursor, login)
+    role = None if settings is None else settings.get("role", login)
+    values = {"login": login, "role": role, "schema": schema, "table": table, "clients": clients}
+    rows = query_rows_if_allowed(cursor, _MISSING, {**values, "own": APPLICATION_NAME})
+    found = f"The login {login} lacks what AtlasDB needs at each start."
+    do = f"As a database administrator, run: {'; '.join(row[0] for row in rows or ())}."
+    return [Finding(WOULD_NOT_START, found, do)] if rows else []

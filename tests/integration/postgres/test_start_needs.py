@@ -1,0 +1,179 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What a running node would lack at its next start, at the real PostgreSQL, from its file to the plan's finding."""
+
+from __future__ import annotations
+
+import base64
+import os
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing, suppress
+from types import SimpleNamespace
+
+import psycopg
+import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.addresses import split
+from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.node_facts import NodeConfig, describe
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.postgres.client import LoginParameters
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.postgres.login_check import check_login_as_service
+from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import start_trial
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.action_plan import MIGRATE, WHOLE, ActionPlan
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks import start_checks
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.nodes import Node
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening import open_store
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.login_attempts import try_login_sparingly
+
+from lab import ports
+
+FILE = """
+atlasdb:
+  namespace: {name}
+  keyValueService:
+    type: relational
+    ddl: {{type: postgres}}
+    connection:
+      type: postgres
+      host: 127.0.0.1
+      port: {port}
+      dbName: {name}
+      dbLogin: {name}
+      dbPassword: '{password}'
+      connectionParameters: {{{parameters}}}
+"""
+AT_EACH_START = (
+    "CREATE TABLE dual (id BIGINT)",
+    "INSERT INTO dual (id) SELECT 1 WHERE NOT EXISTS ( SELECT id FROM dual WHERE id = 1 )",
+    "CREATE TABLE _metadata (table_name VARCHAR(2000) NOT NULL)",
+    "CREATE UNIQUE INDEX unique_lower_case__metadata_index ON _metadata (lower(table_name))",
+    "CREATE TABLE IF NOT EXISTS _timestamp ( last_allocated int8 NOT NULL )",
+    "SELECT last_allocated FROM _timestamp FOR UPDATE",
+)
+"""After PostgresTableInitializer and InDbTimestampBoundStore of AtlasDB."""
+ROTATION = "ALTER ROLE {0} PASSWORD 'rotated'"
+FENCE = {"username": "other", "password": "secret"}
+
+
+def start_client(database):
+    login = {"user": database.name, "password": database.password, "dbname": database.name}
+    session = psycopg.connect(host="127.0.0.1", port=database.server.port, autocommit=True, **login)
+    try:
+        for statement in AT_EACH_START:
+            with suppress(psycopg.errors.DuplicateTable):
+                session.execute(statement)
+    except psycopg.Error:
+        session.close()
+        raise
+    return session
+
+
+@pytest.fixture
+def database(own_database):
+    """A database in which a client has started, and is running."""
+    with start_client(own_database):
+        yield own_database
+
+
+def try_on_node(asked):
+    login = LoginParameters(*(asked[key] for key in ("username", "password", "database", "sslmode", "ca_path")))
+    return check_login_as_service([split(server) for server in asked["servers"]], login, os.getpid())
+
+
+def plan(database, workload=None, rehearsal=None, new_login=None, is_in_between=False, **in_file):
+    """Return the findings for one node that serves. The collection has an administrator's login."""
+    own = {"name": database.name, "port": database.server.port, "password": database.password, "parameters": ""}
+    file = {"path": "/install.yml", "exists": True, "is_symlink": False, "is_mount": False, "writable": {"ok": True}}
+    file["content_b64"] = base64.b64encode(FILE.format(**own | in_file).encode()).decode()
+    probe = dict.fromkeys(("hold", "atlasdb_version", "why_not_startable", "missing_files", "unreadable_files"))
+    probe |= {"files": {"install": file, "runtime": None}, "java_options": [], "workload": workload}
+    probe["process"] = {"running": True, "sockets": [], "connected": []}
+    options = dict.fromkeys(("config_root", "runtime_config_root", "reverse", "rename_to"))
+    options |= {"atlasdb_version": "0.905.0", "new_login": new_login}
+    options["timelock"] = {"servers": ["https://timelock:8421"], "ssl": {"trustStorePath": "/trust.jks"}}
+    administrator = {"user": "postgres", "password": database.server.settings["password"], "sslmode": "prefer"}
+    options["kvs_overrides"] = {**administrator, "port": own["port"]}
+    look = describe(probe, options)
+    assert look["problems"] == []
+    calls = start_trial.NodeCalls(try_on_node, lambda paths: {"missing_files": paths})
+    look["start_trials"], logins = start_trial.try_starts(look, NodeConfig(probe, options), options, calls)
+    nodes, logins = [Node.of({"name": "orders-1", "look": look})], [{**one, "node": "orders-1"} for one in logins]
+    with closing(open_store(look["kvs"])) as store:
+        view = {"sessions": store.sessions(), "identity": store.identity()}
+        view |= start_trial.try_store_for_start(store, look["kvs"], logins, nodes, view)
+    request = SimpleNamespace(rehearsal=rehearsal, rolls_back_without_timelock=False)
+    service = SimpleNamespace(nodes=nodes, store=view, request=request, is_in_between=is_in_between)
+    return start_checks.check_nodes_would_start(service, ActionPlan(MIGRATE, ("orders-1",), (), True, False, False))
+
+
+def kinds(findings):
+    return [finding.kind.value for finding in findings]
+
+
+@pytest.mark.parametrize("workload", [None, {"replicas": 1}], ids=["host", "workload"])
+@pytest.mark.parametrize(
+    "change",
+    [
+        ROTATION,
+        "ALTER ROLE {0} VALID UNTIL '2020-01-01'",
+        "ALTER ROLE {0} NOLOGIN",
+        "ALTER ROLE {0} CONNECTION LIMIT 0",
+        "ALTER DATABASE {0} CONNECTION LIMIT 0",
+        "REVOKE CONNECT ON DATABASE {0} FROM PUBLIC, {0}",
+        "ALTER SCHEMA public OWNER TO postgres; REVOKE CREATE ON SCHEMA public FROM PUBLIC, {0}",
+        "ALTER TABLE _metadata OWNER TO postgres; GRANT ALL ON _metadata TO {0}",
+        "REVOKE INSERT ON dual FROM {0}",
+        "REVOKE UPDATE ON _timestamp FROM {0}",
+    ],
+)
+def test_a_change_after_which_no_client_starts_is_refused_and_the_printed_statements_mend_it(
+    database, change, workload
+):
+    assert plan(database, workload) == []
+    database.run_as_superuser(change.format(database.name))
+    with pytest.raises(psycopg.Error):
+        start_client(database)
+    refusal = next(finding for finding in plan(database, workload) if finding.is_refusal)
+    assert refusal.found.startswith("orders-1 would not start again.") and database.password not in str(refusal)
+    if "password authentication failed" not in refusal.found:
+        database.run_as_superuser(refusal.do.partition("run: ")[2].rstrip("."))
+        start_client(database).close()
+        assert plan(database, workload) == []
+
+
+def test_a_limit_that_only_the_running_node_fills_is_no_refusal(database):
+    database.run_as_superuser(f"ALTER ROLE {database.name} CONNECTION LIMIT 1")
+    assert kinds(plan(database)) == ["unchecked"]
+
+
+def test_the_address_and_tls_in_the_file_count_whatever_the_collection_uses(database):
+    assert kinds(plan(database, port=ports.free_port())) == ["refusal"]
+    assert kinds(plan(database, parameters="sslmode: require")) == ["refusal"]
+    refusal, *_others = plan(database, parameters="sslmode: verify-ca, sslrootcert: /gone.pem")
+    assert refusal.is_refusal and "/gone.pem, which does not exist" in refusal.found
+
+
+def test_a_password_that_only_the_service_can_read_is_said_to_be_unchecked(database):
+    assert kinds(plan(database, password="${enc:abc}")) == ["unchecked"]
+
+
+def test_an_old_password_refuses_no_run_that_replaces_it_and_none_that_has_begun(database):
+    database.run_as_superuser(ROTATION.format(database.name))
+    assert kinds(plan(database, new_login=FENCE)) == kinds(plan(database, is_in_between=True)) == ["note"]
+    assert kinds(plan(database, new_login=FENCE, rehearsal=WHOLE)) == ["refusal"]
+
+
+@pytest.mark.parametrize(("is_right", "failures", "sessions"), [(False, 1, 0), (True, 0, 12)])
+def test_twelve_nodes_send_a_wrong_password_once(database, is_right, failures, sessions):
+    login = LoginParameters(database.name, database.password if is_right else "old", database.name, "prefer", None)
+    asked, calls = {"username": login.user, "password": login.password, "servers": ["db"]}, []
+
+    def on_node():
+        calls.append(check_login_as_service([("127.0.0.1", database.server.port)], login, None))
+        return calls[-1]
+
+    with ThreadPoolExecutor(12) as pool:
+        results = list(pool.map(lambda _node: try_login_sparingly(asked, on_node), range(12)))
+    assert [bool(result["denied"]) for result in results] == [not is_right] * 12
+    assert sum(len(call["sessions"]) for call in calls) == sessions
+    assert database.server.log_path.read_text().count(f'authentication failed for user "{database.name}"') == failures
