@@ -82,7 +82,11 @@ CODES = {
         " it is a file that Ansible's user may read.",
     ),
     "config-invalid": Code("plan", "Correct that in the service's configuration file on the node."),
-    "config-nodes-disagree": Code("plan", "Make the nodes' configuration files agree."),
+    "config-nodes-disagree": Code(
+        "plan",
+        "Make the nodes' configuration files agree. Stop all nodes before you change a leader block or a timestamp"
+        " source.",
+    ),
     "config-namespace-illegal": Code(
         "plan", "Choose another namespace: at most 100 letters, digits, _ and -, and no name that TimeLock reserves."
     ),
@@ -129,7 +133,7 @@ CODES = {
     "config-other-timelock": Code(
         "plan",
         "Find out which TimeLock is right: the inventory's servers, or those in the nodes' configuration. Correct"
-        " the other list.",
+        " the other list. Never give nodes another cluster than they have served on: its timestamps may be lower.",
     ),
     "config-store-unsupported": Code(
         "plan", "Leave the service as it is. Only PostgreSQL and Cassandra are supported."
@@ -412,8 +416,8 @@ CODES = {
     ),
     "server-downgrade": Code(
         "plan",
-        "Keep the newer version in timelock_server_version. To have the older one, set up another cluster and move"
-        " the services to it.",
+        "Keep the newer version in timelock_server_version. To have the older one, roll the services back, and"
+        " migrate them to another cluster.",
     ),
     "server-data-lost": Code(
         "plan",
@@ -431,7 +435,7 @@ CODES = {
     "server-members-changed": Code(
         "plan",
         "Give the group timelock_servers its original members, addresses and ports again: TimeLock cannot change them."
-        " If you need other members, set up another cluster, and move the services to it.",
+        " If you need other members, roll the services back, and migrate them to another cluster.",
     ),
     "server-clusters-differ": Code("plan", "Put the servers of one cluster into timelock_servers, and only those."),
     "server-quorum": Code("window", "Bring the other servers into service first."),

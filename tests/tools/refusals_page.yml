@@ -40,6 +40,7 @@ The inventory and the controller:
       as JSON: `-e '{"NAME": [...]}'`. An empty survey answer is a string too: omit the variable to get its default.
     - `atlasdb_config_path` is not set for a node, usually because Ansible does not read that variables file for the
       host.
+    - A fence, a hook or the clean-up is misspelt, or set [where no run reads it](inventory.md#where-to-set-variables).
     - Reports would be written into an inventory folder, or a plan file or status file would overwrite the inventory.
     - A [hook](inventory.md#hooks) cannot be loaded, or has a task that will fail.
   inventory-changed: |

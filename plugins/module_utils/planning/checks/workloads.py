@@ -26,7 +26,9 @@ _AWAIT_DELETION_ADVICE = (
     "Wait until it has. If its machine is lost, a migration needs a fence (atlasdb_kvs_new_login). Or see that its"
     " processes are gone, and say so in timelock_accept_unproven."
 )
-_MAY_NEED_DEPLOYMENT = ("config-", "workload-", "node-unhealthy", "kvs-rejected", "probe-blind", "inventory-node")
+_MAY_NEED_DEPLOYMENT = (
+    "config-", "workload-", "node-unhealthy", "kvs-rejected", "probe-blind", "inventory-node", "fence-shared",
+)  # fmt: skip
 """The prefixes of the refusal codes that an operator may mend by changing or restarting the workload."""
 _FENCE_ADVICE = "Put up a fence (atlasdb_kvs_new_login)"
 
