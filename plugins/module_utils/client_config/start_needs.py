@@ -29,7 +29,7 @@ class StartNeeds(NamedTuple):
     replication_factor: int | None = None
     """The one that it demands of its keyspace (CassandraVerifier)."""
     has_own_connection: bool = False
-    """Whether PostgreSQL's driver leaves the connection or its TLS to a class that a node's trial cannot follow."""
+    """Whether PostgreSQL's driver connects with a class or a client key that a node's trial cannot use."""
 
 
 def read_start_needs(
@@ -57,6 +57,7 @@ def _read_postgres(connection: Mapping, runtime: Mapping | None, version: str | 
     login = read_login(settings.get("user"), settings.get("password"))
     has_other_driver = _get_text(connection, "driverClass") not in (None, DRIVER)
     has_own_connection = has_own_tls or has_other_driver or any(key.problem.is_refusal for key in settings.key_findings)
+    has_own_connection |= settings.get("sslkey") is not None
     return StartNeeds(login, (authority,) if authority else (), has_own_connection=has_own_connection)
 
 

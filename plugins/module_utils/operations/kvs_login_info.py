@@ -10,6 +10,7 @@ from collections.abc import Callable, Mapping
 
 from ..addresses import split
 from ..client_config.reading import TIMELOCK
+from ..node.postgres.login_check import build_untested_result
 from ..run.operation import Result
 from ..snapshot import LoginTestResult, NodeSnapshot, ServicePostgresSettings, SocketEndpoints
 
@@ -33,17 +34,17 @@ def try_login_by_route(
 ) -> LoginTestResult:
     """Have the node of these ``facts`` try a PostgreSQL ``login`` at the servers of a ``route``."""
     if facts["probe"].get("workload"):
-        return _build_untested_result("nothing is run in a pod")
+        return build_untested_result("nothing is run in a pod")
     servers = _list_database_servers(route, facts["probe"]["process"]["sockets"])
     if route["shows_certificate"]:
-        return _build_untested_result("the service shows a client certificate")
+        return build_untested_result("the service shows a client certificate")
     if not servers or not route["sslmode"]:
-        return _build_untested_result("only the service itself can resolve its connection's settings")
+        return build_untested_result("only the service itself can resolve its connection's settings")
     database = route["database"] or (facts["kvs"] or {})["database"]
     process, tls = facts["probe"]["process"], {"sslmode": route["sslmode"], "ca_path": route["ca_path"]}
     result = on_node({"servers": servers, "database": database, "pid": process.get("main"), **login, **tls})
     if "sessions" not in result:
-        return _build_untested_result(str(result.get("msg") or "no reason given").rstrip("."))
+        return build_untested_result(str(result.get("msg") or "no reason given").rstrip("."))
     # A container may have an address of its own, which the server's rules know instead of the host's.
     has_own_network = process["sockets"] and not any(split(end)[1] in route["ports"] for end in process["connected"])
     unclear = [denial for denial in result["denied"] if has_own_network and "pg_hba.conf" in denial]
@@ -65,7 +66,3 @@ def _list_database_servers(route: ServicePostgresSettings, sockets: list[SocketE
             [f"[{host}]:{port}"] if host else [ends["remote"] for ends in sockets if split(ends["remote"])[1] == port]
         )
     return list(dict.fromkeys(servers))
-
-
-def _build_untested_result(reason: str) -> LoginTestResult:
-    return {"sessions": [], "denied": [], "untried": [reason], "unreached": [], "wrong_password": False}

@@ -29,7 +29,7 @@ from lab import ports
 
 FILE = """
 atlasdb:
-  namespace: {name}
+  namespace: {database_name}
   keyValueService:
     type: relational
     ddl: {{type: postgres}}
@@ -37,7 +37,7 @@ atlasdb:
       type: postgres
       host: 127.0.0.1
       port: {port}
-      dbName: {name}
+      dbName: {database_name}
       dbLogin: {name}
       dbPassword: '{password}'
       connectionParameters: {{{parameters}}}
@@ -83,6 +83,7 @@ def try_on_node(asked):
 def plan(database, workload=None, rehearsal=None, new_login=None, is_in_between=False, **in_file):
     """Return the findings for one node that serves. The collection has an administrator's login."""
     own = {"name": database.name, "port": database.server.port, "password": database.password, "parameters": ""}
+    own["database_name"] = database.name
     file = {"path": "/install.yml", "exists": True, "is_symlink": False, "is_mount": False, "writable": {"ok": True}}
     file["content_b64"] = base64.b64encode(FILE.format(**own | in_file).encode()).decode()
     probe = dict.fromkeys(("hold", "atlasdb_version", "why_not_startable", "missing_files", "unreadable_files"))
@@ -92,7 +93,7 @@ def plan(database, workload=None, rehearsal=None, new_login=None, is_in_between=
     options |= {"atlasdb_version": "0.905.0", "new_login": new_login}
     options["timelock"] = {"servers": ["https://timelock:8421"], "ssl": {"trustStorePath": "/trust.jks"}}
     administrator = {"user": "postgres", "password": database.server.settings["password"], "sslmode": "prefer"}
-    options["kvs_overrides"] = {**administrator, "port": own["port"]}
+    options["kvs_overrides"] = {**administrator, "port": own["port"], "database": database.name}
     look = describe(probe, options)
     assert look["problems"] == []
     calls = start_trial.NodeCalls(try_on_node, lambda paths: {"missing_files": paths})
@@ -151,6 +152,11 @@ def test_the_address_and_tls_in_the_file_count_whatever_the_collection_uses(data
     assert kinds(plan(database, parameters="sslmode: require")) == ["refusal"]
     refusal, *_others = plan(database, parameters="sslmode: verify-ca, sslrootcert: /gone.pem")
     assert refusal.is_refusal and "/gone.pem, which does not exist" in refusal.found
+
+
+def test_a_file_that_leads_to_another_database_than_the_run_reads_is_refused(database):
+    (refusal,) = plan(database, database_name="postgres")
+    assert refusal.is_refusal and "another database" in refusal.found
 
 
 def test_a_password_that_only_the_service_can_read_is_said_to_be_unchecked(database):

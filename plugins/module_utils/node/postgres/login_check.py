@@ -14,15 +14,21 @@ from ...addresses import addresses_of
 from ...printable import brief
 from ...snapshot import LoginTestResult
 from ..commands.as_service import ExecutionContext, RunAsServiceError, run_in_container, run_in_service_context
+from ..commands.program import variables_of
 from ..processes.procfs import Processes
 from ..processes.sockets import endpoint
 from .client import LoginDenied, LoginInconclusive, LoginParameters, NoConnection, PasswordRejected, query_first_row
 
 _TIMEOUT_SECONDS = 120
+_DEFAULT_CERTIFICATE = ".postgresql/postgresql.crt"
 _IDENTITY_QUERY = (
     "SELECT session_user, (SELECT system_identifier FROM pg_control_system()), oid FROM pg_database"
     " WHERE datname = current_database()"
 )
+
+
+def build_untested_result(*reasons: str) -> LoginTestResult:
+    return {"sessions": [], "denied": [], "untried": list(reasons), "unreached": [], "wrong_password": False}
 
 
 def check_login(servers: list[tuple[str, int]], login: LoginParameters) -> LoginTestResult:
@@ -31,7 +37,7 @@ def check_login(servers: list[tuple[str, int]], login: LoginParameters) -> Login
     This is the result of kvs_login_info. The service may get any of these addresses. A server that has rejected the
     password does not get it again at its other addresses.
     """
-    result: LoginTestResult = {"sessions": [], "denied": [], "untried": [], "unreached": [], "wrong_password": False}
+    result = build_untested_result()
     for host, port in servers:
         addresses = addresses_of(host)
         result["unreached"] += [] if addresses else [f"{host} does not resolve"]
@@ -61,6 +67,9 @@ def check_login_as_service(servers: list[tuple[str, int]], login: LoginParameter
     processes = Processes()
     if pid:
         context = ExecutionContext(pid, processes.user(pid), processes.working_folder(pid))
+        home = variables_of(context.user["uid"]).get("HOME") if context.user else None
+        if home and os.path.exists(f"{processes.root_folder(pid)}{home}/{_DEFAULT_CERTIFICATE}"):
+            return build_untested_result("the service may show a client certificate")
         codecs.lookup("idna")
         with contextlib.suppress(RunAsServiceError):
             if os.geteuid() == 0 or context.runs_as_service_user():

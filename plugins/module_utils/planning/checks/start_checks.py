@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Literal
 
 from ...findings import NAMED_NODE, NOTE, REFUSAL, UNCHECKED, WOULD_NOT_START, Finding, build_note, build_unchecked_note
@@ -69,9 +70,7 @@ def _judge_login(service: ServiceFacts, trial: StartTrial) -> Finding | None:
     if tried is None:
         return None
     if tried["sessions"]:
-        identity = service.store.get("identity", {})
-        place = {key: identity.get(key) for key in ("system_identifier", "database_oid") if identity.get(key)}
-        if any(place.items() <= session.items() for session in tried["sessions"]):
+        if not all(_is_elsewhere(session, service.store.get("identity", {})) for session in tried["sessions"]):
             return None
         found = f"Its file leads to {tried['sessions'][0]['at']}, and there to another database than the run has read."
         return Finding(WOULD_NOT_START, found, "Correct the store's address in that file, or in atlasdb_kvs_overrides.")
@@ -81,6 +80,12 @@ def _judge_login(service: ServiceFacts, trial: StartTrial) -> Finding | None:
         return Finding("", f"The test of the login {login} has no result: {reasons}.", kind=kind)
     found = f"The login {login} of its file gets no new session: {reasons}."
     return Finding(WOULD_NOT_START, found, _LOGIN_ADVICE if tried["denied"] else _ADDRESS_ADVICE, kind)
+
+
+def _is_elsewhere(session: Mapping[str, object], identity: Mapping[str, object]) -> bool:
+    """Only whole numbers are compared. A server may withhold one, and Ansible masks one that contains the password."""
+    pairs = ((str(session.get(key)), str(identity.get(key))) for key in ("system_identifier", "database_oid"))
+    return any(one.isdecimal() and other.isdecimal() and one != other for one, other in pairs)
 
 
 def _name_nodes(obstacle: Finding, nodes: str) -> Finding:
