@@ -493,7 +493,8 @@ class LoginTestResult(TypedDict):
 class StartTrial(TypedDict):
     """What a node would meet at a start with one configuration. [1.0.0]"""
 
-    login: str | None  # The login for the store; None if only the service can resolve it or its password.
+    login: str | None  # The login for the store; None if only the service can resolve it.
+    shows_password: bool  # Whether that login and its password can be read from the files.
     login_tried: LoginTestResult | None  # None if the node cannot try it, so that the controller does.
     findings: list[FindingData]  # What is wrong with the files that the configuration names.
     replication_factor: int | None  # The one that the client demands of its keyspace, if it does.

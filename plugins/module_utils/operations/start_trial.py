@@ -12,6 +12,7 @@ from typing import Any, NamedTuple
 
 from ..client_config.node_facts import NodeConfig
 from ..client_config.reading import ClientConfig
+from ..client_config.store_settings import read_login
 from ..findings import NOTE, REFUSAL, UNCHECKED, WOULD_NOT_START, WRONG_PASSWORD, Finding, FindingData
 from ..planning.grouping import group_by_key
 from ..planning.nodes import Node
@@ -54,10 +55,14 @@ def try_starts(
 
 
 def _try_login(facts: NodeSnapshot, config: ClientConfig, calls: NodeCalls) -> LoginTestResult | None:
-    needs, route = config.start_needs, config.way
-    if not (needs.login and route) or needs.has_own_connection or facts["probe"].get("workload"):
+    """If the file hides its password, the operator's for the same login still tests all else."""
+    needs, route, kvs = config.start_needs, config.way, config.kvs or {}
+    login = needs.login or read_login(config.login, kvs.get("password") if kvs.get("user") == config.login else None)
+    if not (login and route) or needs.has_own_connection or facts["probe"].get("workload"):
         return None
-    tried = try_login_by_route(facts, route, needs.login, calls.try_login)
+    tried = try_login_by_route(facts, route, login, calls.try_login)
+    if tried["wrong_password"] and not needs.login:
+        return None
     return {**tried, "unreached": []} if facts["probe"]["java_options"] else tried
 
 
@@ -67,7 +72,8 @@ def _try_start(
     needs = config.start_needs
     has_files = needs.files and not facts["probe"].get("workload")
     return StartTrial(
-        login=needs.login["username"] if needs.login else None,
+        login=needs.login["username"] if needs.login else config.login,
+        shows_password=bool(needs.login),
         login_tried=login_tried,
         findings=_describe_lost_files(calls.find_files(sorted(set(needs.files)))) if has_files else [],
         replication_factor=needs.replication_factor,

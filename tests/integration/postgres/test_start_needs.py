@@ -80,7 +80,7 @@ def try_on_node(asked):
     return check_login_as_service([split(server) for server in asked["servers"]], login, os.getpid())
 
 
-def plan(database, workload=None, rehearsal=None, new_login=None, is_in_between=False, **in_file):
+def plan(database, workload=None, rehearsal=None, new_login=None, is_in_between=False, overrides=(), **in_file):
     """Return the findings for one node that serves. The collection has an administrator's login."""
     own = {"name": database.name, "port": database.server.port, "password": database.password, "parameters": ""}
     own["database_name"] = database.name
@@ -93,7 +93,7 @@ def plan(database, workload=None, rehearsal=None, new_login=None, is_in_between=
     options |= {"atlasdb_version": "0.905.0", "new_login": new_login}
     options["timelock"] = {"servers": ["https://timelock:8421"], "ssl": {"trustStorePath": "/trust.jks"}}
     administrator = {"user": "postgres", "password": database.server.settings["password"], "sslmode": "prefer"}
-    options["kvs_overrides"] = {**administrator, "port": own["port"], "database": database.name}
+    options["kvs_overrides"] = {**administrator, "port": own["port"], "database": database.name, **dict(overrides)}
     look = describe(probe, options)
     assert look["problems"] == []
     calls = start_trial.NodeCalls(try_on_node, lambda paths: {"missing_files": paths})
@@ -161,6 +161,12 @@ def test_a_file_that_leads_to_another_database_than_the_run_reads_is_refused(dat
 
 def test_a_password_that_only_the_service_can_read_is_said_to_be_unchecked(database):
     assert kinds(plan(database, password="${enc:abc}")) == ["unchecked"]
+
+
+def test_a_node_with_an_encrypted_password_tries_its_route_with_the_one_that_the_operator_gives(database):
+    given = {"password": "${enc:abc}", "overrides": {"user": database.name, "password": database.password}}
+    assert kinds(plan(database, **given)) == ["unchecked"]
+    assert kinds(plan(database, port=ports.free_port(), **given)) == ["refusal"]
 
 
 def test_an_old_password_refuses_no_run_that_replaces_it_and_none_that_has_begun(database):

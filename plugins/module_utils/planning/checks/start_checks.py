@@ -60,13 +60,12 @@ def _list_obstacles(service: ServiceFacts, node: Node) -> Findings:
 def _judge_trial(service: ServiceFacts, node: Node, files: _Files) -> Findings:
     trial, fault = node.facts["start_trials"][files], service.store.get("login_faults", {}).get((node.name, files))
     of_login = fault.copy_with(do=_LOGIN_ADVICE) if fault else _judge_login(service, trial)
-    return [*map(Finding.from_data, trial["findings"]), *filter(None, [of_login])]
+    hidden = None if trial["shows_password"] else Finding("", "The file does not show its password.", kind=UNCHECKED)
+    return [*map(Finding.from_data, trial["findings"]), *filter(None, [of_login or hidden])]
 
 
 def _judge_login(service: ServiceFacts, trial: StartTrial) -> Finding | None:
     login, tried = trial["login"], trial["login_tried"]
-    if login is None:
-        return Finding("", "The file does not show its login and password.", kind=UNCHECKED)
     if tried is None:
         return None
     if tried["sessions"]:
