@@ -78,9 +78,16 @@ def _state_of(world: World) -> State:
 
 
 def _compared(document: dict) -> dict:
-    """Return the part of a record that has no timestamp."""
+    """Return the part of a record that has no timestamp and no address."""
     sides = {key: value for key, value in document.get("sides", {}).items() if key != "bound"}
+    sides["voters"] = {name: _without_addresses(voter) for name, voter in sides.get("voters", {}).items()}
     return {**{key: document.get(key) for key in ("unfinished", "direction", "namespace")}, "sides": sides}
+
+
+def _without_addresses(voter: dict) -> dict:
+    block = voter["block"]
+    seats = block and (block["quorum"], [url == block["local_server"] for url in block["leaders"]])
+    return {**voter, "block": seats, "machine": None}
 
 
 def _playbooks_in(text: str) -> list[str]:
