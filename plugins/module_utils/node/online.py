@@ -367,9 +367,9 @@ class Starting:
 
         Raises the ``failure``, with what the run has supplied, if that does not help.
         """
-        if command is None or self.withheld:
+        if command is None or self.withheld or failure.cause_kind in kinds.NODE_LOCAL_KINDS:
             raise failure
-        if has_ended and command.launch.doubtful and failure.cause_kind not in kinds.NODE_LOCAL_KINDS:
+        if has_ended and command.launch.doubtful:
             self.withheld = command.launch.doubtful
             try:
                 return self.await_service(self.start())
