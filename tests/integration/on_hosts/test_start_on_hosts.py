@@ -40,7 +40,7 @@ def story(tmp_path_factory):
         _edit(init, "setsid ", f"setsid setpriv --reuid {programs.USER} --regid {programs.USER} --init-groups ")
         _as_people_run_it(init, f"ulimit -n 4000; {init.start_command}")
         _as_people_run_it(own, f"runuser -u {image.LOGIN} -- {own.start_command}", image.LOGIN)
-        _render_at_start(unit)
+        _add_to_unit(unit, "EnvironmentFile=/etc/gone.env\nEnvironmentFile=-/etc/optional.env")
         told.before, told.init_before = _process(sls), _process(init)
 
         def settings(everything: dict) -> None:
@@ -52,7 +52,8 @@ def story(tmp_path_factory):
         fleet.write(settings)
         su.on.write(SUDOERS, "Defaults requiretty\n", 0o440)
         _log_out(su)
-        told.plan = fleet.play("plan.yml", "--limit", "su,own")
+        told.plan = fleet.play("plan.yml", "--limit", "su,own,unit")
+        _render_at_start(unit)
         own.on.run("loginctl", "enable-linger", image.LOGIN)
         su.on.run("rm", SUDOERS)
 
@@ -94,8 +95,11 @@ def _as_people_run_it(node, start: str, user: str = programs.USER) -> None:
 
 def _render_at_start(node) -> None:
     node.on.write("/etc/template.yml", node.config_path.read_text())
-    render = f"[Service]\nExecStartPre=/bin/sh -c 'echo rendering; cat /etc/template.yml >{node.install}'\n"
-    node.on.write(f"{programs.UNITS}/{node.service.name}.service.d/render.conf", render)
+    _add_to_unit(node, f"ExecStartPre=/bin/sh -c 'echo rendering; cat /etc/template.yml >{node.install}'")
+
+
+def _add_to_unit(node, settings: str) -> None:
+    node.on.write(f"{programs.UNITS}/{node.service.name}.service.d/added.conf", f"[Service]\n{settings}\n")
     node.on.run("systemctl", "daemon-reload")
 
 
@@ -129,6 +133,11 @@ def test_sudo_that_wants_a_terminal_is_named(story):
 def test_a_service_that_would_end_with_its_login_is_refused_with_what_to_do(story):
     said = [line for line in story.plan.said() if "own would end when Ansible logs out" in line]
     assert said and f"loginctl enable-linger {image.LOGIN}" in said[0], story.plan.tail
+
+
+def test_a_unit_whose_file_of_variables_is_gone_is_refused_before_its_stop(story):
+    said = [reason for reason in story.plan.reasons if "node-would-not-start" in reason]
+    assert len(said) == 1 and "unit.service needs /etc/gone.env" in said[0], story.plan.tail
 
 
 @pytest.mark.parametrize("name", ["sls", "su", "init", "own"])
