@@ -46,6 +46,11 @@ options:
       container, root also uses that container's names, network and files.
     type: int
     version_added: 0.4.0
+  application:
+    description: The application name of the session. A pooler's own session keeps it until its next client.
+    type: str
+    default: atlasdb.timelock
+    version_added: 1.0.0
 extends_documentation_fragment: [atlasdb.timelock.roles_only, atlasdb.timelock.attributes.read_only]
 attributes:
   platform:
@@ -105,7 +110,7 @@ wrong_password:
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils.addresses import split
-from ..module_utils.node.postgres.client import LoginParameters
+from ..module_utils.node.postgres.client import APPLICATION_NAME, LoginParameters
 from ..module_utils.node.postgres.login_check import check_login_as_service
 
 
@@ -120,6 +125,7 @@ def main() -> None:
             "sslmode": {"type": "str", "choices": modes, "default": "prefer"},
             "ca_path": {"type": "path"},
             "pid": {"type": "int"},
+            "application": {"type": "str", "default": APPLICATION_NAME},
         },
         supports_check_mode=True,
     )
@@ -127,7 +133,8 @@ def main() -> None:
         servers = [split(server) for server in module.params["servers"]]
     except ValueError:
         module.fail_json(msg="Each of servers must be host:port.")
-    login = LoginParameters(*(module.params[key] for key in ("username", "password", "database", "sslmode", "ca_path")))
+    keys = ("username", "password", "database", "sslmode", "ca_path", "application")
+    login = LoginParameters(*(module.params[key] for key in keys))
     module.exit_json(changed=False, **check_login_as_service(servers, login, module.params["pid"]))
 
 

@@ -60,7 +60,8 @@ def _try_login(facts: NodeSnapshot, config: ClientConfig, calls: NodeCalls) -> L
     login = needs.login or read_login(config.login, kvs.get("password") if kvs.get("user") == config.login else None)
     if not (login and route) or needs.has_own_connection or facts["probe"].get("workload"):
         return None
-    tried = try_login_by_route(facts, route, login, calls.try_login)
+    # A pooler gives its session the name of its last client, and the plan knows the service's sessions by that name.
+    tried = try_login_by_route(facts, route, {**login, "application": route["application"]}, calls.try_login)
     if tried["wrong_password"] and not needs.login:
         return None
     return {**tried, "unreached": []} if facts["probe"]["java_options"] else tried
@@ -113,7 +114,8 @@ def try_store_for_start(
 def _log_in(kvs: Result, view: StoreSnapshot) -> Finding | None:
     try:
         with closing(open_store(kvs)) as store:
-            store.read()
+            if kvs["type"] != "postgres":  # There the catalog has the rights, and a query renames a pooler's session.
+                store.read()
     except Refusal as refusal:
         is_sure = refusal.code == "kvs-denied"
         if kvs["type"] == "postgres":  # Its rules depend on the address, and a pooler has logins of its own.

@@ -43,6 +43,7 @@ class LoginParameters(NamedTuple):
     database: str
     sslmode: str
     ca_path: str | None
+    application: str = APPLICATION_NAME
 
 
 class LoginDenied(Exception):
@@ -128,7 +129,7 @@ class _WireSession:
         self._wire = wire
 
     def log_in(self, login: LoginParameters) -> None:
-        settings = ("user", login.user, "database", login.database, "application_name", APPLICATION_NAME, "")
+        settings = ("user", login.user, "database", login.database, "application_name", login.application, "")
         self._send_message(
             b"", struct.pack("!I", _PROTOCOL_VERSION) + b"".join(setting.encode() + b"\0" for setting in settings)
         )
