@@ -4,7 +4,7 @@ STORE := postgres
 MANAGER :=
 ENTER := source tests/tools/environment.sh
 
-.PHONY: help setup demo test test-all test-long test-real newest races histories mutants chaos hidden bench benchback benchside benchplan benchkubernetes lint sanity units properties integration molecule docs durations picture model release-data build clean
+.PHONY: help setup demo test test-all test-long test-real newest histories mutants bench benchback benchside benchplan benchkubernetes lint sanity units properties integration molecule docs durations picture model release-data build clean
 
 help: ## what there is
 	@sed -n 's/^\([a-z-]*\):.* ## /\1\t/p' $(MAKEFILE_LIST) | expand -t 17
@@ -33,9 +33,6 @@ test-real: ## the main stories with the real TimeLock and AtlasDB client: TIMELO
 newest: ## documentation, sanity, units and the stories of `make test`, with the newest ansible-core on Python 3.13
 	@tests/tools/newest.sh documentation sanity units stories
 
-races: ## two operators race for one service, COUNT times on each store (1000)
-	@$(ENTER) test && PYTHONPATH="$$ANSIBLE_COLLECTIONS_PATH:tests" python -m races $(if $(COUNT),--count $(COUNT))
-
 WITH_FLEETS := PYTHONPATH="$$ANSIBLE_COLLECTIONS_PATH:tests:tests/integration" python -m
 
 histories: ## histories of several runs, in the simulator: COUNT (500), FROM a seed, PLANNER=hostile
@@ -43,12 +40,6 @@ histories: ## histories of several runs, in the simulator: COUNT (500), FROM a s
 
 mutants: ## after how many histories the simulator misses each mend, or with ONLY=rules each rule of the gate: COUNT (2000)
 	@$(ENTER) test && $(WITH_FLEETS) histories.mutants $(or $(ONLY),mends) $(COUNT:%=--count %)
-
-chaos: ## migrations through random faults: COUNT services (2000), STORE=cassandra
-	@$(ENTER) test && $(WITH_FLEETS) chaos --store $(STORE) $(if $(COUNT),--count $(COUNT)) $(if $(FROM),--from $(FROM))
-
-hidden: ## migrations with a client that nobody knows of: COUNT services (100), STORE=cassandra
-	@$(ENTER) test && $(WITH_FLEETS) chaos.hidden --store $(STORE) $(if $(COUNT),--count $(COUNT))
 
 bench: ## migrations and a plan against a bare restart, ping and 0.5.0; writes docs/benchmarks.md; ONLY=quick|slow|wide|forty|plan
 	@$(ENTER) test && PYTHONPATH="$$ANSIBLE_COLLECTIONS_PATH:tests" python -m bench $(ONLY:%=--only %) $(COUNT:%=--count %) \
@@ -59,8 +50,8 @@ benchback: ## how long a rollback takes against a migration; writes docs/benchma
 	@$(ENTER) test && PYTHONPATH="$$ANSIBLE_COLLECTIONS_PATH:tests" python -m bench.back \
 		$(if $(COUNT),--count $(COUNT)) --table docs/benchmarks.md
 
-benchside: ## side by side with slow nodes (ONLY=slow), against waves, and a night of fifty services; writes docs/benchmarks.md
-	@$(ENTER) test && $(WITH_FLEETS) bench.side_by_side $(if $(ONLY),--$(ONLY)-only) --table docs/benchmarks.md
+benchside: ## services with slow nodes, side by side and one after the other; writes docs/benchmarks.md
+	@$(ENTER) test && $(WITH_FLEETS) bench.side_by_side --table docs/benchmarks.md
 
 benchplan: ## the plan and one migration among 1, 100 and 1,000 services
 	@$(ENTER) test && $(WITH_FLEETS) bench.plan

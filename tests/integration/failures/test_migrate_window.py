@@ -13,8 +13,8 @@ from unittest.mock import ANY
 
 import pytest
 
-from chaos.faults import OfAService, is_held
 from lab.layout import POSTGRES
+from support.faults import window_faults
 from support.faults.window_faults import IN_CASSANDRA, LEFT_HELD, NODES, PUT_BACK, WITH_A_QUORUM, Faults, behind_ssh
 from support.fleets.fleet import ACTIVE, CASSANDRA, INVALIDATED, fleet, lab, new_lab, wait_for
 from support.machine.mounts import MAY_MOUNT, disk_of_its_own
@@ -210,12 +210,12 @@ def test_a_client_that_takes_a_block_in_the_window_keeps_the_node_held_until_it_
     with new_lab(tmp_path / "lab") as lab, fleet(lab, tmp_path, 1) as services, contextlib.ExitStack() as stray:
         ((service,), (node,)) = services.services, services.nodes
         services.set(timelock_session_wait=6)
-        faults = OfAService(lab, service, tmp_path / "copy.yml")
+        copy = window_faults.copy_configuration(node, tmp_path)
         with services.paused("begin-fast_forward") as run:
             before = services.store(service)
-            stray.callback(faults.client_on_a_copy())
+            stray.callback(window_faults.start_copy(node, copy))
             wait_for(lambda: services.store(service) != before, "the copy takes no block")
-        assert not run.ok and is_held(node), run.tail
+        assert not run.ok and node.config_path.read_text().startswith("# held by"), run.tail
         assert "second-timestamp-service" in run.tail and "Stop that client now" in run.tail, run.tail
 
         services.rest()

@@ -108,6 +108,25 @@ def store_restarts(scene: Scene) -> Undo:
     return again.join
 
 
+def store_crashes(scene: Scene) -> Undo:
+    scene.services.lab.postgres.kill()
+    return scene.services.lab.postgres.start
+
+
+def store_hangs(scene: Scene) -> Undo:
+    scene.services.lab.postgres.pause()
+    again = threading.Timer(20, scene.services.lab.postgres.resume)
+    again.start()
+    return again.join
+
+
+def sessions_end(scene: Scene) -> Undo:
+    with scene.services.lab.postgres.connect() as session:
+        ending = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = %s"
+        session.execute(ending, [scene.node.service.name])
+    return lambda: None
+
+
 def _killed(scene: Scene, servers: list[int]) -> Undo:
     timelock = scene.services.lab.timelock
     for index in servers:
@@ -123,6 +142,17 @@ def timelock_loses_its_quorum(scene: Scene) -> Undo:
     return _killed(scene, [0, 1])
 
 
+def timelock_loses_its_leader(scene: Scene) -> Undo:
+    return _killed(scene, [scene.services.lab.timelock.leader() or 0])
+
+
+def timelock_drops_answers(scene: Scene) -> Undo:
+    """Each server does the work of its next three requests, and does not answer them."""
+    for index in range(3):
+        scene.services.lab.timelock.drop_answers(index, 3, f"/{scene.node.service.name}/timestamp")
+    return lambda: None
+
+
 def controller_is_killed(scene: Scene) -> Undo:
     scene.run.kill_with_workers()
     return lambda: None
@@ -130,8 +160,9 @@ def controller_is_killed(scene: Scene) -> Undo:
 
 FAULTS = (
     node_dies, node_does_not_start, no_node_starts, no_node_starts_on_timelock, hook_before_stop_fails,
-    hook_after_start_fails, connection_is_lost, store_is_away, store_restarts, timelock_is_away,
-    timelock_loses_its_quorum, controller_is_killed,
+    hook_after_start_fails, connection_is_lost, store_is_away, store_restarts, store_crashes, store_hangs,
+    sessions_end, timelock_is_away, timelock_loses_its_quorum, timelock_loses_its_leader, timelock_drops_answers,
+    controller_is_killed,
 )  # fmt: skip
 
 
@@ -262,7 +293,7 @@ class Draw(NamedTuple):
         """The inventory with the procedure's options, and with what lets the fault be made."""
         folder, node = services.inventory.parent, services.nodes[self.node]
         common = {"timelock_quiet_seconds": 1, "timelock_store_timeout": 6}
-        if self.fault in (store_is_away, timelock_is_away, timelock_loses_its_quorum):
+        if self.fault in (store_is_away, store_crashes, timelock_is_away, timelock_loses_its_quorum):
             # Only these faults are waited out. With the others, what has a timeout is to succeed.
             common |= {"timelock_timeout": 15, "timelock_session_wait": 3, "atlasdb_start_timeout": 15}
         common.update(PROCEDURES[self.procedure].variables)

@@ -16,13 +16,12 @@ from pathlib import Path
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.namespaces import OVERRIDE
 
-from chaos.faults import OfAService
 from lab import by_hand, ports
 from lab.lab import Lab
 from lab.postgres import Postgres
 from lab.service import Node, Service
 from support.fleets.fleet import Fleet
-from support.machine.mounts import MAY_MOUNT, mounted
+from support.machine.mounts import MAY_MOUNT, mounted, sealed
 
 
 @dataclass(frozen=True)
@@ -271,7 +270,7 @@ class Mistakes:
     @_mistake("config-not-writable")
     def a_folder_that_is_sealed(self, service: Service) -> str:
         folder = service.nodes[0].config_path.parent
-        self._undo.append(OfAService(self.lab, service, self._folder / service.name).folder_sealed())
+        self._undo.append(sealed(folder))
         return str(folder)
 
     @_mistake("config-version-unknown")

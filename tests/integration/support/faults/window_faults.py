@@ -9,14 +9,15 @@ import contextlib
 import shlex
 import sys
 import threading
+from collections.abc import Callable
 from pathlib import Path
 
+import psycopg
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.sockets import Sockets
 
-from chaos.faults import OfAService
 from lab import by_hand, ports, processes
 from lab.layout import DEAF
-from lab.service import Service
+from lab.service import Node, Service
 from support.faults.failed_starts import listener
 from support.faults.lost_answers import lock_table, waiting_for_the_table
 from support.fleets.fleet import CASSANDRA, STORES, Fleet, wait_for
@@ -63,6 +64,19 @@ WITH_A_QUORUM = [name for name in PUT_BACK if name in IN_CASSANDRA]
 """Their copies take no block while they are alone. One that did would keep the nodes held."""
 
 
+def copy_configuration(node: Node, folder: Path) -> Path:
+    """Write the node's present configuration into ``folder``, with another port."""
+    copy = folder / f"{node.name}.yml"
+    copy.write_text(node.config_path.read_text().replace(f"port: {node.port}   #", f"port: {ports.free_port()}   #"))
+    return copy
+
+
+def start_copy(node: Node, copy: Path) -> Callable[[], object]:
+    """Start a client that no inventory knows, and return what ends it."""
+    client = processes.identify(node.start_with(copy, copy.with_suffix(".log")).pid)
+    return lambda: processes.end([client], 1)
+
+
 class Faults:
     """What is done to the services while the run waits at one moment or another."""
 
@@ -70,9 +84,7 @@ class Faults:
         self.fleet = services
         self.lab = services.lab
         self._named = dict(zip(NODES, services.services, strict=True))
-        self._copies = {node.name: folder / f"{node.name}.yml" for node in services.nodes}
-        for node in services.nodes:
-            self._copies[node.name].write_text(node.config_path.read_text())
+        self._copies = {node: copy_configuration(node, folder) for node in services.nodes}
         self.lost = folder / "lost"
         self.undone = contextlib.ExitStack()
         self.came_up = None
@@ -86,10 +98,7 @@ class Faults:
             return
         service = self._named[name]
         node, wanted = service.nodes[0], self._sessions(service) + sessions
-        copy = self._copies[node.name]
-        copy.write_text(copy.read_text().replace(f"port: {node.port}   #", f"port: {ports.free_port()}   #"))
-        rogue = processes.identify(node.start_with(copy, copy.with_suffix(".log")).pid)
-        self.undone.callback(processes.end, [rogue], 1)
+        self.undone.callback(start_copy(node, self._copies[node]))
         wait_for(lambda: self._sessions(service) >= wanted, "the copy opens no sessions")
 
     def _sessions(self, service: Service) -> int:
@@ -144,7 +153,11 @@ class Faults:
         self.undone.callback(holder.close)
         self._end_the_session_that_waits(self.service("ended_session"))
         pooled = self.service("idle_pool_before_the_invalidation")
-        self.undone.callback(OfAService(self.lab, pooled, self._copies[pooled.nodes[0].name]).idle_pool())
+        idle = psycopg.connect(
+            host="127.0.0.1", port=self.lab.postgres.port, dbname=pooled.name, user=pooled.name,
+            password=pooled.settings.password, application_name="PostgreSQL JDBC Driver",
+        )  # fmt: skip
+        self.undone.callback(idle.close)
         self._start_on_a_copy("on_a_copy_before_the_invalidation")
 
     def _end_the_session_that_waits(self, service: Service) -> None:

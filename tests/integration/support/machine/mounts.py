@@ -6,7 +6,10 @@
 from __future__ import annotations
 
 import contextlib
+import fcntl
+import os
 import shutil
+import struct
 import subprocess
 from collections.abc import Callable
 from pathlib import Path
@@ -14,6 +17,7 @@ from pathlib import Path
 Undo = Callable[[], object]
 
 CAP_SYS_ADMIN = 21  # linux/capability.h
+GET_FLAGS, SET_FLAGS, IMMUTABLE = 0x80086601, 0x40086602, 0x10  # linux/fs.h
 
 
 def _may_mount() -> bool:
@@ -41,6 +45,24 @@ def filled(folder: Path) -> Undo:
         while file.write(b"\0" * 4096):
             pass
     return filler.unlink
+
+
+def sealed(folder: Path) -> Undo:
+    """Nothing can be written in the folder, not even by root; what undoes that."""
+    if os.geteuid() != 0:
+        folder.chmod(0o500)
+        return lambda: folder.chmod(0o700)
+    _toggle_immutable(folder)
+    return lambda: _toggle_immutable(folder)
+
+
+def _toggle_immutable(folder: Path) -> None:
+    descriptor = os.open(folder, os.O_RDONLY)
+    try:
+        (flags,) = struct.unpack("l", fcntl.ioctl(descriptor, GET_FLAGS, struct.pack("l", 0)))
+        fcntl.ioctl(descriptor, SET_FLAGS, struct.pack("l", flags ^ IMMUTABLE))
+    finally:
+        os.close(descriptor)
 
 
 def mounted(path: Path, *options: str) -> Undo:
