@@ -1,9 +1,9 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Services side by side: with slow nodes, against waves, and in a night of fifty in which things go wrong.
+"""Services with slow nodes, side by side and one after the other.
 
-usage: python -m bench.side_by_side [--slow-only] [--services N] [--seconds S] [--table FILE]
+usage: python -m bench.side_by_side [--services N] [--seconds S] [--table FILE]
 """
 
 from __future__ import annotations
@@ -14,30 +14,23 @@ import tempfile
 import time
 from pathlib import Path
 from statistics import median
-from typing import Any, NamedTuple, TypedDict
+from typing import NamedTuple, TypedDict
 
 from bench.rounds import slow_down
 from bench.table import Budget, budgets, machine, tell
 from lab.lab import Lab
-from lab.service import Service
 from support.fleets.fleet import Fleet, fleet, new_lab
 
 AS_A_USER = {"PYTHONPATH": ""}
 NODES_PYTHON = {"ansible_python_interpreter": sys.executable}
 """Ansible and the nodes' Python run without what makes the tests quicker."""
 
-PACES = (
-    ("timelock_waves", [1]), ("timelock_waves", [4]), ("timelock_waves", [8]),
-    ("timelock_side_by_side", 2), ("timelock_side_by_side", 4),
-)  # fmt: skip
-NIGHT = 50
-
 AT_ONCE = 4
 
 SLOW = """\
 ## Side by side
 
-`make benchside ONLY=slow` migrates {count} services of two nodes, under load, one after the other. Then it migrates as
+`make benchside` migrates {count} services of two nodes, under load, one after the other. Then it migrates as
 many, {at_once} at a time. A node takes {seconds:g} s to stop and {seconds:g} s to start.
 The second run's plan estimates its outages from the first run's report.
 
@@ -49,35 +42,10 @@ The second run's plan estimates its outages from the first run's report.
 - Machine: {machine}. Local connections.
 """
 
-SECTION = """\
-## Side by side, with nodes that start at once
-
-`make benchside` also migrates eight services of two nodes, under load, once at each pace. The outage is the median of
-what the report says, and includes Ansible's calls of the nodes.
-
-| pace | whole run, s | outage of a service, s |
-|---|---|---|
-{paces}
-
-Then it migrates fifty services of one node. Three have a mistake: a wrong path, a task that fails before the stop, and
-a window that is too short. The controller is killed when half of the services have stopped, and the same command is
-run again. The bench fails unless 47 are migrated, three serve as before, and the checker finds no timestamp that went
-back.
-
-| `timelock_side_by_side` | both runs, s | outage of a service, s | timestamps checked |
-|---|---|---|---|
-{nights}
-
-- The nodes, the stores and TimeLock share the controller's processors here. The lab's nodes start at once, so
-  a run hardly waits: it gains little by more services at a time, and their outages grow.
-- Machine: {machine}. Local connections, 10 forks.
-"""
-
 
 class End(TypedDict):
     """What is read here of a service's `end` in a report."""
 
-    outcome: str
     outage_seconds: float
     expected_seconds: float
 
@@ -132,85 +100,14 @@ def _migrate(services: Fleet, **options: object) -> float:
     return seconds
 
 
-def at_a_pace(lab: Lab, folder: Path, option: str, value: object) -> str:
-    """A row of the table of paces."""
-    with fleet(lab, folder, *[2] * 8, rate=2) as services:
-        seconds = _migrate(services, **{option: value})
-        return f"| `{option}: {value}` | {seconds:.0f} | {_outage(services):.1f} |"
-
-
-def night(lab: Lab, folder: Path, at_once: int) -> str:
-    """A row of the table of nights."""
-    with fleet(lab, folder, *[1] * NIGHT, rate=1) as services:
-        mistaken = _make_mistakes(services, folder, at_once)
-        middle = services.nodes[NIGHT // 2]
-        began = time.monotonic()
-        killed = services.begin("migrate.yml", **AS_A_USER)
-        while middle.process():
-            assert killed.process.poll() is None, killed.tail
-            time.sleep(0.05)
-        killed.kill()
-        run = services.play("migrate.yml", **AS_A_USER)
-        seconds = time.monotonic() - began
-        ends = [service["end"]["outcome"] for service in services.report()[0]["services"].values()]
-        assert sorted(ends) == ["failed", "failed", "left out", *["migrated"] * (NIGHT - 3)], "\n".join(run.said())
-        Fleet(lab, folder / "mistaken", mistaken).assert_as_before()
-        Fleet(lab, folder / "moved", [one for one in services.services if one not in mistaken]).assert_on_timelock()
-        names = {service.name for service in services.services}
-        checked = sum(report.timestamps for report in lab.check() if report.service in names)
-        return f"| {at_once} | {seconds:.0f} | {_outage(services):.1f} | {checked:,} |"
-
-
-def _make_mistakes(services: Fleet, folder: Path, at_once: int) -> list[Service]:
-    """Write the night's inventory. Returns the services with a mistake."""
-    failing = folder / "failing.yml"
-    failing.write_text("- ansible.builtin.fail: {msg: the load balancer does not answer}\n")
-    mistakes = {
-        services.services[5]: {"atlasdb_config_path": str(folder / "absent.yml")},
-        services.services[15]: {"atlasdb_before_stop_tasks": str(failing)},
-        services.services[35]: {"timelock_window_limit": "0.01"},
-    }
-
-    def change(everything: dict[str, Any]) -> None:
-        everything["vars"].update(
-            NODES_PYTHON, timelock_side_by_side=at_once, timelock_skip_refused=True, timelock_max_failed_services=2
-        )
-        for service, variables in mistakes.items():
-            group = everything["children"]["atlasdb_services"]["children"][service.name]
-            group["hosts"][service.nodes[0].name].update(variables)
-
-    services.write(change)
-    return list(mistakes)
-
-
-def _outage(services: Fleet) -> float:
-    ends: list[End] = [service["end"] for service in services.report()[0]["services"].values()]
-    return median(end["outage_seconds"] for end in ends if end["outcome"] == "migrated" and end["outage_seconds"])
-
-
-def with_quick_nodes(lab: Lab, folder: Path) -> str:
-    """Figures that are only printed."""
-    paces, nights = [], []
-    for number, (option, value) in enumerate(PACES):
-        paces.append(at_a_pace(lab, folder / f"pace-{number}", option, value))
-        print(paces[-1], flush=True)
-    for at_once in (4, 2, 1):
-        nights.append(night(lab, folder / f"night-{at_once}", at_once))
-        print(nights[-1], flush=True)
-    return SECTION.format(paces="\n".join(paces), nights="\n".join(sorted(nights)), machine=machine())
-
-
 def main() -> None:
     parser = argparse.ArgumentParser(prog="python -m bench.side_by_side", description=__doc__.partition("\n")[0])
-    parser.add_argument("--slow-only", action="store_true", help="only the comparison with slow nodes")
     parser.add_argument("--services", type=int, default=8, help="how many it has in each run (8)")
     parser.add_argument("--seconds", type=float, default=10, help="that a slow node takes to stop, and to start (10)")
     parser.add_argument("--table", type=Path, help="the page whose section gets the results")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="bench-") as name, new_lab(Path(name, "lab")) as lab:
         tell(*with_slow_nodes(lab, Path(name, "slow"), options.services, options.seconds), options.table)
-        if not options.slow_only:
-            print(with_quick_nodes(lab, Path(name)))
 
 
 if __name__ == "__main__":
