@@ -23,7 +23,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.ansible_
     refuse_failed_or_unreachable_host,
 )
 
-from lab import playbooks
+from lab import controller_python, playbooks
 from support.machine import awx_here
 
 PASSWORD = "n0t-the-password"
@@ -154,7 +154,7 @@ def call_twice(tmp_path: Path, cases: dict[str, Case], ssh_args: str = "") -> di
     path = f"{os.environ['ANSIBLE_COLLECTIONS_PATH']}:{awx_here.collections_path()}"
     command = playbooks.command(tmp_path / "hosts.yml", str(tmp_path / "play.yml"))
     settings = {"ANSIBLE_COLLECTIONS_PATH": path, "ANSIBLE_SSH_ARGS": ssh_args, "ANSIBLE_BECOME_ALLOW_SAME_USER": "1"}
-    environment = playbooks.environment(**settings)
+    environment = playbooks.environment(**settings, **controller_python.environment())
     subprocess.run(command, env=environment, stdin=subprocess.DEVNULL, check=True)
     return json.loads((tmp_path / "results").read_text())
 

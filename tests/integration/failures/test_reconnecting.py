@@ -86,7 +86,8 @@ def _calls(folder, hosts, tasks, script=AWAY, **settings):
     play = {"hosts": "all", "gather_facts": False, "ignore_unreachable": True, "tasks": tasks}
     (folder / "play.yml").write_text(yaml.safe_dump([play]))
     command = playbooks.command(folder / "hosts.yml", str(folder / "play.yml"))
-    subprocess.run(command, env=playbooks.environment(**settings), stdin=subprocess.DEVNULL, check=True)
+    run = Run(folder / "run", command, (), settings).wait()
+    assert run.ok, run.tail
     return (folder / "calls").read_text().splitlines()
 
 
