@@ -36,6 +36,13 @@ GET_PIP = """
 import shutil, sysconfig
 shutil.copytree({source!r}, sysconfig.get_path("purelib"), dirs_exist_ok=True)
 """
+# The import test imports each file alone, and Ansible's loader compiles all that it imports anew, by keywords.
+# The linters keep most of what they allocate, so collecting it often is in vain.
+START_UP = (
+    "import builtins, functools, gc; gc.set_threshold(100_000);"
+    " builtins.compile = functools.partial(lambda plain, cached, *words, **keys:"
+    " plain(*words, **keys) if words else cached(**keys), compile, functools.cache(compile))"
+)
 
 
 def provide_get_pip() -> None:
@@ -47,6 +54,7 @@ def provide_get_pip() -> None:
         # What it compiles to lies beside it, and is copied with it.
         subprocess.run(command, check=True, env={**os.environ, "PYTHONPYCACHEPREFIX": ""})
         os.rename(partial, source)
+    (source / "quicker.pth").write_text(f"{START_UP}\n")
     cached = HOME / f".ansible/test/cache/get_pip_{version.replace('.', '_')}.py"
     cached.parent.mkdir(parents=True, exist_ok=True)
     cached.write_text(GET_PIP.format(source=str(source)))
