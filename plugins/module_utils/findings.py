@@ -170,8 +170,9 @@ def build_note(found: str, concerns: str = "") -> Finding:
 
 
 def build_unchecked_note(what: str, concerns: str = "") -> Finding:
-    """Return the finding that ``what`` was not checked."""
-    return Finding("", f"{NOT_CHECKED_PREFIX}{what}", kind=UNCHECKED, concerns=concerns)
+    """Return the finding that ``what`` was not checked. One on the whole fleet follows no service's name."""
+    prefix = NOT_CHECKED_PREFIX.capitalize() if concerns == WHOLE_FLEET else NOT_CHECKED_PREFIX
+    return Finding("", f"{prefix}{what}", kind=UNCHECKED, concerns=concerns)
 
 
 def build_accepted_risk_note(reason: str | None, what: str) -> Finding:

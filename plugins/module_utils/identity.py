@@ -77,9 +77,9 @@ def same_kvs(one: Identity, other: Identity) -> str | None:
         return f"type is {other.get('type')}, and was {kind}"
     started = one.get("started"), other.get("started")
     if all(started) and started[0] != started[1]:
-        return "the server was started anew, and withholds what would show that it is the same and has lost nothing"
+        return "the server has restarted, and hides whether it is the same server with the same data"
     if any(started) and not all(started):
-        return "the server told its identifier, timeline and position one time, and withheld some the other time"
+        return "the server showed its identifier, timeline and position in only one of two checks"
     implied = _OF_A_START if all(started) else ()
     for key in _SAME[kind]:
         if key not in implied and (one.get(key) is None or one.get(key) != other.get(key)):
@@ -105,8 +105,8 @@ def later_identity(before: Identity, now: Identity) -> None:
     if "position" in now and int(now.get("position", 0)) < int(before.get("position", 0)):
         raise Refusal(
             "kvs-identity",
-            f"The store is at position {now.get('position')}, earlier than {before.get('position')}, "
-            "which it had already reached: it was put back to an older state.",
+            f"The store was reset to an older state: its log position is {now.get('position')}, and was "
+            f"{before.get('position')} before.",
         )
 
 

@@ -26,14 +26,14 @@ REASONS = ("accept_unproven", "accept_identity")
 _ANSWERS = ("true", "yes", "on", "y", "t", "1", "false", "no", "off", "n", "f", "0", "none", "null")
 """Words that YAML and Ansible read as a boolean or null. Passed as text by -e, even "no" would waive proofs."""
 
-TAKE_AGAIN = "Nothing is to be fixed: the next run takes the proof anew."
+TAKE_AGAIN = "Nothing needs fixing: the next run repeats the check."
 """The advice where timelock_accept_unproven would not help."""
 
 
 def require_reason(variable: str, said: str | None) -> None:
     """Raise Refusal ``reason-missing`` if ``said`` is a yes or no instead of a reason."""
     if said and said.strip().lower() in _ANSWERS:
-        raise Refusal("reason-missing", f"{variable} is {said.strip()}, which is no reason.")
+        raise Refusal("reason-missing", f"{variable} is {said.strip()}, but must be a reason in words.")
 
 
 NODE_KINDS = ("hold", "process")

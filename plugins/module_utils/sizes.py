@@ -30,7 +30,7 @@ class FileSizeLimit(NamedTuple):
 
     def describe_excess(self, size: int) -> str:
         """Return a phrase for an error message, which says that ``size`` bytes exceed this file size limit."""
-        return f"has {size} bytes, and {self.file_kind} may have {self.mebibytes} MiB"
+        return f"has {size} bytes, but {self.file_kind} may have at most {self.mebibytes} MiB"
 
 
 CONFIG_LIMIT = FileSizeLimit("a configuration", 4)

@@ -77,4 +77,4 @@ if __name__ == "__main__":
     sys.path.insert(0, str(ROOT / "plugins"))
     from module_utils.refusal import CODES
 
-    PAGE.write_text(written({code: said.do for code, said in CODES.items()}), encoding="utf-8")
+    PAGE.write_text(written(CODES), encoding="utf-8")

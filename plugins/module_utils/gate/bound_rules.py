@@ -28,7 +28,7 @@ def require_usable(state: StoreState) -> None:
 
 def another_number(number: int, expected: int) -> Refusal:
     """The refusal for a bound that has changed since it was read. Clients only ever raise it."""
-    do = CODES["bound-below-record"].do if number < expected else None
+    do = CODES["bound-below-record"] if number < expected else None
     return Refusal("bound-moved", f"The store's bound is {number}, but it was {expected} when the run read it.", do)
 
 
@@ -42,7 +42,7 @@ def require_openable(state: StoreState) -> None:
     """Refuse unless the bound is live, guarded or not."""
     require_usable(state)
     if state.bound is None:
-        raise Refusal("bound-moved", f"The store is {state.state}: there is no live bound.")
+        raise Refusal("bound-moved", f"The store is {state.state}, so embedded nodes cannot use it.")
 
 
 def require_restorable(state: StoreState, raise_only: bool = False, guarded: bool = False) -> None:
@@ -57,12 +57,14 @@ def require_restorable(state: StoreState, raise_only: bool = False, guarded: boo
     if not state.empty_table:
         require_usable(state)
     if guarded and state.state == ACTIVE:
-        raise Refusal("bound-moved", f"The bound is live already, at {state.bound}: embedded nodes may use it.")
+        raise Refusal(
+            "bound-moved", f"The store is already active, with the bound {state.bound}: embedded nodes may use it."
+        )
     if raise_only and state.state != ACTIVE:
         raise Refusal(
             "bound-moved",
-            f"The bound was live when it was read, and the store is {state.state} now. It is not made live again.",
-            "Start nothing. The next run goes forward.",
+            f"The store was active when the run read it, and is {state.state} now. The run does not reactivate it.",
+            "Start nothing. The next run migrates it.",
         )
 
 

@@ -140,7 +140,7 @@ def choose_one_election(voters: Sequence[Voter], running: Collection[str]) -> di
     return left_out
 
 
-_EACH_ITS_OWN = "so {} processes cannot agree on one that issues timestamps."
+_EACH_ITS_OWN = "so {} processes would each issue their own timestamps."
 
 
 def _find_lone_leaders(candidates: Sequence[_Candidate], total: int) -> Iterator[str]:
@@ -166,7 +166,7 @@ def _find_twins(candidates: Sequence[_Candidate]) -> Iterator[str]:
     for twins in by_name.values():
         if _count(twins) > 1:
             own = twins[0].block.local_server
-            yield f"{_count(twins)} processes of {_join(twins)} vote under one name: their localServer is {own}."
+            yield f"{_count(twins)} processes of {_join(twins)} have the same localServer, {own}."
 
 
 def _find_crowds(candidates: Sequence[_Candidate]) -> Iterator[str]:
@@ -176,7 +176,7 @@ def _find_crowds(candidates: Sequence[_Candidate]) -> Iterator[str]:
         by_list.setdefault((frozenset(candidate.block.leaders), candidate.block.size), []).append(candidate)
     for (_leaders, size), crowd in by_list.items():
         if 0 < size < _count(crowd):
-            yield f"The leader block of {_join(crowd)} has room for {size} nodes, and {_count(crowd)} processes use it."
+            yield f"The leader block of {_join(crowd)} allows {size} nodes, and {_count(crowd)} processes use it."
 
 
 def _compare_quorums(candidates: Sequence[_Candidate], total: int) -> Election:
@@ -199,10 +199,10 @@ def _compare_quorums(candidates: Sequence[_Candidate], total: int) -> Election:
             continue
         if needed <= total:
             lists = " and ".join(f"{it.block.quorum} of {', '.join(it.block.leaders)}" for it in (one, other))
-            return Election(f"{pair} can be elected at once, by {lists}.")
-        doubt = doubt or f"The leaders of {pair} are not seen to be the same nodes."
+            return Election(f"{pair} can both be leader at once, with the votes of {lists}.")
+        doubt = doubt or f"The leader blocks of {pair} may list different nodes."
     if hidden := [candidate for candidate in candidates if not _is_known(candidate.block)]:
-        doubt = f"The leader block of {_join(hidden)} has a value that only the node knows."
+        doubt = f"The leader block of {_join(hidden)} has a placeholder or an unknown value."
     return Election(doubt=doubt)
 
 

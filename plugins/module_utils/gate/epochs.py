@@ -15,7 +15,7 @@ from ..refusal import Refusal
 OWN, STAGED = "own", "staged"
 """The files of a node: the one that it has, or had before its hold, and the one that the run has staged."""
 
-_NEXT_RUN = "Nothing is to be fixed on the node: the next run takes that step again."
+_NEXT_RUN = "Nothing needs fixing on the node: the next run repeats this step."
 
 
 class Permit(TypedDict):
@@ -44,12 +44,12 @@ def require_guard(record: Record | None, guard: Guard | None) -> None:
     holder = record.holder if record else None
     if guard is None:
         if holder:
-            raise OperatorLocked(f"The service is held by {describe(holder)}.", holder)
+            raise OperatorLocked(f"The service is locked by {describe(holder)}.", holder)
     elif not (record and holder) or Guard(holder.get("run_id", ""), record.epoch) != guard:
-        now = f"it is at epoch {record.epoch}" if record else "there is no record"
+        now = f"the current epoch is {record.epoch}" if record else "there is no record"
         raise Refusal(
             "operator-lock-lost",
-            f"Run {guard.run_id} with epoch {guard.epoch} does not hold the service: {describe(holder)} does; {now}.",
+            f"Run {guard.run_id} (epoch {guard.epoch}) has lost the service's lock: {describe(holder)} has it; {now}.",
         )
 
 
@@ -58,8 +58,8 @@ def require_latest(obeyed: Guard, guard: Guard) -> None:
     if obeyed.epoch >= guard.epoch and obeyed != guard:
         raise Refusal(
             "operator-lock-lost",
-            f"The node has taken orders from run {obeyed.run_id} with epoch {obeyed.epoch}; "
-            f"this is run {guard.run_id} with epoch {guard.epoch}.",
+            f"Run {obeyed.run_id} (epoch {obeyed.epoch}) has taken over the node, so it rejects this run, "
+            f"{guard.run_id} (epoch {guard.epoch}).",
         )
 
 
@@ -68,8 +68,8 @@ def require_handover(handover: Mapping[str, Any], guard: Guard) -> None:
     if str(handover.get("epoch")) != str(guard.epoch) or handover.get("run_id") != guard.run_id:
         raise Refusal(
             "proof-missing",
-            f"The node got no proof from this run ({guard.run_id}, epoch {guard.epoch}) that it may use its file."
-            f" The proof that it got is of run {handover.get('run_id')}, epoch {handover.get('epoch')}.",
+            f"This run ({guard.run_id}, epoch {guard.epoch}) has not permitted the node to use its file. The node's "
+            f"permit is from run {handover.get('run_id')}, epoch {handover.get('epoch')}.",
             _NEXT_RUN,
         )
 

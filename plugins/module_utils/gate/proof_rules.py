@@ -49,7 +49,7 @@ def guard_of(proofs: Sequence[Proof]) -> Guard | None:
         try:
             guards.add(Guard(str(proof["run_id"]), int(proof["epoch"])))
         except (KeyError, TypeError, ValueError):
-            found = f"{_name(proof)} does not say by which run it was taken."
+            found = f"{_name(proof)} does not say which run took it."
             raise Refusal("proof-missing", found, TAKE_AGAIN) from None
     if len(guards) > 1:
         runs = ", ".join(sorted(f"{guard.run_id} (epoch {guard.epoch})" for guard in guards))
@@ -98,8 +98,8 @@ def require_after_holds(proof: Proof, proofs: Proofs) -> None:
     """Refuse a ``proof`` that is older than the hold of its node, or of any node if it is for the service."""
     holds = [proofs.find("hold", node) for node in proofs.nodes if proof.get("node") in (None, node)]
     if any(hold and proof["taken"]["boot"] < hold["taken"]["boot"] for hold in holds):
-        whose = "node's hold (what keeps it" if proof.get("node") else "last hold (what keeps a node"
-        found = f"{_name(proof)} is older than the {whose} from starting), and must be taken again."
+        whose = "node's hold" if proof.get("node") else "last hold of a node"
+        found = f"{_name(proof)} is older than the {whose}, and must be taken again."
         raise Refusal("proof-missing", found)
 
 
@@ -116,7 +116,7 @@ def require_offline(proofs: Proofs, identity: Identity) -> None:
     wanted += [(UNCONNECTED, node) for node in proofs.nodes] if by_nodes else [(SERVICE_KIND, None)]
     for proof in filter(None, (require_proof(proofs, kind, node) for kind, node in wanted)):
         if proof["kind"] != "hold" and not (proof.get("seen_before") or proofs.accept_unproven):
-            found = f"{_name(proof)} does not count: the check that took it never saw the node running."
+            found = f"{_name(proof)} does not count: the check never saw the node running."
             raise Refusal("proof-missing", found)
         if proof["kind"] == SERVICE_KIND:
             later_identity(proof.get("kvs_identity") or {}, identity)

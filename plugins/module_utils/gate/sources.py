@@ -86,7 +86,7 @@ def check_one_source(elsewhere: Mapping[str, str]) -> Refusal | None:
         f"{name} may take timestamps from {places.get(source) or 'the namespace ' + source.partition(':')[2]}"
         for name, source in elsewhere.items()
     )
-    do = "Start no node by hand. The next run stops that node first, or says what it needs."
+    do = "Start no node by hand. The next run stops that node first, or tells you what to do."
     return Refusal("config-mixed-active", f"{found}.", do, ELSEWHERE) if elsewhere else None
 
 

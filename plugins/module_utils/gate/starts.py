@@ -43,7 +43,7 @@ def check_start(sources: Sources, store: StoreReading, nodes: Readings, source: 
     if store.fault:
         return store.fault
     if source == EMBEDDED and not store.is_live:
-        return Refusal("bound-moved", f"The store is {store.state}: there is no live bound.", None, NO_BOUND)
+        return Refusal("bound-moved", f"The store is {store.state}, so embedded nodes cannot use it.", None, NO_BOUND)
     if not is_in_use(sources, store, nodes, source):
         if source == EMBEDDED:
             found = "The store is active, but a node was given its file for TimeLock, and may have used it."
@@ -97,9 +97,9 @@ def require_switch(sources: Sources, store: StoreReading, proofs: Proofs, sessio
         raise store.fault
     require_one_source(sources, source)
     if sessions is None:
-        raise Refusal("proof-missing", "Nobody has looked for the store's sessions.", TAKE_AGAIN)
+        raise Refusal("proof-missing", "The run has not checked the store's sessions.", TAKE_AGAIN)
     if sessions:
-        raise Refusal("kvs-session-open", f"The store still has sessions of others: {sessions}.")
+        raise Refusal("kvs-session-open", f"Other clients still have sessions at the store: {sessions}.")
     if can_old_source_issue(sources, store, source):
         require_offline(proofs, store.identity)
     elif not proofs.find(UNCONNECTED):
@@ -143,7 +143,7 @@ def check_second_service(
         return None
     may_run = ", ".join(list_nodes_that_may_run(sources, nodes))
     state = f"may be live, unless it is {may_run}: the other" if may_run else "is live: the"
-    seen = f", and the store has sessions of others: {sessions}" if sessions else ""
+    seen = f", and other clients have sessions at the store: {sessions}" if sessions else ""
     found = f"A second timestamp service {state} nodes were stopped, but the bound has moved to {store.number}{seen}."
     return Refusal(SECOND_SERVICE_CODE, found)
 
@@ -153,8 +153,8 @@ def check_fenced_service(store: StoreReading) -> Refusal | None:
     if not (seen := store.record.get("fenced_service")):
         return None
     login = (store.record.get("fence") or {}).get("old")
-    found = f"A second timestamp service would be let in again with the login {login}. A run found: {seen}"
-    do = "Stop that client, see that its process is gone, and say so in timelock_accept_unproven."
+    found = f"Enabling the login {login} again could revive a second timestamp service. A run found: {seen}"
+    do = "Stop that client, check that its process is gone, and confirm this in timelock_accept_unproven."
     return Refusal("proof-missing", found, do, SECOND_SERVICE_CODE)
 
 

@@ -110,16 +110,16 @@ def _free(store: Store, before: HandoverRecord | None, dead: str, check_mode: bo
     """
     if before is None or not before.holder:
         nothing = before or HandoverRecord(0, None, {})
-        return {**_result(nothing, nothing), "msg": "No run holds the lock."}
+        return {**_result(nothing, nothing), "msg": "No run has the lock."}
     holder, who = before.holder, describe(before.holder)
     if holder.get("run_id") != dead:
         do = "Check the name of the run. If that is another service's lock, leave the service out with --limit."
-        raise Refusal("operator-locked", f"The lock is held by {who}, not by run {dead}.", do)
-    if suspended := refuse_suspended(holder, f"The lock is held by {who}."):
+        raise Refusal("operator-locked", f"The service is locked by {who}, not by run {dead}.", do)
+    if suspended := refuse_suspended(holder, f"The service is locked by {who}."):
         raise suspended
     if holder_lives(holder):
         do = "Wait for that run to end. If it hangs, end its processes first."
-        raise Refusal("operator-locked", f"The lock is held by {who}, and that run is still alive.", do)
+        raise Refusal("operator-locked", f"The service is locked by {who}, and that run is still alive.", do)
     guard = Guard(dead, before.epoch)
     changes: RecordedRunState = {"freed": released_by(guard)}
     after = noted(before, guard, changes, True)
@@ -127,12 +127,14 @@ def _free(store: Store, before: HandoverRecord | None, dead: str, check_mode: bo
         store.note(guard, changes, True)
         after = store.record() or before
         if after.holder:
-            raise Refusal("operator-locked", f"After its release the lock is held by {describe(after.holder)}.")
+            raise Refusal(
+                "operator-locked", f"The lock was released, but the service is now locked by {describe(after.holder)}."
+            )
     said = f"{'Would release' if check_mode else 'Released'} the lock of {who}."
     if not holder_gone(holder):
         said += " This machine cannot see whether that run has ended."
     if after.document.get("unfinished"):
-        said += " The service is still unfinished, and held nodes stay held: status.yml says how to go on."
+        said += " Its work is unfinished, and held nodes stay held: status.yml says how to go on."
     return {**_result(before, after), "msg": said}
 
 

@@ -144,7 +144,7 @@ def usual_session_names(kvs: Result) -> SessionUserAndApp:
 def require_nobody(sessions: list, unseen: list, accept_unproven: str | None, do: str | None = None) -> None:
     """Raise Refusal if another client has a session, or if hosts are ``unseen`` and that was not accepted."""
     if sessions:
-        found = f"The store still has sessions of others: {describe_sessions(sessions)}."
+        found = f"Other clients still have sessions at the store: {describe_sessions(sessions)}."
         raise Refusal("kvs-session-open", found, do)
     if unseen and not accept_unproven:
         raise Refusal("proof-missing", " ".join(unseen))

@@ -80,7 +80,7 @@ def node_offline(module: AnsibleModule, result: dict[str, Any]) -> None:
         if restarts.pids:
             result["changed"] = True
             result["noticed"].append(restarts.found)
-            result[WARNINGS] = [f"{restarts.found} That has ended, and the node is held. {PAUSE_IT}"]
+            result[WARNINGS] = [f"{restarts.found} That process has ended, and the node is held. {PAUSE_IT}"]
 
 
 OPERATION = Operation(ARGUMENT_SPEC, node_offline)

@@ -85,7 +85,7 @@ def node_online(module: AnsibleModule, result: dict[str, Any]) -> None:
                 saved_environment.move_to_tmpfs(node)
         if restarts.pids:
             result["changed"] = True
-            ended = "That has ended, since it began while the node was held."
+            ended = "That process has ended, because it started while the node was held."
             result[WARNINGS].append(f"{restarts.found} {ended} {PAUSE_IT}")
 
 

@@ -61,7 +61,7 @@ def timelock_info(
     if since and not fresh_timestamp:
         raise ValueError(f"{since[0]} needs fresh_timestamp.")
     if len(since) > 1:
-        raise ValueError("A namespace is to be quiet or to move, not both.")
+        raise ValueError("Set only one of quiet_since and moved_since.")
     given, fresh = read_proof_scope_options(options), fresh_timestamp and not caller.check_mode
     earlier = quiet_since if fresh else None
     if earlier:

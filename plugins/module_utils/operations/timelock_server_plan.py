@@ -51,7 +51,7 @@ def timelock_server_plan(caller: Caller, **params: Any) -> Result:
         # The lock is checked first: a cluster's state is no mistake while another run works on it.
         holder = (node.get("lock") or {}).get("holder")
         if holder and holder["run_id"] != params["take_over"] and not holder_gone(holder):
-            found = f"{LOCK_SUBJECT} is held by {describe(holder)}."
+            found = f"{LOCK_SUBJECT} is locked by {describe(holder)}."
             raise refuse_suspended(holder, found) or OperatorLocked(found, holder)
     package = {"distribution": params["distribution"], "checksum": params["checksum"]}
     installation = {"folders": params["folders"], "names": params["names"]}

@@ -54,7 +54,7 @@ def timestamp_info(
             found["standbys"] = [asdict(standby) for standby in store.await_standbys()]
     punch = _written_since(written_before or {}, found)
     if punch:
-        said = "No node should run now, but a client has written a timestamp into the store"
+        said = "All nodes are stopped, but a client has written a timestamp into the store"
         raise Refusal("timelock-not-quiet", f"{said}: the latest is {punch['timestamp']}.")
     return found
 

@@ -19,10 +19,10 @@ from ..stores.interface import INVALIDATE, LET_IN, OPEN, RESTORE, SHUT_OUT, Tria
 from ..stores.opening import open_store
 
 _CHANGE_DESCRIPTIONS = {
-    SHUT_OUT: "shut out the old login",
+    SHUT_OUT: "disable the old login",
     INVALIDATE: "invalidate the bound",
     RESTORE: "roll back, not even after a failed start",
-    LET_IN: "let the old login in again",
+    LET_IN: "enable the old login again",
     OPEN: "open the store to the client's own migration",
 }
 _CHANGE_LIST_OPTION = {"type": "list", "elements": "str", "choices": list(_CHANGE_DESCRIPTIONS), "required": True}
@@ -60,13 +60,13 @@ def timestamp_trial(
             should_test = pending and not caller.check_mode
             obstacle = store.try_changes(Trial(pending, min(bound, LARGEST_BOUND), login)) if should_test else None
     except Untried as untried:
-        caution = f"{service}: not checked: whether the store takes the run's statements. {untried.found}"
+        caution = f"{service}: not checked: whether the store accepts the run's statements. {untried.found}"
         return {"changed": False, "cautions": [caution]}
     if obstacle is None:
         return {"changed": False, "cautions": []}
     if obstacle.change in needed:
         raise obstacle.refusal
-    caution = f"{service}: no run could {_CHANGE_DESCRIPTIONS[obstacle.change]}. {obstacle.refusal.found}"
+    caution = f"{service}: a run would not be able to {_CHANGE_DESCRIPTIONS[obstacle.change]}. {obstacle.refusal.found}"
     return {"changed": False, "cautions": [caution]}
 
 

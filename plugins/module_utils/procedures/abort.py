@@ -33,7 +33,7 @@ def check_restorable(caller: StepModuleCaller, inputs: StepInput) -> RecoveryDec
     decision = decide(caller, replace(inputs, failure=StepFailure(step=_STOP_STEP)))
     if decision.way != RESTORE:
         reason = describe_left(decision.way, context.nodes, inputs.offline, []).words
-        raise Refusal("plan-stale", f"The service is not as it was planned: {reason}.", "See what its status is now.")
+        raise Refusal("plan-stale", f"The service has changed since the plan: {reason}.", "Check the service's status.")
     return permit_restore(caller, inputs, decision)
 
 

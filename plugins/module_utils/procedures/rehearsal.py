@@ -61,7 +61,7 @@ def _require_config_not_rewritten(nodes: Sequence[str], starts: Sequence[Result]
     A start that writes the old file again does no harm today, but would undo the file for TimeLock.
     """
     found = [
-        f"The start of {node} has rewritten {file['path']}, so it would not start with the file that a run puts there."
+        f"The start of {node} has rewritten {file['path']}, so it would not start with the file that a run gives it."
         for node, start in zip(nodes, starts)
         for file in start.get("rewritten") or []
     ]

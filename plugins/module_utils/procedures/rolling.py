@@ -27,7 +27,8 @@ from .results import LockReleaseResult, PermittedNodes, PrepareResult, RollingRe
 from .step_input import StepInput
 
 _UNHEALTHY_NODES_ADVICE = (
-    "No other node was stopped. Fix what their logs say: the next run begins with the nodes that do not serve."
+    "No other node was stopped. Read the logs of these nodes, and fix the cause. The next run begins with the nodes "
+    "that do not serve."
 )
 
 

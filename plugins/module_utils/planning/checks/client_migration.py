@@ -52,10 +52,7 @@ def unsuitable(migration: str, config: NodeConfigSummary) -> Refusal | None:
         suits = parse_version(config["version"]) >= RELATIONAL_SINCE
     except Refusal as refusal:
         return refusal
-    found = (
-        f"The service has AtlasDB {config['version']}. Before 0.253.2 a client cannot migrate a relational store by"
-        " itself."
-    )
+    found = f"The service has AtlasDB {config['version']}. Before 0.253.2 a client cannot migrate a relational store."
     return None if suits else Refusal("migration-unsuitable", found)
 
 
@@ -63,8 +60,8 @@ def require_done(store: dict, ts: int) -> None:
     """Refuse ``migration-not-done`` where the client that was started has left the store active."""
     if store["state"] == ACTIVE:
         found = (
-            f"The client was started on TimeLock, but did not invalidate its store. The bound is {store['bound']},"
-            f" and was {ts} (TS) when the nodes had stopped."
+            f"The client was started on TimeLock, but did not invalidate its store. The bound is {store['bound']}, and "
+            f"the final bound was {ts}."
         )
         raise Refusal("migration-not-done", found)
 
@@ -95,5 +92,5 @@ def require_told(lines: list, version: str, store: str, ts: int) -> None:
     if not any(_BACKUP in line and str(ts) in line for line in said):
         raise Refusal(
             "migration-not-done",
-            f"The client's log does not say that it has kept the store's last timestamp bound, {ts}, as its backup.",
+            f"The client's log does not say that it has backed up the final bound, {ts}.",
         )

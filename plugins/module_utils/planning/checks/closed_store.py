@@ -22,9 +22,8 @@ from .client_migration import AUTOMATED, unsuitable
 _POSTGRES_START_ERROR = "last_allocated column still exists"
 _CASSANDRA_START_ERROR = "both backup and active timestamp bounds readable"
 _REMOVE_BACKUP_ADVICE = (
-    "Either the store was restored without its record, or somebody rolled the service back by hand. Its embedded"
-    " timestamps go on from the live bound, but nothing migrates it. 'Repair the bound by hand' in the runbook says how"
-    " to remove the backup."
+    "The store was restored without its handover record, or the service was rolled back by hand. It can keep running "
+    "embedded. To migrate it, first remove the backup: see 'Repair the bound by hand' in the runbook."
 )
 
 
@@ -54,8 +53,8 @@ def check_closure_is_from_rollback(service: ServiceFacts) -> Refusal | None:
     if not service.store.get("guarded") or is_closed_mid_rollback(service) or _was_rolled_back(service):
         return None
     found = (
-        f"The store has a backup, or its column, beside the live bound {service.store['bound']}, and no rollback on"
-        " record has left it so."
+        f"The store has the live bound {service.store['bound']}, and also a backup of a bound (or the column for one). "
+        "No recorded rollback explains that."
     )
     return Refusal(
         "bound-ambiguous",
@@ -102,13 +101,13 @@ def note_closed_store(service: ServiceFacts, _action_plan: ActionPlan) -> Findin
     if is_closed_to_timelock_starts(service):
         error = _CASSANDRA_START_ERROR if service.config["shared"]["store"] == "cassandra" else _POSTGRES_START_ERROR
         found = (
-            f"its store is closed: until a run migrates it, a node with a file for TimeLock logs '{error}' and does not"
-            " serve. It exits, or with initializeAsync it waits until it is restarted"
+            "a rollback has closed the store. Until you migrate again, a node that starts with a file for TimeLock "
+            f"logs '{error}', and exits (with initializeAsync, it waits). Keep the nodes' embedded files"
         )
     elif _is_closed_after_rollback(service):
         found = (
-            "its store is closed, but AtlasDB before 0.253.2 ignores that: a start with a file for TimeLock corrupts"
-            " data"
+            "never start a node with a file for TimeLock by hand: it corrupts data. A rollback has closed the store, "
+            "but AtlasDB before 0.253.2 ignores that"
         )
     else:
         return []
@@ -129,7 +128,7 @@ def find_unrecorded_invalidation(service: ServiceFacts) -> list[Refusal]:
     ):
         return []
     found = (
-        f"{service.name} was rolled back, and its store has been invalidated since, by no run on record. If a node has"
-        " migrated it while others served, timestamps went back."
+        f"The store of {service.name} was invalidated after its rollback, but not by a recorded run. If a node did "
+        "that while embedded nodes served, timestamps went back."
     )
     return [Refusal("invalidated-after-rollback", found)]

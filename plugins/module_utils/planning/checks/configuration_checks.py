@@ -27,9 +27,9 @@ _KEYS_OF_A_NAMESPACE = ("namespace", "timelock_client")
 """The keys in which nodes differ while only some are renamed."""
 
 COPY_PEER_CONFIG_ADVICE = (
-    "Do not release it as its file says: the file that is kept may be out of date. Give it the file that the others "
-    "have, and remove its hold. An embedded file needs a leader block that lists all nodes, with this node's own "
-    "localServer. See 'A node is gone for good' in the runbook."
+    "Do not follow the steps in the held file: the node's kept file may be outdated. Give the node the configuration "
+    "file that the others have, and remove its hold. An embedded file needs a leader block that lists all nodes, with "
+    "this node's own localServer. See 'A node is gone for good' in the runbook."
 )
 
 
@@ -71,8 +71,8 @@ def note_harmless_config_keys(service: ServiceFacts, _action_plan: ActionPlan) -
         (key, node.name) for node in service.readable_nodes for key in node.config.get("harmless_keys", [])
     )
     harmless = [
-        f"{key} in the configuration of {', '.join(names)} changes neither store nor namespace, says"
-        " atlasdb_config_harmless_keys"
+        f"{key} in the configuration of {', '.join(names)} is ignored, because atlasdb_config_harmless_keys lists it. "
+        "It must not change the store or the namespace"
         for key, names in names_by_key.items()
     ]
     return [build_note(text) for text in (*harmless, *remarks)]
@@ -92,17 +92,19 @@ def check_inventory_has_all_leaders(service: ServiceFacts, action_plan: ActionPl
     quorums = [quorum for count, quorum in counts if count == 0]
     accounted_for = service.replica_count + len(service.nodes_dropped_from_record)
     if named > accounted_for:
-        found = f"The leader block of {service.name} names {named} nodes, and the inventory {service.replica_count}."
+        found = (
+            f"The leader block of {service.name} lists {named} nodes, but the inventory has {service.replica_count}."
+        )
     elif max(quorums, default=0) > accounted_for:
-        found = f"The leader block of {service.name} needs {max(quorums)} nodes."
-        found += f" The inventory has {service.replica_count}."
+        found = f"The leader block of {service.name} has the quorumSize {max(quorums)}."
+        found += f" The inventory has only {service.replica_count} of its nodes."
     else:
         return [_UNCOUNTED_NOTE] if quorums else []
     return [service.request.refuse_unless_accepted(Refusal("inventory-node-missing", found))]
 
 
 _UNCOUNTED_NOTE = build_unchecked_note(
-    "whether the inventory has every node. The list in the leader block is a placeholder"
+    "whether the inventory has every node, because the leader block's list is a placeholder. Check that yourself"
 )
 
 
@@ -135,7 +137,7 @@ def check_same_timelock(service: ServiceFacts, _action_plan: ActionPlan) -> Find
             node.name in rewritten and (same_cluster or not has_served_on_timelock(service))
         ):
             continue
-        message = f"The node {node.name} uses {', '.join(in_order(used)) or 'no server'}."
+        message = f"{node.name} gets timestamps from {', '.join(in_order(used)) or 'no server'}."
         message += f" The inventory names {', '.join(in_order(named)) or 'none'}."
         if same_cluster and service.is_in_between and not lost:
             found.append(
@@ -148,12 +150,12 @@ def check_same_timelock(service: ServiceFacts, _action_plan: ActionPlan) -> Find
 
 
 _LISTS_OVERLAP_ADVICE = (
-    "A server is in both lists. If the inventory's is right, bring it to the nodes: see 'Another list of TimeLock' in"
-    " the runbook. If not, correct timelock_server_urls."
+    "The lists share a server, so they are one cluster. If the inventory's list is right, see 'Another list of "
+    "TimeLock' in the runbook. If not, correct timelock_server_urls."
 )
 _NAME_LOST_SERVERS_ADVICE = (
-    "Name these servers for this run (timelock_server_urls), even if there is a new TimeLock: so the run sees that "
-    "they are lost. See 'TimeLock is lost' in the runbook."
+    "Set timelock_server_urls to the node's servers for this run, even if there is a new TimeLock. The run must check "
+    "that they are lost. See 'TimeLock is lost' in the runbook."
 )
 
 
@@ -225,14 +227,14 @@ def _refuse_pre_rename_namespace(nodes: Sequence[Node], record: StoredRunHistory
     if names:
         found = f"{', '.join(names)} has the old namespace {left} again. The service's namespace was renamed to {now}."
         do = (
-            f"Stop it now: timestamps of {left} are old ones. Find who put its old file back, and give the node the"
-            " file with the namespace"
+            f"Stop it now: the namespace {left} issues old timestamps. Find what restored its old file, and give the "
+            "node the file with the namespace"
         )
         refusals.append(Refusal("config-drifted", found, _choose_namespace_advice(f"{do} {now}.", reverted, record)))
     if down:
         found = (
-            f"{', '.join(down)} is held, and down, with the old namespace {left}. The service's namespace was"
-            f" renamed to {now}."
+            f"{', '.join(down)} is held and stopped, and its kept file has the old namespace {left}. The service's "
+            f"namespace was renamed to {now}."
         )
         refusals.append(Refusal("config-nodes-disagree", found, COPY_PEER_CONFIG_ADVICE))
     return refusals
@@ -255,8 +257,8 @@ def _refuse_unknown_namespace(
         return []
     found = ", ".join(f"{node.name} uses the namespace {node.namespace}" for node in others)
     do = (
-        "Stop it now: timestamps of that namespace may be old ones. Find who changed its file, and give the node"
-        f" the file with the namespace {now}."
+        "Stop it now: that namespace may issue old timestamps. Find what changed its file, and give the node the file "
+        f"with the namespace {now}."
     )
     do = _choose_namespace_advice(do, others, record)
     return [Refusal("config-other-timelock", f"{found}, but the service's record has the namespace {now}.", do)]
@@ -273,6 +275,6 @@ def _choose_namespace_advice(do: str, nodes: Sequence[Node], record: StoredRunHi
 
 
 _FIND_NAMESPACE_ADVICE = (
-    "Stop it now, and change no file yet: the record is older than a run that this node has obeyed, which may have "
-    "renamed the service. Learn from the reports of its last runs which namespace it has, and give it that one."
+    "Stop it now, and change no file yet. A later run than the handover record knows may have renamed the service. "
+    "Find the current namespace in the reports of the last runs, and give the node that one."
 )

@@ -11,7 +11,7 @@ from urllib.parse import urlsplit
 
 from ...bound import INVALIDATED
 from ...client_config.versions import parse_version
-from ...findings import Finding, build_note
+from ...findings import Finding, build_unchecked_note
 from ...refusal import Refusal
 from ..grouping import group_by_key
 from ..nodes import FleetNode, config_of
@@ -73,7 +73,7 @@ def dependents(edges: list[ServiceTimestampDependency], bounds: dict, stores: St
                 do = _order_behind(provider, name, store["backup"])
                 refusals.setdefault(name, []).append(Refusal("config-remote-timestamps", found, do))
         elif others and forward:
-            found = f"{', '.join(others)} take timestamps from {provider}."
+            found = f"{', '.join(others)} would get no timestamps from {provider} after its migration."
             do = _order(provider, others, store.get("bound"))
             refusals.setdefault(provider, []).append(Refusal("config-has-dependents", found, do))
     return refusals
@@ -86,9 +86,9 @@ def unseen(left_out: list, version: str) -> Finding | None:
     """
     if not left_out or parse_version(version) >= NO_ENDPOINTS_SINCE:
         return None
-    return build_note(
-        f"services that take timestamps from it were not looked for among those that --limit leaves out"
-        f" ({', '.join(left_out)}): see a plan of all services"
+    return build_unchecked_note(
+        f"whether a service outside --limit ({', '.join(left_out)}) takes its timestamps from this one. To find out, "
+        "plan all services"
     )
 
 
@@ -96,8 +96,7 @@ def words(edges: list[ServiceTimestampDependency]) -> list:
     """The graph, a line for each dependent and provider."""
     lines = group_by_key(((edge["dependent"], edge["provider"]), edge["server"]) for edge in edges)
     return [
-        f"{dependent} takes its timestamps from {provider or 'somebody who is not in the inventory'}"
-        f" ({', '.join(servers)})"
+        f"{dependent} takes its timestamps from {provider or 'a server outside the inventory'} ({', '.join(servers)})"
         for (dependent, provider), servers in lines.items()
     ]
 
@@ -107,15 +106,15 @@ def _order(provider: str, others: list, number: int | None) -> str:
     names = ", ".join(others)
     bound = f"the bound of {provider}" + (f" ({number} now)" if number is not None else "")
     return (
-        f"In this order: stop {provider} and {names}; read {bound} again; fast-forward the namespace of each of {names}"
-        f" on TimeLock to at least that (timelock_fast_forward); configure {names} for TimeLock, and start them; start"
-        f" {provider} as it was, and migrate it."
+        f"In this order: stop {provider} and {names}; read {bound} again; fast-forward the namespace of each of "
+        f"{names} on TimeLock to at least that bound (timelock_fast_forward); configure {names} for TimeLock, and "
+        f"start them; start {provider} with its unchanged configuration, and migrate it."
     )
 
 
 def _order_behind(provider: str, name: str, number: int | None) -> str:
     """Advice on the order of steps if the provider has already moved. It issued nothing above its backup."""
-    kept = f"at least the backup of {provider}" + (f" ({number})" if number is not None else "")
+    kept = f"at least the final bound of {provider}" + (f" ({number})" if number is not None else "")
     return (
         f"In this order: stop {name}; fast-forward its namespace on TimeLock to {kept} (timelock_fast_forward);"
         f" configure {name} for TimeLock, and start it. Or roll {provider} back."

@@ -31,8 +31,8 @@ _KEEP_ONE_ADVICE = (
     f" timelock_confirmed_down: {_SEE_RUNBOOK}"
 )
 _REPLACED_POD_ADVICE = (
-    "A pod runs beside its successor, after a deletion or in a rollout. Wait until it has ended. While the service is"
-    f" embedded, delete or evict no pod, and deploy only with the strategy Recreate. For the damage, {_SEE_RUNBOOK}"
+    "An old pod runs beside the pod that replaces it. Wait until the old pod has ended. While the service is embedded, "
+    f"delete or evict no pod, and deploy only with the strategy Recreate. To assess the damage, {_SEE_RUNBOOK}"
 )
 _STAYS_HELD_ADVICE = (
     "Do not start a node that stays held, or release its hold. Take it out of the service's group, and name it in"
@@ -137,10 +137,13 @@ def _advise_scaling(nodes: Sequence[Node]) -> str | None:
                 return _REPLACED_POD_ADVICE
             size = voter.block.size if voter.block and voter.block.shuts_out_strangers else 1
             if node.hold:
-                return f"It is held with its replicas. Take it to TimeLock, and scale it to {size} before a rollback."
+                return (
+                    f"The workload is held, so leave its replicas as they are. Migrate it, and scale it to {size} "
+                    "before any rollback."
+                )
             return f"Scale {node.name} to {size}, also in its chart, and keep any autoscaler from raising that."
     if len(nodes) > 1 and all(node.workload for node in nodes):
-        return f"Take all but {nodes[0].name} out of the cluster and the inventory: {_SEE_RUNBOOK}"
+        return f"Remove all workloads but {nodes[0].name} from the cluster and the inventory: {_SEE_RUNBOOK}"
     return None
 
 
@@ -155,8 +158,8 @@ def _check_autoscalers(service: ServiceFacts, voters: Sequence[Voter]) -> Findin
             spare = max(limit - node.replicas, 0)
             raised = [voter._replace(spare=spare) if voter.name == node.name else voter for voter in voters]
             if reason := judge_election(raised).split:
-                do = f"Set its maxReplicas to {max(node.replicas, 1)} for as long as the service is embedded."
-                found = f"{scaler} may raise {node.name} to {limit} replicas. {reason}"
+                do = f"Set the autoscaler's maxReplicas to {max(node.replicas, 1)} while the service is embedded."
+                found = f"{scaler} may scale {node.name} to {limit} replicas. {reason}"
                 findings.append(Refusal(_WORKLOAD_CODE, found, do))
     return findings
 

@@ -78,7 +78,5 @@ def check_regenerated_configs(service: ServiceFacts, _action_plan: ActionPlan) -
         for problem in node.anew["problems"]
     ]
     if names := ", ".join(node.name for node in find_nodes_to_reconfigure(service)):
-        found.append(
-            build_note(f"{names}: switched to TimeLock and not serving. The run writes what the inventory says now")
-        )
+        found.append(build_note(f"{names}: on TimeLock, but not serving. The run rewrites the file from the inventory"))
     return found

@@ -59,7 +59,7 @@ def whole_fleet(nodes: list[FleetNode], servers: list, server_version: str | Non
         )
     unnamed = [node["name"] for node in nodes if not node["service"]]
     if unnamed:
-        refusals.append(Refusal("inventory-service-unnamed", f"No atlasdb_service_name for {', '.join(unnamed)}."))
+        refusals.append(Refusal("inventory-service-unnamed", f"atlasdb_service_name is unset on {', '.join(unnamed)}."))
     return refusals + _unusable_names(nodes)
 
 
@@ -69,7 +69,7 @@ def _unusable_names(nodes: list[FleetNode]) -> list:
     services = sorted({node["service"] for node in nodes if not node["service"].isprintable()})
     return [
         Refusal("inventory-name-unusable", f"{what}: {', '.join(map(repr, names))}.")
-        for what, names in (("Hosts that a play cannot name", hosts), ("Services that cannot be printed", services))
+        for what, names in (("Unusable host names", hosts), ("Unprintable service names", services))
         if names
     ]
 
@@ -82,12 +82,12 @@ def disputed_nodes(nodes: list[FleetNode], stores: StoreSnapshots, procedure: Pr
     """
     services, disputes = services_of(nodes), defaultdict(list)
     for node in nodes:
-        named = {node["service"]: "what is said last", **node.get("named", {})}
+        named = {node["service"]: "the setting with the highest precedence", **node.get("named", {})}
         if node["service"] and len(named) > 1:
             disputes[node["service"], tuple(sorted(named.items()))].append(node)
     notes, refusals = {}, {}
     for (winner, named), hosts in disputes.items():
-        places = ", and ".join(f"{service} by {place}" for service, place in named)
+        places = ", and ".join(f"{service} according to {place}" for service, place in named)
         found = f"atlasdb_service_name of {', '.join(node['name'] for node in hosts)} is {places}"
         losers = [
             service
@@ -96,7 +96,7 @@ def disputed_nodes(nodes: list[FleetNode], stores: StoreSnapshots, procedure: Pr
         ]
         if losers and not _on_record(stores, winner):
             losers.append(winner)
-        notes.setdefault(winner, build_note(f"{found}. Ansible takes {winner}"))
+        notes.setdefault(winner, build_note(f"{found}. Ansible uses {winner}. Remove the setting that is wrong"))
         for service in losers:
             refusals.setdefault(service, Refusal("inventory-vars-disagree", f"{found}.", _ONE_NAME))
     return {**notes, **refusals}
@@ -123,8 +123,8 @@ def _may_lack(service: str, hosts: list[FleetNode], services: Members, on_record
 
 
 _ONE_NAME = (
-    "Name one service for each host. A machine with nodes of two services is two hosts of the inventory, each with a "
-    "name of its own and the same ansible_host."
+    "Set one service name for each host. If a machine runs two services, list it as two hosts, with different names "
+    "and the same ansible_host."
 )
 
 
@@ -135,7 +135,7 @@ def split_services(name: str, nodes: list[FleetNode], playing: list) -> list:
         return []
     found, do = f"This run leaves out {', '.join(missing)} of the service {name}.", None
     if hiding := [node["name"] for node in nodes if node.get("hides_group") and node["name"] in playing]:
-        found += f" {hiding[0]} names a host and a group, and --limit takes the host."
+        found += f" {hiding[0]} is the name of a host and of a group, and --limit selects the host."
         do = f"Rename one of them, or name every node: {limit_to(node['name'] for node in nodes)}"
     return [Refusal("inventory-service-split", found, do)]
 
@@ -158,8 +158,8 @@ def shared_nodes(services: Members) -> dict:
         if len(found) > 1 and not _are_siblings(found):
             names = ", ".join(sorted(node["name"] for _service, node in found))
             words = (
-                f"The nodes {names} are one machine, and have one configuration file there:"
-                f" {found[0][1]['config_path']}."
+                f"The nodes {names} are on the same machine, and share the configuration file "
+                f"{found[0][1]['config_path']}."
             )
             refusals.update(dict.fromkeys((name for name, _node in found), Refusal("inventory-node-shared", words)))
     for (host, _port, what, value), found in users.items():
@@ -223,8 +223,10 @@ def shared_runtimes(services: Members, stores: StoreSnapshots) -> dict:
                 other["name"] for service, other in found if service != name and _would_follow(other, node, begun)
             ]
             if "runtime" in changed and others:
-                words = f"{', '.join(others)} on {host} reads the runtime file of {node['name']}, {path}, which would"
-                refusals[name] = Refusal("inventory-node-shared", f"{words} change.", _OWN_RUNTIME)
+                words = f"{', '.join(others)} on {host} shares the runtime file {path} with {node['name']}"
+                refusals[name] = Refusal(
+                    "inventory-node-shared", f"{words}. The run would change it for both.", _OWN_RUNTIME
+                )
     return refusals
 
 
@@ -242,9 +244,7 @@ def _would_follow(other: FleetNode, node: FleetNode, begun: bool) -> bool:
     return len(blocks) == 1 and len({config["shared"]["mode"] == "timelock" for config in configs}) == 1
 
 
-_OWN_RUNTIME = (
-    "Give each service a runtime file, or a block in it, of its own, and name that in atlasdb_runtime_config_root."
-)
+_OWN_RUNTIME = "Give each service its own runtime file, or its own block (atlasdb_runtime_config_root)."
 
 
 def disagreeing_variables(nodes: list[FleetNode]) -> list:
@@ -295,13 +295,13 @@ def disagreeing_servers(name: str, nodes: list[FleetNode], servers: list) -> lis
         found = "; ".join(f"{node}: {urls}" for node, urls in words.items())
         return [Refusal("inventory-vars-disagree", f"The nodes differ in timelock_server_urls ({found}).")]
     found = (
-        f"The service {name} is to use the TimeLock servers {next(iter(words.values()))}, but this run uses"
-        f" {', '.join(asked) or 'none'}."
+        f"The service {name} has the TimeLock servers {next(iter(words.values()))}, but this run uses "
+        f"{', '.join(asked) or 'none'}."
     )
     return [Refusal("inventory-vars-disagree", found, _ONE_TIMELOCK)]
 
 
-_ONE_TIMELOCK = "A run is for one TimeLock: name with --limit the services that have the same timelock_server_urls."
+_ONE_TIMELOCK = "A run handles one TimeLock cluster. Use --limit to select services with the same timelock_server_urls."
 
 
 def shared_bounds(identified: dict) -> dict:

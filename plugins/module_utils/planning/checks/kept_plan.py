@@ -17,12 +17,12 @@ from ..plan_file import SavedPlan, get_saved_service_plan
 from ..service_plan import ServicePlan
 
 _NAMES = {
-    "nodes": "its nodes",
-    "namespace": "its namespace",
-    "store": "the state of its store",
-    "modes": "where its nodes take timestamps from",
-    "digests": "the content of its configuration files",
-    "version": "its version of AtlasDB",
+    "nodes": "the list of nodes",
+    "namespace": "the namespace",
+    "store": "the state of the store",
+    "modes": "the nodes' timestamp source",
+    "digests": "the content of the configuration files",
+    "version": "the AtlasDB version",
     "migration": "its timelock_migration",
 }
 _OF_A_RUN = ("nodes", "namespace", "version", "migration")
@@ -39,7 +39,7 @@ def hold_to(kept: SavedPlan, name: str, plan: ServicePlan) -> ServicePlan:
     """
     found = get_saved_service_plan(kept, name)
     if not set(found) >= _NEEDED:
-        return _refused(plan, f"The plan that is being applied has no service {name}.")
+        return _refused(plan, f"The saved plan does not contain the service {name}.")
     before = ServicePlan.from_result(found)
     held = _held(before, name, _without_passers_by(before, plan))
     return held._replace(refusals=[*held.refusals, *_sliced(before, name, plan)]) if held.todo == REFUSED else held
@@ -60,19 +60,21 @@ def _sliced(before: ServicePlan, name: str, plan: ServicePlan) -> list:
     missing = [str(node) for node in nodes if node not in plan.nodes]
     if not missing or len(nodes) - len(missing) < len(plan.nodes):
         return []
-    found = f"The inventory lacks {', '.join(missing)}, which the plan has for {name}. That happens in a job slice."
+    found = (
+        f"The saved plan of {name} has {', '.join(missing)}, but the inventory does not. Job slicing can cause that."
+    )
     do = "Give the run the whole inventory: in an automation controller, set Job Slicing to 1."
     return [Refusal("inventory-service-split", found, do).result()]
 
 
 def _held(before: ServicePlan, name: str, plan: ServicePlan) -> ServicePlan:
     if REFUSED in (before.todo, plan.todo):
-        return plan if plan.refusals else _refused(plan, f"{name} was refused in the plan that is being applied.")
+        return plan if plan.refusals else _refused(plan, f"The saved plan refused {name}.")
     if plan.todo in (NOTHING, NEW):
         return plan
     absent = [*plan.absent, *(before.absent if isinstance(before.absent, list) else ())]
     difference = _difference(_without(absent, before), _without(absent, plan))
-    return _refused(plan, f"{name} is not as in the plan that is being applied: {difference}.") if difference else plan
+    return _refused(plan, f"{name} no longer matches the saved plan: {difference}.") if difference else plan
 
 
 def _without(absent: Sequence[str], plan: ServicePlan) -> ServicePlan:
@@ -88,25 +90,25 @@ def _without(absent: Sequence[str], plan: ServicePlan) -> ServicePlan:
 def _difference(before: ServicePlan, now: ServicePlan) -> str | None:
     """The first difference between the two plans as text, or None."""
     if before.todo not in RUN_ACTIONS or _way(before) != _way(now):
-        return f"it was to do {before.todo}, and is to {now.todo}"
+        return f"the planned action was '{before.todo}', and is now '{now.todo}'"
     for key, name in _NAMES.items():
         if (now.resuming and key not in _OF_A_RUN) or (key == "digests" and _differs_by_others(before, now)):
             continue
         was, is_now = getattr(before, key), getattr(now, key)
         if was != is_now:
-            values = "" if key == "digests" else f": {_words(was)}, and now {_words(is_now)}"
+            values = "" if key == "digests" else f" from {_words(was)} to {_words(is_now)}"
             return f"{name} changed{values}"
     rewritten = _rewritten(before, now)
     if rewritten:
-        return f"what would be written into the configuration files of {', '.join(rewritten)} changed"
+        return f"the planned configuration of {', '.join(rewritten)} changed"
     if before.fence != now.fence:
-        return "which login is shut out, or stands in its place, changed"
+        return "the fence's old or new login changed"
     try:
         later_identity(before.identity, now.identity)
     except Refusal as refusal:
         return refusal.found.rstrip(".")
     if now.bound is not None and before.bound is not None and now.bound < _number(before.bound):
-        return f"its bound is {now.bound}, below {before.bound}"
+        return f"its bound has fallen from {before.bound} to {now.bound}"
     return None
 
 

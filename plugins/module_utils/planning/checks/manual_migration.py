@@ -20,8 +20,8 @@ from ..facts import Findings, ServiceFacts
 from ..service_state import MISPLACED_BACKUP_CODE, REPAIR_BACKUP, REPAIR_HANDOVER
 
 RUN_REPAIR_ADVICE = (
-    "Start nothing. If no client ever ran on TimeLock, a repair does the rest: see 'A service was migrated by hand' in"
-    " the runbook."
+    "Start nothing. If no client ever ran on TimeLock, a repair can finish the migration: see 'A service was migrated "
+    "by hand' in the runbook."
 )
 
 
@@ -56,8 +56,8 @@ def refuse_nodes_never_seen_running(service: ServiceFacts, names: list[str]) -> 
     names = [name for name in names if name not in service.confirmed_down]
     if not names:
         return []
-    found = f"{', '.join(names)} do not run, so the run cannot test that its checks would notice them."
-    do = "Make sure that no process of the service is left anywhere, and say so with timelock_accept_unproven."
+    found = f"No run has seen {', '.join(names)} running, so this run cannot prove that the service has stopped there."
+    do = "Check that no process of the service is left on any host, and confirm this in timelock_accept_unproven."
     return [service.request.refuse_unless_accepted(Refusal("proof-missing", found, do))]
 
 
@@ -66,20 +66,21 @@ def _describe_manual_steps(service: ServiceFacts, repair: str | None) -> str | N
     store, namespace = service.store, service.namespace
     if repair == REPAIR_BACKUP and store["code"] == MISPLACED_BACKUP_CODE:
         return (
-            f"migrated by hand, as AtlasDB's document says: that puts the backup, {store['backup']}, where AtlasDB does"
-            " not look, and no node starts on TimeLock. repair.yml brings it there, and does the rest."
+            f"a migration by hand has put the backup of the bound, {store['backup']}, in a column that AtlasDB does "
+            "not read, so no node starts on TimeLock. repair.yml moves it, and finishes the migration."
         )
     if repair == REPAIR_HANDOVER:
         listed = namespace in service.timelock.namespaces
         known = f"has a namespace {namespace}" if listed else f"has no namespace {namespace}"
         return (
-            f"invalidated by hand at {store['backup']}, no node is configured for TimeLock, and TimeLock {known}."
-            " repair.yml does the rest. A copy of a migrated store can look the same, and must not be repaired."
+            f"the store was invalidated by hand at the bound {store['backup']}. No node is configured for TimeLock, "
+            f"and TimeLock {known}. repair.yml finishes the migration. Do not run it if the store is a copy of a "
+            "migrated one, which can look the same."
         )
     manual = [entry["number"] for entry in store["corroboration"] if entry["source"] == MANUAL_BACKUP]
     if store["state"] == ACTIVE and manual:
         return (
-            f"a migration by hand was begun: a backup, {manual[0]}, stands in column 0x7472, and the store is active."
-            " Nothing has come of it; migrate.yml does not need it."
+            f"an abandoned migration by hand has left a backup of the bound, {manual[0]}, in column 0x7472. The store "
+            "is still active, so you can migrate as usual."
         )
     return None

@@ -61,7 +61,7 @@ def check_nodes_ready(service: ServiceFacts, action_plan: ActionPlan, store_ok: 
 
 def refuse_broken_node(name: str) -> Refusal:
     """Return why a migration does not start a node that was confirmed to be down before it began."""
-    do = "Once it is repaired, another migration moves it. Otherwise take it out of the inventory."
+    do = "Repair the node and migrate the service again, or remove the node from the inventory."
     return Refusal(UNHEALTHY_CODE, f"{name} is confirmed to be down, so it stays held.", do)
 
 
@@ -87,8 +87,8 @@ def note_inventory_mistakes(nodes: Sequence[Node]) -> list[Finding]:
     ]
     return notes + [
         build_note(
-            f"{_describe_path_mismatch(node, file)}."
-            " Correct the inventory, unless each start makes the one file from the other"
+            f"{_describe_path_mismatch(node, file)}. Correct the path in the inventory. Ignore this if the start "
+            "script generates one of these files from the other"
         )
         for node in nodes
         for file in node.probe.get("named_instead", [])
@@ -96,20 +96,22 @@ def note_inventory_mistakes(nodes: Sequence[Node]) -> list[Finding]:
 
 
 def _describe_path_mismatch(node: Node, mismatch: ConfigPathMismatch) -> str:
-    return f"{node.name} runs with {mismatch['named']}, and the inventory names {mismatch['path']}"
+    return f"{node.name} was started with the file {mismatch['named']}, but the inventory names {mismatch['path']}"
 
 
-_CONFIG_PATH_ADVICE = "Name the file that the service reads in atlasdb_config_path or atlasdb_runtime_config_path."
+_CONFIG_PATH_ADVICE = "Set atlasdb_config_path or atlasdb_runtime_config_path to the file that the service reads."
 
 
 def _refuse_uninspected_node(node: Node) -> Refusal:
     """Return the refusal that explains why ``node`` was not inspected."""
     if not node.facts:
-        return Refusal("node-unreachable", f"{node.name} was not looked at: this run leaves it out.", _LIMIT_ADVICE)
+        return Refusal(
+            "node-unreachable", f"{node.name} was not checked, because this run leaves it out.", _LIMIT_ADVICE
+        )
     return refuse_failed_or_unreachable_host(node.name, node.facts)
 
 
-_LIMIT_ADVICE = "Run it with all nodes of the service: without --limit, or with the service's group there."
+_LIMIT_ADVICE = "Include all nodes of the service: leave out --limit, or give it the service's group."
 
 
 def _check_node_is_visibly_serving(
@@ -141,17 +143,17 @@ def _check_node_is_visibly_serving(
     if node.serves_unseen:
         return [_refuse_unmanaged_process(node)]
     if not node.running:
-        return _refuse_not_serving(service, node, f"{node.name} does not run: {state}.", store_ok, _START_ADVICE)
+        return _refuse_not_serving(service, node, f"{node.name} is not running: {state}.", store_ok, _START_ADVICE)
     if node.process.suspended:
         return [_refuse_suspended_process(node)]
     if silent:
-        found = f"{node.name} runs, and its processes do not listen on port {', '.join(silent)}."
+        found = f"{node.name} runs, but does not listen on port {', '.join(silent)}."
         return [Refusal("probe-blind", found, _SERVICE_PORTS_ADVICE)]
     if node.obstacle:
-        found = f"{node.name} runs, and does not serve: {node.obstacle}."
+        found = f"{node.name} runs, but does not serve: {node.obstacle}."
         return _refuse_not_serving(service, node, found, store_ok, _OBSTACLE_ADVICE)
     if (health := node.probe.get("health")) and health["ok"] is False:
-        found = f"{node.name} runs, and is not healthy: {health['detail']}."
+        found = f"{node.name} runs, but is not healthy: {health['detail']}."
         return _refuse_not_serving(
             service,
             node,
@@ -197,7 +199,7 @@ def check_no_unmanaged_process(service: ServiceFacts, _action_plan: ActionPlan) 
 
 
 def _refuse_unmanaged_process(node: Node) -> Refusal:
-    found = f"{node.name} serves, and its service manager shows no process of it: {node.probe['manager_state']}."
+    found = f"{node.name} serves, but its service manager shows no process: {node.probe['manager_state']}."
     return Refusal("probe-blind", found, _SERVICE_MANAGER_ADVICE)
 
 
@@ -212,8 +214,8 @@ def _is_starting(service: ServiceFacts, node: Node) -> bool:
 def _refuse_suspended_process(node: Node) -> Refusal:
     """Return the refusal for a node with a suspended process, whose stop would run into the timeout."""
     pids = " ".join(map(str, node.process.suspended))
-    found = f"{node.name} runs, and is suspended: a signal or a debugger has stopped process {pids}."
-    do = f"Find out who did that. On the node, kill -CONT {pids} lets it go on, and kill -KILL {pids} ends it."
+    found = f"{node.name} is suspended: a signal or a debugger has paused process {pids}."
+    do = f"Find out why. On the node, kill -CONT {pids} resumes the process, and kill -KILL {pids} ends it."
     return Refusal(UNHEALTHY_CODE, found, do)
 
 
@@ -233,39 +235,39 @@ def _refuse_not_serving(service: ServiceFacts, node: Node, found: str, store_ok:
 
 
 _SERVICE_MANAGER_ADVICE = (
-    "Correct atlasdb_service_manager and atlasdb_service_unit (atlasdb_pid_file, where there is one): they have to name"
-    " what runs."
+    "Correct atlasdb_service_manager, and atlasdb_service_unit or atlasdb_pid_file, to match the running service."
 )
 _START_ADVICE = (
-    "Bring the node into service first. If it does run, correct atlasdb_service_unit or atlasdb_pid_file. If it is"
-    " broken for good, name it in timelock_confirmed_down."
+    "Bring the node into service first. If it is in fact running, correct atlasdb_service_unit or atlasdb_pid_file. If "
+    "it is broken for good, name it in timelock_confirmed_down."
 )
 _UNHEALTHY_ADVICE = (
-    "Bring the node into service first. If it does serve, correct atlasdb_health_url, which must"
-    " answer 200. atlasdb_health_login or atlasdb_health_headers give it a login."
+    "Bring the node into service first. If it is in fact healthy, correct atlasdb_health_url, which must answer 200. "
+    "If that URL needs a login, set atlasdb_health_login or atlasdb_health_headers."
 )
 _OBSTACLE_ADVICE = (
-    "Fix what the node's log says. If its configuration has changed since its start, restart it: it reads its file"
-    " only then."
+    "Read the node's log, and fix the cause. If its configuration file has changed since its start, restart the node."
 )
-_UNREADY_PODS_ADVICE = "See that the workload has its replicas, and that all are ready."
+_UNREADY_PODS_ADVICE = "Check that the workload has all its replicas, and that they are ready."
 _SERVICE_PORTS_ADVICE = "Set atlasdb_service_ports to the ports on which the service listens, or leave it out."
 _OUTSIDE_ELECTION_ADVICE = (
-    "Do not start it beside another node: without one election each issues timestamps of its own. Keep one node in"
-    " the service's group until the service is on TimeLock."
+    "Do not start it beside another node: they share no election, so each would issue timestamps. Keep one node in the "
+    "service's group until the service is on TimeLock."
 )
 _DO_NOT_START_YET_ADVICE = (
     "Do not start it yet. Fix the other refusals first: with a wrong store it could issue old timestamps again."
 )
 _KEEP_STOPPED_ADVICE = (
-    "It has its old configuration, and the store is invalidated: stop it if it runs, and do not start it."
+    "Stop the node if it runs, and do not start it: its configuration is embedded, but the store is invalidated."
 )
 
 
 def note_nodes_not_to_be_started(action_plan: ActionPlan) -> list[Finding]:
     """Return notes on the nodes that the run will not start."""
     outcome = (
-        "It is not proved gone, so the others are put back" if action_plan.only_back else "The run goes on without it"
+        "The run cannot prove that this node has stopped, so it restores the other nodes"
+        if action_plan.only_back
+        else "The run continues without this node"
     )
     return [
         build_note(f"{reason.found} {outcome}. {reason.do.rstrip('.')}") for reason in action_plan.left_out.values()
@@ -281,7 +283,7 @@ def note_held_nodes_with_old_config(service: ServiceFacts, _action_plan: ActionP
     names = [node.name for node in held if not node.probe["hold_intact"] and node.probe["hold_undone"]]
     if not names:
         return []
-    found = f"{', '.join(names)} is held, and has its file of before again: nothing keeps it down. The next run"
+    found = f"{', '.join(names)} is marked as held, but has its previous file again, so it can start. The next run"
     return [build_note(f"{found} holds it again, and stops it if it runs")]
 
 
@@ -292,10 +294,10 @@ def note_held_but_running(service: ServiceFacts) -> list[Finding]:
         if node.mode != HELD or not node.running or not node.probe["hold_intact"]:
             continue
         pids = " ".join(str(process["pid"]) for process in node.probe["process"].get("pids", []))
-        outcome = "it is down as soon as that ends, and stays down"
+        outcome = "the node cannot start again once that process ends"
         if node.process.suspended:
-            outcome = f"that is suspended, and ends only after kill -CONT {pids}, or kill -KILL {pids}"
-        notes.append(build_note(f"{node.name} is held, and its process {pids} still runs: {outcome}"))
+            outcome = f"it is suspended. To end it, run kill -CONT {pids}, or kill -KILL {pids}"
+        notes.append(build_note(f"{node.name} is held, but its process {pids} still runs: {outcome}"))
     return notes
 
 
@@ -309,8 +311,7 @@ def note_side_effects_of_restart(nodes: Sequence[Node]) -> list[Finding]:
 
 
 _STOPS_ALONG = (
-    "{what} stops with the service on {nodes}, and does not start again by itself: have atlasdb_after_start_tasks"
-    " start it"
+    "stopping the service on {nodes} also stops {what}, which does not restart. Start it in atlasdb_after_start_tasks"
 )
-_UNSEEN_INCLUDE = "{what}, which only the run can name on {nodes}: whether Ansible can load it was not looked at"
-_NOT_CARRIED = "on {nodes} the service comes back without {what}, unless its start command sees to that"
+_UNSEEN_INCLUDE = "{what}, whose name on {nodes} is known only during the run. Check yourself that Ansible can load it"
+_NOT_CARRIED = "on {nodes} the service restarts without {what}. If the service needs that, set it in the start command"

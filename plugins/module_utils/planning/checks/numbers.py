@@ -26,9 +26,9 @@ def issued(
     """
     on_record = ((record or {}).get("numbers") or {}).items()
     return [
-        ("the backup", backup or 0),
+        ("the backup of the bound", backup or 0),
         *((one["source"], int(one["number"])) for one in corroboration),
-        *((f"'{name}' on record", int(number)) for name, number in on_record),
+        *((f"the recorded number '{name}'", int(number)) for name, number in on_record),
     ]
 
 
@@ -63,7 +63,7 @@ def witness_above(
         if known > number and not (by_clock and known < fresh):
             more = f" and TimeLock's fresh timestamp {fresh}" if by_clock else ""
             return Refusal(
-                "bound-contradicted", f"{one['source']} has the timestamp {known}, above the bound {number}{more}."
+                "bound-contradicted", f"The {one['source']} has the timestamp {known}, above the bound {number}{more}."
             )
     return None
 
@@ -121,8 +121,8 @@ def behind(
         for source in state["corroboration"]:
             if reached <= int(source["number"]):
                 found = (
-                    f"{source['source']} has the timestamp {source['number']}, but TimeLock's fresh timestamp is"
-                    f" only {fresh}."
+                    f"The {source['source']} has the timestamp {source['number']}, but TimeLock's fresh timestamp is "
+                    f"only {fresh}."
                 )
                 return Refusal("timelock-behind-backup", found)
     before = int(((record or {}).get("numbers") or {}).get("fresh", 0))

@@ -26,7 +26,9 @@ from ..facts import Findings, ServiceFacts
 from ..grouping import group_by_key
 from ..nodes import Node
 
-_SKIP_CHECK_ADVICE = "If a proxy or a hook opens the route, say so in timelock_reach_unchecked: it is then not checked."
+_SKIP_CHECK_ADVICE = (
+    "If the service connects through a proxy, or a hook opens the route, skip this check with timelock_reach_unchecked."
+)
 
 
 def check_nodes_reach_timelock(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
@@ -55,14 +57,14 @@ def _collect_node_findings(node: Node, service: ServiceFacts) -> list[Finding]:
         return []
     of_tls_stores = [_make_refusal_if_client_affected(Finding.from_data(data), node) for data in reach["findings"]]
     if reach["unchecked"]:
-        skipped = f"the route to TimeLock and the handshake, by timelock_reach_unchecked ({reach['unchecked']})"
+        skipped = f"the connection to TimeLock, because timelock_reach_unchecked is set ({reach['unchecked']})"
         return [*map(Finding.as_note, of_tls_stores), Finding("", skipped, kind=UNCHECKED)]
     if service.timelock.refusals:  # the controller has met the cause, and names it
         return of_tls_stores
     of_servers = _summarize_server_failures(reach["servers"], service.timelock.silent)
     if not reach["detours"]:
         return of_tls_stores + of_servers
-    detour = f"the route that the service takes to TimeLock with its {', '.join(reach['detours'])}"
+    detour = f"the service's own route to TimeLock, which uses {', '.join(reach['detours'])}. Test it yourself"
     return [*of_tls_stores, *map(Finding.as_note, of_servers), Finding("", detour, kind=UNCHECKED)]
 
 

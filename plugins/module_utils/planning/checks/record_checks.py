@@ -19,7 +19,7 @@ from ..service_state import ServiceState
 from .configuration_checks import COPY_PEER_CONFIG_ADVICE
 
 _UNFINISHED_RUN_REFUSALS = {
-    MIGRATE: ("rename-not-migrated", "A migration of {} began", "Finish that migration first, or give it up."),
+    MIGRATE: ("rename-not-migrated", "A migration of {} began", "Finish that migration first, or abort it."),
     ROLL_BACK: ("reverse-unfinished", "The rollback of {} to its embedded timestamps began", None),
     RENAME: ("rename-unfinished", "A rename of the namespace of {} began", None),
 }
@@ -36,7 +36,7 @@ def refuse_other_unfinished_run(began: str | None, direction: str, name: str) ->
     if began in (None, direction) or (undoing and undoing.direction == direction):
         return None
     code, found, do = _UNFINISHED_RUN_REFUSALS[began]
-    return Refusal(code, f"{found.format(name)}, and did not end.", do)
+    return Refusal(code, f"{found.format(name)}, and is unfinished.", do)
 
 
 def check_no_other_unfinished_run(service: ServiceFacts) -> Refusal | None:
@@ -47,9 +47,7 @@ def check_no_other_unfinished_run(service: ServiceFacts) -> Refusal | None:
     if request.procedure.enters_new_namespace and service.state is ServiceState.RENAMING:
         if service.unfinished_rename_target == request.rename_to or service.requests_undo_of_rename:
             return None
-        found = (
-            f"A rename of {service.name} to {service.unfinished_rename_target} began, and did not end: end that first."
-        )
+        found = f"The rename of {service.name} to {service.unfinished_rename_target} is unfinished."
         return Refusal("rename-unfinished", found)
     refusal = refuse_other_unfinished_run(record.unfinished_direction, request.direction, service.name)
     if refusal and request.rolls_back_without_timelock:
@@ -63,10 +61,10 @@ def advise_on_timelock_lost_in_rename(service: ServiceFacts) -> str | None:
         return None
     left = service.record.document.get("renamed_from")
     return (
-        f"Stop every node of {service.name} first: one that runs takes timestamps as soon as a TimeLock answers. Then "
-        f"bring the namespaces {left} and {service.unfinished_rename_target}, on a TimeLock at the "
-        "same addresses, restored or new, above every timestamp that either ever gave out, with timelock_fast_forward:"
-        " see 'TimeLock is lost' in the runbook for that number."
+        f"Stop every node of {service.name} first: a running node takes timestamps as soon as a TimeLock answers. Then "
+        f"restore or replace TimeLock at the same addresses. Use timelock_fast_forward to raise both {left} and "
+        f"{service.unfinished_rename_target} above every timestamp that either namespace has issued. For that number, "
+        "see 'TimeLock is lost' in the runbook."
     )
 
 
@@ -78,8 +76,8 @@ def check_service_not_locked(service: ServiceFacts, _action_plan: ActionPlan) ->
 def refuse_locked_service(service: ServiceFacts, holder: RunLockHolder) -> Refusal:
     """Return the refusal that names the ``holder`` of the service's lock."""
     found = (
-        f"The service {service.name} is held by run {holder['run_id']} of {holder['user']} on {holder['host']} since"
-        f" {holder['since']}."
+        f"The service {service.name} is locked by run {holder['run_id']} of {holder['user']} on {holder['host']} since "
+        f"{holder['since']}."
     )
     return service.request.refuse_suspended(holder, found) or Refusal("operator-locked", found)
 
@@ -113,21 +111,21 @@ def check_no_orphaned_holds(service: ServiceFacts) -> list[Refusal]:
             continue
         # A workload's hold does not name its run, which is the last one that it has obeyed.
         run = node.hold.get("run_id") or (node.probe.get("epoch") or {}).get("run_id", "unknown")
-        held = f"{node.name} is held by run {run}"
+        held = f"{node.name} is still held from run {run}"
         is_on_record = 0 < node.obeyed_epoch <= service.record.epoch
         if is_on_record and node.workload:
             left = Refusal("config-nodes-disagree", f"{held}, which has ended without releasing it.", _RELEASE_ADVICE)
             refusals += [] if service.request.puts_back else [left]
         elif is_on_record:
             do = _FINISH_SERVER_LIST_ADVICE if node.hold.get("playbook") == SERVER_LIST else COPY_PEER_CONFIG_ADVICE
-            refusals.append(Refusal("config-nodes-disagree", f"{held}, which has ended without this node.", do))
+            refusals.append(Refusal("config-nodes-disagree", f"{held}, which finished without this node.", do))
         else:
             refusals.append(Refusal("kvs-identity", f"{held}, but the store has no record of that run."))
     return refusals
 
 
-_RELEASE_ADVICE = "Have a run release it, which gives the workload its file and its replicas back."
-_FINISH_SERVER_LIST_ADVICE = "Finish what that run began, which gives the node the new list and starts it."
+_RELEASE_ADVICE = "Let a run release the hold. That restores the workload's file and replicas."
+_FINISH_SERVER_LIST_ADVICE = "Finish that change of the server list. It gives the node the new list, and starts it."
 
 
 def _check_store_identity(service: ServiceFacts) -> Refusal | None:

@@ -15,28 +15,32 @@ from ..nodes import TIMELOCK, Node
 from .closed_store import is_closed_to_timelock_starts
 
 _WRONG_CONFIG_CODES = ("config-mixed-active", "config-drifted", "config-other-timelock")
-_PATCH_CHART_ADVICE = "Give its chart the patch that the run has left, or the next deployment brings that file again."
+_PATCH_CHART_ADVICE = (
+    "Apply the run's patch to the workload's chart, or the next deployment brings the wrong file back."
+)
 _ONE_ELECTION_ADVICE = (
-    "The chart also needs the replicas of the rollback, and for a Deployment of one pod the strategy Recreate. First"
-    " remove any autoscaler that may add pods."
+    "In the chart, also set the replica count of the rollback, and the strategy Recreate for a single-pod Deployment. "
+    "First remove any autoscaler that may add pods."
 )
 
 
 def find_reverted_workloads(service: ServiceFacts) -> list[Refusal]:
     """Return an alarm for each workload of a migrated service that has its pre-migration configuration again."""
-    labels = "On TimeLock", "With the old file, and no timestamps"
+    labels = "Pods on TimeLock", "Pods with the old file, which get no timestamps"
     nodes = [
         node
         for node in service.readable_nodes
         if node.name in service.workloads_with_reverted_config and not service.is_locked_by_live_run
     ]
-    messages = (f"{node.name}: the old file is back. {_describe_pod_configs(node, *labels)}" for node in nodes)
+    messages = (
+        f"{node.name} has its old, embedded file again. {_describe_pod_configs(node, *labels)}" for node in nodes
+    )
     return [Refusal("config-drifted", message, _PATCH_CHART_ADVICE) for message in messages]
 
 
 def note_config_fix_without_outage(action_plan: ActionPlan) -> list[Finding]:
     """Return a note on the workloads that get their TimeLock configuration back without being stopped."""
-    message = "a run only puts the file for TimeLock back, and deletes the pods that have the old one"
+    message = "a run restores the file for TimeLock, and deletes only the pods that have the old file"
     return [build_note(f"{', '.join(action_plan.in_place)}: {message}")] if action_plan.in_place else []
 
 
@@ -52,10 +56,10 @@ def add_pod_details_to_refusals(service: ServiceFacts, refusals: list[Refusal]) 
     # A workload that has missed the rollback has no embedded pods, and no embedded file to be put back.
     missed_rollback = any(node.switched.get("how") == SWITCHED for node in wrong)
     if service.is_bound_live and is_closed_to_timelock_starts(service) and not missed_rollback:
-        labels = "Embedded", "With the file for TimeLock, and no timestamps"
+        labels = "Embedded", "Pods with the file for TimeLock, which get no timestamps"
     elif service.was_handed_over:
         wrong = [node for node in wrong if node.namespace != namespace]
-        labels = f"On the namespace {namespace}", "On the wrong namespace, whose timestamps are old ones"
+        labels = f"Pods on the namespace {namespace}", "Pods on the wrong namespace, which get old timestamps"
     else:
         return refusals
     if not wrong or not all(node.workload.get("replaced") for node in wrong):
@@ -63,9 +67,9 @@ def add_pod_details_to_refusals(service: ServiceFacts, refusals: list[Refusal]) 
     pods = " ".join(_describe_pod_configs(node, *labels) for node in wrong)
     commands = " && ".join(replaced["command"] for node in wrong if (replaced := node.workload["replaced"]))
     costs_outage = any(replaced.get("costs_outage") for node in wrong if (replaced := node.workload["replaced"]))
-    how = "with an outage, lest two embedded pods run" if costs_outage else "and end only the wrong pods"
+    how = "with an outage so that two embedded pods never run" if costs_outage else "and delete only the wrong pods"
     limits = f" {_ONE_ELECTION_ADVICE}" if service.is_bound_live else ""
-    do = f"{_PATCH_CHART_ADVICE}{limits} To put the right file back now, {how}, type: {commands}"
+    do = f"{_PATCH_CHART_ADVICE}{limits} To restore the right file now, {how}, type: {commands}"
     return [
         Refusal(refusal.code, f"{refusal.found} {pods}", do) if refusal.code in _WRONG_CONFIG_CODES else refusal
         for refusal in refusals
@@ -78,8 +82,8 @@ def _describe_pod_configs(node: Node, right: str, wrong: str) -> str:
         return "It has no pod."
     unknown = replaced.get("unknown", [])
     groups = {
-        f"{right}, since before that file came": replaced["earlier"],
-        "With an unknown timestamp source, since either file may have been read": unknown,
+        f"{right} (started before the file changed)": replaced["earlier"],
+        "Pods with an unknown timestamp source (they may have read either file)": unknown,
         wrong: [name for name in replaced["later"] if name not in unknown],
     }
     return " ".join(f"{label}: {', '.join(pods)}." for label, pods in groups.items() if pods) or "It has no pod."

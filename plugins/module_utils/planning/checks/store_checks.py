@@ -55,7 +55,7 @@ _MOVE_BACKUP_ADVICE = (
 
 def note_never_ran_embedded(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
     """Return a note if the service has used TimeLock from its first start, so that its store never had a bound."""
-    return [build_note("its store never held a bound: it began on TimeLock")] if service.never_ran_embedded else []
+    return [build_note("it began on TimeLock, so its store has no bound")] if service.never_ran_embedded else []
 
 
 def check_not_rolled_back_by_hand(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
@@ -84,12 +84,12 @@ def check_not_rolled_back_by_hand(service: ServiceFacts, _action_plan: ActionPla
 
 
 _MANUAL_ROLLBACK_NOTE = (
-    "on record it is on TimeLock, and somebody has rolled it back since, by hand: nobody here knows whether its bound"
-    " was brought above all that TimeLock gave out (see 'Back to embedded timestamps' in the runbook)"
+    "the service was migrated, and then rolled back by hand. Check that its bound was raised above every timestamp "
+    "that TimeLock issued: see 'Back to embedded timestamps' in the runbook"
 )
 _RAISE_BOUND_ADVICE = (
-    "Stop every node now: they issue timestamps that TimeLock has issued. Then raise the bound above them: see 'Back to"
-    " embedded timestamps' in the runbook."
+    "Stop every node now: they repeat timestamps that TimeLock has issued. Then raise the bound above TimeLock's: see "
+    "'Back to embedded timestamps' in the runbook."
 )
 
 
@@ -99,7 +99,9 @@ def check_login_rights(service: ServiceFacts, action_plan: ActionPlan) -> Findin
     if not missing or not action_plan.changes_store:
         return []
     return [
-        Refusal("kvs-denied", "The login lacks rights.", f"As a database administrator, run: {'; '.join(missing)}.")
+        Refusal(
+            "kvs-denied", "The database login lacks rights.", f"As a database administrator, run: {'; '.join(missing)}."
+        )
     ]
 
 
@@ -131,7 +133,7 @@ def check_replication(service: ServiceFacts, action_plan: ActionPlan) -> Finding
         if concerned and finding.is_refusal and not deferred:
             findings.append(Refusal(finding.code, finding.found, finding.do))
         elif concerned or finding.concerns == THE_STORE:
-            before = "a failed start rolls back by itself, so see to this first. " if procedure.starts_embedded else ""
+            before = "fix this first: a failed start triggers a rollback. " if procedure.starts_embedded else ""
             text = printable(f"{before if of_rollback else ''}{finding.found} {finding.do}")
             findings.append(Finding("", text, kind=NOTE if finding.is_refusal else finding.kind))
     return findings
@@ -162,7 +164,7 @@ def check_no_timestamp_above_bound(service: ServiceFacts, _action_plan: ActionPl
     if refusal.code == "bound-below-record" and (
         service.is_fully_on_timelock or service.state is ServiceState.RENAMING
     ):
-        return [build_note(f"{refusal.found} The store was put back to an older state; its nodes are on TimeLock.")]
+        return [build_note(f"{refusal.found} The store was reset to an older state, but its nodes use TimeLock.")]
     return [refusal]
 
 

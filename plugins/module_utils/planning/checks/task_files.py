@@ -64,7 +64,10 @@ def check_no_task_file_missing(plan: ServicePlan, nodes: Sequence[FleetNode], is
         options = [_format_extra_var(option, paths, nodes) for option, paths in lacking.items()]
         added = f", or add{''.join(options)}" if all(options) else ""
     elif fault := _find_failing_hook_task(nodes, record):
-        found, added = f"unfinished run had a hook that would fail in this one: {fault}", ", or give them with -e"
+        found, added = (
+            f"unfinished run had a hook that would fail in this one: {fault}",
+            ", or pass them with -e",
+        )
     else:
         return plan
     if not is_resume_or_abort:
@@ -72,7 +75,7 @@ def check_no_task_file_missing(plan: ServicePlan, nodes: Sequence[FleetNode], is
     without = " ".join(
         f"-e {option}=" for option in lacking or sorted({*_get_recorded_files(record)} - {_CLEANUP_OPTION})
     )
-    do = f"Import this playbook with the variables of that run{added}. With {without} it goes on without them."
+    do = f"Import this playbook with the variables of that run{added}. To continue without the tasks, add {without}"
     return plan.copy_as_refused([cast(FindingData, Refusal("hook-missing", f"The {found}.", do).result())])
 
 

@@ -12,8 +12,9 @@ from ..action_plan import RUN_ACTIONS, ActionPlan
 from ..facts import Findings, ServiceFacts
 
 _ALLOW_POD_READ_ADVICE = (
-    "Give the login the right to create pods/exec, and see that the image has cat. Or compare that file with its"
-    " template, and say in timelock_accept_unproven that they have the same store, namespace and timestamp source."
+    "Give the login the right to create pods/exec, and check that the image has cat. Or compare the pod's file with "
+    "the template yourself, and confirm in timelock_accept_unproven that they have the same store, namespace and "
+    "timestamp source."
 )
 _OVERRIDE_ADVICE = "Give the real value in atlasdb_kvs_overrides."
 _TEMPLATE_ADVICE = (
@@ -36,14 +37,19 @@ def check_pods_match_templates(service: ServiceFacts, action_plan: ActionPlan) -
         template = node.workload.get("template")
         if not template or node.name not in action_plan.stop:
             continue
-        made = f"{node.name}: the init container {template['container']} is taken to make its file of {template['key']}"
+        made = (
+            f"{node.name}: the plan assumes that the init container {template['container']} generates the "
+            f"configuration file from {template['key']}"
+        )
         if template["why_unread"]:
             refusal = Refusal(
-                "proof-missing", f"{made}. No pod has shown that: {template['why_unread']}", _ALLOW_POD_READ_ADVICE
+                "proof-missing",
+                f"{made}. No pod confirms that: {template['why_unread']}",
+                _ALLOW_POD_READ_ADVICE,
             )
             findings.append(service.request.refuse_unless_accepted(refusal))
         elif differences := node.config.get("differs_in_pod"):
-            found = f"{made}, but the file in {template['pod']} differs from that in: {', '.join(differences)}."
+            found = f"{made}, but the file in {template['pod']} differs from it in: {', '.join(differences)}."
             findings.append(
                 Refusal(
                     "config-invalid", found, _OVERRIDE_ADVICE if {*differences} <= _LOGIN_KEYS else _TEMPLATE_ADVICE

@@ -117,8 +117,9 @@ def note_too_few_servers(service: ServiceFacts) -> list[Finding]:
     if not 0 < count < SMALLEST_CLUSTER:
         return []
     found = (
-        f"TimeLock: only {count} {'server is' if count == 1 else 'servers are'} listed, and a cluster has"
-        f" {SMALLEST_CLUSTER} or more. List them all: the nodes get no timestamps while an unlisted server leads"
+        f"TimeLock: only {count} {'server is' if count == 1 else 'servers are'} listed, and a cluster has "
+        f"{SMALLEST_CLUSTER} or more. List them all, or the nodes get no timestamps whenever an unlisted server is the "
+        "leader"
     )
     return [build_note(found, WHOLE_FLEET)]
 
@@ -142,7 +143,7 @@ def check_timelock_ready(service: ServiceFacts, _action_plan: ActionPlan) -> lis
     own = service.record.document.get("namespace") == namespace and service.uses_recorded_timelock_cluster
     used_already = service.all_configs_use_timelock and not service.record.has_unfinished_run
     if listed and not (own or used_already or service.request.adopt_namespace):
-        found = f"TimeLock has a namespace {namespace} already, {_explain_foreign_namespace(service)}."
+        found = f"TimeLock already has the namespace {namespace}, {_explain_foreign_namespace(service)}."
         return [Refusal("timelock-namespace-used", found)]
     return []
 
@@ -151,7 +152,7 @@ def _explain_foreign_namespace(service: ServiceFacts) -> str:
     """Return a clause on why an existing TimeLock namespace does not count as this service's own."""
     if service.record.document.get("namespace") == service.namespace:
         servers = ", ".join(service.record.document.get("servers") or ["not named"])
-        return f"and the one on record is on other servers: {servers}"
+        return f"but the service's recorded namespace is on other servers: {servers}"
     return f"and no record says that it belongs to {service.name}"
 
 

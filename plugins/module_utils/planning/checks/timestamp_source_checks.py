@@ -44,7 +44,7 @@ def check_restarted_since_switch(service: ServiceFacts, _action_plan: ActionPlan
     return refusals
 
 
-RESTART_ADVICE = "Stop it now: it may issue timestamps from memory. When it is gone, start it: it reads its file then."
+RESTART_ADVICE = "Stop it now: it may still issue embedded timestamps. Start it again once its process is gone."
 
 
 def _find_nodes_older_than_config(service: ServiceFacts) -> list[Node]:
@@ -86,12 +86,12 @@ def check_pending_self_migration(service: ServiceFacts, _action_plan: ActionPlan
 
 
 _SELF_MIGRATION_NOTE = (
-    "a node was started to migrate itself, and may do so at any time: no other may have its old configuration, so"
-    " release none by hand. resume.yml ends it."
+    "a node was started on TimeLock, and may invalidate the store at any time. Release no held node by hand, and start "
+    "none with its old configuration. resume.yml finishes the migration."
 )
 _STOP_OLD_NODE_ADVICE = (
-    "Stop it now, and see that its process is gone. Then say so in timelock_accept_unproven: see 'Nodes use"
-    " both sources' in the runbook."
+    "Stop it now, and check that its process is gone. Then confirm this in timelock_accept_unproven: see 'Nodes use "
+    "both sources' in the runbook."
 )
 
 
@@ -105,8 +105,8 @@ def check_no_timelock_nodes_mid_rollback(service: ServiceFacts, _action_plan: Ac
 def refuse_live_bound_with_timelock(service: ServiceFacts, do: str | None = None) -> Refusal:
     """Return the refusal for a store whose bound is live while nodes are configured for TimeLock."""
     found = (
-        f"The bound of the service {service.name} is live, but these nodes are configured for TimeLock:"
-        f" {', '.join(service.timelock_node_names)}."
+        f"The store of the service {service.name} is active, but these nodes are configured for TimeLock: "
+        f"{', '.join(service.timelock_node_names)}."
     )
     return Refusal("config-mixed-active", found, do)
 
@@ -115,7 +115,11 @@ def refuse_not_on_timelock(service: ServiceFacts, do: str | None) -> Refusal:
     """Return the refusal of a procedure that takes only a service whose store and nodes are all on TimeLock."""
     names = ", ".join(service.embedded_node_names)
     found = f"The service {service.name} is not on TimeLock: its store is {service.store_state}"
-    return Refusal("rename-not-migrated", f"{found}, and {names} not configured for it." if names else f"{found}.", do)
+    return Refusal(
+        "rename-not-migrated",
+        f"{found}, and these nodes have an embedded configuration: {names}." if names else f"{found}.",
+        do,
+    )
 
 
 def check_store_invalidated_for_timelock(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
@@ -199,7 +203,10 @@ def _refuse_active_store(service: ServiceFacts) -> Refusal | None:
     everywhere = len(service.timelock_node_names) == len(service.nodes) or renamed
     do = _LOST_INVALIDATION_ADVICE if service.store_lost_invalidation else None
     if not everywhere or (stale and service.no_run_left_it_on_timelock and not unused):
-        found = f"{', '.join(service.timelock_node_names)} are configured for TimeLock, and the store is still active."
+        found = (
+            "The store is still active, but these nodes are configured for TimeLock: "
+            f"{', '.join(service.timelock_node_names)}."
+        )
         waiting = service.no_run_left_it_on_timelock and not any(node.may_be_on_timelock for node in service.nodes)
         return Refusal("config-mixed-active", found, _MIXED_CONFIGS_ADVICE if waiting else do)
     if unused and stale:
@@ -209,8 +216,8 @@ def _refuse_active_store(service: ServiceFacts) -> Refusal | None:
             f"All nodes of {service.name} are down and configured for TimeLock. TimeLock has no namespace"
             f" {service.namespace}, and"
         )
-        return Refusal("migration-by-hand", f"{found} the store is active: a migration by hand was begun.")
-    found = f"All nodes of {service.name} are on TimeLock, and its store is active."
+        return Refusal("migration-by-hand", f"{found} the store is active: somebody began a migration by hand.")
+    found = f"All nodes of {service.name} are on TimeLock, but its store is active."
     return Refusal(
         "store-reactivated", found, _CHECK_IF_SERVED_ADVICE if unused else _advise_on_repeated_timestamps(service) or do
     )
@@ -236,42 +243,40 @@ def _advise_on_repeated_timestamps(service: ServiceFacts) -> str | None:
 
 
 _CLOSED_STORE_ADVICE = (
-    "The store is closed since the rollback, so no node that starts with that file serves. Processes from before it may"
-    " go on. Give these nodes their embedded file again, also in whatever deploys it. Then restart each that does not"
-    " serve: with initializeAsync it stays up, and waits to migrate the store."
+    "A rollback has closed the store, so a node that starts with this file does not serve. Processes that started "
+    "earlier can keep running. Give these nodes their embedded file again, also in whatever deploys it. Then restart "
+    "each node that does not serve: with initializeAsync it stays up, and waits to migrate the store."
 )
 _LOST_INVALIDATION_ADVICE = (
-    "Start nothing. The bound is TS, the number that the run recorded after the stop, so nobody has used it since."
-    " See on every host that no node runs but those on TimeLock. Then set timelock_accept_unproven to what you have"
-    " checked."
+    "Start nothing. The store still has the final bound, so no client has used it since the migration. Check on every "
+    "host that only nodes on TimeLock run. Then confirm this in timelock_accept_unproven."
 )
 _STOP_UNTIL_INVALIDATED_ADVICE = (
-    "Stop it now: it may issue timestamps from memory. Start it, with the file that it has, once the store is "
+    "Stop it now: it may still issue embedded timestamps. Start it, with its current file, only after the store is "
     "invalidated again."
 )
 _RESTORE_CONFIG_ADVICE = (
-    "Restart none of these nodes with this configuration: it would begin on TimeLock, while the store is active."
-    " Give each the file that it had before; a process that runs goes on with it. Start what is down."
+    "Do not restart these nodes with this configuration: they would use TimeLock while the store is active. Give each "
+    "node its previous file. Leave running nodes alone, and then start those that are down."
 )
 _MIXED_CONFIGS_ADVICE = (
-    "Start none of these nodes with this configuration: they would use TimeLock, while the others use the store."
-    " The others may go on. Read the service's log on these nodes. If none has served on TimeLock with this file,"
-    " give each its own former file, and only then start it: with a copy of another node's, both may lead. Otherwise"
-    " stop the service, and see 'Nodes use both sources' in the runbook."
+    "Start none of these nodes with this configuration: they would use TimeLock, while the others use the store. The "
+    "others can keep running. Read the service's log on these nodes. If none has served on TimeLock with this file, "
+    "give each its own former file, and only then start it. Do not copy another node's file: both nodes could become "
+    "leader. Otherwise stop the service, and see 'Nodes use both sources' in the runbook."
 )
 _CHECK_IF_SERVED_ADVICE = (
-    "The nodes' logs say whether one has served on TimeLock with this file. If none has, and none runs, give each the "
-    "file that it had before, and start them. If one has, see 'Files for TimeLock, and an active store' in"
-    " the runbook."
+    "Check in the nodes' logs whether one has served on TimeLock with this file. If none has, and none runs, give each "
+    "its previous file, and start them. If one has, see 'Files for TimeLock, and an active store' in the runbook."
 )
 _STOP_ALL_ADVICE = (
-    "Stop every node now, and start none: TimeLock may issue timestamps that the store has issued since. See 'TS was "
+    "Stop every node now, and start none: TimeLock may repeat timestamps that embedded nodes have issued. See 'TS was "
     "too small' in the runbook."
 )
 _CHECK_FIRST_TIMESTAMPS_ADVICE = (
-    "TimeLock is above that bound now, and may have been below it when the first node started there. The nodes' logs "
-    "say which timestamps they had first. If one was not above the bound, stop every node, and see 'TS was too small' "
-    "in the runbook. Otherwise see 'Files for TimeLock, and an active store' there."
+    "TimeLock is above the store's bound now, but may not have been when the first node started on it. Find each "
+    "node's first timestamp in its log. If one was not above the bound, stop every node, and see 'TS was too small' in "
+    "the runbook. Otherwise see 'Files for TimeLock, and an active store' there."
 )
 
 
@@ -291,7 +296,7 @@ def note_config_rewritten_at_start(service: ServiceFacts) -> list[Finding]:
 
     It is no refusal, since only a start shows that it is mended.
     """
-    do = "unless that is fixed, or gives the new configuration, the next start undoes what a run puts there"
+    do = "make the start keep the file or write the new configuration, or it will undo the run's change"
     return [build_note(f"{found}: {do}") for found, _alarms in _list_rewritten_files(service)]
 
 
@@ -331,7 +336,8 @@ def _refuse_reverted_nodes(nodes: Iterable[Node], do: str | None = None) -> list
     return [
         Refusal(
             "config-drifted",
-            f"{node.name} was switched to TimeLock by run {node.switched['run_id']}, and is {node.mode} again.",
+            f"{node.name} was switched to TimeLock by run {node.switched['run_id']}, but has an embedded configuration "
+            f"({node.mode}) again.",
             do,
         )
         for node in nodes
@@ -347,8 +353,8 @@ def _refuse_embedded_on_restored_store(service: ServiceFacts) -> list[Refusal]:
 
 
 _RESTORED_BACKUP_ADVICE = (
-    "Stop it now: the store is a copy of before, and does not know what TimeLock has issued. See 'Somebody restored a "
-    "backup' in the runbook."
+    "Stop it now: the store is an older copy, and its bound may be below TimeLock's timestamps. See 'Somebody restored "
+    "a backup' in the runbook."
 )
 
 
@@ -363,7 +369,7 @@ def _refuse_mixed_timestamp_sources(service: ServiceFacts, has_left_store: bool)
     if not has_left_store:
         found = f"{', '.join(old)} runs with its old configuration, and {', '.join(new)} with one for TimeLock."
         return [Refusal("config-mixed-active", found)] if old and new else []
-    found = "{} runs with its old configuration ({}), and the store is invalidated."
+    found = "{} runs with its old configuration ({}), but the store is invalidated."
     refusals = [
         Refusal("node-on-old-service", found.format(name, mode))
         for name, mode in old.items()
@@ -371,6 +377,6 @@ def _refuse_mixed_timestamp_sources(service: ServiceFacts, has_left_store: bool)
     ]
     if len(set(new.values())) > 1:
         found = ", ".join(f"{name} runs with the namespace {namespace}" for name, namespace in new.items())
-        do = "Stop these nodes now: the two namespaces issue the same timestamps. Find who put an old file back."
+        do = "Stop these nodes now: the two namespaces issue the same timestamps. Find what restored an old file."
         refusals.append(Refusal("config-drifted", f"{found}.", do))
     return refusals

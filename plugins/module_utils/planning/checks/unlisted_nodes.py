@@ -32,12 +32,12 @@ def check_unlisted_nodes(service: ServiceFacts, action_plan: ActionPlan) -> Find
         return []
     elsewhere = find_nodes_elsewhere(service, action_plan)
     if refusal := check_one_source({name: elsewhere[name] for name in unlisted if name in elsewhere}):
-        return [Refusal("inventory-changed", f"The record has nodes that the service's group lacks: {refusal.found}")]
+        return [Refusal("inventory-changed", f"The service's group lacks a recorded node: {refusal.found}")]
     if has_foreign_record(service):
         return []
     return [
         build_note(
-            f"{', '.join(unlisted)}: on record, and not in the group any more. Should it come back, put it into the"
-            " group again, and see the status before it starts"
+            f"{', '.join(unlisted)}: known from an earlier run, but no longer in the service's group. If such a node "
+            "returns, add it to the group and check the status before you start it"
         )
     ]

@@ -53,7 +53,7 @@ _MIN_VERSIONS = (
     _MinServerVersion((0, 1140, 0), (0, 677, 0), (0, 1606, 0), sure=False),
 )
 
-_NUMBERING_HINT = f"A bare version is a tag of AtlasDB; one of Palantir's own packages is written {PACKAGED}0.N.0"
+_NUMBERING_HINT = f"Write an AtlasDB tag as 0.N.0, and the version of a Palantir package as {PACKAGED}0.N.0"
 
 
 class _ServerVersion(NamedTuple):
@@ -98,14 +98,14 @@ def check_client_server_compatible(service: ServiceFacts, action_plan: ActionPla
     if not unmet:
         unknown = server.is_packaged and server.numbers < _FIRST_SAFE_PACKAGE
         race = f"whether TimeLock {version} is built from AtlasDB {_format_version(ISSUES_ONCE)} or later"
-        return [build_unchecked_note(f"{race}. An earlier one can issue a timestamp twice")] if unknown else []
+        return [build_unchecked_note(f"{race}. Older ones can issue a timestamp twice")] if unknown else []
     wanted = f"{PACKAGED if server.is_packaged else ''}{_format_version(max(unmet)[0])}"
     intro = f"The client of {service.name} is AtlasDB {_format_version(client)}"
     if any(sure for _oldest, sure in unmet):
-        found = f"{intro}, and asks for timestamps and locks by paths that TimeLock {version} does not have."
+        found = f"{intro}, and needs endpoints that TimeLock {version} does not have."
         return [Refusal("timelock-too-old", found, f"Upgrade TimeLock to {wanted} or later first. {_NUMBERING_HINT}.")]
-    found = f"{intro}, and may use calls that TimeLock {version} does not have."
-    return [build_note(f"{found} Upgrade that to {wanted} or later")]
+    found = f"{intro}, and may use endpoints that TimeLock {version} does not have."
+    return [build_note(f"{found} Upgrade TimeLock to {wanted} or later")]
 
 
 def _format_version(numbers: tuple[int, ...]) -> str:

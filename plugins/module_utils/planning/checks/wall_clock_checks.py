@@ -39,7 +39,7 @@ def check_nodes_write_to_store(service: ServiceFacts, action_plan: ActionPlan) -
     silent = _list_nodes_missing_punches(service)
     if not silent:
         question, reason = (
-            "whether the running service writes to this very store",
+            "whether the service really uses the database that the run has read",
             explain_why_no_write_was_seen(service),
         )
         return [build_unchecked_note(f"{question}. {reason}", STORE_USE)] if reason else []
@@ -48,18 +48,15 @@ def check_nodes_write_to_store(service: ServiceFacts, action_plan: ActionPlan) -
     snapshot = service.store["punches"]
     last = max((punch["at"] for punch in (*snapshot["nodes"].values(), *snapshot["punches"]) if punch), default=None)
     found = (
-        f"{', '.join(silent)} runs with AtlasDB {version}, which writes a timestamp into its store each minute."
-        f" In the store with the table {table}"
-        f" {'there is none' if last is None else f'the last one is of {_format_utc(last)}'}, so the service uses"
-        " another table."
+        f"{', '.join(silent)} seems to use another table than {table}. AtlasDB {version} records a timestamp in its "
+        f"store each minute, but this store has {'none' if last is None else f'none after {_format_utc(last)}'}."
     )
     return [service.request.refuse_unless_accepted(Refusal("probe-blind", found, _FIND_TABLE_ADVICE))]
 
 
 _FIND_TABLE_ADVICE = (
-    "Learn from the service's configuration and log which database and table it uses, and name them with"
-    " atlasdb_kvs_overrides. If it does use this table, timelock_accept_unproven takes the reason;"
-    " nothing then proves it."
+    "Find the right database and table in the service's configuration and log, and set them in atlasdb_kvs_overrides. "
+    "If you are sure that this table is right, confirm it in timelock_accept_unproven. The run cannot check that."
 )
 
 
@@ -72,7 +69,7 @@ def explain_why_no_write_was_seen(service: ServiceFacts) -> str | None:
     if snapshot is None:
         return None
     if not running:
-        return "No node that takes part runs." if service.absent else "No node of it runs."
+        return "None of the nodes in this run is running." if service.absent else "No node is running."
     if snapshot["unread"]:
         return snapshot["unread"]
     unseen = [node for node in running if not _has_recent_punch(service, node)]
@@ -140,14 +137,14 @@ def _explain_missing_punch(service: ServiceFacts, node: Node) -> str | None:
     if idle:
         return f"runs with AtlasDB {node.config['version'] or '?'}, which may write nothing while it is idle"
     if _get_punch_interval(node) is None:
-        return f"has the punchIntervalMillis {node.config['punch_interval']}"
+        return f"has a punchIntervalMillis that is not a number ({node.config['punch_interval']})"
     if node.runs_on_timelock and service.timelock.refusals:
-        return "has no timestamp to write while TimeLock gives it none"
+        return "cannot write while TimeLock gives it no timestamps"
     if node.up is False:
         return "is not healthy"
     if node.runs_on_timelock and service.record.has_unfinished_run and node.probe.get("as_switched"):
-        return "was started by an unfinished run, and may not have come to serve"
-    return "started a moment ago" if (node.up_for or 0) * 1000 <= _get_max_punch_gap_ms(node) else None
+        return "was started by an unfinished run, and may not serve yet"
+    return "started too recently" if (node.up_for or 0) * 1000 <= _get_max_punch_gap_ms(node) else None
 
 
 def _get_punch_interval(node: Node) -> int | None:
@@ -194,12 +191,16 @@ def check_timestamps_rose(service: ServiceFacts, _action_plan: ActionPlan) -> Fi
     )
     if regression:
         messages.append(_describe_timestamp_regression(*regression))
-    moved = [f"Run {run['run_id']} has moved it by another table: {run['table']}." for run in elsewhere if run["moved"]]
+    moved = [
+        f"Run {run['run_id']} migrated the service using another timestamp table: {run['table']}."
+        for run in elsewhere
+        if run["moved"]
+    ]
     if service.is_bound_live and service.timelock_node_names:
         messages += moved
     if messages:
         return [Refusal("timestamps-went-back", " ".join(messages))]
-    return [build_note(f"run {run['run_id']} has its record with another table, {run['table']}") for run in elsewhere]
+    return [build_note(f"run {run['run_id']} used another timestamp table: {run['table']}") for run in elsewhere]
 
 
 def _find_current_timestamp_regression(service: ServiceFacts) -> tuple[PunchedTimestamp, PunchedTimestamp] | None:
@@ -272,8 +273,8 @@ def _measure_clock_skew(clocks: list[int]) -> int:
 
 def _describe_timestamp_regression(before: PunchedTimestamp, after: PunchedTimestamp) -> str:
     return (
-        f"At {_format_utc(before['at'])} its clients wrote down the timestamp {before['timestamp']}, and at"
-        f" {_format_utc(after['at'])} {after['timestamp']}."
+        f"The service's clients recorded the timestamp {before['timestamp']} at {_format_utc(before['at'])}, and the "
+        f"lower timestamp {after['timestamp']} at {_format_utc(after['at'])}."
     )
 
 
@@ -292,16 +293,14 @@ def note_timestamp_history(service: ServiceFacts, _action_plan: ActionPlan) -> F
         return []
     punches = sorted(snapshot["punches"], key=itemgetter("timestamp"))
     if snapshot["unread"] or len(punches) < 2:
-        reason = snapshot["unread"] or "Its clients wrote down too few."
-        return [
-            build_unchecked_note(f"whether its timestamps only rose in the last {snapshot['hours']} hours. {reason}")
-        ]
+        reason = snapshot["unread"] or "The table _punch has too few timestamps."
+        return [build_unchecked_note(f"whether timestamps only rose in the last {snapshot['hours']} hours. {reason}")]
     first, last = punches[0], punches[-1]
     return [
         build_note(
-            f"its timestamps only rose, from {first['timestamp']} at {_format_utc(first['at'])} to"
-            f" {last['timestamp']} at {_format_utc(last['at'])}: {len(punches)} of those were compared that its clients"
-            " wrote down by wall clock"
+            f"timestamps only rose, from {first['timestamp']} at {_format_utc(first['at'])} to {last['timestamp']} at "
+            f"{_format_utc(last['at'])}. The check compared {len(punches)} timestamps that clients have recorded in "
+            "the table _punch"
         )
     ]
 
@@ -327,9 +326,9 @@ def note_punches_of_waiting_nodes(service: ServiceFacts) -> Findings:
     if not aside or snapshot["now"] - aside[-1]["at"] > max(snapshot["hours"] * 60 * _MINUTE_MS, _SLACK_MS):
         return []
     found = (
-        "a client has written timestamps of TimeLock into _punch since a rollback, last at"
-        f" {_format_utc(aside[-1]['at'])}. They rise as slowly as those of a node that waits and does not serve, so"
-        " they do not count as going back"
+        "since the rollback, a client has recorded timestamps from TimeLock in the table _punch, last at "
+        f"{_format_utc(aside[-1]['at'])}. They rise as slowly as on a node that waits and does not serve, so they do "
+        "not count as going back. If such a node still runs, restart it with its embedded file"
     )
     return [build_note(found)]
 
@@ -346,8 +345,8 @@ def note_timelock_clock_skew(service: ServiceFacts, _action_plan: ActionPlan) ->
     if not skewed:
         return []
     found = (
-        f"TimeLock: the clock of {', and that of '.join(skewed)}. Timestamps do not depend on it, but it dates what"
-        " clients write into _punch, by which AtlasDB tells their age. Set the wrong clock before more services move"
+        f"TimeLock: the clock of {', and that of '.join(skewed)}. Timestamps stay correct, but AtlasDB uses that clock "
+        "to determine their age. Correct the wrong clock before you migrate more services"
     )
     return [build_note(found, WHOLE_FLEET)]
 

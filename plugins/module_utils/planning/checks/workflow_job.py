@@ -21,7 +21,7 @@ It has the run id of the ``plan``, the job's own ``services`` and ``name``, and 
 ``after``, if these are several.
 """
 
-_REMAKE_ADVICE = "Make the workflow anew from the plan that is agreed, then launch it."
+_REMAKE_ADVICE = "Create the workflow again from the approved plan, and launch it."
 
 
 def check_awx_workflow_job(
@@ -49,15 +49,17 @@ def check_awx_workflow_job(
     wanted, actual = (", ".join(sorted(map(str, names))) or "no service" for names in (job["services"], services))
     if wanted != actual:
         do = "Give the job the whole inventory, in one slice, and the limit of its node in the workflow."
-        return Refusal("plan-stale", f"The job is to move {wanted}, but has the hosts of {actual}.", do)
+        return Refusal("plan-stale", f"The job was planned for {wanted}, but has the hosts of {actual}.", do)
     if unfinished := [
         name
         for name in job.get("after", ())
         if variables is not None and _get_success_variable_name(name) not in variables
     ]:
-        found = f"This job comes after the job {', '.join(unfinished)}, which was cancelled or did not end well."
+        found = f"This job comes after the job {', '.join(unfinished)}, which was cancelled or failed."
         return Refusal(
-            "plan-stale", found, "Fix what the output of that job says, if it failed. Then launch the workflow again."
+            "plan-stale",
+            found,
+            "If that job failed, fix the cause that its output shows. Then launch the workflow again.",
         )
     return None
 

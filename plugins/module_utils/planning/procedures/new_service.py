@@ -56,7 +56,7 @@ def _describe_evidence_of_use(service: ServiceFacts) -> str | None:
     """Return a text on the evidence in the store that the service is not new; None if there is none."""
     store = service.store
     if service.record.document:
-        return "an earlier handover of it is on record"
+        return "a run has already recorded it"
     if store["filled"]:
         return f"{store['filled']} has rows"
     if store["code"] not in _EMPTY_STORE_CODES:
@@ -66,8 +66,8 @@ def _describe_evidence_of_use(service: ServiceFacts) -> str | None:
 
 
 NEW_SERVICE_NOTE = build_note(
-    "new, as the inventory says, and its store is empty: there is nothing to hand over. Give its nodes the"
-    " configuration for TimeLock before their first start."
+    "the service is new (atlasdb_service_is_new) and its store is empty, so it needs no migration. Configure its nodes "
+    "for TimeLock before their first start."
 )
 
 CHECKS = tuple(

@@ -62,7 +62,7 @@ def _is_too_late_to_rehearse(service: ServiceFacts) -> bool:
 def note_skipped_service(_service: ServiceFacts, action_plan: ActionPlan) -> list[Finding]:
     """Return a note if the rehearsal skips the service, because that is in the middle of another run."""
     return (
-        [build_note("another run has begun with it: run what status.yml names")]
+        [build_note("skipped: another run is unfinished. Do what status.yml says")]
         if action_plan.todo == LEFT_ALONE
         else []
     )
@@ -76,8 +76,8 @@ def check_quorum_survives_restart(service: ServiceFacts, action_plan: ActionPlan
         return [
             Refusal(
                 "rehearsal-needs-outage",
-                f"The service {service.name} has no leader block in its configuration: no other node steps in, so it"
-                " cannot serve while a node restarts.",
+                f"The service {service.name} has no leader block in its configuration, so it cannot serve while a node "
+                "restarts.",
             )
         ]
     count = len(service.nodes)
@@ -99,7 +99,7 @@ def check_saved_configs_are_embedded(service: ServiceFacts, action_plan: ActionP
         service.record.has_unfinished_run and service.record.incomplete_rehearsal_kind
     ):
         return []
-    found = "{} was given a file for TimeLock before its hold, and the store is active."
+    found = "{} is held, and its kept file is for TimeLock, but the store is active."
     switched = [node.name for node in service.readable_nodes if node.name not in service.embedded_node_names]
     return [Refusal("config-nodes-disagree", found.format(name), COPY_PEER_CONFIG_ADVICE) for name in switched]
 

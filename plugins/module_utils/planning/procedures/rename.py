@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 from ...bound import ACTIVE
-from ...findings import build_note
+from ...findings import build_unchecked_note
 from ...refusal import Refusal
 from ..action_plan import NOTHING, RENAME, ActionPlan
 from ..checks import record_checks, store_checks, timelock_checks, wall_clock_checks
@@ -105,13 +105,13 @@ def _way_on(service: ServiceFacts) -> str | None:
     if service.store_state == ACTIVE:
         ways.append(_INVALIDATE_IT_AGAIN)
     elif not service.is_bound_invalidated:
-        ways.append("Fix the store, as its own refusal says.")
+        ways.append("Fix the store first: see the refusal about it.")
     return " ".join(ways) or None
 
 
 _INVALIDATE_IT_AGAIN = (
-    "While no node has an old configuration, raise its bound, and invalidate it again: see 'Somebody restored a "
-    "backup' in the runbook."
+    "Check that no node has an old configuration. Then raise the store's bound, and invalidate the store again: see "
+    "'Somebody restored a backup' in the runbook."
 )
 
 
@@ -124,9 +124,9 @@ def new_namespace(service: ServiceFacts, course: ActionPlan) -> list:
     unseen = [name for name, namespace in namespaces.items() if namespace is None]
     if unseen and course.todo != NOTHING:
         found.append(
-            build_note(
-                f"{target} was not compared with the namespaces of {len(unseen)} services that nobody looked at: "
-                "see in a status of all services that it is none of theirs"
+            build_unchecked_note(
+                f"whether one of {len(unseen)} other services, which this run did not read, uses the namespace "
+                f"{target}. To find out, run the status for all services"
             )
         )
     shared = [name for name, namespace in namespaces.items() if target and namespace == target]
@@ -147,7 +147,7 @@ def _unusable(service: ServiceFacts) -> Refusal | None:
     """A refusal based on TimeLock's state of the old or the new namespace."""
     target, leaving, listed = service.request.rename_to, former(service), service.timelock.namespaces
     if leaving and leaving not in listed:
-        found = f"TimeLock has no namespace {leaving}, so it cannot tell the last timestamp that it issued there."
+        found = f"TimeLock has no namespace {leaving}, so the service's highest timestamp is unknown."
         return Refusal("timelock-behind-backup", found, record_checks.advise_on_timelock_lost_in_rename(service))
     own = target in service.record.namespaces and service.uses_recorded_timelock_cluster
     wrong = timelock_checks.check_timelock_ahead_of_store(service)

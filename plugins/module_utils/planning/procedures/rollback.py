@@ -171,8 +171,8 @@ def _old_configuration(service: ServiceFacts, course: ActionPlan) -> list:
     elif needed > count:
         found.append(
             build_note(
-                f"{count} of {needed} nodes that elect a leader are there: none will serve before "
-                "its leader block is changed, see 'A node is gone for good' in the runbook"
+                f"an election needs {needed} nodes, and the service has {count}. After the rollback no node serves "
+                "until you change the leader blocks: see 'A node is gone for good' in the runbook"
             )
         )
     for node in service.readable_nodes if _count_nodes(service) > 1 else []:
@@ -219,12 +219,12 @@ def _can_tell(service: ServiceFacts) -> list:
             )
         ]
     if namespace not in service.timelock.namespaces:
-        found = f"TimeLock has no namespace {namespace}, so it cannot tell the last timestamp that it issued there."
+        found = f"TimeLock has no namespace {namespace}, so the service's highest timestamp is unknown."
         return [Refusal("reverse-timelock-lost", found)]
     named, fresh = service.recorded_highest_issued, service.fresh_timestamp
     is_settled = service.is_bound_live or service.record.document.get("highest_proved")
     if named and fresh is not None and fresh <= int(named) and not is_settled:
-        found = f"TimeLock is back with the timestamp {fresh}, but timelock_highest_issued was {named}."
+        found = f"TimeLock answers again, but its timestamp {fresh} is not above timelock_highest_issued, {named}."
         return [Refusal("reverse-timelock-lost", found, _BRING_IT_ABOVE)]
     wrong = timelock_checks.check_timelock_ahead_of_store(service)
     if wrong and wrong.code == "timelock-behind-backup":
@@ -261,36 +261,35 @@ def _number(service: ServiceFacts) -> list:
         found = f"timelock_highest_issued is {number}, which is too low: {', '.join(above)}."
         return [Refusal("reverse-timelock-lost", found, _NAME_IT)]
     if proved_highest(service):
-        return [build_note(f"no node has had a timestamp of TimeLock: nothing above {number - 1} was given out")]
-    return [build_accepted_risk_note("timelock_lost", f"TimeLock never gave out more than {number}")]
+        return [build_note(f"no node has used TimeLock, so the highest timestamp is known: at most {number - 1}")]
+    return [build_accepted_risk_note("timelock_lost", f"TimeLock never issued a timestamp above {number}")]
 
 
 _NAME_IT = "Set timelock_highest_issued to a number that no timestamp exceeds: see 'TimeLock is lost' in the runbook."
 _ASK_IT = (
-    "Leave out timelock_lost. If TimeLock has lost data, bring it above your number first: see 'TimeLock is"
-    " lost' in the runbook."
+    "Leave out timelock_lost. If TimeLock has lost data, fast-forward it above timelock_highest_issued first: see "
+    "'TimeLock is lost' in the runbook."
 )
-_BRING_IT_ABOVE = "It may have lost data. Bring it above that number: see 'TimeLock is lost' in the runbook."
-_AS_STATUS_SAYS = (
-    "Do not roll back from this state: nodes on TimeLock may be right, and the store wrong. Fix first what the status"
-    " reports."
+_BRING_IT_ABOVE = (
+    "TimeLock may have lost data. Fast-forward it above that number: see 'TimeLock is lost' in the runbook."
 )
-_GIVE_UP = "A migration of it began, and did not end. Finish it first, or give it up."
+_AS_STATUS_SAYS = "Do not roll back yet: the store may be outdated. First fix what the status reports."
+_GIVE_UP = "Its migration is unfinished. Finish that first, or abort it."
 _NO_COPY = "There is no copy of the configuration file that the node {} had before it was switched to TimeLock."
 _GIVE_IT_ONE = (
     "It stays held. When the others serve, give it a file like theirs with its own localServer, or take it out of the"
     " service's group: see 'Back to embedded timestamps' in the runbook."
 )
 _TAKE_IT_OUT = (
-    "It stays held: the other embedded file has no election for a second node. Take it out of the service's group."
+    "It stays held: the other node runs alone, with no election for a second node. Take it out of the service's group."
 )
 _COPY_ONE = (
     "Stop it, give it an embedded file like the one that another node has kept, with its own localServer, and do not"
     " start it: see 'Back to embedded timestamps' in the runbook."
 )
 _NO_FORMER = (
-    "Without it, only a single node can be rolled back to embedded timestamps. Keep any one node, and add the"
-    " others afterwards: for the steps, see 'Back to embedded timestamps' in the runbook."
+    "Without that copy, only a single node can be rolled back to embedded timestamps. Keep any one node, and add the "
+    "others afterwards: for the steps, see 'Back to embedded timestamps' in the runbook."
 )
 
 CHECKS = (

@@ -46,8 +46,8 @@ def check_fully_on_timelock(service: ServiceFacts, _action_plan: ActionPlan) -> 
     if service.store_state is None or not service.all_nodes_readable:
         return []
     if service.record.has_unfinished_run:
-        found = f"A run of another playbook began with the service {service.name}, and did not end."
-        return [Refusal("rename-not-migrated", found, "Finish that run first, or give it up.")]
+        found = f"The service {service.name} has an unfinished run of another playbook."
+        return [Refusal("rename-not-migrated", found, "Finish that run first, or abort it.")]
     if service.embedded_node_names or not (service.is_bound_invalidated or service.never_had_timestamp_table):
         return [timestamp_source_checks.refuse_not_on_timelock(service, _MIGRATE_FIRST_ADVICE)]
     return []
@@ -64,15 +64,15 @@ def check_same_cluster(service: ServiceFacts, _action_plan: ActionPlan) -> list[
         Refusal(
             "config-other-timelock",
             f"The node {node.name} uses {', '.join(used) or 'no server'}, and the new list has none of these.",
-            "If the new list is the same cluster, keep one of these servers in timelock_server_urls: the run then"
-            " asks the servers whether they are one cluster. If it is another cluster, a new list cannot move the"
-            " service: roll it back with the old list, then migrate it with the new one.",
+            "If the new list is the same cluster, keep one of these servers in timelock_server_urls: the run then "
+            "checks that they are one cluster. If it is another cluster, a new list cannot move the service: roll it "
+            "back with the old list, then migrate it with the new one.",
         )
         for node, used in disjoint
     ]
 
 
-_MIGRATE_FIRST_ADVICE = "Migrate it: that writes the list into its nodes."
+_MIGRATE_FIRST_ADVICE = "Migrate the service first. That also gives its nodes the new list."
 
 CHECKS = (
     node_checks.check_no_unmanaged_process,

@@ -70,10 +70,7 @@ def check_node_sessions_not_ignored(service: ServiceFacts) -> Refusal | None:
     if not matches:
         return None
     found = f"timelock_ignore_sessions matches the nodes' own sessions with {format_ignore_sessions_yaml(matches)}"
-    do = (
-        "Take that entry out of the variable. If a pooler's idle connections were the reason for it, the plan then"
-        " says what to add."
-    )
+    do = "Remove that entry. If it was meant for a pooler's idle connections, the next plan shows what to add instead."
     return Refusal("probe-blind", f"{found}, so that a forgotten node would be ignored too.", do)
 
 
@@ -127,11 +124,13 @@ def note_ignored_sessions(service: ServiceFacts, action_plan: ActionPlan) -> lis
     messages = []
     if ignore:
         messages.append(
-            f"ignored (timelock_ignore_sessions): {format_ignore_sessions_yaml(ignore)},"
-            f" now {describe_sessions(ignored or []) or 'nobody'}"
+            f"the check for other clients ignores {format_ignore_sessions_yaml(ignore)} (timelock_ignore_sessions), "
+            f"which now matches {describe_sessions(ignored or []) or 'no session'}"
         )
     if known and service.store["view"]["kind"] != STORE:
-        messages.append(f"ignored (timelock_kvs_known_clients): every connection from {', '.join(known)}")
+        messages.append(
+            f"the check for other clients ignores connections from {', '.join(known)} (timelock_kvs_known_clients)"
+        )
     return [build_note(text) for text in messages]
 
 

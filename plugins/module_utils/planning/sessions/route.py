@@ -65,7 +65,7 @@ socket. Sockets that do not lead to the server's port must match this often, or 
 """
 
 _FENCE_REMOVED_MESSAGE = (
-    "The unfinished run left the clients behind a pooler to its fence, and there is no fence any more."
+    "The unfinished run relied on a fence to lock out clients behind a pooler, but atlasdb_kvs_new_login is unset now."
 )
 
 
@@ -169,7 +169,7 @@ def _locate_hidden_sessions(
         and _appear_to_use_pooler(store, hidden, query)
     ):
         return {**store, **_select_sessions_given_fence(store, fence["new"], query), "shown": names}
-    failed = [f"{probe['host']} could not be looked at: {probe['failed']}." for probe in probes if probe["failed"]]
+    failed = [f"{probe['host']} could not be checked: {probe['failed']}." for probe in probes if probe["failed"]]
     return {"astray": bool(shown), "closed": closed, "view": {**store["view"], "unseen": failed}}
 
 

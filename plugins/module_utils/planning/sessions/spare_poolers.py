@@ -42,8 +42,7 @@ from .route import (
 
 POOLERS_OPTION = "timelock_kvs_poolers"
 UNLISTED_POOLER_NOTE = build_unchecked_note(
-    "whether a forgotten node idles behind a pooler that the inventory does not name. A fence"
-    f" (atlasdb_kvs_new_login) shuts out every such node; a pooler in {POOLERS_OPTION} is asked",
+    f"idle clients behind a connection pooler. If this database has one, list it in {POOLERS_OPTION}, or use a fence.",
     WHOLE_FLEET,
 )
 
@@ -291,14 +290,13 @@ def note_checks_of_unused_poolers(service: ServiceFacts, action_plan: ActionPlan
     spare, unasked = view.get("pooler", {}).get("spare", {}), view.get("unasked", [])
     asked = [f"{host}:{port}" for host, ports in spare.get("ports", {}).items() for port in ports]
     asked += spare.get("consoles", [])
-    notes = [build_note(f"its clients are also looked for at the pooler {abbreviate_names(asked)}")] if asked else []
+    notes = [build_note(f"the run also checks the pooler {abbreviate_names(asked)} for clients")] if asked else []
     if unasked:
-        fence = ", or put up a fence (atlasdb_kvs_new_login)" if service.request.procedure.may_fence_old_login else ""
+        fence = ", or use a fence (atlasdb_kvs_new_login)" if service.request.procedure.may_fence_old_login else ""
         notes.append(
             build_unchecked_note(
-                f"whether a forgotten node idles behind the pooler at {abbreviate_names(unasked)}"
-                f" ({POOLER_GROUP}), which serves others too, or could not be seen. If it leads to this database,"
-                f" name it in {POOLERS_OPTION}{fence}"
+                f"idle clients behind the pooler at {abbreviate_names(unasked)} ({POOLER_GROUP}), which is shared or "
+                f"could not be read. If it connects to this database, list it in {POOLERS_OPTION}{fence}"
             )
         )
     return notes + ([UNLISTED_POOLER_NOTE] if action_plan.todo == MIGRATE else [])

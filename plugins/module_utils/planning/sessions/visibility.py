@@ -13,7 +13,7 @@ from collections.abc import Sequence
 from typing import Mapping
 
 from ...addresses import AddressSet, Endpoints, split
-from ...findings import Finding, build_note
+from ...findings import Finding, build_note, build_unchecked_note
 from ...refusal import Refusal
 from ...stores.clients.poolers import POOLER_GROUP, collect_pooler_ports, exclude_unused_poolers, is_loopback
 from ...stores.clients.sessions import HOSTS, NODES, STORE, View, strangers
@@ -111,9 +111,9 @@ def note_services_of_unknown_keyspace(view: View, names: list[str]) -> Finding |
     """
     if not names or view.get("kind") != NODES:
         return None
-    return build_note(
-        f"nobody has read which keyspace {', '.join(names)} uses, and without cassandra_nodes nobody sees whether it"
-        " has a session: see a plan of all services"
+    return build_unchecked_note(
+        f"whether {', '.join(names)} uses the same keyspace, or has a session (cassandra_nodes is not set). To find "
+        "out, plan all services"
     )
 
 
@@ -156,22 +156,20 @@ def _note_indirect_connection(service: ServiceFacts, action_plan: ActionPlan) ->
         return []
     pooler = exclude_unused_poolers(service.store["view"].get("pooler"))
     if not pooler:
-        found = "the database shows the nodes under another address, with a session for each of their connections"
+        found = "the nodes reach the database through NAT or a proxy. The run still sees their sessions: nothing to do"
         return [build_note(found)]
     if "consoles" in pooler:
-        return [
-            build_note(f"behind a pooler: its clients are looked for in its list at {', '.join(pooler['consoles'])}")
-        ]
-    if pooler["ports"]:
-        return [build_note(f"behind a pooler: its clients are looked for on {', '.join(pooler['ports'])}")]
-    if service.request.procedure.may_fence_old_login:
-        return [build_note("behind a pooler: its clients are not looked for, since the fence shuts them all out")]
-    return [
-        build_note(
-            "behind a pooler: its clients are not looked for, and only a namespace that stays quiet for"
-            f" timelock_idle_seconds shows that none is left. With its hosts in {POOLER_GROUP} they would be"
+        check = f"The run checks its list of clients at {', '.join(pooler['consoles'])}"
+    elif pooler["ports"]:
+        check = f"The run checks for its clients on {', '.join(pooler['ports'])}"
+    elif service.request.procedure.may_fence_old_login:
+        check = "The fence locks out all its clients, so they need no check"
+    else:
+        check = (
+            "The run cannot see its clients, and checks only that the namespace stays idle for timelock_idle_seconds."
+            f" For a full check, put the pooler's hosts into the group {POOLER_GROUP}"
         )
-    ]
+    return [build_note(f"the nodes use a connection pooler. {check}")]
 
 
 def _check_can_prove_no_client_left(service: ServiceFacts, action_plan: ActionPlan) -> list[Refusal]:
@@ -195,7 +193,7 @@ def _check_can_prove_no_client_left(service: ServiceFacts, action_plan: ActionPl
         if name in action_plan.stop
     ]
     if doubtful:
-        message = f"Once stopped, these nodes cannot be told from others: {'; '.join(doubtful)}."
+        message = f"These nodes' connections look like other clients': {'; '.join(doubtful)}."
         refusals.append(Refusal("proof-missing", message, _POOLED_ADDRESS_ADVICE if pooled else _OWN_ADDRESS_ADVICE))
     nameless = _find_connected_duplicate_services(service)
     if nameless:
@@ -214,7 +212,7 @@ def _advise_on_uninspected_hosts(service: ServiceFacts) -> str:
         do = unanswered.do if unanswered.code == "kvs-denied" else _SPARE_POOLER_ADVICE
         return f"{do} {_OR_FENCE_HINT}" if service.request.procedure.may_fence_old_login else do
     return (
-        _POOLER_ACCESS_ADVICE if collect_pooler_ports(pooler) else "Make that as it was when the unfinished run began."
+        _POOLER_ACCESS_ADVICE if collect_pooler_ports(pooler) else "Restore the fence or pooler of the unfinished run."
     )
 
 
@@ -232,13 +230,11 @@ def _refuse_nodes_without_session(service: ServiceFacts, hidden: list[str]) -> R
     found = f"The store shows no session of {names}: they connect to {', '.join(endpoints)}"
     if service.store["astray"]:
         return Refusal(
-            "probe-blind", f"{found}, where a pooler has no session of theirs in this database.", _SAME_ROUTE_ADVICE
+            "probe-blind", f"{found}, a pooler that has no session for them in this database.", _SAME_ROUTE_ADVICE
         )
-    found += ", where a pooler or proxy hides whose session is whose."
+    found += ", a pooler or proxy that hides its clients."
     found = " ".join([found, *service.store["view"]["unseen"]])
-    do = _ADD_POOLER_HOST_ADVICE.format(
-        names if any(is_loopback(split(end)[0]) for end in endpoints) else "each of its hosts"
-    )
+    do = _ADD_POOLER_HOST_ADVICE.format(names if any(is_loopback(split(end)[0]) for end in endpoints) else "its hosts")
     closed = service.store.get("closed")
     if closed:
         found, do = f"{found} {closed.found}", f"{closed.do} Or {do[0].lower()}{do[1:]}"
@@ -251,9 +247,7 @@ def _refuse_pods_without_session(service: ServiceFacts, names: str, kind: str) -
         return Refusal(
             "probe-blind", f"The store does not show a session of each pod of {names}.", _HIDDEN_PODS_ADVICE[kind]
         )
-    found = (
-        f"Nothing can prove that no client of {names} is left: Cassandra lists none, and nobody sees a pod's sockets."
-    )
+    found = f"Nothing proves that {names} disconnects: Cassandra lists no clients, and pod sockets are hidden."
     may_fence = service.request.procedure.may_fence_old_login
     return Refusal(
         "proof-missing", found, f"{_CASSANDRA_GROUP_ADVICE} {_OR_FENCE_PODS_HINT if may_fence else _OR_ACCEPT_HINT}"
@@ -356,7 +350,7 @@ def _find_indistinguishable_nodes(service: ServiceFacts) -> dict[str, str]:
             if sharing:
                 reasons[node_name] = f"it connects from {address}, which is an address of {', '.join(sharing)} too"
             elif address in known:
-                reasons[node_name] = f"it connects from {address}, which is said to be another client's"
+                reasons[node_name] = f"it connects from {address}, which is in timelock_kvs_known_clients"
     return reasons
 
 
@@ -423,59 +417,54 @@ def were_sessions_only_seen_earlier(service: ServiceFacts) -> bool:
     )
 
 
-_ACCEPT_UNPROVEN_HINT = (
-    "timelock_accept_unproven takes the reason for going without; a forgotten node may then go unnoticed."
-)
+_ACCEPT_UNPROVEN_HINT = "give a reason in timelock_accept_unproven. The run may then miss a forgotten node."
 _IDENTIFY_SERVICE_ADVICE = (
-    "Fix what the plan says of {0}. Where --limit leaves it out, make a plan of all services (timelock_plan_file), and"
-    " apply that one. Or vouch for it, which proves nothing: for the group of the service that"
-    " is refused here, name the addresses of the nodes of {0} in timelock_kvs_known_clients, or accept it with"
-    " timelock_accept_unproven."
+    "Fix what the plan reports for {0}. If --limit leaves it out, save a plan of all services (timelock_plan_file), "
+    "and apply that. Or confirm, without any check, that it is a separate service: for the refused service, list the "
+    "node addresses of {0} in timelock_kvs_known_clients, or set timelock_accept_unproven."
 )
 _LIST_CLUSTER_HOSTS_ADVICE = (
-    "Put every host of the cluster into cassandra_nodes, and make it reachable for Ansible. Where that cannot be,"
-    f" {_ACCEPT_UNPROVEN_HINT}"
+    "Put every host of the cluster into cassandra_nodes, and make it reachable for Ansible. If you cannot, "
+    f"{_ACCEPT_UNPROVEN_HINT}"
 )
 _OWN_ADDRESS_ADVICE = (
-    "Give the nodes addresses of their own, stop the other process, or take their addresses out of"
-    f" timelock_kvs_known_clients. Where that cannot be, {_ACCEPT_UNPROVEN_HINT}"
+    "Give the nodes addresses of their own, stop the other process, or take their addresses out of "
+    f"timelock_kvs_known_clients. If you cannot, {_ACCEPT_UNPROVEN_HINT}"
 )
-_OR_FENCE_HINT = "Where that cannot be, put up a fence (atlasdb_kvs_new_login), which needs no check of the pooler."
-_ADD_POOLER_HOST_ADVICE = f"Put {{0}} into the group {POOLER_GROUP}, with a login that becomes root."
+_OR_FENCE_HINT = "If you cannot, use a fence (atlasdb_kvs_new_login), which needs no check of the pooler."
+_ADD_POOLER_HOST_ADVICE = f"Put {{0}} into the group {POOLER_GROUP}, with ansible_become."
 _POOLER_ACCESS_ADVICE = (
-    f"Have every host of the pooler in {POOLER_GROUP}, reachable, and with ansible_become. {_OR_FENCE_HINT}"
+    f"Put every pooler host into {POOLER_GROUP}, reachable and with ansible_become. {_OR_FENCE_HINT}"
 )
 _SPARE_POOLER_ADVICE = (
-    f"If that pooler is gone, take it out of {spare_poolers.POOLERS_OPTION}. Otherwise let the collection's login read"
-    f" its list, or put its host into the group {POOLER_GROUP}."
+    f"If that pooler is gone, take it out of {spare_poolers.POOLERS_OPTION}. Otherwise let the collection's login read "
+    f"its client list, or put its host into the group {POOLER_GROUP}."
 )
 _POOLED_ADDRESS_ADVICE = (
     f"Take the nodes' addresses out of timelock_kvs_known_clients, or give them their own. {_OR_FENCE_HINT}"
 )
 _HIDDEN_PODS_ADVICE = {
-    STORE: "See that every pod is ready, and that atlasdb_kvs_overrides names their database, with a login that has"
-    " pg_read_all_stats. If a pooler or a translation of addresses hides the pods, put up a fence"
-    " (atlasdb_kvs_new_login).",
-    HOSTS: "See that every pod is ready, and that the store's address is that of their cluster. If a translation of"
-    " addresses hides the pods, put up a fence (atlasdb_kvs_new_login), and take its hosts out of cassandra_nodes.",
+    STORE: "Check that every pod is ready, and that atlasdb_kvs_overrides names their database, with a login that has "
+    "pg_read_all_stats. If a pooler or NAT hides the pods, use a fence (atlasdb_kvs_new_login).",
+    HOSTS: "Check that every pod is ready, and that the store's address is right. If NAT hides the pods, use a fence "
+    "(atlasdb_kvs_new_login), and take Cassandra's hosts out of cassandra_nodes.",
 }
 _CASSANDRA_GROUP_ADVICE = "Put Cassandra's hosts into the group cassandra_nodes."
-_OR_FENCE_PODS_HINT = "Or put up a fence (atlasdb_kvs_new_login)."
-_OR_ACCEPT_HINT = f"Where that cannot be, {_ACCEPT_UNPROVEN_HINT}"
+_OR_FENCE_PODS_HINT = "Or use a fence (atlasdb_kvs_new_login)."
+_OR_ACCEPT_HINT = f"If you cannot, {_ACCEPT_UNPROVEN_HINT}"
 _SAME_ROUTE_ADVICE = (
     "Correct hosts, port and database in atlasdb_kvs_overrides, or leave them out: then the collection connects as the"
     " nodes do."
 )
 _NO_SESSION_ADVICE = {
-    STORE: "Correct hosts, port and database in atlasdb_kvs_overrides. If they are right, and it names another user,"
-    " GRANT pg_read_all_stats to that one.",
+    STORE: "Correct hosts, port and database in atlasdb_kvs_overrides. If they are right, and it sets a user, GRANT "
+    "pg_read_all_stats to that user.",
     HOSTS: "Put the machines on which Cassandra itself runs into cassandra_nodes, and correct the store's address.",
     NODES: "Correct the store's address, or name Cassandra's hosts in cassandra_nodes.",
 }
 _NO_SESSION_MESSAGES = {
-    STORE: "The store shows no session of {0}: it is not the one that they use, or the login does not see their"
-    " addresses.",
-    HOSTS: "The store's hosts do not show the connections of {0}: something between them hides whose they are.",
-    NODES: "The host of {0} shows no connection of it to the store: it uses another one, or a network namespace of its"
-    " own.",
+    STORE: "The store shows no session of {0}. Either the nodes use another database, or the login cannot see their "
+    "addresses.",
+    HOSTS: "The store's hosts do not show the connections of {0}: a proxy or NAT may hide them.",
+    NODES: "{0} has no visible connection to the store. It uses another store, or its own network namespace.",
 }

@@ -24,8 +24,8 @@ def test_a_refusal_says_what_was_found_and_what_to_do():
         "changed": False,
         "code": "bound-moved",
         "found": "The bound is 5.",
-        "do": CODES["bound-moved"].do,
-        "msg": f"bound-moved: The bound is 5. {CODES['bound-moved'].do}",
+        "do": CODES["bound-moved"],
+        "msg": f"bound-moved: The bound is 5. {CODES['bound-moved']}",
     }
 
 
@@ -35,10 +35,9 @@ def test_a_code_that_is_not_in_the_list_is_a_mistake_of_ours():
 
 
 @pytest.mark.parametrize("code", sorted(CODES))
-def test_every_code_has_a_time_and_a_sentence(code):
+def test_every_code_has_a_sentence(code):
     assert re.match(r"^[a-z]+(-[a-z]+)+$", code)
-    assert CODES[code].when in ("plan", "prepare", "window", "after", "status", "any")
-    assert re.match(r"^[A-Z].*\.$", CODES[code].do)
+    assert re.match(r"^[A-Z].*\.$", CODES[code])
 
 
 # Those of the servers' own role are refused by a plan of units, before any service has to do with it.
@@ -71,5 +70,5 @@ def sentences_in(path: Path) -> list[str]:
 def test_no_advice_names_a_playbook_since_only_the_planner_knows_which_one_is_accepted():
     folders = ("action", "filter", "module_utils", "plugin_utils")
     texts = [text for one in folders for path in (ROOT / "plugins" / one).rglob("*.py") for text in sentences_in(path)]
-    assert CODES["node-lost"].do in texts
+    assert CODES["node-lost"] in texts
     assert [text for text in texts if NAMES_A_RUN.search(text) and not any(one in text for one in NO_ADVICE)] == []

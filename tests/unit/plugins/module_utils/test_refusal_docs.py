@@ -23,7 +23,7 @@ def test_every_code_that_a_plugin_names_is_explained_once_and_no_other():
 
 
 def test_the_page_is_what_its_sources_give():
-    written = refusals_page.written({code: said.do for code, said in CODES.items()})
+    written = refusals_page.written(CODES)
     assert written == refusals_page.PAGE.read_text(encoding="utf-8"), "python tests/tools/refusals_page.py writes it"
 
 
