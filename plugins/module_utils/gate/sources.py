@@ -81,7 +81,7 @@ def _read_used(store: StoreReading) -> Sequence[str]:
 
 def check_one_source(elsewhere: Mapping[str, str]) -> Refusal | None:
     """Rule 3: return a refusal if any node may be ``elsewhere``."""
-    places = {EMBEDDED: "the store", UNKNOWN: "any source"}
+    places = {EMBEDDED: "its embedded service", UNKNOWN: "an unknown source"}
     found = "; ".join(
         f"{name} may take timestamps from {places.get(source) or 'the namespace ' + source.partition(':')[2]}"
         for name, source in elsewhere.items()

@@ -150,8 +150,7 @@ def check_no_node_epoch_above_record(service: ServiceFacts) -> Refusal | None:
     if not ahead:
         return None
     found = (
-        f"{', '.join(ahead)} obeyed a run with epoch {max(obeyed.values())}, and the store knows of "
-        f"{f'none after epoch {on_record}' if on_record else 'none'}: the store has lost writes, or is an "
-        "older copy."
+        f"The store has lost writes, or is an older copy: a run with epoch {max(obeyed.values())} has worked on"
+        f" {', '.join(ahead)}, but the store has recorded no run{f' after epoch {on_record}' if on_record else ''}."
     )
     return Refusal("kvs-identity", found)

@@ -179,24 +179,21 @@ def prove_timestamp_handover(plan: ServicePlan, store: Result, expected: Result,
     if store["state"] != INVALIDATED:
         raise Refusal("store-reactivated", f"The store is {store['state']} again, with the bound {number}.")
     if number != ts:
-        raise Refusal(
-            "bound-moved",
-            f"The store is invalidated at {number}, but this run has read {ts} as TS, the bound after the stop.",
-        )
+        raise Refusal("bound-moved", f"The store is invalidated at {number}, but this run read the final bound {ts}.")
     require_above_handover_bound(fresh, ts)
     refusal = behind(cast(StoreSnapshot, store), None, fresh)
     if refusal:
         raise refusal
     record, (run_id, epoch) = get_stored_lock_and_run_state(store), get_lock_holder(store)
     if (run_id, epoch) != get_lock_holder(expected):
-        found = f"The service is held by {describe(record.get('holder'))} since TS was read."
+        found = f"The run has lost the lock since it read the final bound: {describe(record.get('holder'))} has it."
         raise Refusal("operator-lock-lost", found)
     return {"run_id": run_id, "epoch": epoch, "namespace": record.get("namespace"), "ts": str(ts)}
 
 
 def require_above_handover_bound(fresh: int, ts: int) -> None:
     if fresh <= ts:
-        found = f"TimeLock's fresh timestamp {fresh} is not above TS, the store's bound after the stop, which is {ts}."
+        found = f"TimeLock's fresh timestamp {fresh} is not above the final bound {ts}."
         raise Refusal("timelock-behind", found)
 
 
@@ -215,6 +212,6 @@ def require_same_timelock_cluster(node: str, used: Sequence[str], timelock: Resu
     """
     leader = timelock["leader"]
     if not in_common(list(used), [server["url"] for server in timelock["nodes"] if server["leader_seen"] == leader]):
-        found = f"The new list may be another cluster: of the servers that {node} uses ({', '.join(used)}), none is in"
-        found += f" that list and names {leader} as the leader of its namespace."
-        raise Refusal("config-other-timelock", found, "Bring one of them into service.")
+        found = f"The new list may be another cluster. {node} uses {', '.join(used)}, and no such server"
+        found += f" is both in the new list and reports {leader} as the namespace's leader."
+        raise Refusal("config-other-timelock", found, "Check that a server in both lists is running.")

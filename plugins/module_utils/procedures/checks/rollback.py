@@ -16,7 +16,9 @@ from ...refusal import Refusal
 from ...run.operation import Result
 from ...stores.record import RecordedRunState, get_stored_lock_and_run_state
 
-SEE_LOG_OR_WAIT_LONGER = "Fix what the node's log says. If it only starts slowly, raise atlasdb_start_timeout."
+SEE_LOG_OR_WAIT_LONGER = (
+    "Read the node's log, and fix the cause. If it only starts slowly, raise atlasdb_start_timeout."
+)
 
 
 def require_answer(result: Result, key: str, code: str) -> None:
@@ -57,7 +59,7 @@ def require_above_known(plan: ServicePlan, fresh: int, code: str) -> None:
     witnesses = of_left_namespace(list(plan.corroboration), list(plan.renamed))
     for source, number in issued(plan.backup, witnesses, plan.record):
         if number >= fresh and not plan.live:
-            found = f"TimeLock's fresh timestamp {fresh} is not above one that was issued before: {source} is {number}."
+            found = f"TimeLock's fresh timestamp {fresh} is not above an earlier one: {source} is {number}."
             raise Refusal(code, found)
 
 
@@ -65,12 +67,12 @@ def require_given_back(plan: ServicePlan, store: Result, restored: int | str, gu
     """Refuse unless the bound is live, guarded and not below the ``restored`` one, and ``guard`` has the lock still."""
     record = get_stored_lock_and_run_state(store)
     if not store["guarded"] and not (store["state"] == ACTIVE and plan.store == ACTIVE):
-        raise Refusal("bound-moved", f"The store is {store['state']}, with bound {store['bound']}: it is not live.")
+        raise Refusal("bound-moved", f"The store is {store['state']} (bound {store['bound']}), and not rolled back.")
     if int(store["bound"]) < int(restored):
         found = f"The store's bound is {store['bound']}, although the rollback has set it to {restored}."
         raise Refusal("bound-moved", found)
     if get_lock_holder(store) != guard:
-        raise Refusal("operator-lock-lost", f"The service is held by {describe(record.get('holder'))}.")
+        raise Refusal("operator-lock-lost", f"The service is now locked by {describe(record.get('holder'))}.")
 
 
 def raise_to(plan: ServicePlan, bound: int, fresh: int, margin: str, raised: bool) -> int | None:
@@ -90,8 +92,8 @@ def raise_to(plan: ServicePlan, bound: int, fresh: int, margin: str, raised: boo
 
 
 _STOP_FIRST = (
-    "Find who still takes timestamps of the namespace, and stop that. The bound is not raised while nodes serve, so "
-    "stop every node of the service. The next run raises it, and starts them."
+    "Find the client that still takes timestamps from this namespace, and stop it. Then stop every node of the "
+    "service: the bound cannot be raised while nodes serve. The next run raises it, and starts them."
 )
 
 

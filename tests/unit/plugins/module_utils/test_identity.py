@@ -69,7 +69,7 @@ def test_a_cluster_may_have_a_node_replaced_or_added():
 def test_a_store_that_was_put_back_to_an_older_state_is_refused():
     reached = {**CASSANDRA, "position": 7}
     later_identity(reached, reached)
-    with pytest.raises(Refusal, match="put back to an older state") as refused:
+    with pytest.raises(Refusal, match="reset to an older state") as refused:
         later_identity(reached, {**reached, "position": 6})
     assert refused.value.code == "kvs-identity"
 

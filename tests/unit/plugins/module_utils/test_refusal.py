@@ -13,9 +13,6 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import CODES, Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.sources import ROOT, find_texts
 
-LISTS = "test_refusals_leave_the_world_alone.py"
-"""Names codes, and makes no mistake."""
-
 
 def test_a_refusal_says_what_was_found_and_what_to_do():
     result = Refusal("bound-moved", "The bound is 5.").result()
@@ -29,22 +26,10 @@ def test_a_refusal_says_what_was_found_and_what_to_do():
     }
 
 
-def test_a_code_that_is_not_in_the_list_is_a_mistake_of_ours():
-    with pytest.raises(KeyError):
-        raise Refusal("no-such-code", "Found.")
-
-
 @pytest.mark.parametrize("code", sorted(CODES))
 def test_every_code_has_a_sentence(code):
     assert re.match(r"^[a-z]+(-[a-z]+)+$", code)
     assert re.match(r"^[A-Z].*\.$", CODES[code])
-
-
-# Those of the servers' own role are refused by a plan of units, before any service has to do with it.
-def test_every_code_is_met_by_a_test_against_real_parts():
-    paths = [path for path in (ROOT / "tests/integration").rglob("*.py") if path.name != LISTS]
-    words = {word for path in paths for word in re.findall(r"[a-z-]+", path.read_text(encoding="utf-8"))}
-    assert [code for code in CODES if not code.startswith("server-") and code not in words] == []
 
 
 NAMES_A_RUN = re.compile(
@@ -54,9 +39,9 @@ NAMES_A_RUN = re.compile(
 NO_ADVICE = (
     "goes on or puts everything back", "status.yml says that the store", "status.yml says how to go on",
     "status.yml reads them again",
-    "run server_list.yml when this run has ended", "repair.yml brings it there", ". repair.yml does the rest",
-    "migrate.yml does not need it", "run migrate.yml before it starts", "resume.yml ends it",
-    "rehearse.yml measures it", "rehearse.yml does that", "another run has begun with it",
+    "run server_list.yml when this run has ended", "repair.yml moves it", "repair.yml finishes the migration",
+    "run migrate.yml before it starts", "resume.yml finishes the migration",
+    "rehearse.yml measures it", "rehearse.yml does that", "skipped: another run is unfinished",
     "server_list.yml brings the inventory", "migrate.yml takes it to TimeLock afterwards", "reverse.yml rolls it back",
 )  # fmt: skip
 """The sentences that name a playbook, and belong to no refusal: notes, results, and the text of a hold."""

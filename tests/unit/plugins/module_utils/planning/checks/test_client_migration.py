@@ -170,8 +170,8 @@ def test_a_node_that_was_released_beside_one_that_may_migrate_itself_is_told_nei
 
 
 def test_of_a_node_that_may_migrate_itself_status_says_that_no_other_may_be_released():
-    assert any("release none by hand" in line for line in fleet_status(interrupted())["lines"])
-    assert not any("release none by hand" in line for line in fleet_status(interrupted(False))["lines"])
+    assert any("Release no held node" in line for line in fleet_status(interrupted())["lines"])
+    assert not any("Release no held node" in line for line in fleet_status(interrupted(False))["lines"])
 
 
 @pytest.mark.parametrize("store", [{"corroboration": [{"source": "punch table", "number": 1_999_999}]}, {}])
@@ -183,4 +183,4 @@ def test_once_a_way_back_has_begun_no_node_may_migrate_itself(store):
     told = fleet_status(plan_fleet(nodes, {"orders": fleets.store(record=record, **store)}, asked, fleets.settings()))
     now = told["services"]["orders"]
     assert (now["state"], told["alarming"], now["codes"]) == ("on the way back", [], ["reverse-unfinished"])
-    assert not any("release none by hand" in line for line in told["lines"])
+    assert not any("Release no held node" in line for line in told["lines"])

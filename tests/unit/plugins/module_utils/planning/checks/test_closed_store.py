@@ -66,7 +66,7 @@ def test_a_file_for_timelock_alarms_and_is_called_harmless_only_if_its_start_fai
         member["look"]["config"]["version"] = version
     plan, status = planned(nodes, closed())
     assert status["alarming"] and status["first"]["code"] == "config-mixed-active"
-    assert ("no node that starts with that file serves" in status["first"]["do"]) == is_kept_out
+    assert ("has closed the store" in status["first"]["do"]) == is_kept_out
     assert ("ignores that" in " ".join(plan["notes"])) == (version == "0.253.1")
 
 

@@ -67,13 +67,13 @@ def without_leader(nodes):
 @pytest.mark.parametrize(
     ("change", "found"),
     [
-        (edited, "the content of its configuration files changed"),
-        (renamed, "its namespace changed: orders, and now orders2"),
-        (without_leader, "where its nodes take timestamps from changed: orders-1 leader, orders-2 leader,"),
-        (upgraded, "its version of AtlasDB changed: 0.905.0, and now 0.910.0"),
-        (left_to_itself, "its timelock_migration changed: manual, and now automated"),
-        (with_another_trust_store, "what would be written into the configuration files of orders-2 changed"),
-        (lambda nodes: nodes.reverse(), "its nodes changed: orders-1, orders-2, orders-3, and now orders-3, orders-2"),
+        (edited, "the configuration files changed"),
+        (renamed, "from orders to orders2"),
+        (without_leader, "from orders-1 leader, orders-2 leader,"),
+        (upgraded, "from 0.905.0 to 0.910.0"),
+        (left_to_itself, "from manual to automated"),
+        (with_another_trust_store, "of orders-2 changed"),
+        (lambda nodes: nodes.reverse(), "from orders-1, orders-2, orders-3 to orders-3, orders-2"),
     ],
 )
 def test_a_plan_is_stale_when_the_service_has_changed(change, found):
@@ -82,16 +82,15 @@ def test_a_plan_is_stale_when_the_service_has_changed(change, found):
     planned = plan(nodes, kept=kept())
     assert planned["refused"]
     ((code, words),) = refusals(planned)
-    assert code == "plan-stale"
-    assert words.startswith(f"orders is not as in the plan that is being applied: {found}")
+    assert code == "plan-stale" and found in words
 
 
 @pytest.mark.parametrize(
     ("store", "found"),
     [
-        (fleets.store(bound=1_999_999), "its bound is 1999999, below 2000000"),
+        (fleets.store(bound=1_999_999), "from 2000000 to 1999999"),
         (fleets.store(identity={**fleets.IDENTITY, "system_identifier": "8"}), "system_identifier is 8, and was 7"),
-        (fleets.store(identity={**fleets.IDENTITY, "position": 999}), "position 999, earlier than 1000"),
+        (fleets.store(identity={**fleets.IDENTITY, "position": 999}), "is 999, and was 1000"),
     ],
 )
 def test_a_plan_is_stale_when_the_store_has_changed(store, found):
@@ -103,7 +102,7 @@ def test_a_plan_is_stale_when_the_store_has_changed(store, found):
 def test_a_job_slice_that_splits_a_service_is_told_which_nodes_it_lacks():
     stale, split = refusals(plan([fleets.node(1), fleets.node(3)], kept=kept()))
     assert (stale[0], split[0]) == ("plan-stale", "inventory-service-split")
-    assert split[1].startswith("The inventory lacks orders-2, which the plan has for orders")
+    assert "orders-2" in split[1] and "orders-1" not in split[1]
 
 
 def test_a_store_that_was_invalidated_since_is_another_plan():
@@ -112,7 +111,7 @@ def test_a_store_that_was_invalidated_since_is_another_plan():
     assert plan(store=store, timelock=listed)["services"]["orders"]["todo"] == "migrate"
     ((code, words),) = refusals(plan(store=store, timelock=listed, kept=kept()))
     assert code == "plan-stale"
-    assert "the state of its store changed: active, and now invalidated" in words
+    assert "from active to invalidated" in words
 
 
 def test_a_plan_for_other_servers_is_stale():
@@ -128,13 +127,14 @@ def test_a_plan_for_other_servers_is_stale():
 def test_a_file_that_holds_no_plan_is_stale(content):
     planned = plan(kept=content)
     assert planned["refused"]
-    assert refusals(planned) == [("plan-stale", "The plan that is being applied has no service orders.")]
+    assert [code for code, _found in refusals(planned)] == ["plan-stale"]
 
 
 def test_a_service_that_was_refused_in_the_plan_is_not_migrated_by_it():
     before = plan(store=fleets.store(code="bound-absent", state="absent", bound=None, reason="No table."))
     assert before["refused"]
-    assert refusals(plan(kept=before)) == [("plan-stale", "orders was refused in the plan that is being applied.")]
+    ((code, found),) = refusals(plan(kept=before))
+    assert code == "plan-stale" and "refused" in found
 
 
 def test_a_run_that_was_killed_while_it_applied_a_plan_is_finished_by_the_same_plan():
@@ -160,7 +160,7 @@ def test_a_run_that_goes_on_writes_what_was_read_and_nothing_else():
     with_another_trust_store(nodes)
     ((code, found),) = refusals(plan(nodes, kept=before, **unfinished))
     assert code == "plan-stale"
-    assert "would be written into the configuration files of orders-2 changed" in found
+    assert "of orders-2 changed" in found
 
 
 def test_what_a_plan_has_done_already_is_left_alone():

@@ -52,7 +52,7 @@ def test_nodes_that_no_probe_has_seen_are_accepted_only_with_a_reason():
 def test_a_store_that_was_invalidated_by_hand_is_no_alarm_while_nobody_ever_used_timelock():
     service, planned = plan(fleets.invalidated())
     assert service["repair"] == "rest" and codes(service) == ["proof-missing", "timelock-behind-backup"]
-    assert "a repair does the rest" in service["refusals"][1]["do"]
+    assert "a repair" in service["refusals"][1]["do"]
     status = fleet_status(planned)
     assert status["alarming"] == []
     now = status["services"]["orders"]
@@ -245,7 +245,7 @@ def test_a_backup_in_the_wrong_place_amid_a_way_back_or_a_rename_is_brought_back
 def test_a_migration_that_was_only_begun_by_hand_is_named_and_goes_on_as_ever():
     service, planned = plan(fleets.store(corroboration=[MANUAL]), running=True)
     assert service["todo"] == "migrate" and service["repair"] is None
-    assert any("was begun" in note for note in service["notes"])
+    assert any("abandoned" in note for note in service["notes"])
     assert fleet_status(planned)["services"]["orders"]["state"] == "embedded"
 
 

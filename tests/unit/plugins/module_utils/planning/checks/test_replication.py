@@ -18,7 +18,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface 
 )
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
-BEFOREHAND = "a failed start rolls back by itself, so see to this first."
+BEFOREHAND = "fix this first: a failed start triggers a rollback."
 FINDINGS = [
     Finding("kvs-standby-away", "Any.", "Do.", concerns=ANY_RUN),
     Finding("kvs-published", "Back.", "Do.", concerns=WAY_BACK),

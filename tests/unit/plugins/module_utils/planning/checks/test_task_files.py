@@ -40,7 +40,7 @@ def planned(had, way_out=None, states=HELD, record=None, faults=(), **of_nodes):
 def test_a_way_out_that_lacks_a_hook_is_refused_with_what_to_add_and_how_to_do_without(way_out):
     (refusal,) = planned(HAD, way_out).refusals
     assert refusal["code"] == "hook-missing" and f"{JOIN} (/join.yml)" in refusal["found"]
-    assert f"add -e {JOIN}=/join.yml. With -e {JOIN}= it goes on" in refusal["do"]
+    assert f"add -e {JOIN}=/join.yml." in refusal["do"] and refusal["do"].endswith(f"-e {JOIN}=")
 
 
 @pytest.mark.parametrize("path", ["/join.yml", "/corrected.yml", ""])
@@ -53,7 +53,7 @@ def test_the_operator_may_name_the_same_file_another_or_none(path):
 def test_a_way_out_is_refused_if_the_hook_of_the_unfinished_run_now_lacks_a_variable():
     given = {"faults": ["'pool' is undefined"], "task_files": {JOIN: "/join.yml"}}
     (refusal,) = planned(HAD, "resume", **given).refusals
-    assert refusal["code"] == "hook-missing" and "'pool'" in refusal["found"] and f"With -e {JOIN}= " in refusal["do"]
+    assert refusal["code"] == "hook-missing" and "'pool'" in refusal["found"] and refusal["do"].endswith(f"-e {JOIN}=")
     assert planned({}, "resume", **given).todo == "migrate"
 
 

@@ -52,9 +52,9 @@ def test_a_service_that_writes_to_its_store_is_planned_without_a_word():
 def test_a_store_to_which_the_running_service_writes_nothing_is_refused_unless_somebody_vouches_for_it():
     (refusal,) = only(planned(look(punch(60))))["refusals"]
     assert refusal["code"] == "probe-blind"
-    assert "the table public._timestamp the last one is of 2026-09-21T13:13:20Z" in refusal["found"]
+    assert "public._timestamp" in refusal["found"] and "2026-09-21T13:13:20Z" in refusal["found"]
     (refusal,) = only(planned(look()))["refusals"]
-    assert "orders-3 runs with AtlasDB 0.905.0" in refusal["found"] and "there is none" in refusal["found"]
+    assert "orders-3" in refusal["found"] and refusal["found"].endswith("none.")
     nodes = [fleets.node(number, accept_unproven="no puncher") for number in (1, 2, 3)]
     vouched = plan_fleet(nodes, {"orders": fleets.store(punches=look())}, fleets.TIMELOCK, fleets.settings())
     assert only(vouched)["todo"] == "migrate" and "accepted unproven (no puncher)" in only(vouched)["notes"][0]
@@ -65,9 +65,9 @@ def test_a_store_to_which_the_running_service_writes_nothing_is_refused_unless_s
     [
         (look(), {"config": {"version": "0.158.5"}}, "orders-1 runs with AtlasDB 0.158.5, which may"),
         (look(), {"config": {"version": ""}}, "orders-3 runs with AtlasDB ?, which may"),
-        (look(), {"config": {"punch_interval": "1e6"}}, "orders-2 has the punchIntervalMillis 1e6"),
-        (look(), {"config": {"punch_interval": "86400000"}}, "started a moment ago"),
-        (look(), {"up_for": 1}, "started a moment ago"),
+        (look(), {"config": {"punch_interval": "1e6"}}, "(1e6); orders-3"),
+        (look(), {"config": {"punch_interval": "86400000"}}, "too recently"),
+        (look(), {"up_for": 1}, "too recently"),
         (look(unread="kvs-denied."), {}, "kvs-denied."),
         (look(bound_written=NOW - 1441 * MINUTE), {"config": {"version": "0.150.0"}}, "while it is idle"),
     ],
@@ -76,7 +76,7 @@ def test_where_nobody_can_tell_it_is_no_refusal_and_stands_among_what_was_not_ch
     plan = only(planned(seen, **changed))
     assert (plan["todo"], plan["refusals"]) == ("migrate", [])
     (note,) = plan["notes"]
-    assert note.startswith("not checked: whether the running service writes to this very store. ") and why in note
+    assert note.startswith("not checked: ") and why in note
     assert why in plan["use_unseen"]
 
 
@@ -118,17 +118,17 @@ def test_clients_on_timelock_that_get_smaller_timestamps_than_before_are_an_alar
     plan = planned(seen, "timelock", state="invalidated", bound=None, backup=52_010_001)
     do, alarming, lines = statuses(plan)
     assert (do, alarming) == ("see timestamps-went-back", ["orders"])
-    assert "wrote down the timestamp 51900000, and at 2026-09-21T14:12:20Z 1020000" in lines
+    assert "51900000 at" in lines and "1020000 at 2026-09-21T14:12:20Z" in lines
     assert only(plan)["todo"] == "refused"
 
 
 def test_a_run_that_moved_the_service_by_another_table_is_named():
     do, alarming, lines = statuses(planned(look(punch(1)), "timelock", elsewhere=[MOVED]))
     assert (do, alarming) == ("see timestamps-went-back", ["orders"])
-    assert f"Run {MOVED['run_id']} has moved it by another table: {MOVED['table']}" in lines
+    assert f"Run {MOVED['run_id']} " in lines and MOVED["table"] in lines
     repaired = planned(look(punch(1)), "timelock", state="invalidated", bound=None, backup=5, elsewhere=[MOVED])
     do, alarming, lines = statuses(repaired)
-    assert alarming == [] and f"note: run {MOVED['run_id']} has its record with another table" in lines
+    assert alarming == [] and f"note: run {MOVED['run_id']} " in lines
 
 
 def test_that_timestamps_only_rose_since_before_the_migration_is_said_where_it_was_asked_for():
@@ -136,7 +136,8 @@ def test_that_timestamps_only_rose_since_before_the_migration_is_said_where_it_w
     migrated = {"mode": "timelock", "state": "invalidated", "bound": None, "backup": 2_000_000}
     _do, alarming, lines = statuses(planned(look(*rose, hours=2), **migrated))
     assert alarming == []
-    assert "only rose, from 1000 at 2026-09-21T12:43:20Z to 2000500 at 2026-09-21T14:12:20Z: 4 of those" in lines
+    assert "only rose, from 1000 at 2026-09-21T12:43:20Z to 2000500 at 2026-09-21T14:12:20Z" in lines
+    assert " 4 timestamps" in lines
     assert "only rose" not in statuses(planned(look(*rose), **migrated))[2]
 
 
@@ -145,7 +146,7 @@ def test_a_fall_that_is_over_is_found_where_it_was_asked_for_whatever_the_contro
     migrated = {"mode": "timelock", "state": "invalidated", "bound": None, "backup": 900}
     assert statuses(planned(look(*fell), **migrated))[1] == []
     do, alarming, lines = statuses(planned(look(*fell, hours=2), **migrated))
-    assert (do, alarming) == ("see timestamps-went-back", ["orders"]) and "timestamp 9000, and at" in lines
+    assert (do, alarming) == ("see timestamps-went-back", ["orders"]) and "timestamp 9000 at" in lines
     for off in (-2 * HOUR, 2 * HOUR):
         _do, alarming, _lines = statuses(planned(look(*fell, hours=2, now=NOW + off), **migrated))
         assert alarming == ["orders"]

@@ -82,7 +82,7 @@ def test_a_step_of_the_clock_at_the_handover_is_no_fall(nodes, timelock):
 def test_nor_is_it_one_after_the_clock_was_set_right():
     store = Punched().write(400, 100, 0, 1000).write(100, 50, -20, TS + 1).write(50, 0, 0, TS + 90_000)
     plan = planned(store, (0,), 0, 100, hours=6)
-    assert codes(plan) == [] and "its timestamps only rose, from" in plan["services"]["orders"]["notes"][0]
+    assert codes(plan) == [] and "only rose" in plan["services"]["orders"]["notes"][0]
 
 
 @pytest.mark.parametrize(("nodes", "timelock"), CLOCKS)

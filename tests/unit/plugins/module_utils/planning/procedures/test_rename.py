@@ -58,7 +58,7 @@ def test_a_migrated_service_is_renamed_with_all_its_nodes_stopped():
 def test_a_name_that_nobody_compared_with_those_of_services_left_out_is_noted():
     unseen = {**fleets.node(4, "users"), "look": None}
     (note,) = plan(nodes(*MIGRATED), others=[unseen])[1]["notes"]
-    assert note.startswith("shop was not compared with the namespaces of 1 services that nobody looked at")
+    assert note.startswith("not checked: ") and "namespace shop" in note
     assert plan(nodes(*MIGRATED), others=[fleets.node(4, "users")])[1]["notes"] == []
 
 
@@ -210,14 +210,14 @@ def test_a_node_that_has_its_embedded_file_again_amid_a_rename_gets_the_one_for_
     made[2]["look"] = fleets.look(3, "timelock", running=False)
     made[2]["look"]["probe"]["seen_before"] = True
     assert codes(plan(made, record=BEGUN)) == []
-    assert "migrate it first" in refusal(plan(nodes("timelock", "leader")), "rename-not-migrated")["do"]
+    assert "Migrate the service first" in refusal(plan(nodes("timelock", "leader")), "rename-not-migrated")["do"]
 
 
 def test_a_store_that_is_active_again_amid_a_rename_is_invalidated_again_and_it_goes_on():
     record = {**BEGUN, "numbers": {"bound": "2000000", "fresh": "2000500"}}
     older = fleets.store(bound=1_900_000)
     do = refusal(plan(nodes("held", "held", "held"), older, record), "rename-not-migrated")["do"]
-    assert "raise its bound, and invalidate it again" in do
+    assert "invalidate the store again" in do
     again = {**fleets.invalidated(), "backup": 1_900_000}
     assert codes(plan(nodes("held", "held", "held"), again, record)) == []
     fleet, _service = plan(nodes("timelock", "held", "held"), older, record, direction="migrate")
@@ -233,10 +233,10 @@ def test_a_timelock_that_was_lost_amid_a_rename_is_brought_above_all_and_the_ren
     planned = plan(made, known, record, listed=(), direction=direction, **lost)
     do = refusal(planned, "rename-unfinished" if direction == "reverse" else "timelock-behind-backup")["do"]
     assert do.startswith("Stop every node of orders first")
-    assert "bring the namespaces orders and shop, " in do
-    assert do.endswith("in the runbook for that number.")
+    assert "orders and shop " in do
+    assert "'TimeLock is lost'" in do
     begun_anew = plan(made, known, record, BOTH, direction=direction, fresh={"orders": 5, "shop": 5}, **lost)
-    assert "bring the namespaces orders and shop, " in " ".join(one["do"] for one in begun_anew[1]["refusals"])
+    assert "orders and shop " in " ".join(one["do"] for one in begun_anew[1]["refusals"])
     for node in made:
         node["look"]["probe"]["process"]["running"] = False
     brought = {"listed": BOTH, "fresh": {"orders": 9_000_001, "shop": 9_000_001}}
@@ -301,8 +301,7 @@ def test_a_node_that_is_held_with_the_namespace_that_was_left_alarms_only_where_
     fleet, service = plan(back, record=ended, listed=BOTH, direction="migrate")
     now = fleet_status(fleet)
     assert now["alarming"] == (["orders"] if running else [])
-    said = "orders-3 is held, and down, with the old namespace orders. The service's namespace was renamed to shop."
-    told = [one for one in service["refusals"] if one["found"] == said]
+    told = [one for one in service["refusals"] if one["found"].startswith("orders-3 is held and stopped")]
     assert len(told) == (not running)
     if told:
-        assert told[0]["do"].startswith("Do not release it") and "remove its hold" in told[0]["do"]
+        assert told[0]["do"].startswith("Do not follow") and "remove its hold" in told[0]["do"]

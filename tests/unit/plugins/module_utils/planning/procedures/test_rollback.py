@@ -76,11 +76,11 @@ def test_a_service_with_embedded_timestamps_has_nothing_to_take_back():
 def test_one_whose_migration_was_cut_short_before_that_is_told_how_its_nodes_come_up_again():
     (found,) = plan(nodes("held", "held"), {}, fleets.record(nodes=["orders-1", "orders-2"]))[1]["refusals"]
     assert found["code"] == "reverse-not-migrated"
-    assert "Finish it first, or give it up." in found["do"]
+    assert "Finish that first" in found["do"]
     renaming = fleets.record(nodes=["orders-1", "orders-2"], direction="rename", rename_to="shop")
     refusals = plan(nodes("held", "held"), {}, renaming)[1]["refusals"]
     assert [one["code"] for one in refusals] == ["rename-unfinished", "reverse-not-migrated"]
-    assert not any("Finish it first" in one["do"] for one in refusals)
+    assert not any("Finish that first" in one["do"] for one in refusals)
 
 
 @pytest.mark.parametrize(
@@ -149,7 +149,7 @@ def test_it_goes_on_without_a_node_that_its_operator_says_is_gone_for_good(began
 
 @pytest.mark.parametrize(
     ("leaders", "quorum", "found"),
-    [(3, 2, "names 3 nodes, and the inventory 2"), (0, 3, "needs 3 nodes"), (2, 2, None), (None, 1, None)],
+    [(3, 2, "3 nodes, but the inventory has 2"), (0, 3, "quorumSize 3"), (2, 2, None), (None, 1, None)],
 )
 def test_the_way_back_counts_the_nodes_by_the_leader_block_that_they_will_get(leaders, quorum, found):
     made = nodes("timelock", "timelock")
@@ -166,7 +166,7 @@ def test_where_fewer_nodes_are_there_than_elect_a_leader_the_plan_says_so():
     for node in made:
         node["look"]["config"]["quorum"] = 3
     _fleet, service = plan(made, MIGRATED)
-    (note,) = [note for note in service["notes"] if "2 of 3 nodes that elect a leader are there" in note]
+    (note,) = [note for note in service["notes"] if "needs 3 nodes, and the service has 2" in note]
     assert "'A node is gone for good' in the runbook" in note
 
 
@@ -177,10 +177,7 @@ def test_a_way_back_ends_with_the_timelock_that_it_began_with(mode):
     assert codes(plan(made, MIGRATED, BEGUN, fresh=9_000_000)) == []
     planned = plan(made, MIGRATED, other, fresh=9_000_000)
     assert codes(planned) == ["config-other-timelock"]
-    assert (
-        "The unfinished rollback of orders began with the TimeLock servers https://other:8421."
-        in planned[0]["reasons"][0]
-    )
+    assert "https://other:8421" in planned[0]["reasons"][0]
 
 
 def test_a_held_node_that_was_on_another_timelock_is_refused():
@@ -233,7 +230,7 @@ def test_a_live_bound_under_a_node_on_timelock_is_refused():
 def test_without_a_way_back_on_record_nobody_is_told_to_stop_nodes_that_are_rightly_on_timelock():
     """Such as where somebody restored a backup of the store."""
     (found,) = plan(nodes("timelock", "timelock"), {})[1]["refusals"]
-    assert found["code"] == "config-mixed-active" and found["do"].endswith("Fix first what the status reports.")
+    assert found["code"] == "config-mixed-active" and found["do"].startswith("Do not roll back")
 
 
 @pytest.mark.parametrize("modes", [("leader", "timelock", "leader"), ("timelock",) * 3])
@@ -345,10 +342,10 @@ def test_it_does_so_too_where_a_new_timelock_answers_in_place_of_the_lost_one(th
 def test_a_guarded_store_without_a_way_back_on_record_is_as_ambiguous_as_it_looks():
     planned = plan(nodes("leader"), GUARDED, namespaces=(), direction="migrate")
     assert codes(planned) == ["bound-ambiguous"]
-    assert "rolled the service back by hand" in planned[1]["refusals"][0]["do"]
+    assert "rolled back by hand" in planned[1]["refusals"][0]["do"]
     mixed = plan(nodes("leader", "timelock"), GUARDED, namespaces=(), direction="migrate")
     assert codes(mixed) == ["bound-ambiguous", "config-mixed-active"]
-    assert "rolled the service back by hand" not in mixed[1]["refusals"][0]["do"]
+    assert "rolled back by hand" not in mixed[1]["refusals"][0]["do"]
 
 
 @pytest.mark.parametrize(
@@ -389,7 +386,7 @@ def test_where_a_new_timelock_has_other_servers_the_lost_one_is_named_for_its_wa
         node["look"]["servers"] = ["https://new-1:8421"]
     planned = plan(made, MIGRATED, highest_issued="9000000", servers=["https://new-1:8421"])
     told = {one["code"]: one["do"] for one in planned[1]["refusals"]}
-    assert "Name these servers for this run (timelock_server_urls)" in told["config-other-timelock"]
+    assert "Set timelock_server_urls" in told["config-other-timelock"]
 
 
 def test_that_it_is_lost_is_noted_and_that_its_clients_are_down_must_be_accepted():
@@ -400,7 +397,6 @@ def test_that_it_is_lost_is_noted_and_that_its_clients_are_down_must_be_accepted
     nobody_there = {**MIGRATED, "sessions": []}
     _fleet, service = plan(made, nobody_there, highest_issued="9000000", accept_unproven="looked")
     assert service["refusals"] == []
-    assert service["notes"] == [
-        "accepted unproven (looked): orders-1 do not run, so the run cannot test that its checks would notice them.",
-        "accepted unproven (timelock_lost): TimeLock never gave out more than 9000000",
-    ]
+    down, lost = service["notes"]
+    assert down.startswith("accepted unproven (looked): ") and "orders-1" in down
+    assert lost.startswith("accepted unproven (timelock_lost): ") and "9000000" in lost

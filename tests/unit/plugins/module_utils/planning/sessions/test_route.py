@@ -212,7 +212,7 @@ def test_an_entry_is_judged_by_the_nodes_own_name_while_they_are_held(name, refu
 
 def test_a_pooler_that_is_not_seen_to_lead_to_this_database_proves_nothing():
     (refusal,) = plan(nodes(), [], BOUNCER)["refusals"]
-    assert "a pooler has no session of theirs in this database" in refusal["found"]
+    assert "has no session for them" in refusal["found"]
     assert codes(plan(nodes(), [], BOUNCER, server={"entries": [POOLER]})) == []
     assert codes(plan(nodes(database="other"), [], BOUNCER, server={"entries": [POOLER]})) == ["probe-blind"]
 
@@ -288,7 +288,7 @@ def test_a_forgotten_node_behind_a_pooler_that_no_node_uses_is_found(through, se
         hosts = looks if how == "named" else [*looks, second(clients)]
         named = [SECOND] if "named" in how else []
         service = plan(nodes(through), sessions, *hosts, console=consoles({**lists, **listed}), named=named)
-        assert in_the_way(service) == clients and "also looked for at the pooler" in said(service)
+        assert in_the_way(service) == clients and "also checks the pooler" in said(service)
 
 
 @each_way
@@ -323,7 +323,7 @@ def test_a_pooler_of_the_group_that_serves_others_or_is_not_seen_refuses_nothing
     ):
         service = plan(nodes(DATABASE), DIRECT, look, **more)
         assert in_the_way(service) == [] and service["view"]["kind"] == "store"
-        assert "not checked: whether a forgotten node idles behind the pooler at pooler-2" in said(service)
+        assert "not checked: idle clients behind the pooler at pooler-2" in said(service)
 
 
 def test_a_session_that_has_closed_since_the_look_does_not_excuse_a_pooler_that_knows_the_login():
@@ -346,7 +346,7 @@ def test_an_unfinished_run_goes_on_without_a_spare_pooler_that_was_taken_away():
 
 
 def test_the_plan_says_what_only_a_fence_covers_and_with_one_asks_no_pooler():
-    left = "a pooler that the inventory does not name. A fence (atlasdb_kvs_new_login)"
+    left = "Not checked: idle clients behind a connection pooler"
     assert left in said(plan(nodes(DATABASE), DIRECT))
     fenced = plan(nodes(DATABASE), DIRECT, store={"fence": FENCE}, named=[SECOND])
     assert codes(fenced) == [] and "pooler" not in said(fenced)

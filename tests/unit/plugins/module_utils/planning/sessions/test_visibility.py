@@ -295,7 +295,7 @@ def test_where_nobody_sees_the_sessions_of_others_a_plan_says_which_services_it_
     stores = {"orders": own_hosts(), "users": None}
     planned = plan_fleet([*NODES, UNSEEN], stores, fleets.TIMELOCK, fleets.settings())
     (note,) = planned["services"]["orders"]["notes"]
-    assert codes(planned) == [] and "users" in note and "see a plan of all services" in note
+    assert codes(planned) == [] and "users" in note and "plan all services" in note
     assert plan(NODES, own_hosts())["services"]["orders"]["notes"] == []
 
 
