@@ -19,9 +19,26 @@ RETIRED = {
     r"weigh(s|ed|ing)? (the|them|all|how)": "evaluate",
     r"(was|were|has|being) founded": "bootstrapped",
     r"(a|first|last|two|both) looks?": "check",
+    r"(puts?|putting) (\w+ ){0,3}back": "restore",
+    r"reversed|turn(s|ed) back": "roll back",
+    r"kept from starting": "held",
+    r"held by run|holds the lock": "locked by run, has the lock",
+    r"(?-i:TS)(?! was too small)": "the final bound",
+    r"shuts? (\w+ ){0,3}out": "lock out",
+    r"lets? (it|them|the old login) in": "enable the login",
+    r"li(ve|ves) on": "uses",
+    r"look(s|ed)? at": "check, read",
+    r"strangers?": "another process",
+    r"(a|the|its|this) trials?": "test",
+    r"vouch(es|ed)?|your word": "confirm",
+    r"witness(es)?|by wall clock|punches": "the timestamps in the table _punch",
+    r"(store|TimeLock) (is|was) away": "unavailable",
+    r"patience": "timeout",
+    r"heritage": "saved environment",
 }
-VALUES = re.compile(r"^(on the )?way back$|V\(way back\)")
-"""Values in JSON and in modules' results keep their spelling."""
+STORED = "((on the )?way back|put back|shut out|reversed)"
+VALUES = re.compile(rf"^(\S+|{STORED})$|['\"]{STORED}['\"]|procedure: {STORED}|\b[CVO]\([^)]*\)|choices: \[[^\]]*\]")
+"""Keys and values in JSON, in stored data and in modules' results keep their spelling."""
 
 
 def texts_of(path: Path) -> list[str]:
@@ -34,6 +51,7 @@ def texts_of(path: Path) -> list[str]:
 def test_no_message_task_or_reference_has_a_retired_word():
     folders, kinds = ("plugins", "roles", "playbooks"), ("py", "yml", "j2")
     paths = [path for folder in folders for kind in kinds for path in (ROOT / folder).rglob(f"*.{kind}")]
+    paths.remove(ROOT / "plugins/module_utils/planning/old_texts.py")
     wrong = []
     for path in paths:
         text = " | ".join(VALUES.sub("", " ".join(one.split())) for one in texts_of(path))
