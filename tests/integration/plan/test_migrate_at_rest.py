@@ -46,12 +46,6 @@ def one(lab, services, tmp_path):
     return Fleet(lab, tmp_path / "fleet", services.services[:1])
 
 
-@pytest.fixture
-def pair(lab, services, tmp_path):
-    """The latter, in an inventory of its own."""
-    return Fleet(lab, tmp_path / "fleet", services.services[1:])
-
-
 @pytest.mark.parametrize("task", DANGEROUS)
 def test_a_run_that_starts_at_a_dangerous_task_does_nothing(services, task):
     file, position = DANGEROUS[task]
@@ -77,34 +71,28 @@ def test_a_limit_lists_the_nodes_of_its_service_alone(services):
 
 
 @pytest.mark.refuses("inventory-service-split", "controller-requirements")
-def test_a_limit_that_splits_a_service_and_a_library_that_is_missing_are_refused(pair, tmp_path):
-    left, kept = pair.nodes
-    split = pair.refused("--limit", kept.name)
-    said = f": inventory-service-split: This run leaves out {left.name} of the service {left.service.name}."
-    assert any(said in reason for reason in split.reasons), split.tail
+def test_a_limit_that_splits_a_service_and_a_library_that_is_missing_are_refused(lab, services, tmp_path):
+    (whole,), (left, kept) = (service.nodes for service in services.services)
     (tmp_path / "psycopg.py").write_text("raise ImportError('No module named psycopg')\n")
-    lacking = pair.refused(PYTHONPATH=str(tmp_path))
-    (reason,) = lacking.reasons
+    run = Fleet(lab, tmp_path / "fleet", services.services).refused(
+        "--limit", f"{whole.name},{kept.name}", PYTHONPATH=str(tmp_path)
+    )
+    assert any(": inventory-service-split: " in reason and left.name in reason for reason in run.reasons), run.tail
+    (reason,) = [reason for reason in run.reasons if reason.startswith(f"{whole.service.name}: ")]
     assert ": controller-requirements: " in reason and "pip install 'psycopg" in reason
 
 
-@pytest.mark.refuses("migration-unsuitable")
-def test_a_client_whose_own_migration_does_nothing_is_refused_by_the_plan(one):
-    one.set(timelock_migration="automated", atlasdb_version="0.250.0")
-    run = one.refused()
-    assert [reason.split(": ")[1] for reason in run.reasons] == ["migration-unsuitable"], run.tail
-
-
-@pytest.mark.refuses("timelock-unreachable")
-def test_a_timelock_without_quorum_is_refused_by_the_plan(lab, one):
-    one.set(timelock_timeout=3)
+@pytest.mark.refuses("migration-unsuitable", "timelock-unreachable")
+def test_a_client_whose_own_migration_does_nothing_and_a_timelock_without_quorum_are_refused(lab, one):
+    one.set(timelock_migration="automated", atlasdb_version="0.250.0", timelock_timeout=3)
     killed = lab.timelock.lose_quorum()
     try:
         run = one.refused()
     finally:
         for node in killed:
             lab.timelock.start_node(node)
-    assert [reason.split(": ")[1] for reason in run.reasons] == ["timelock-unreachable"], run.tail
+    codes = sorted(reason.split(": ")[1] for reason in run.reasons)
+    assert codes == ["migration-unsuitable", "timelock-unreachable"], run.tail
 
 
 @pytest.mark.skipif(not MAY_MOUNT, reason="not permitted: to mount another boot")

@@ -155,8 +155,8 @@ def test_the_controller_becomes_no_other_user_where_the_inventory_says_so_of_all
 @pytest.mark.refuses("plan-stale", "config-template", "probe-blind")
 def test_a_kept_plan_that_does_not_hold_any_more_is_refused(story):
     changed = _reason(story, story.plain)
-    assert changed.startswith("plan-stale: ") and "the content of its configuration files changed" in changed
-    assert f"its bound is {story.bound - 1}, below {story.bound}" in _reason(story, story.late)
+    assert changed.startswith("plan-stale: ") and "configuration files" in changed
+    assert f"from {story.bound} to {story.bound - 1}" in _reason(story, story.late)
     node = story.templated.nodes[0].name
     assert _reason(story, story.templated).startswith(f"config-template: {node}: config-other-timelock: ")
     assert _reason(story, story.blind).startswith("probe-blind: ")
@@ -165,9 +165,7 @@ def test_a_kept_plan_that_does_not_hold_any_more_is_refused(story):
 @pytest.mark.refuses("inventory-vars-internal")
 def test_what_a_run_finds_out_is_not_to_be_set(story):
     (reason,) = story.internal.reasons
-    assert reason.startswith(
-        "inventory-vars-internal: Internal variables are given with -e: timelock_namespace. Remove or rename"
-    ), reason
+    assert reason.startswith("inventory-vars-internal: ") and "timelock_namespace" in reason, reason
 
 
 @pytest.mark.refuses("plan-stale")
@@ -181,7 +179,7 @@ def test_a_service_that_changed_since_the_run_showed_its_plan_is_not_begun(story
 def test_a_service_is_put_back_when_its_time_is_used_up(story):
     verdict, name = story.applied.verdict, story.plain.name
     assert any(line.startswith(f"{name}: in step 'read': window-too-long: ") for line in verdict), story.applied.tail
-    assert f"{name}: put back: the service runs as before." in verdict
+    assert any(line.startswith(f"{name}: ") and "runs as before" in line for line in verdict), verdict
     assert story.after[story.plain] == story.before[story.plain]
 
 

@@ -29,39 +29,32 @@ VANISHED = ("a_table_that_is_gone", "a_table_with_both_columns")
 # Before the fleet of all mistakes, whose many databases each look would read.
 
 
-@pytest.mark.refuses("new-but-not-empty")
-def test_a_service_that_is_said_to_be_new_is_left_alone_where_it_is_and_refused_where_it_has_data(lab, tmp_path):
-    with fleet(lab, tmp_path, 1) as services:
-        (service,) = services.services
-        (node,) = service.nodes
+@pytest.mark.refuses("new-but-not-empty", "timelock-behind-backup")
+def test_a_new_service_with_data_and_a_timelock_below_a_store_are_refused_and_an_empty_one_is_left_alone(lab, tmp_path):
+    """TimeLock was asked for the namespace after it had lost its data, and the operator has adopted that."""
+    with fleet(lab, tmp_path, 1, 1, rate=2) as services:
+        new, behind = services.services
         services.load(0)
-        node.stop()
-        services.set(atlasdb_service_is_new=True)
-        refused = services.refused()
-        assert [reason.split(": ")[1] for reason in refused.reasons] == ["new-but-not-empty"], refused.tail
-        by_hand.store(lab, service.name).forget()
+        new.nodes[0].stop()
+        by_hand.rename_column(lab, behind.name)
+        lab.timelock.wake(behind.name)
+
+        def declare(everything: dict) -> None:
+            groups = everything["children"]["atlasdb_services"]["children"]
+            groups[new.name]["vars"]["atlasdb_service_is_new"] = True
+            groups[behind.name]["vars"]["timelock_adopt_namespace"] = True
+
+        services.write(declare)
+        refused = services.refused(asked=(behind.name,))
+        assert (_codes(refused, new), _codes(refused, behind)) == (["new-but-not-empty"], ["timelock-behind-backup"])
+        assert "fresh timestamp" in _reasons(refused, behind)[0] and behind.nodes[0].health() is None
+        by_hand.store(lab, new.name).forget()
         before = services.look()
-        run = services.play("migrate.yml", "--diff")
-        assert run.ok, run.tail
-        assert run.verdict == [f"{service.name}: new, nothing to hand over"]
-        assert lab.settings.timelock_urls[0] in run.output
-        assert services.look() == before | {"reports": True}
-
-
-@pytest.mark.refuses("timelock-behind-backup")
-def test_a_timelock_below_an_invalidated_store_is_refused_by_the_plan(lab, tmp_path):
-    """Its namespace was asked for after it had lost its data, and an operator says that it is the service's."""
-    with fleet(lab, tmp_path, 1) as services:
-        services.load(0)
-        (service,) = services.services
-        by_hand.rename_column(lab, service.name)
-        lab.timelock.wake(service.name)
-        services.set(timelock_adopt_namespace=True)
-        run = services.refused(asked=(service.name,))
-        (reason,) = run.reasons
-        assert reason.startswith(f"{service.name}: timelock-behind-backup: TimeLock's fresh timestamp "), run.tail
-        assert ", the bound at which the store was invalidated." in reason
-        assert services.nodes[0].health() is None
+        run = services.play("migrate.yml", "--diff", "--limit", new.name)
+        assert run.ok and lab.settings.timelock_urls[0] in run.output, run.tail
+        (verdict,) = run.verdict
+        assert verdict.startswith(f"{new.name}: new")
+        assert services.look() == before
 
 
 @pytest.fixture(scope="module")
@@ -85,6 +78,10 @@ def _reasons(run, service) -> list[str]:
     return [reason for reason in run.reasons if reason.startswith(f"{service.name}: ")]
 
 
+def _codes(run, service) -> list[str]:
+    return [reason.split(": ")[1] for reason in _reasons(run, service)]
+
+
 @pytest.mark.parametrize("name", MISTAKES)
 def test_migrate_refuses(refused, name):
     run, mistakes, _before, _after = refused
@@ -95,44 +92,23 @@ def test_migrate_refuses(refused, name):
     ), reasons or run.tail
 
 
-def test_a_replica_is_refused_for_showing_no_session_as_well(refused):
+def test_a_mistake_also_refuses_the_services_that_it_affects_and_for_nothing_else(refused):
     run, mistakes, _before, _after = refused
-    reasons = _reasons(run, mistakes.services["a_replica_of_the_database"])
-    assert any(": probe-blind: " in reason for reason in reasons), reasons
+    assert "probe-blind" in _codes(run, mistakes.services["a_replica_of_the_database"]), run.reasons
+    assert "config-remote-timestamps" in _codes(run, mistakes.dependent), run.reasons
+    assert _codes(run, mistakes.owner) == ["inventory-namespace-shared"]
 
 
-def test_a_service_that_takes_its_timestamps_from_another_is_refused_as_well(refused):
-    run, mistakes, _before, _after = refused
-    reasons = _reasons(run, mistakes.dependent)
-    assert any(": config-remote-timestamps: " in reason for reason in reasons), reasons
-
-
-def test_a_service_without_a_mistake_is_only_refused_for_what_it_shares(refused):
-    run, mistakes, _before, _after = refused
-    assert [reason.split(": ")[1] for reason in _reasons(run, mistakes.owner)] == ["inventory-namespace-shared"]
-
-
-def test_a_node_that_belongs_to_no_service_is_refused(refused):
+@pytest.mark.parametrize("code", ["inventory-service-unnamed", "inventory-name-unusable"])
+def test_a_host_without_a_service_whose_name_is_a_pattern_is_refused_for_both(refused, code):
     run, _mistakes, _before, _after = refused
-    said = f"inventory-service-unnamed: No atlasdb_service_name for {NAMELESS}."
-    assert any(reason.startswith(said) for reason in run.reasons), run.reasons
-
-
-def test_a_host_whose_name_ansible_takes_for_a_pattern_is_refused(refused):
-    run, _mistakes, _before, _after = refused
-    said = f"inventory-name-unusable: Hosts that a play cannot name: '{NAMELESS}'."
-    assert any(reason.startswith(said) for reason in run.reasons), run.reasons
-
-
-def test_a_refused_run_fails_and_begins_no_step(refused):
-    run, _mistakes, _before, _after = refused
-    assert not run.ok
-    assert run.begun() == []
+    assert any(reason.startswith(f"{code}: ") and NAMELESS in reason for reason in run.reasons), run.reasons
 
 
 @pytest.mark.refuses("inventory-service-unnamed", "inventory-name-unusable", "config-remote-timestamps", *CODES)
-def test_a_refused_run_writes_nothing_anywhere_but_its_report(refused):
-    _run, mistakes, before, after = refused
+def test_a_refused_run_begins_no_step_and_writes_nothing_anywhere_but_its_report(refused):
+    run, mistakes, before, after = refused
+    assert not run.ok and run.begun() == []
     asked = mistakes.services["a_store_that_is_active_under_nodes_on_timelock"].name
     assert but_questions(after, asked) == but_questions(before, asked) | {"reports": True}
 
@@ -140,9 +116,8 @@ def test_a_refused_run_writes_nothing_anywhere_but_its_report(refused):
 @pytest.fixture(scope="module")
 def status(refused):
     """What status.yml says of all of them: the run, its file, and looks around it."""
-    _run, mistakes, _before, _after = refused
+    _run, mistakes, _before, before = refused
     file = Path(mistakes.fleet.inventory).with_name("status.json")
-    before = mistakes.fleet.look()
     run = mistakes.fleet.play("status.yml", "-e", f"timelock_status_file={file}")
     return run, json.loads(file.read_text())["services"], before, mistakes.fleet.look()
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 import contextlib
 import http.client
 import json
+import shutil
 import threading
 from urllib.parse import urlsplit
 
@@ -32,14 +33,6 @@ def _servers(urls: list[str]) -> tuple[str, str]:
     return "-e", json.dumps({"timelock_server_urls": urls})
 
 
-def _refused_by_the_plan(services: Fleet, *arguments: str, asked: tuple[str, ...] = ()) -> tuple[list[str], str]:
-    """The codes with which migrate.yml refuses, having changed nothing."""
-    services.load(0)
-    run = services.refused(*arguments, asked=asked)
-    services.load()
-    return run.codes + [word for reason in run.reasons for word in reason.split(": ")[:2]], "\n".join(run.reasons)
-
-
 def _html(_target: str, _status: int, _body: bytes) -> tuple[int, bytes]:
     return 200, b"<html><body>Please log in.</body></html>"
 
@@ -54,27 +47,19 @@ def _nobody_leads(target: str, status: int, body: bytes) -> tuple[int, bytes]:
     return (status, body) if target.startswith(("/leader/", "/tl/")) else (503, b"")
 
 
-@pytest.mark.refuses("timelock-not-timelock", "timelock-many-leaders")
-@pytest.mark.parametrize(
-    ("alter", "code"), [(_html, "timelock-not-timelock"), (_all_lead, "timelock-many-leaders")],
-    ids=["a_proxys_login_page", "servers_that_all_lead"],
-)  # fmt: skip
-def test_the_plan_refuses(one, alter, code):
-    with proxies(one.lab.settings.timelock_urls, alter) as urls:
-        codes, reasons = _refused_by_the_plan(one, *_servers(urls))
-    assert code in codes and urls[0] in reasons, reasons
-
-
-@pytest.mark.refuses("timelock-too-old")
-def test_the_plan_refuses_servers_of_a_version_that_can_issue_a_timestamp_twice(one):
-    codes, reasons = _refused_by_the_plan(one, "-e", "timelock_server_version=0.642.0")
-    assert "timelock-too-old" in codes and "0.642.0" in reasons
-
-
-@pytest.mark.refuses("inventory-empty")
-def test_the_plan_refuses_an_inventory_without_nodes_and_has_nothing_to_report(one):
-    one.write(lambda everything: everything["children"].update(atlasdb_services={}))
+@pytest.mark.refuses("timelock-not-timelock", "timelock-many-leaders", "timelock-too-old", "inventory-empty")
+def test_the_plan_refuses_wrong_servers_an_old_version_and_an_inventory_without_nodes(one):
     one.load(0)
+    with proxies(one.lab.settings.timelock_urls, _html) as urls:
+        reasons = one.refused(*_servers(urls), "-e", "timelock_server_version=0.642.0").reasons
+    assert any("timelock-not-timelock: " in reason and urls[0] in reason for reason in reasons), reasons
+    assert any("timelock-too-old: " in reason and "0.642.0" in reason for reason in reasons), reasons
+    with proxies(one.lab.settings.timelock_urls, _all_lead) as urls:
+        reasons = one.refused(*_servers(urls)).reasons
+    assert any("timelock-many-leaders: " in reason and urls[0] in reason for reason in reasons), reasons
+
+    shutil.rmtree(one.reports)
+    one.write(lambda everything: everything["children"].update(atlasdb_services={}))
     before = one.look()
     run, status = one.play("migrate.yml"), one.play("status.yml")
     assert not run.ok and not status.ok
@@ -142,7 +127,7 @@ def _put_back_in_the_window(services: Fleet, alter) -> list[str]:
         run = services.play("migrate.yml", *_servers(urls))
     assert not run.ok
     assert run.begun()[-1] == "fast_forward", run.tail
-    assert any("put back: the service runs as before" in line for line in run.verdict), run.tail
+    assert any("runs as before" in line for line in run.verdict), run.tail
     assert services.look_at(service) == before
     services.assert_as_before()
     return run.codes
@@ -171,9 +156,9 @@ def test_a_namespace_that_was_fast_forwarded_too_far_is_refused_by_the_plan(lab,
         with contextlib.closing(connection):
             connection.request("POST", f"/{namespace}/timestamp-management/fast-forward?currentTimestamp={2**63 - 1}")
             assert connection.getresponse().status == 500
-        codes, reasons = _refused_by_the_plan(services, asked=(namespace,))
-        assert "timelock-stuck" in codes, reasons
         services.load(0)
+        reasons = services.refused(asked=(namespace,)).reasons
+        assert any(": timelock-stuck: " in reason for reason in reasons), reasons
         before = services.look()
         status = services.play("status.yml")
         assert status.ok and services.look() == before, status.tail

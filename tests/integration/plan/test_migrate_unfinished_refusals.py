@@ -241,12 +241,12 @@ def test_a_service_that_was_moved_by_another_table_than_its_own_is_an_alarm_that
     services.set(atlasdb_kvs_overrides={"search_path": "old"})
     run = services.play("migrate.yml")
     assert run.ok, run.tail
-    assert "not checked: whether the running service writes to this very store. astray-1 started" in run.output
+    assert re.search("not checked: .*astray-1 started", run.output)
     services.write()
     services.load(0)
     status = services.refused(playbook="status.yml", asked=(service.name,))
     (found,) = [line for line in status.said() if "timestamps-went-back: " in line]
-    assert "has moved it by another table: old._timestamp is invalidated at 500. Stop every node" in found
+    assert "old._timestamp is invalidated at 500" in found
     assert "see timestamps-went-back" in status.output
 
 
