@@ -385,7 +385,7 @@ def _of_tls_files(probe: NodeInfo) -> list[FindingData]:
 
 def _name_file(problem: Finding, paths: tuple[str, str]) -> FindingData:
     """Return a problem as data. One that names neither of the ``paths``, and has the usual advice, gets the first."""
-    is_general = problem.code == "config-invalid" and problem.do in (None, CODES[problem.code].do)
+    is_general = problem.code == "config-invalid" and problem.do in (None, CODES[problem.code])
     if is_general and not any(path and path in problem.found for path in paths):
         problem = problem.copy_with(found=f"{paths[0]}: {problem.found}")
     return problem.as_data()

@@ -80,7 +80,7 @@ def choose_failure_advice(answers: list[Answer], quorum: int) -> str:
     return (
         SLOW_SERVER_REMEDY
         if typical is None
-        else _find_advice_for_answer(typical) or CODES[choose_no_quorum_error_code(answers)].do
+        else _find_advice_for_answer(typical) or CODES[choose_no_quorum_error_code(answers)]
     )
 
 

@@ -202,7 +202,7 @@ def test_hooks_have_facts_and_what_they_register(story):
 
 def test_what_task_files_bring_in_is_done_and_what_only_the_run_can_name_is_said(story):
     assert story.second.said().count("beside it") == 2
-    unseen = f"atlasdb_after_start_tasks includes {TOLD}, which only the run can name"
+    unseen = f"atlasdb_after_start_tasks includes {TOLD}, whose name on"
     assert any(unseen in line for line in story.second.said()), story.second.tail
 
 

@@ -80,9 +80,7 @@ def test_a_slice_is_refused_and_a_new_job_takes_up_the_locks_and_the_report_of_a
         sliced = launch(services, tmp_path / "job-1", node, {}).wait()
         assert not sliced.ok and sliced.begun() == [], sliced.tail
         said = "\n".join(sliced.reasons)
-        assert f"inventory-service-split: The inventory lacks {pair}-1, which the plan has for {pair}" in said, (
-            sliced.tail
-        )
+        assert f"inventory-service-split: The saved plan of {pair} has {pair}-1, but" in said, sliced.tail
         assert f"but has the hosts of {pair}." in said
 
         services.set(timelock_side_by_side=2)

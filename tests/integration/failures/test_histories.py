@@ -329,7 +329,7 @@ def test_a_rollback_that_lacks_a_node_starts_no_other_beside_a_second_timestamp_
 def test_a_second_timestamp_service_behind_a_fence_is_not_let_in_again_until_it_has_ended(resume, way_back):
     simulation = after(killed("migrate.yml", "fast_forward"), Event("start_stray"), Event("add_fence"), resume)
     simulation.type(way_back)
-    assert simulation.screen.refused == ("proof-missing",) and "would be let in again" in simulation.screen.text
+    assert simulation.screen.refused == ("proof-missing",) and "could revive a second" in simulation.screen.text
     assert "from 127.0.1.99" in simulation.world.record.document["fenced_service"]
     simulation.replay([Event("stop_stray"), Command(way_back + VOUCHING)])
     assert serving(simulation) == dict.fromkeys((ONE, TWO, THREE))

@@ -119,7 +119,7 @@ def test_a_service_that_was_taken_back_by_hand_beside_its_backup_is_opened_and_g
         service.wait_healthy()
         services.await_more_timestamps()
         status = services.play("status.yml")
-        assert status.ok and any("rolled the service back by hand" in line for line in status.said()), status.tail
+        assert status.ok and any("was rolled back by hand" in line for line in status.said()), status.tail
         opened = call(timestamp_restore, kvs=_kvs(service), at_least=str(number), accept_unproven="taken back by hand")
         assert (opened["changed"], opened["state"]) == (True, "active") and opened["bound"] >= number, opened
         assert _says(services, service, "embedded", "playbooks/migrate.yml")
@@ -152,7 +152,7 @@ def test_a_store_at_an_earlier_position_is_refused_and_no_node_comes_up_until_th
             held, (_active, ts) = services.look_at(service), services.store(service)
             original = _replace(lab.postgres, copy)
         said = run.verdict
-        assert any("in step 'invalidate': kvs-identity: " in line and "earlier than" in line for line in said), said
+        assert any("in step 'invalidate': kvs-identity: " in line and "log position" in line for line in said), said
         assert any("no node was put back, since the record says that they are held" in line for line in said), said
         assert (node.mode(), services.store(service)) == (None, (ACTIVE, ts))
         assert services.look_at(service) == held | {"holders": []}, "the copy knows of no lock"

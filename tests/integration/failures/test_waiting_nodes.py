@@ -56,7 +56,7 @@ def test_a_node_that_waits_on_a_closed_store_is_called_that_and_its_punches_are_
         assert (status["up"], status["conditions"]) == ("0/1", {node.name: "waiting"}), run.tail
         assert status["codes"] == ["config-mixed-active"], run.tail
         assert "waits, and does not serve" in run.output and "Stop every node" not in run.output
-        assert "has written timestamps of TimeLock into _punch" in run.output
+        assert "timestamps from TimeLock in the table _punch" in run.output
 
         write_whole(node.config_path, embedded, 0o600)
         run, _plan, status = read_status(services)

@@ -53,7 +53,7 @@ def test_the_status_tells_a_wrong_file_from_the_pods_and_its_command_costs_no_ou
 
         run = services.migrate()
 
-        assert f"the init container render is taken to make its file of {INSTALL} of {rendered.source}" in run.output
+        assert f"container render generates the configuration file from {INSTALL} of {rendered.source}" in run.output
         assert len(list(services.reports.glob("*.patch"))) == 2
         migrated = {workload: workload.get(workload.source)["data"] for workload in services.workloads}
         serving = {workload: workload.pod_names() for workload in services.workloads}
@@ -66,8 +66,8 @@ def test_the_status_tells_a_wrong_file_from_the_pods_and_its_command_costs_no_ou
         assert not status.ok and "node-on-old-service" not in status.output, status.tail
         for workload, pod in wrong.items():
             lines = " ".join(line for line in said if line.startswith(f"{workload.name}: config-drifted: "))
-            assert "the old file is back" in lines and f"and no timestamps: pod/{pod}." in lines, status.tail
-            assert all(f"On TimeLock, since before that file came: pod/{one}." in lines for one in serving[workload])
+            assert "embedded file again" in lines and f"get no timestamps: pod/{pod}." in lines, status.tail
+            assert all(f"TimeLock (started before the file changed): pod/{one}." in lines for one in serving[workload])
         commands = {line.partition("Type: ")[2] for line in said if ": Stop no pod." in line}
 
         typed = [services.type(command) for command in commands]
@@ -89,7 +89,7 @@ def test_the_status_tells_a_wrong_file_from_the_pods_and_its_command_costs_no_ou
         status = services.play("status.yml", "--limit", ",".join(shared.units))
 
         (line,) = {line for line in status.said() if line.startswith(f"{shared.name}: config-mixed-active: ")}
-        assert f"With the file for TimeLock, and no timestamps: pod/{pod}." in line, status.tail
+        assert f"with the file for TimeLock, which get no timestamps: pod/{pod}." in line, status.tail
         assert await_timestamps(shared, right) == {"leader"}
 
         cluster.run("sh", "-c", line.partition("type: ")[2])

@@ -110,7 +110,7 @@ def test_a_pause_keeps_no_deployment_down_and_a_hold_without_a_run_is_released(c
 
         said = " ".join(services.play("status.yml").said())
 
-        assert re.search(rf"{workload.name} is held by run \d\S+, which has ended without releasing it", said), said
+        assert re.search(rf"{workload.name} is still held from run \d\S+, which has ended without", said), said
         typed = services.type(re.search(r"To go on, type: (.*?ansible-playbook .*? --limit \S+)", said)[1])
 
         assert typed.ok and "Reloader has paused" in typed.output, typed.tail
@@ -149,7 +149,7 @@ def test_an_immutable_file_and_an_owners_autoscaler_are_refused_and_the_manuals_
 
         assert "is immutable" in reasons and "under another name" in reasons, reasons
         assert f"add {owner} to atlasdb_kubernetes_paused" in reasons, reasons
-        assert "horizontalpodautoscaler/of-the-owner may raise" in reasons, reasons
+        assert "horizontalpodautoscaler/of-the-owner may scale" in reasons, reasons
         with pytest.raises(RuntimeError, match="immutable"):
             deploy({"configMapGenerator": [generated]})
 

@@ -141,7 +141,7 @@ def _notes(run: Run) -> list[str]:
 
 def test_the_plan_notices_a_pooler_and_names_what_to_add(story):
     said = story.world.said(story.plan.reasons, "session")
-    assert f"they connect to 127.0.0.1:{story.world.ports['session']}, where a pooler" in said, story.plan.tail
+    assert f"they connect to 127.0.0.1:{story.world.ports['session']}, a pooler or proxy" in said, story.plan.tail
     assert ": probe-blind: " in said and "into the group postgres_poolers" in said
     assert f"Add {story.world.named['session'].name} to stats_users" in said
     assert not re.search("timelock_accept_unproven|timelock_ignore_sessions", said)
@@ -149,7 +149,7 @@ def test_the_plan_notices_a_pooler_and_names_what_to_add(story):
 
 def test_a_proxy_that_passes_each_connection_on_needs_nothing(story):
     assert story.world.said(story.plan.reasons, "proxied") == ""
-    assert "under another address" in story.world.said(_notes(story.plan), "proxied")
+    assert "through NAT or a proxy" in story.world.said(_notes(story.plan), "proxied")
 
 
 def test_an_entry_that_would_ignore_the_nodes_themselves_is_refused_whatever_is_accepted(story):
@@ -183,7 +183,7 @@ def test_an_idle_client_that_comes_to_the_pooler_after_the_plan_is_found_before_
 @pytest.mark.parametrize("name", ["session", "proxied", "fenced"])
 def test_a_service_is_migrated_with_nothing_accepted_and_the_poolers_idle_connections_are_no_clients(story, name):
     assert {story.modes[node.name] for node in story.world.named[name].nodes} == {"timelock"}, story.came_late.tail
-    assert "accepted unproven" not in story.report and "its clients are looked for on pooler-1" in story.report
+    assert "accepted unproven" not in story.report and "for its clients on pooler-1" in story.report
 
 
 def test_a_fence_shuts_out_a_client_behind_the_pooler(story):
@@ -192,6 +192,6 @@ def test_a_fence_shuts_out_a_client_behind_the_pooler(story):
 
 def test_services_go_back_behind_their_poolers_and_no_timestamp_does(story):
     assert story.back_by_fence.ok, story.back_by_fence.tail
-    assert "only a namespace that stays quiet" in story.world.said(_notes(story.back_by_fence), "fenced")
+    assert "timelock_idle_seconds" in story.world.said(_notes(story.back_by_fence), "fenced")
     assert story.back_by_hosts.ok, story.back_by_hosts.tail
     story.world.fleet.assert_as_before()

@@ -74,7 +74,7 @@ def test_without_them_the_service_is_migrated_and_plan_and_report_say_what_was_n
     story.fleet.assert_migrated()
     ((_name, service),) = story.fleet.report()[0]["services"].items()
     for text in (" ".join(story.migrated.said()), " ".join(service["end"]["unchecked"])):
-        assert "a pooler that the inventory does not name. A fence (atlasdb_kvs_new_login)" in text
+        assert "clients behind a connection pooler. If this database has one" in text
         assert "server's timeline and position, since the database withholds" in text
 
 

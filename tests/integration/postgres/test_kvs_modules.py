@@ -178,7 +178,7 @@ def test_a_client_that_writes_down_a_timestamp_when_none_is_to_run_is_noticed_wh
     assert "failed" not in call(timestamp_info, kvs=database.kvs, written_before=stopped)
     punch(0, 7)
     result = call(timestamp_info, kvs=database.kvs, written_before=stopped)
-    assert result["code"] == "timelock-not-quiet" and "No node should run now" in result["found"]
+    assert result["code"] == "timelock-not-quiet" and "has written a timestamp" in result["found"]
     # Its rows may be dated before those of the nodes, or long after them.
     for ahead in (-1200, 7200):
         stopped = call(timestamp_info, kvs=database.kvs, written=True, clocks_ahead=[ahead])

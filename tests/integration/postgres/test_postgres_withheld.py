@@ -110,7 +110,7 @@ def test_a_server_that_withholds_its_timeline_is_another_one_after_a_restart(dat
         database.server.stop()
         database.server.start()
         refusal = refused(later_identity, before, opened(database.kvs).identity())
-    assert refusal.code == "kvs-identity" and "started anew" in refusal.found
+    assert refusal.code == "kvs-identity" and "has restarted" in refusal.found
 
 
 def test_a_fence_that_could_end_no_session_is_known_before_it_is_put_up(database, opened):

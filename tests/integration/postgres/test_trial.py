@@ -218,6 +218,6 @@ def test_a_service_whose_database_rejects_the_change_is_not_stopped(lab, tmp_pat
         against_drops = "CREATE EVENT TRIGGER kept ON sql_drop EXECUTE FUNCTION freeze_it()"
         as_superuser(lab, service, *event_trigger(), against_drops)
         assert_refused("migrate.yml")
-        assert "no run could open the store" in " ".join(services.migrate().output.split())
+        assert "not be able to open the store" in " ".join(services.migrate().output.split())
         assert_refused("reverse.yml")
         services.assert_migrated()

@@ -258,7 +258,7 @@ def test_a_second_run_changes_nothing_on_any_host_and_writes_no_journal_of_effec
 
 def test_status_tells_that_timestamps_only_rose_across_the_handover_where_that_was_asked_for(story):
     for service in story.fleet.services:
-        note = rf"{service.name}: note: its timestamps only rose, from (\d+) at \S+ to (\d+) at"
+        note = rf"{service.name}: note: timestamps only rose, from (\d+) at \S+ to (\d+) at"
         ((first, last),) = re.findall(note, story.runs["status"].output)
         _state, ts = story.stores[service]
         assert int(first) < ts < int(last)
@@ -441,12 +441,12 @@ def test_status_knows_what_was_done_by_hand_and_a_repair_brings_that_to_timelock
 
         status = services.play("status.yml")
         assert status.ok, status.tail
-        for service, note in ((documented, "migrated by hand, as AtlasDB's"), (invalidated, "invalidated by hand")):
+        for service, note in ((documented, "a migration by hand"), (invalidated, "the store was invalidated by hand")):
             row, *others = [line for line in status.said() if line.startswith(service.name)]
             assert " by hand, down " in row and row.endswith("see proof-missing")
             assert any("When that is fixed, type: " in line and line.endswith("repair.yml") for line in others), others
             assert any(f"note: {note}" in line for line in others), others
-        assert any(f"{begun.name}: note: a migration by hand was begun" in line for line in status.said())
+        assert any(f"{begun.name}: note: an abandoned migration by hand" in line for line in status.said())
 
         run = services.play("repair.yml", "-e", '{"timelock_accept_unproven": "I have looked on every host"}')
         assert run.ok and f"{begun.name}: left alone" in run.verdict, run.tail

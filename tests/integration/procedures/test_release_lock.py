@@ -40,7 +40,7 @@ def test_the_lock_of_the_named_run_is_released_once_it_is_dead_and_its_service_s
         assert _record(services) == before
 
         released = services.play(*release, "--limit", services.services[0].name)
-        assert released.ok and "still unfinished" in released.said()[-1], released.tail
+        assert released.ok and "is unfinished" in released.said()[-1], released.tail
         by = {"run_id": holder["run_id"], "epoch": epoch}
         after = (epoch, None, {"numbers": {}, **document, "released": by, "freed": by})
         assert document["unfinished"] and _record(services) == after

@@ -185,7 +185,7 @@ def test_from_a_timelock_that_is_lost_a_service_goes_back_by_a_number_that_its_o
 
         above_backup = services.store(service)[1] + 1
         reasons = services.refused(*_lost(above_backup), playbook="reverse.yml").reasons
-        assert any("reverse-timelock-lost" in reason and "'fresh' on record" in reason for reason in reasons), reasons
+        assert any("reverse-timelock-lost" in reason and "number 'fresh'" in reason for reason in reasons), reasons
 
         run = services.play("reverse.yml", *_lost(above))
         assert run.ok, run.tail

@@ -85,7 +85,7 @@ def test_a_service_moves_to_a_timelock_with_a_wrong_clock_and_gets_another_list_
         services.set(timelock_quiet_seconds=1)
         status = services.play("status.yml", "-e", "timelock_history_hours=1")
         said = " ".join(status.said())
-        assert status.ok and "its timestamps only rose" in said and "20 min behind" in said, status.tail
+        assert status.ok and "timestamps only rose" in said and "20 min behind" in said, status.tail
         assert "see 'Another list of TimeLock'" in said
 
         before, files = {node.process() for node in services.nodes}, services.read_configurations()
@@ -100,7 +100,7 @@ def test_a_service_moves_to_a_timelock_with_a_wrong_clock_and_gets_another_list_
         services.write(lambda all_: all_["children"]["atlasdb_services"]["children"][service.name]["hosts"].popitem())
         back = services.play("reverse.yml")
         assert not back.ok and back.begun() == []
-        assert any("inventory-node-missing" in one and "2 nodes, and the inventory 1" in one for one in back.reasons)
+        assert any("inventory-node-missing" in one and "2 nodes, but" in one for one in back.reasons)
         assert services.report()[0]["services"][service.name]["use_unseen"] is None
 
         new, files = f"{service.name}_shop", services.read_configurations()

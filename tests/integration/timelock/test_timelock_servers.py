@@ -165,7 +165,7 @@ def test_a_changed_setting_restarts_each_server_by_one_run_at_a_time_which_says_
         wait_for(lambda: any(event.get("name") == "Stop it" for event in run.events), "a server is stopped")
         other = cluster.play(version)
         assert run.process.poll() is None and other.codes[:1] == ["operator-locked"], other.tail
-        assert "is held by run 20" in other.output and " since 20" in other.output and not other.changed
+        assert "is locked by run 20" in other.output and " since 20" in other.output and not other.changed
         run.wait()
     assert run.ok, run.tail
     assert taken == sorted(set(taken)) and taken

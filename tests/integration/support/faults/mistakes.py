@@ -102,7 +102,7 @@ class Mistakes:
     def a_node_that_the_inventory_lacks(self, service: Service) -> str:
         for node in service.nodes:
             self._edit(node, "    leaders:\n", "    leaders:\n      - http://missing.example.org:8080\n")
-        return f"The leader block of {service.name} names 3 nodes, and the inventory 2."
+        return f"The leader block of {service.name} lists 3 nodes, but the inventory has 2."
 
     @_mistake("inventory-node-shared")
     def a_unit_of_another_service(self, service: Service) -> str:
@@ -242,7 +242,7 @@ class Mistakes:
     def a_migration_by_hand_that_was_only_begun(self, service: Service) -> str:
         service.nodes[0].stop()
         by_hand.switch_to_timelock(self.lab, service.nodes[0])
-        return "a migration by hand was begun"
+        return "began a migration by hand"
 
     @_mistake("config-other-timelock")
     def another_timelock(self, service: Service) -> str:

@@ -102,7 +102,7 @@ def unreachable(number):
         ({"failed": True, "msg": "Error while resolving value for 'service': 'x' is undefined"}, "in the inventory"),
         ({"failed": True, "msg": "Premature end of stream waiting for become success."}, "ansible_become"),
         ({"failed": True, "msg": "Disk quota exceeded"}, "in its group"),
-        (None, "without --limit"),
+        (None, "--limit"),
     ],
 )
 def test_only_a_node_that_does_not_answer_may_have_to_be_confirmed_down(look, do):
@@ -129,13 +129,13 @@ def test_a_node_that_was_started_a_moment_ago_is_called_that(seen, code):
     assert ("still starting: its process began 3 s ago" in refusal["found"]) == (code == "node-unhealthy-before")
 
 
-@pytest.mark.parametrize(("suspended", "said"), [([], "down as soon as that ends"), ([7], "after kill -CONT 7")])
+@pytest.mark.parametrize(("suspended", "said"), [([], "cannot start again"), ([7], "run kill -CONT 7")])
 def test_a_held_node_whose_process_has_not_ended_is_noted_with_it(suspended, said):
     held = fleets.look(3, "held")
     held["probe"]["process"] |= {"pids": [{"pid": 7}], "suspended": suspended}
     nodes = [fleets.node(1), fleets.node(2), fleets.node(3, look=held)]
     (note,) = [note for note in plan(nodes)["services"]["orders"]["notes"] if "still runs" in note]
-    assert note.startswith("orders-3 is held, and its process 7 still runs") and said in note
+    assert note.startswith("orders-3 is held, but its process 7 still runs") and said in note
 
 
 def test_a_server_of_timelock_that_does_not_answer_is_named_once():
@@ -252,7 +252,7 @@ def test_a_key_that_the_operator_calls_harmless_is_noted():
     for each in nodes[:2]:
         each["look"]["config"]["harmless_keys"] = ["keyValueService.connection.testQuery"]
     (note,) = plan(nodes)["services"]["orders"]["notes"]
-    assert note.startswith("keyValueService.connection.testQuery in the configuration of orders-1, orders-2 changes")
+    assert note.startswith("keyValueService.connection.testQuery in the configuration of orders-1, orders-2 is")
 
 
 def test_a_run_that_did_not_end_goes_on_with_a_record_that_may_be_lost_and_the_plan_notes_it():
@@ -291,7 +291,7 @@ def test_services_that_stop_with_a_node_and_stay_down_are_named_where_it_is_to_b
     for node in nodes[:2]:
         node["look"]["probe"]["stops_along"] = ["ui.service"]
     (note,) = plan(nodes)["services"]["orders"]["notes"]
-    assert note.startswith("ui.service stops with the service on orders-1, orders-2, and does not start again")
+    assert "on orders-1, orders-2 also stops ui.service" in note
     assert "atlasdb_after_start_tasks" in note
     for node in nodes:
         node["look"]["config"] = fleets.look(1, "timelock")["config"]
@@ -304,7 +304,7 @@ def test_an_include_that_only_the_run_can_name_is_noted_as_not_looked_at():
     for node in nodes[1:]:
         node["look"]["unseen_tasks"] = ["atlasdb_before_stop_tasks includes {{ told }}.yml"]
     (note,) = plan(nodes)["services"]["orders"]["notes"]
-    assert "includes {{ told }}.yml" in note and "on orders-2, orders-3:" in note and "not looked at" in note
+    assert "includes {{ told }}.yml" in note and "on orders-2, orders-3 " in note
 
 
 def test_once_the_store_is_invalidated_a_run_goes_on_without_a_node_that_is_gone_for_good():
@@ -314,8 +314,8 @@ def test_once_the_store_is_invalidated_a_run_goes_on_without_a_node_that_is_gone
     listed = {"refusals": [], "namespaces": ["orders"], "fresh": {}}
     gone = plan(held, fleets.invalidated(record=record), listed)
     assert codes(gone) == []
-    (note,) = [note for note in gone["services"]["orders"]["notes"] if note.startswith("orders-3: on record, and not")]
-    assert note.endswith("see the status before it starts")
+    (note,) = [note for note in gone["services"]["orders"]["notes"] if note.startswith("orders-3: known from an")]
+    assert note.endswith("check the status before you start it")
     replaced = {**record, "nodes": ["orders-1", "orders-4"]}
     assert codes(plan(held, fleets.invalidated(record=replaced), listed)) == []
     for changed in (
@@ -375,9 +375,7 @@ def test_a_store_that_lacks_a_run_which_its_nodes_have_obeyed_is_refused_until_s
     planned = plan(obeying(4), fleets.store(record=record))
     assert codes(planned) == ["kvs-identity"]
     (refusal,) = planned["services"]["orders"]["refusals"]
-    assert refusal["found"].startswith(
-        "orders-1, orders-2, orders-3 obeyed a run with epoch 4, and the store knows of none"
-    )
+    assert "epoch 4 has worked on orders-1, orders-2, orders-3," in refusal["found"]
     accepted = plan(obeying(4), fleets.store(record=record), accept_identity="the schema was dropped by hand")
     assert codes(accepted) == []
     assert "the schema was dropped by hand" in accepted["services"]["orders"]["notes"][0]
@@ -404,8 +402,8 @@ def test_a_held_node_that_comes_back_after_its_run_has_ended_gets_what_the_other
     planned = plan(back, fleets.store(record=record))
     assert codes(planned) == ["config-nodes-disagree"]
     (refusal,) = planned["services"]["orders"]["refusals"]
-    assert refusal["found"] == "orders-3 is held by run earlier, which has ended without this node."
-    assert "Give it the file that the others have, and remove its hold" in refusal["do"]
+    assert refusal["found"] == "orders-3 is still held from run earlier, which finished without this node."
+    assert "file that the others have, and remove its hold" in refusal["do"]
     back[2]["look"]["probe"]["hold_intact"] = False
     assert codes(plan(back, fleets.store(record=record))) == ["config-nodes-disagree"]
     later = plan(back, fleets.store(record={**record, "epoch": 2}))
@@ -419,7 +417,7 @@ def test_nor_does_a_way_back_or_a_rename_take_it_along(direction):
     store = fleets.invalidated(record=fleets.record(unfinished=False, holder=None, outcome="migrated"))
     listed = {"refusals": [], "namespaces": ["orders"], "fresh": {}}
     planned = plan(nodes, store, listed, direction=direction, rename_to="shop")
-    assert any("which has ended without this node" in reason for reason in planned["reasons"])
+    assert any("which finished without this node" in reason for reason in planned["reasons"])
     assert codes(plan(nodes, store, listed)) == []
 
 
@@ -427,7 +425,7 @@ def test_a_service_on_timelock_whose_record_is_gone_needs_nothing():
     listed = {"refusals": [], "namespaces": ["orders"], "fresh": {}}
     planned = plan(obeying(4, "timelock"), fleets.invalidated(record=None), listed)
     assert (planned["services"]["orders"]["todo"], codes(planned)) == ("nothing", [])
-    assert any("obeyed a run with epoch 4" in note for note in planned["services"]["orders"]["notes"])
+    assert any("a run with epoch 4" in note for note in planned["services"]["orders"]["notes"])
 
 
 def test_a_store_that_is_not_the_one_that_the_nodes_use_is_refused_for_all_that_it_shows():
@@ -458,7 +456,7 @@ def test_one_that_has_its_file_of_before_again_is_held_again_even_if_it_was_star
     service = plan(nodes, store, {"refusals": [], "namespaces": ["orders"]})["services"]["orders"]
     assert (service["refusals"], service["todo"]) == ([], "migrate")
     assert "orders-2" in service["nodes_to_stop"]
-    assert any("orders-2 is held, and has its file of before again: nothing" in note for note in service["notes"])
+    assert any("orders-2 is marked as held, but has its previous file" in note for note in service["notes"])
     nodes[1]["look"]["probe"]["process"]["running"] = True
     started = plan(nodes, store, {"refusals": [], "namespaces": ["orders"]})["services"]["orders"]
     assert (started["refusals"], "orders-2" in started["nodes_to_stop"]) == ([], True)
@@ -535,7 +533,7 @@ def test_a_namespace_is_a_services_own_only_on_the_servers_that_are_on_record(se
     planned = plan(store=fleets.store(record=record), timelock=used)
     assert codes(planned) == code
     if code:
-        assert f"the one on record is on other servers: {', '.join(servers) or 'not named'}." in planned["reasons"][0]
+        assert f"namespace is on other servers: {', '.join(servers) or 'not named'}." in planned["reasons"][0]
     adopting = [fleets.node(number, adopt_namespace=True) for number in (1, 2, 3)]
     assert codes(plan(adopting, fleets.store(record=record), used)) == []
 
@@ -578,12 +576,12 @@ def test_a_service_is_not_moved_without_a_node_that_the_inventory_gives_to_anoth
     nodes = [fleets.node(1), fleets.node(2, "users", named=shared), fleets.node(3, "billing")]
     whole = plan(nodes, {"orders": fleets.store(), "users": fleets.store()}, playing=["users-2"])
     assert "inventory-vars-disagree" not in codes(whole, "users")
-    assert any(note.endswith("by group users. Ansible takes users") for note in whole["services"]["users"]["notes"])
+    assert any("to group users. Ansible uses users." in note for note in whole["services"]["users"]["notes"])
     nodes[0]["look"]["config"]["shared"]["leader_count"] = 2
     for playing in (["orders-1"], ["users-2"]):
         planned = plan(nodes, {"orders": fleets.store(), "users": fleets.store()}, playing=playing)
         (refusals,) = (service["refusals"] for service in planned["services"].values())
-        assert "users-2 is orders by group orders, and users by group users" in refusals[0]["found"]
+        assert "is orders according to group orders, and users according to group users" in refusals[0]["found"]
     assert "inventory-vars-disagree" not in codes(plan(nodes, {"orders": None}, playing=["billing-3"]), "billing")
 
 
@@ -605,7 +603,7 @@ def test_a_machine_that_the_inventory_names_twice_shows_by_the_file_that_both_na
         one["look"]["probe"]["same_file"] = file
     planned = plan(nodes)
     assert codes(planned) == ["inventory-node-shared"]
-    assert "orders-2, orders-3 are one machine" in planned["services"]["orders"]["refusals"][0]["found"]
+    assert "orders-2, orders-3 are on the same" in planned["services"]["orders"]["refusals"][0]["found"]
 
 
 @pytest.mark.parametrize(
@@ -633,7 +631,7 @@ def test_a_file_that_the_service_does_not_name_is_noted_and_a_backup_is_refused(
     other = {"path": "/etc/install.yml.in", "named": "/etc/install.yml", "is_backup": False}
     nodes[0]["look"]["probe"]["named_instead"] = [other]
     (note,) = plan(nodes)["services"]["orders"]["notes"]
-    assert note.startswith("orders-1 runs with /etc/install.yml, and the inventory names /etc/install.yml.in.")
+    assert note.startswith("orders-1 ") and "/etc/install.yml, but the inventory names /etc/install.yml.in." in note
     assert codes(plan(nodes)) == []
     other.update(path="/etc/install.yml.bak", is_backup=True)
     assert codes(plan(nodes)) == ["config-missing"]
@@ -716,7 +714,7 @@ def test_a_service_that_is_given_another_timelock_than_the_run_asks_is_refused()
     refusal = plan(nodes)["services"]["orders"]["refusals"][0]
     assert refusal["code"] == "inventory-vars-disagree" and "--limit" in refusal["do"]
     assert (
-        "orders is to use the TimeLock servers https://tl-4:8421, https://tl-5:8421, but this run uses https://tl-1"
+        "orders has the TimeLock servers https://tl-4:8421, https://tl-5:8421, but this run uses https://tl-1"
         in refusal["found"]
     )
     for direction, more in (("migrate", {}), ("reverse", {}), ("reverse", {"highest_issued": "9"})):
@@ -760,7 +758,7 @@ def test_what_says_yes_or_no_is_no_reason(reason, said):
     planned = plan(spoiled(2, lambda look: look["probe"]["process"].update(sockets=[])), **{reason: said})
     assert codes(planned) == ["reason-missing", "probe-blind"]
     (refusal, _blind) = planned["services"]["orders"]["refusals"]
-    assert refusal["found"] == f"timelock_{reason} is {said.strip()}, which is no reason."
+    assert refusal["found"] == f"timelock_{reason} is {said.strip()}, but must be a reason in words."
 
 
 def test_the_clients_that_are_known_are_those_of_the_service_that_they_were_given_for():
@@ -825,7 +823,7 @@ PLAYING = ["orders-1", "orders-2", "orders-3", "users-4"]
 def test_a_service_from_which_another_takes_its_timestamps_is_refused(host):
     planned = plan(depending(f"http://{host}:8080/api"), {"orders": fleets.store(), "users": None}, playing=PLAYING)
     assert codes(planned) == ["config-has-dependents"]
-    assert "users take timestamps from orders" in planned["reasons"][0]
+    assert "users would get no timestamps from orders" in planned["reasons"][0]
     assert "In this order: stop orders and users; read the bound of orders (2000000 now) again" in planned["reasons"][0]
     assert planned["depends"] == [{"dependent": "users", "server": f"{host}:8080", "provider": "orders"}]
     assert f"users takes its timestamps from orders ({host}:8080)" in planned["table"]
@@ -868,7 +866,7 @@ def test_a_service_whose_provider_has_gone_ahead_is_told_what_to_do_and_the_prov
     planned = plan(nodes, stores, {"refusals": [], "namespaces": ["orders"]}, playing=PLAYING)
     assert codes(planned) == []
     assert set(codes(planned, "users")) == {"config-remote-timestamps"}
-    said = "stop users; fast-forward its namespace on TimeLock to at least the backup of orders (2000000)"
+    said = "stop users; fast-forward its namespace on TimeLock to at least the final bound of orders (2000000)"
     assert any(said in reason and "Or roll" in reason for reason in planned["reasons"])
 
 
@@ -881,7 +879,7 @@ def test_a_limit_hides_who_takes_timestamps_from_a_service_and_the_plan_says_so(
     planned = plan(nodes, {"orders": fleets.store(), "users": None}, playing=PLAYING[:3])
     notes = planned["services"]["orders"]["notes"]
     assert codes(planned) == []
-    assert any("--limit leaves out (users)" in note for note in notes) == said
+    assert any("--limit (users)" in note for note in notes) == said
 
 
 def test_a_provider_may_go_back_to_those_that_take_its_timestamps():
@@ -927,7 +925,7 @@ def test_a_configuration_that_went_back_after_the_handover_is_named_by_status():
     now = fleet_status(planned)
     assert now["alarming"] == ["orders"]
     assert now["services"]["orders"]["codes"] == ["config-drifted"]
-    said = "orders: config-drifted: orders-2 was switched to TimeLock by run earlier, and is leader again."
+    said = "orders: config-drifted: orders-2 was switched to TimeLock by run earlier, but"
     assert any(line.startswith(said) for line in now["lines"])
     assert not planned["refused"], "migrate.yml is the way to mend it"
 
@@ -950,7 +948,7 @@ def test_a_new_service_has_nothing_to_hand_over():
     planned = plan(newcomers(), empty())
     service = planned["services"]["orders"]
     assert (planned["refused"], service["todo"], service["nodes_to_stop"]) == (False, "new", [])
-    assert "nothing to hand over" in service["notes"][0]
+    assert "needs no migration" in service["notes"][0]
     assert fleet_status(planned)["services"]["orders"]["state"] == "new"
 
 
@@ -1004,7 +1002,7 @@ def test_a_leader_block_that_names_more_nodes_than_the_inventory_is_refused_unle
         node["look"]["config"]["shared"]["leader_count"] = 3
     refused = plan(nodes)["services"]["orders"]
     assert [refusal["code"] for refusal in refused["refusals"]] == ["inventory-node-missing"]
-    assert "names 3 nodes, and the inventory 2" in refused["refusals"][0]["found"]
+    assert "3 nodes, but the inventory has 2" in refused["refusals"][0]["found"]
     accepted = plan(fleets.telling(nodes, {"accept_unproven": "orders-3 is gone for good"}))["services"]["orders"]
     assert accepted["todo"] == "migrate"
     assert accepted["notes"][0].startswith("accepted unproven (orders-3 is gone for good): The leader block")
@@ -1024,5 +1022,5 @@ def test_a_suspended_node_is_named_with_its_process_before_anything_stops():
     nodes = [fleets.node(number) for number in (1, 2, 3)]
     nodes[1]["look"]["probe"]["process"]["suspended"] = [4711]
     (refusal,) = plan(nodes)["services"]["orders"]["refusals"]
-    assert refusal["code"] == "node-unhealthy-before" and "stopped process 4711" in refusal["found"]
+    assert refusal["code"] == "node-unhealthy-before" and "paused process 4711" in refusal["found"]
     assert "kill -CONT 4711" in refusal["do"]

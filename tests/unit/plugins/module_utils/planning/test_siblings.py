@@ -102,9 +102,9 @@ def test_the_status_names_the_side_of_each_pod_and_the_command_stops_none():
     found = plan(nodes, ENDED)
     service, said = found["services"]["orders"], "\n".join(fleet_status(found)["lines"])
     assert (codes(service), service["nodes_to_stop"], service["in_place"]) == ([], [], ["orders-1", "orders-2"])
-    assert "the old file is back. On TimeLock, since before that file came: pod/a. With the old file" in said
+    assert "on TimeLock (started before the file changed): pod/a. Pods with the old file" in said
     assert "costs no outage. Type: migrate.yml --limit" in said and "node-on-old-service" not in said
-    assert "only puts the file" in said and "Recreate" not in said and found["rehearsal_lines"] == []
+    assert "deletes only the pods" in said and "Recreate" not in said and found["rehearsal_lines"] == []
 
 
 @pytest.mark.parametrize(
@@ -129,7 +129,7 @@ def test_the_file_from_before_a_rename_gets_a_command_that_spares_the_right_pods
     found = plan([workload(1, "timelock", is_shared=False, replaced=REPLACED)],
                  {**ENDED, "namespace": "shop", "renamed_from": "orders"})  # fmt: skip
     said = "\n".join(fleet_status(found)["lines"])
-    assert "On the namespace shop, since before that file came: pod/a." in said
+    assert "on the namespace shop (started before the file changed): pod/a." in said
     assert "type: kubectl mend" in said and "Stop it now" not in said
 
 
@@ -165,7 +165,7 @@ def test_only_the_pods_of_a_workload_that_was_rolled_back_are_called_embedded(ho
     node["look"]["probe"]["process"].update(older_than_file=True, sockets=[])
     store = fleets.store(guarded=True, record=fleets.record(nodes=["orders-1"], outcome="reversed", **ENDED))
     found = plan_fleet([node], {"orders": store}, fleets.TIMELOCK, fleets.settings(playing=["orders-1"]))
-    assert ("Embedded, since before that file came: pod/a" in "\n".join(fleet_status(found)["lines"])) is is_spared
+    assert ("Embedded (started before the file changed): pod/a" in "\n".join(fleet_status(found)["lines"])) is is_spared
 
 
 def test_the_status_gives_no_timestamp_source_to_a_pod_that_may_have_either_file():

@@ -86,7 +86,7 @@ def test_a_node_that_waits_on_a_closed_store_is_to_be_restarted_with_its_embedde
     nodes[0]["look"]["probe"]["process"]["started_at"] = fleets.CLOCK - age
     now, screen = status(nodes, closed(), punched(EMBEDDED_ROWS, WAITING_ROWS))
     assert (now["codes"], now["up"], now["conditions"]) == (["config-mixed-active"], "0/1", {"orders-1": "waiting"})
-    assert "waits, and does not serve" in screen and "restart each that does not serve" in now["first"]["do"]
+    assert "waits, and does not serve" in screen and "restart each node that" in now["first"]["do"]
 
 
 @pytest.mark.parametrize("age", [20, 2000])
@@ -95,7 +95,7 @@ def test_it_still_waits_with_its_embedded_file_back(age):
     process = nodes[0]["look"]["probe"]["process"]
     process.update(started_at=fleets.CLOCK - age, older_than_file=True, listening_anywhere=True)
     now, _screen = status(nodes, closed(), punched(EMBEDDED_ROWS, WAITING_ROWS))
-    assert (now["up"], now["alarming"]) == ("0/1", False) and "restart it" in now["first"]["do"]
+    assert (now["up"], now["alarming"]) == ("0/1", False) and "restart the node" in now["first"]["do"]
 
 
 @pytest.mark.parametrize(

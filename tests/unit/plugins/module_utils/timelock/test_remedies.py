@@ -51,7 +51,7 @@ def test_waiting_is_advised_only_if_the_slow_servers_would_be_a_quorum(cluster, 
         (socket.gaierror(socket.EAI_NONAME, "Name or service not known"), remedies.UNRESOLVED_NAME_REMEDY),
         (OSError(113, "No route to host"), remedies.NO_ROUTE_REMEDY),
         (TimeoutError("timed out"), remedies.NO_ROUTE_REMEDY),
-        (OSError(24, "Too many open files"), CODES["timelock-unreachable"].do),
+        (OSError(24, "Too many open files"), CODES["timelock-unreachable"]),
     ],
 )
 def test_what_keeps_a_connection_from_being_made_picks_the_remedy(client, closed_url, monkeypatch, error, do):
@@ -69,7 +69,7 @@ def test_what_keeps_a_connection_from_being_made_picks_the_remedy(client, closed
         ((404, {}, ""), remedies.WRONG_PATH_REMEDY),
         ((302, {"Location": "/login"}, ""), remedies.PROXY_REMEDY),
         ((502, {}, ""), remedies.PROXY_REMEDY),
-        ((200, {}, "<html>"), CODES["timelock-not-timelock"].do),
+        ((200, {}, "<html>"), CODES["timelock-not-timelock"]),
         ("lost", remedies.USE_HTTPS_REMEDY),
     ],
 )

@@ -63,7 +63,7 @@ def test_a_judgement_runs_on_the_controller_wherever_the_task_points(transport, 
 def test_a_module_that_is_told_yes_or_no_in_place_of_a_reason_does_nothing(said):
     result = perform(HandoverCheck, "local", False, {"that": "nodes", "accept_unproven": said})
     assert (result["failed"], result["code"]) == (True, "reason-missing")
-    assert f"accept_unproven is {said}, which is no reason." in result["msg"]
+    assert f"accept_unproven is {said}, but must be a reason" in result["msg"]
 
 
 def by_way_of(via, tmp_path, transport="ssh"):

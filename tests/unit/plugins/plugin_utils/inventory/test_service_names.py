@@ -164,7 +164,7 @@ def test_a_name_may_be_overridden_wherever_ansible_allows_it(refused, more):
 def test_it_does_not_matter_in_which_files_the_two_groups_stand(refused, service, more):
     found = refused(service, **more)
     assert set(found) == {"service3", "service4"}
-    assert "said last" not in found["service3"], "each place is named"
+    assert "highest precedence" not in found["service3"], "each place is named"
 
 
 @pytest.mark.parametrize(("services", "own"), [

@@ -164,4 +164,4 @@ def test_a_refusal_that_takes_a_deployment_asks_for_recreate_first(can_surge):
 
 def test_one_replica_beside_its_deleted_pod_is_not_to_be_scaled():
     (alarm,) = planned(workload("embedded", replicas=1, ready=1, ending=["pod/a"]))["drifted"]
-    assert alarm["code"] == "second-timestamp-service" and "Wait until it has ended" in alarm["do"]
+    assert alarm["code"] == "second-timestamp-service" and "Wait until the old pod" in alarm["do"]

@@ -35,7 +35,7 @@ ENDED = fleets.record(nodes=["orders-1"], unfinished=False, holder=None, outcome
 @pytest.mark.parametrize("way_out", ["resume", "abort"])
 def test_a_hold_that_a_finished_run_has_left_is_named_and_released(way_out):
     plan = planned(held(), fleets.store(record=ENDED, sessions=[]))
-    assert "held by run earlier, which has ended" in plan["refusals"][0]["found"]
+    assert "run earlier, which has ended" in plan["refusals"][0]["found"]
     assert plan["next"]["do"].startswith("resume.yml") and not plan["next"]["refusals"]
     assert take(way_out, held(), ENDED)["todo"] == "put back"
 

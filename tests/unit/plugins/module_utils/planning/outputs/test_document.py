@@ -80,7 +80,7 @@ def test_a_plan_that_was_kept_as_a_document_is_the_plan():
     kept = json.loads(json.dumps(document(PLAN, planned(), MADE, BY)))
     assert planned(kept=kept)["reasons"] == []
     kept["services"]["orders"]["bound"] = str(2**62 + 2)
-    assert "its bound is" in planned(kept=kept)["reasons"][0]
+    assert "its bound has fallen" in planned(kept=kept)["reasons"][0]
     kept["services"]["orders"]["bound"] = "a lot"
     assert "plan-stale" in planned(kept=kept)["reasons"][0]
 

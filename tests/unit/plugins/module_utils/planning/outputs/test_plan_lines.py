@@ -32,7 +32,7 @@ def test_no_service_would_move_if_a_host_is_refused_for_its_name():
 def test_a_limit_that_takes_a_host_for_its_group_is_told_to_name_every_node():
     nodes = [fleets.node(1, name="orders", hides_group=True), fleets.node(2), fleets.node(3)]
     reason = plan(nodes, playing=["orders"])["reasons"][0]
-    assert "orders names a host and a group" in reason and "--limit orders,orders-2,orders-3" in reason
+    assert "of a host and of a group" in reason and "--limit orders,orders-2,orders-3" in reason
 
 
 def test_a_hook_that_may_fail_is_said_once_and_only_of_a_service_that_would_move():

@@ -74,7 +74,7 @@ def test_a_service_that_serves_on_timelock_and_never_had_a_table_is_migrated():
     """As clients leave it that make none on TimeLock, or took their timestamps from another service."""
     status, told = now(ABSENT, LISTED, ("timelock",) * 3)
     assert (status["state"], status["do"], status["codes"], told["alarming"]) == ("migrated", "nothing", [], [])
-    assert any("its store never held a bound" in line for line in told["lines"])
+    assert any("it began on TimeLock" in line for line in told["lines"])
     emptied = fleets.store(**{**ABSENT, "empty_table": True})
     ended = fleets.store(**{**ABSENT, "record": fleets.record(unfinished=False, holder=None)})
     for store, modes in ((emptied, ("timelock",) * 3), (ended, ("timelock",) * 3), (ABSENT, ("timelock", "leader"))):
@@ -157,7 +157,7 @@ def test_nodes_that_serve_again_on_a_copy_of_before_their_migration_must_not_be(
     copy = {"orders": fleets.store(bound=1_500_000)}
     told = fleet_status(plan_fleet(_switched(), copy, LISTED, fleets.settings()))
     assert told["alarming"] == ["orders"]
-    assert any("and is leader again. Stop it now: the store is a copy of before" in line for line in told["lines"])
+    assert any("(leader) again. Stop it now: the store is an older copy" in line for line in told["lines"])
     for member in (members := _switched()):
         member["look"]["probe"]["process"]["running"] = False
     assert fleet_status(plan_fleet(members, copy, LISTED, fleets.settings()))["alarming"] == []
@@ -172,7 +172,7 @@ def test_a_service_that_somebody_took_back_by_hand_is_said_to_be_that_and_no_ala
     store = {"orders": fleets.store(bound=30_000_000, record=ended)}
     told = fleet_status(plan_fleet(_switched(), store, LISTED, fleets.settings()))
     assert told["alarming"] == [] and told["services"]["orders"]["state"] == "embedded"
-    assert any("somebody has rolled it back since, by hand" in line for line in told["lines"])
+    assert any("and then rolled back by hand" in line for line in told["lines"])
 
 
 @pytest.mark.parametrize("last", [{"outcome": "migrated"}, *GIVEN_UP])
@@ -219,7 +219,7 @@ def test_an_older_copy_of_an_invalidated_store_under_nodes_on_timelock_is_noted(
     assert (status["state"], status["do"], told["alarming"]) == ("migrated", "nothing", [])
     said = (
         "orders: note: The store's bound is 2000000, but an earlier run has recorded the higher timestamp 2500000."
-        " The store was put back to an older state"
+        " The store was reset to an older state"
     )
     assert any(line.startswith(said) for line in told["lines"])
     status, told = now(fleets.invalidated(record=finished), LISTED, ("timelock", "leader", "timelock"))
@@ -239,7 +239,7 @@ def test_a_service_that_began_on_timelock_is_migrated():
     store = fleets.store(state="invalidated", bound=None, code="bound-unreadable", reason="No row.", empty_table=True)
     status, told = now(store, LISTED, ("timelock",) * 3)
     assert (status["state"], status["do"], told["alarming"]) == ("migrated", "nothing", [])
-    assert "orders: note: its store never held a bound: it began on TimeLock" in told["lines"]
+    assert "orders: note: it began on TimeLock, so its store has no bound" in told["lines"]
     status, _told = now({**store, "empty_table": False}, LISTED, ("timelock",) * 3)
     assert status["codes"] == ["bound-unreadable"]
 
@@ -369,9 +369,9 @@ def test_nodes_that_nobody_restarted_since_their_files_were_pushed_are_not_said_
     status, told, (refusal,) = pushed(monkeypatch, seen, timelock=timelock)
     assert (told["alarming"], status["codes"]) == (["orders"], ["node-on-old-service"])
     assert refusal["found"].startswith("orders-1, ") and "it still uses embedded timestamps" in refusal["found"]
-    assert "ive each the file that it had before" in refusal["do"]
+    assert "its previous file" in refusal["do"]
     may_have_served = timelock is LISTED
-    assert refusal["do"].startswith("Stop it. The nodes' logs say" if may_have_served else "Restart none")
+    assert refusal["do"].startswith("Stop it. Check in" if may_have_served else "Do not restart")
 
 
 LEFT_EMBEDDED = fleets.record(unfinished=False, holder=None, outcome="put back: the service runs as before")
@@ -393,7 +393,7 @@ def test_nor_are_those_that_a_run_had_put_back_before(monkeypatch):
 def test_one_that_a_run_has_brought_to_timelock_is_never_told_to_go_back(monkeypatch, record, how, codes):
     status, _told, refusals = pushed(monkeypatch, ("pushed",) * 3, fleets.store(record=record), LISTED, how)
     assert status["codes"] == codes
-    assert refusals[0]["do"].endswith("Start it, with the file that it has, once the store is invalidated again.")
+    assert refusals[0]["do"].endswith("only after the store is invalidated again.")
     assert not any("had before" in refusal["do"] for refusal in refusals)
 
 
@@ -426,7 +426,7 @@ def test_a_timelock_that_has_passed_the_bound_since_may_have_given_out_old_times
 ):
     store = fleets.store(record=fleets.record(unfinished=False, holder=None, outcome=ended))
     _status, _told, refusals = pushed(monkeypatch, ("served",) * 3, store, FRESH, how)
-    assert ("may have been below it when the first node started there" in refusals[0]["do"]) == asks
+    assert ("may not have been when the first node started" in refusals[0]["do"]) == asks
 
 
 @pytest.mark.parametrize("timelock", [fleets.TIMELOCK, LISTED])
@@ -569,7 +569,7 @@ def test_what_speaks_against_the_fleet_is_said_first_and_nodes_that_nobody_can_p
         )
         told = fleet_status(planned)
         assert told["alarming"] == codes
-        assert told["lines"][2].startswith(("timelock-too-old: ", "inventory-service-unnamed: No atlasdb_service_name"))
+        assert told["lines"][2].startswith(("timelock-too-old: ", "inventory-service-unnamed: "))
         assert told["services"]["orders"]["state"] == "embedded"
 
 

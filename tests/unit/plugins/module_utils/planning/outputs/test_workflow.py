@@ -90,7 +90,7 @@ def test_a_node_that_was_edited_is_noticed(edit):
     [
         (JOB, {**plan(), "run_id": "two"}, "ab", "was made for the plan one, but the job's plan is two"),
         (JOB, None, "ab", "but the job's plan is none"),
-        (JOB, plan(), "abc", "is to move a, b, but has the hosts of a, b, c"),
+        (JOB, plan(), "abc", "for a, b, but has the hosts of a, b, c"),
         (JOB, plan(), "a", "has the hosts of a."),
         ("unfinished", plan(), "ab", "is incomplete"),
     ],
