@@ -7,7 +7,9 @@
 from __future__ import annotations
 
 import re
+import runpy
 import subprocess
+import sys
 import time
 from collections import Counter
 from collections.abc import Callable, Mapping
@@ -76,6 +78,12 @@ class Log:
         if process.wait() != 0:
             raise Failed(f"ended with status {process.returncode}")
         return self.path.read_bytes()[start:].decode(errors="replace")
+
+    def run_with_quicker_ansible(self, module: str, *arguments: str, env: Mapping[str, str]) -> str:
+        """Run a tool whose calls of Ansible take the lab's shortcuts. The tool itself ignores PYTHONPATH."""
+        quicker = runpy.run_path(str(ROOT / "tests/lab/compiled/__init__.py"))["environment"]("controller_python")
+        python = [sys.executable, "-E", "-X", f"pycache_prefix={sys.pycache_prefix}"]
+        return self.run(*python, "-m", module, *arguments, env={**env, **quicker})
 
     def _follow(self, process: subprocess.Popen, start: int, show: Callable[[str], str | None]) -> None:
         began = time.monotonic()

@@ -32,7 +32,8 @@ def yamllint(log: Log) -> None:
 def ansible_lint(log: Log) -> None:
     """All that Ansible reads; or the files of tasks that have changed, where nothing has that tasks go by."""
     tasks = log.changed if all(name.startswith(TASKS) and name.endswith(".yml") for name in log.changed) else []
-    log.run("ansible-lint", "--profile", "production", "--offline", "--strict", "--nocolor", *tasks)
+    options = ["--profile", "production", "--offline", "--strict", "--nocolor"]
+    log.run_with_quicker_ansible("ansiblelint", *options, *tasks, env=os.environ)
 
 
 def changelog(log: Log) -> None:

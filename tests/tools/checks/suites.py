@@ -135,4 +135,6 @@ def molecule(log: Log) -> None:
         for scenario in sorted(path.parent.name for path in ROOT.glob("extensions/molecule/*/molecule.yml")):
             # What a killed run left would make this one skip its first steps.
             log.run("molecule", "reset", "--scenario-name", scenario, env=env)
-            log.run("molecule", "test", "--scenario-name", scenario, "--no-command-borders", env=env)
+            # One scenario shows that the playbooks need none of the lab's shortcuts.
+            run = log.run if scenario == "default" else log.run_with_quicker_ansible
+            run("molecule", "test", "--scenario-name", scenario, "--no-command-borders", env=env)
