@@ -34,7 +34,7 @@ def pointer(path: tuple) -> str:
 _RUNTIME_NAMES = ("atlasdbruntime", "atlasruntime", "atlasdbruntimeconfig", "atlasruntimeconfig")
 _SHORT_NAMES = ("atlas", "atlasdb")
 _NAMED = 10
-_POINTER = "Correct atlasdb_config_root or atlasdb_runtime_config_root: it says where the block stands."
+_POINTER = "Correct atlasdb_config_root or atlasdb_runtime_config_root: it gives the block's path in the file."
 
 
 @dataclass(eq=False)
@@ -74,7 +74,7 @@ def find_install(document: Document, root: str | None) -> Block:
         raise Refusal(
             "config-invalid",
             f"{document.name} has no AtlasDB block: nothing in it has a keyValueService with a type.",
-            "See that atlasdb_config_path names the service's install configuration.",
+            "Check that atlasdb_config_path names the service's install configuration.",
         )
     return _only(found, "AtlasDB", "atlasdb_config_root")
 
@@ -113,7 +113,7 @@ def _follow(document: Document, path: tuple) -> Block:
         if not isinstance(node, Mapping):
             raise Refusal(
                 "config-invalid",
-                f"{document.name} has no block at {pointer(path)}: what stands above {key} holds no keys.",
+                f"{document.name} has no block at {pointer(path)}: the parent of {key} is not a mapping.",
                 _POINTER,
             )
         above.append(node)
@@ -121,7 +121,7 @@ def _follow(document: Document, path: tuple) -> Block:
     if node is None or is_null(node):
         return Block(document, path, None, above)
     if not isinstance(node, Mapping):
-        found = f"What stands at {pointer(path)} of {document.name} is not a block of keys."
+        found = f"The value at {pointer(path)} of {document.name} is not a block of keys."
         raise Refusal("config-invalid", found, _POINTER)
     return Block(document, path, node, above)
 

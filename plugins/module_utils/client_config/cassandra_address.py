@@ -48,7 +48,7 @@ EMPTY_LIST_COUNTS = (0, 616, 0)
 NO_TRANSLATION = (0, 582, 0)
 """From here on ``addressTranslation`` has no effect."""
 
-_ONE_PORT = "The collection follows hosts that share one port. The service stays as it is."
+_ONE_PORT = "Only Cassandra hosts that all use the same port are supported. Nothing was changed."
 
 _SERVER = re.compile(r"(\[[^\]]+\]|[^:]+):\+?([0-9]{1,9})\Z", re.ASCII)
 
@@ -73,8 +73,8 @@ def cassandra_address(
     """
     with_port = next((host for host in given_of(overrides).get("hosts", ()) if _SERVER.match(host)), None)
     if with_port:
-        found = f"{with_port} among hosts in atlasdb_kvs_overrides has a port."
-        return StoreAddress(None, [Finding("config-invalid", found, "Name hosts alone there, and CQL's port as port.")])
+        found = f"The entry {with_port} of hosts in atlasdb_kvs_overrides has a port."
+        return StoreAddress(None, [Finding("config-invalid", found, "Remove the port, and set port to the CQL port.")])
     servers = _servers(block, runtime, version)
     credentials = mapping_of(block, "credentials", "keyValueService.credentials")
     user = told(credentials, "username", "credentials") if credentials else None
@@ -120,7 +120,7 @@ def _listed(block: Mapping, version: str | None) -> _Servers | None:
         return _Servers(untold)
     kind = text_of(found, "type", "servers") if isinstance(found, Mapping) else None
     if not isinstance(found, Mapping) or kind != "cqlCapable":
-        raise Refusal("config-invalid", f"servers is no list, and AtlasDB does not know its type {kind}{at(found)}.")
+        raise Refusal("config-invalid", f"servers is not a list, and has the unknown type {kind}{at(found)}.")
     if version and parse_version(version) < TWO_LISTS:
         return _Servers(
             texts_of(found, "hosts", "servers"),
@@ -161,7 +161,7 @@ def _server(item: DocumentNode, key: str) -> tuple:
         return (entry, entry) if "}" in port else (host, port)
     found = _SERVER.match(entry.strip())
     if not found:
-        problem = Finding("config-invalid", f"{entry} among {key} is not a host with its port{at(item)}.")
+        problem = Finding("config-invalid", f"The entry {entry} of {key} is not HOST:PORT{at(item)}.")
         return problem, problem
     return found[1].strip("[]"), str(int(found[2]))
 
@@ -170,11 +170,11 @@ def _judged(block: Mapping, servers: _Servers, version: str | None) -> Iterator[
     """Objections to keys whose values the collection cannot follow."""
     hosts, cql_hosts = servers.hosts, servers.cql_hosts
     if isinstance(hosts, list) and cql_hosts and (isinstance(cql_hosts, Finding) or set(cql_hosts) != set(hosts)):
-        other = UnsupportedKey("names other hosts than thriftHosts, and AtlasDB passes it over", ("hosts", "port"))
+        other = UnsupportedKey("differs from thriftHosts, which AtlasDB uses for timestamps", ("hosts", "port"))
         yield build_unsupported_key_finding("keyValueService.servers.cqlHosts", other)
     translated = mapping_of(block, "addressTranslation", "keyValueService.addressTranslation")
     if translated and translated.entries and version and parse_version(version) < NO_TRANSLATION:
-        elsewhere = UnsupportedKey("leads to other addresses than those that Cassandra names", ("hosts",), is_note=True)
+        elsewhere = UnsupportedKey("maps Cassandra's addresses, but a run does not apply it", ("hosts",), is_note=True)
         yield build_unsupported_key_finding("keyValueService.addressTranslation", elsewhere)
 
 

@@ -207,9 +207,9 @@ def _parsed(text: str, name: str, loader: type) -> Document:
         where = f" in line {mark.line + 1}" if mark else ""
         problem = _QUOTED_TAG.sub("", str(error.problem))
         do = "Correct that line." if mark else None
-        raise Refusal("config-invalid", f"{name} is not YAML: {problem}{where}.", do) from None
+        raise Refusal("config-invalid", f"{name} is not valid YAML: {problem}{where}.", do) from None
     except (yaml.YAMLError, UnicodeError):
-        raise Refusal("config-invalid", f"{name} is not YAML: it holds a character that YAML does not allow.") from None
+        raise Refusal("config-invalid", f"{name} is not valid YAML: it contains a forbidden character.") from None
     return Document(body, bom, builder.root, builder.end, builder.aliases, name)
 
 
@@ -249,7 +249,7 @@ class _Builder:
             if self._documents > 1:
                 raise Refusal(
                     "config-invalid",
-                    f"{self._name} holds several YAML documents: one begins in line {event.start_mark.line + 1}.",
+                    f"{self._name} has several YAML documents: another begins in line {event.start_mark.line + 1}.",
                 )
         elif isinstance(event, yaml.DocumentEndEvent):
             if event.explicit:
@@ -273,7 +273,7 @@ class _Builder:
         """Whoever reads a list of aliases reads the value of each."""
         self._repeated += len(alias.target.value) if isinstance(alias.target, Scalar) else 0
         if self._repeated > CONFIG_LIMIT.max_bytes:
-            found = f"The aliases up to {alias.place} stand for more than {CONFIG_LIMIT.mebibytes} MiB of text."
+            found = f"The aliases up to {alias.place} expand to more than {CONFIG_LIMIT.mebibytes} MiB of text."
             raise Refusal("config-invalid", found, "Make the file smaller.")
 
     def _begin(self, node, event) -> None:

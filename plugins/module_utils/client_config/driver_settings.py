@@ -86,11 +86,11 @@ UNKNOWN_SEARCH_PATH = ""
 """The value that stands for an unknown search path. The service itself could not use an empty one."""
 
 _OVERRIDE_ADDRESS_ADVICE = (
-    "Give hosts, port and database with atlasdb_kvs_overrides, as they are for the service, and search_path where the"
-    " URL has a currentSchema."
+    "Set hosts, port and database in atlasdb_kvs_overrides to the values that the service uses. Also set search_path"
+    " if the URL has a currentSchema."
 )
-_PLACEHOLDER_AS_KEY = UnsupportedKey("stands for settings that only the service itself can resolve", ("search_path",))
-_OVERRIDE_LOGIN_ADVICE = "Give user and password with atlasdb_kvs_overrides."
+_PLACEHOLDER_AS_KEY = UnsupportedKey("is a placeholder that only the service itself can resolve", ("search_path",))
+_OVERRIDE_LOGIN_ADVICE = "Set user and password in atlasdb_kvs_overrides."
 
 
 @dataclass(frozen=True)
@@ -172,10 +172,10 @@ def _read_jdbc_url(connection: Mapping, masker: _PlaceholderMasker) -> JdbcUrl:
         port = told_number(connection, "port", "connection") or DEFAULT_PORT
         parts = told(connection, "host", "connection"), port, told(connection, "dbName", "connection")
         text = "{}//{}:{}/{}".format(JDBC_URL_PREFIX, *map(masker.mask_unknowns, parts))
-        problem = "host, port and dbName of the connection make no URL that PostgreSQL's driver takes."
+        problem = "host, port and dbName of the connection do not form a valid PostgreSQL JDBC URL."
     else:
         text = masker.mask_unknowns(given)
-        problem = "url of the connection is not a URL of PostgreSQL's own driver."
+        problem = "url of the connection is not a valid URL for the standard PostgreSQL JDBC driver."
     url = parse_jdbc_url(text)
     if url is None:
         unknown = unresolved("url", "hosts, port and database") if is_unresolved(given) else None
@@ -239,14 +239,14 @@ def _read_login_parameters(
     if connection.get("hikariProperties") is None:
         return login
     if runtime_password is not None and (is_unresolved(runtime_password) or is_unresolved(password)):
-        found = "Nobody can tell which login is used: that depends on two passwords, and one of them is encrypted."
+        found = "The service's login is unknown: it depends on whether two dbPasswords differ, and one is encrypted."
         return {
             name: DriverParameter(login[name].key, Finding("config-invalid", found, _OVERRIDE_LOGIN_ADVICE))
             for name in login
         }
     if runtime_password not in (None, password):
         return login
-    found = f"hikariProperties{at(connection.get('hikariProperties'))} replaces dbLogin and dbPassword, and has no"
+    found = f"hikariProperties{at(connection.get('hikariProperties'))} replaces dbLogin and dbPassword, but has no"
     missing = [name for name in login if name not in properties]
     return {
         name: DriverParameter(login[name].key, Finding("config-invalid", f"{found} {name}.", _OVERRIDE_LOGIN_ADVICE))

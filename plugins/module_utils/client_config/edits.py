@@ -77,7 +77,7 @@ def edited(plan: Plan) -> str:
     pieces, at = [], 0
     for start, end, new in sorted(edits, key=lambda edit: edit[:2]):
         if start < at:
-            raise unsafe("what is to change overlaps.")
+            raise unsafe("two of the edits overlap.")
         pieces += [document.text[at:start], new]
         at = end
     return document.bom + "".join(pieces) + document.text[at:]
@@ -109,7 +109,7 @@ def _unique(changes: list) -> list:
 def _indent(document: Document, offset: int) -> str:
     indent = document.text[document.line_start(document.line(offset)) : offset]
     if indent.strip(" "):
-        raise unsafe(f"in line {document.line(offset) + 1} of {document.name} something stands before the key.")
+        raise unsafe(f"in line {document.line(offset) + 1} of {document.name} there is text before the key.")
     return indent
 
 

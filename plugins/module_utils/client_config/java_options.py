@@ -50,10 +50,10 @@ def check_java_options(names: Iterable[str], pointers: Iterable[str], store: str
         redirect = next((option for option in REDIRECTING_OPTIONS if name.startswith(option)), None)
         if redirect and (store == "relational" or not redirect.startswith("hikaricp")):
             yield _build_option_refusal(
-                name, "may lead the service's connections elsewhere", (REDIRECTING_OPTIONS[redirect],)
+                name, "may redirect the service's connections", (REDIRECTING_OPTIONS[redirect],)
             )
         elif not redirect and _overrides_protected_config(name, pointers):
-            yield _build_option_refusal(name, "adds to AtlasDB's configuration, or replaces what the file says", ())
+            yield _build_option_refusal(name, "overrides the AtlasDB settings in the configuration file", ())
 
 
 def _overrides_protected_config(name: str, pointers: Iterable[str]) -> bool:
@@ -68,11 +68,11 @@ def _overrides_protected_config(name: str, pointers: Iterable[str]) -> bool:
 
 def _build_option_refusal(name: str, reason: str, decides: tuple[str, ...]) -> ConfigKeyFinding:
     do = (
-        "Start the nodes without it, or, if that changes neither store nor namespace,"
-        f" put {name} into {HARMLESS_KEYS_VARIABLE}."
+        "Start the nodes without the option. Or, if it affects neither the store nor the namespace,"
+        f" add {name} to {HARMLESS_KEYS_VARIABLE}."
     )
     if decides:
-        do = f"Give {decides[0]} with atlasdb_kvs_overrides, as it is for the service. {do}"
+        do = f"Set {decides[0]} in atlasdb_kvs_overrides to what the service uses. Or: {do}"
     return ConfigKeyFinding(name, Finding("config-invalid", f"The Java option {name} {reason}.", do), decides)
 
 

@@ -23,7 +23,7 @@ from .versions import parse_version
 
 HARMLESS_KEYS_VARIABLE = "atlasdb_config_harmless_keys"
 PARSES_NULL_SINCE = (0, 107, 0)
-_REMOVE_NULL_ADVICE = "Take the key out of every node's file, or write what the service really uses in quotes."
+_REMOVE_NULL_ADVICE = "Remove the key from every node's file, or write the value that the service uses, in quotes."
 _INLINE_MERGE_ADVICE = "Write the keys that the service uses into the block itself, in every node's file."
 
 
@@ -99,7 +99,7 @@ def check_keys_recursively(
             and is_null(value)
             and _reads_null_as_text(value, version)
         ):
-            found = f"{path}{name} is {value.value}, which AtlasDB takes for a text before 0.107.0{at(value)}."
+            found = f"{path}{name} is {value.value}, which AtlasDB before 0.107.0 reads as text{at(value)}."
             yield ConfigKeyFinding(f"{path}{name}", Finding("config-invalid", found, _REMOVE_NULL_ADVICE))
         inner = schema.get_nested_schema(name, value) if isinstance(value, Mapping) else None
         if isinstance(value, Mapping) and inner is not None:
@@ -120,7 +120,7 @@ def check_key_names(
         entry = block.entry(name) if block else None
         position = at(entry.key) if entry else ""
         if name == "<<":
-            found = f"The configuration has {key}, and AtlasDB does not merge what it stands for{position}."
+            found = f"The configuration has the YAML merge key {key}, which AtlasDB does not support{position}."
             yield ConfigKeyFinding(key, Finding("config-invalid", found, _INLINE_MERGE_ADVICE))
         elif name in schema.refused:
             yield build_unsupported_key_finding(key, schema.refused[name])
@@ -130,17 +130,17 @@ def check_key_names(
             who = "PostgreSQL's driver 42.7 ignores" if is_note else "the collection does not know"
             found = f"The configuration has {shown}, a key that {who}{position}."
             do = (
-                "Correct its name. If the key decides neither store nor namespace,"
-                f" put {shown} into {HARMLESS_KEYS_VARIABLE}."
+                "Correct the key if it is misspelt. If it affects neither the store nor the namespace,"
+                f" add {shown} to {HARMLESS_KEYS_VARIABLE}."
             )
             yield ConfigKeyFinding(key, Finding("config-invalid", found, do, NOTE if is_note else REFUSAL))
 
 
 def build_unsupported_key_finding(key: str, unsupported: UnsupportedKey) -> ConfigKeyFinding:
     """Return the finding, with its advice, for a configuration ``key`` that the collection does not support."""
-    do = f"If that changes neither store nor namespace, put {key} into {HARMLESS_KEYS_VARIABLE}."
+    do = f"If the key affects neither the store nor the namespace, add {key} to {HARMLESS_KEYS_VARIABLE}."
     if unsupported.decides:
-        do = f"Give {' and '.join(unsupported.decides)} with atlasdb_kvs_overrides, as it is for the service."
+        do = f"Set {' and '.join(unsupported.decides)} in atlasdb_kvs_overrides to what the service uses."
     problem = Finding(
         "config-store-unsupported", f"{key} {unsupported.reason}.", do, NOTE if unsupported.is_note else REFUSAL
     )
@@ -176,17 +176,17 @@ DRIVER_PARAMETERS = BlockSchema(
         "cloudSqlInstance", "socketFactoryArg",
     ),
     refused={
-        "PGDBNAME": UnsupportedKey("decides the database, whatever dbName says", ("database",)),
-        "PGHOST": UnsupportedKey("decides the server, whatever host says", ("hosts",)),
-        "PGPORT": UnsupportedKey("decides the port, whatever port says", ("port",)),
+        "PGDBNAME": UnsupportedKey("selects the database, and overrides dbName", ("database",)),
+        "PGHOST": UnsupportedKey("selects the server, and overrides host", ("hosts",)),
+        "PGPORT": UnsupportedKey("selects the port, and overrides port", ("port",)),
         "authenticationPluginClassName": UnsupportedKey(
-            "gives the service another password", ("password",), is_note=True
+            "gets the service's password from a plugin", ("password",), is_note=True
         ),
-        "dbname": UnsupportedKey("decides the database, whatever dbName says", ("database",)),
-        "host": UnsupportedKey("decides the server, whatever else names one", ("hosts",)),
-        "port": UnsupportedKey("decides the port, whatever else names one", ("port",)),
+        "dbname": UnsupportedKey("selects the database, and overrides dbName", ("database",)),
+        "host": UnsupportedKey("selects the server, and overrides other settings", ("hosts",)),
+        "port": UnsupportedKey("selects the port, and overrides other settings", ("port",)),
         "service": UnsupportedKey("takes settings from a file on the node"),
-        "socketFactory": UnsupportedKey("decides the server, whatever host says", ("hosts",)),
+        "socketFactory": UnsupportedKey("selects the server, and overrides host", ("hosts",)),
         "sslpassword": _ENCRYPTED_CLIENT_KEY,
         "sslpasswordcallback": _ENCRYPTED_CLIENT_KEY,
     },
@@ -281,7 +281,7 @@ RUNTIME_STORE_KEYS_BY_TYPE = {
 
 # The enclosing blocks
 
-_SECOND_STORE = UnsupportedKey("keeps the service's data in a second store, of which the collection sees nothing")
+_SECOND_STORE = UnsupportedKey("puts the service's data into a second store, which a run cannot check")
 
 INSTALL_KEYS = BlockSchema(
     followed=("namespace",),

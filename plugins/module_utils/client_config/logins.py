@@ -56,12 +56,12 @@ def put_login(install: Plan, block: Block, runtime: Plan | None, runtime_block: 
     Refusal ``config-secret-encrypted`` rather than replace an encrypted password with plain text.
     """
     if is_unresolved(new.username) or is_unresolved(new.password):
-        raise Refusal("fence-login", "The new login has a ${...} in it, which the service would replace.")
+        raise Refusal("fence-login", "The new login contains ${...}, which the service would read as a variable.")
     kvs = _inner(block, "keyValueService")
     name, login, password = _PLACES.get(text_of(kvs.node, "type", "keyValueService") or "", (None, None, None))
     inner = _inner(kvs, name) if name else None
     if inner is None or inner.node.get(login) is None:
-        raise Refusal("config-invalid", f"{kvs.pointer} has no login that the new one could replace{at(kvs.node)}.")
+        raise Refusal("config-invalid", f"{kvs.pointer} has no login for the fence to replace{at(kvs.node)}.")
     of_runtime = _of_runtime(runtime_block)
     secret_at = of_runtime if of_runtime and of_runtime.node.get(password) is not None else inner
     there = told(inner.node, login, name), told(secret_at.node, password, name)
@@ -78,7 +78,7 @@ def put_login(install: Plan, block: Block, runtime: Plan | None, runtime_block: 
             "config-secret-encrypted",
             f"{password} in {secret_at.pointer} is encrypted, and the run would write the new login's password"
             " there in plain text.",
-            "Give the whole file with atlasdb_config_template, with the new login and its encrypted password.",
+            "Supply the whole file in atlasdb_config_template, with the new login and its encrypted password.",
         )
     install.put(inner, login, new.username)
     (runtime or install if secret_at is of_runtime else install).put(secret_at, password, new.password)
@@ -116,7 +116,7 @@ def _require_own_login(connection: Block, settings: DriverSettings) -> None:
         other = [f"{CONNECTION_KEY_PREFIX}url, which only the service itself can resolve"]
     if other or connection.node.get("hikariProperties") is not None:
         found = f"The service takes its login from {' and '.join(other) or 'hikariProperties'}, not from dbLogin."
-        raise Refusal("config-invalid", found, "Give the whole file with atlasdb_config_template, with the new login.")
+        raise Refusal("config-invalid", found, "Supply the whole file in atlasdb_config_template, with the new login.")
 
 
 def _of_runtime(block: Block | None) -> Block | None:

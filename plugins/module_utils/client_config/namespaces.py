@@ -69,14 +69,14 @@ def namespace_of(install: Mapping, overrides: dict | None = None) -> Namespace:
     may_differ = flag_of(install, OVERRIDE, "the AtlasDB block") and not of_cassandra
     if of_store not in (None, name) and not isinstance(of_store, Finding) and not may_differ:
         said = "namespace" if written is not None else "timelock.client"
-        found = f"{said} is {name!r}, but the store's own name is {of_store!r}."
+        found = f"{said} is {name!r}, but the database or keyspace is called {of_store!r}."
         problems.append(Finding("config-namespace-mismatch", found))
     if client not in (None, name) and not isinstance(client, Finding):
         found = f"namespace is {name!r}, but timelock.client is {client!r}."
         problems.append(Finding("config-namespace-mismatch", found))
     illegal = why_illegal(name)
     if illegal is None and "-" in name and of_cassandra:
-        illegal = f"The namespace {name} holds a -, which a keyspace of Cassandra cannot."
+        illegal = f"The namespace {name} contains a hyphen, which a Cassandra keyspace must not."
     if illegal:
         problems.append(Finding("config-namespace-illegal", illegal))
     return Namespace(name, written is not None and told(install, "namespace", "the AtlasDB block") == name, problems)
@@ -93,7 +93,7 @@ def _resolved(block: Mapping, key: str, name: str, overrides: dict, option: str 
     text = overrides[given]
     if isinstance(text, str):
         return text
-    found = f"{given} in atlasdb_kvs_overrides is {text}, which is no text: Ansible has read a number or a truth value."
+    found = f"{given} in atlasdb_kvs_overrides is {text}, which Ansible read as a number or a boolean, not as text."
     return Finding("config-invalid", found, f"Write {given} in quotes there.")
 
 

@@ -102,8 +102,8 @@ class NodeConfig:
         if not (unresolved and self._unread_sources):
             return problems
         sources = ", ".join(self._unread_sources)
-        found = " ".join([f"The login cannot read the pod's variables in {sources}.", *(p.found for p in unresolved)])
-        do = f"Give it the right to get {sources}, or give the values with atlasdb_kvs_overrides."
+        found = " ".join([f"Your kubectl login cannot read variables in {sources}.", *(p.found for p in unresolved)])
+        do = f"Allow the login to get {sources}, or set the values in atlasdb_kvs_overrides."
         return [Finding(_UNRESOLVED_CODE, found, do), *(one for one in problems if one not in unresolved)]
 
     @staticmethod
@@ -341,7 +341,7 @@ def _compare_with_pod(template: ClientConfig, probe: NodeInfo, options: dict) ->
     as_in_pod = cast("NodeInfo", {**probe, "files": files, "environment": in_pod["environment"]})
     made = NodeConfig(as_in_pod, options).read()
     if made.problems:
-        return sorted({f"what the plan refuses as {problem.code}" for problem in made.problems})
+        return sorted({f"a setting that is refused as {problem.code}" for problem in made.problems})
     given, found = (
         {**config.shared(), **(config.kvs or {}), "quorum": config.quorum, "kvs": None} for config in (template, made)
     )
@@ -373,12 +373,12 @@ def _anew(node: NodeConfig, probe: NodeInfo) -> PlannedConfigChange:
 def _of_tls_files(probe: NodeInfo) -> list[FindingData]:
     problems = []
     if probe["missing_files"]:
-        found = f"{', '.join(probe['missing_files'])} does not exist on the node, or is no file."
+        found = f"{', '.join(probe['missing_files'])} does not exist on the node, or is not a file."
         problems.append(Finding("config-tls-missing", found))
     if paths := probe["unreadable_files"]:
         uid = probe["process"]["user"]["uid"]
         found = f"{', '.join(paths)} cannot be read by the service, which runs as the user {uid}."
-        do = f"Let that user read it, and enter each folder above it: namei -l {shlex.quote(paths[0])} shows them."
+        do = f"Give that user access to the file and its parent folders. Check with: namei -l {shlex.quote(paths[0])}"
         problems.append(Finding("config-tls-missing", found, do))
     return [problem.as_data() for problem in problems]
 

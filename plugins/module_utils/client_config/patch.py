@@ -56,9 +56,9 @@ def build_patch(changes: Sequence[FileChange]) -> str:
     changed = [change for change in changes if change.before != change.after]
     lines = [line for change in changed for line in _diff_file(change)]
     if lines:
-        lines.insert(0, "# A line that is removed and added again only holds the change in its place.\n")
+        lines.insert(0, "# A line that is removed and added again only anchors the change.\n")
     if any(MASK in line for line in lines):
-        lines.insert(0, f"# Write the real value in the place of each {MASK}\n")
+        lines.insert(0, f"# Replace each {MASK} with the real value.\n")
     if len(changed) > 1:
         lines.insert(0, "# This changes two files. Apply it in their folder with: patch -p1 < PATCH\n")
     return "".join(line if line.endswith("\n") else f"{line}\n\\ No newline at end of file\n" for line in lines)

@@ -12,7 +12,7 @@ from ..refusal import Refusal
 from .blocks import Block
 from .documents import Alias, Document, Entry, Mapping, Scalar, at
 
-_BY_HAND = "Write that part in plain block style, or give the whole file with atlasdb_config_template."
+_BY_HAND = "Write that part in plain block style, or supply the whole file in atlasdb_config_template."
 
 
 def unsafe(reason: str) -> Refusal:
@@ -54,7 +54,7 @@ class Plan:
         """Like ``put``, for the mapping under ``name`` in ``block``."""
         inner = block.node.entry(name).value
         if isinstance(inner, Alias):
-            raise unsafe(f"{name} in {block.pointer} is an alias of something else{at(inner)}.")
+            raise unsafe(f"{name} in {block.pointer} is a YAML alias{at(inner)}.")
         self._may_change(block, block.node)
         self._put(block, inner, key, value)
 

@@ -60,7 +60,7 @@ def postgres_address(
     """``runtime`` is the runtime configuration's ``keyValueService``; ``version`` the client's, None for the newest."""
     if overrides.get("sslmode") not in (None, *MODES):
         found = f"sslmode in atlasdb_kvs_overrides is {overrides['sslmode']}, which PostgreSQL does not know."
-        return StoreAddress(None, [Finding("config-invalid", found, f"It may be {', '.join(MODES)}.")])
+        return StoreAddress(None, [Finding("config-invalid", found, f"Use one of {', '.join(MODES)}.")])
     settings = read_driver_settings(connection, runtime, version)
     user, tls = settings.get("user"), _tls(settings, overrides)
     said = {
@@ -149,16 +149,16 @@ def _judged(
     judgements: dict[str, tuple[Callable[[str], bool], UnsupportedKey]] = {
         "driverClass": (
             lambda name: name != DRIVER,
-            UnsupportedKey("is another driver than PostgreSQL's own, and may lead elsewhere", ("hosts", "database")),
+            UnsupportedKey("is not PostgreSQL's driver, and may use other hosts", ("hosts", "database")),
         ),
         "testQuery": (
             query_decides,
-            UnsupportedKey("is more than a SELECT, and may decide where the service's tables are", ("search_path",)),
+            UnsupportedKey("is more than a SELECT, and may change the service's schema", ("search_path",)),
         ),
-        "options": (options_decide, UnsupportedKey("may decide where the service's tables are", ("search_path",))),
+        "options": (options_decide, UnsupportedKey("may change the schema of the service's tables", ("search_path",))),
         "targetServerType": (
             lambda kind: len(settings.hosts) > 1 and not is_forced and kind not in ("primary", "master"),
-            UnsupportedKey("may lead to another of the hosts than the primary", ("hosts",)),
+            UnsupportedKey("may select a host that is not the primary", ("hosts",)),
         ),
         "sslfactory": (
             lambda name: is_strict and not name.endswith(("LibPQFactory", "NonValidatingFactory")),
@@ -168,11 +168,11 @@ def _judged(
         ),
         "channelBinding": (
             _is_required,
-            UnsupportedKey("asks for a proof that the collection does not", ("sslmode",), is_note=True),
+            UnsupportedKey("requires channel binding, which a run does not use", ("sslmode",), is_note=True),
         ),
         "gssEncMode": (
             _is_required,
-            UnsupportedKey("asks for an encryption that the collection has not", ("sslmode",), is_note=True),
+            UnsupportedKey("requires GSS encryption, which a run does not use", ("sslmode",), is_note=True),
         ),
     }
     of_connection = {

@@ -27,11 +27,11 @@ def proved(plan: Plan, text: str) -> Document:
     try:
         result = parse(text)
     except Refusal as refusal:
-        raise unsafe(f"the outcome would be refused. {refusal.found}") from None
+        raise unsafe(f"the edited file would be invalid. {refusal.found}") from None
     if _meaning(result.root, Plan(result)) != _meaning(plan.document.root, plan):
-        raise unsafe("the outcome would not mean what it should.")
+        raise unsafe("the edited file would not have the intended settings.")
     if result.bom != plan.document.bom or not _untouched_lines_stay(plan, result):
-        raise unsafe("the outcome would change other lines.")
+        raise unsafe("the edit would change other lines.")
     return result
 
 

@@ -152,7 +152,7 @@ def _explained(running: ClientConfig, of_files: ClientConfig, names: Collection[
 
     ``running`` was read with the options, and ``of_files`` without them.
     """
-    by_options = f"By Java options ({', '.join(names)})"
+    by_options = f"With the Java options ({', '.join(names)})"
     without_options = {problem.found for problem in of_files.problems}
     problems = [
         problem
@@ -162,8 +162,8 @@ def _explained(running: ClientConfig, of_files: ClientConfig, names: Collection[
     ]
     if None in (running.namespace, of_files.namespace) or running.namespace == of_files.namespace:
         return replace(running, problems=problems)
-    found = f"{by_options} the namespace is {running.namespace}, and by the file {of_files.namespace}."
-    do = "Write the right one into every node's file, and start the nodes without the option."
+    found = f"{by_options} the namespace is {running.namespace}, but the file says {of_files.namespace}."
+    do = "Write the right namespace into every node's file, and start the nodes without the option."
     return replace(running, kvs=None, problems=[*problems, Finding("config-invalid", found, do)])
 
 
@@ -245,17 +245,17 @@ def _mode(found: dict, install: Mapping, runtime: Mapping | None, version: str |
         if when:
             found["problems"].append(Finding("config-invalid", f"{sentence}{at(block)}."))
 
-    objects(leader is not None and remote, "There are both a leader block and a lock or timestamp block", leader)
-    objects(leader is not None and timelock is not None, "There are both a leader and a timelock block", timelock)
-    objects(remote and timelock is not None, "There are both a timelock and a lock or timestamp block", timelock)
+    objects(leader is not None and remote, "The file has both a leader and a lock or timestamp block", leader)
+    objects(leader is not None and timelock is not None, "The file has both a leader and a timelock block", timelock)
+    objects(remote and timelock is not None, "The file has a timelock and a lock or timestamp block", timelock)
     objects(
         remote and None in (timestamp, lock),
-        "There is only one of lock and timestamp; both or neither are needed",
+        "The file has only one of the blocks lock and timestamp; AtlasDB needs both or neither",
         timestamp or lock,
     )
     objects(
         (leader is not None or remote) and switch is not None and alone,
-        "timelockRuntime stands beside another source of timestamps",
+        "The configuration has both timelockRuntime and a leader, lock or timestamp block",
         switch,
     )
     if leader is not None:
@@ -282,7 +282,7 @@ def _mode(found: dict, install: Mapping, runtime: Mapping | None, version: str |
     servers = texts_of(listed, "servers", "serversList") if listed is not None else []
     found["timelock"] = ConfiguredTimelock(servers, client, shape)
     if not servers:
-        do = None if runtime else "If the servers stand in a runtime file, name it in atlasdb_runtime_config_path."
+        do = None if runtime else "If the servers are in a runtime file, name it in atlasdb_runtime_config_path."
         said = f"The configuration is for TimeLock, but names no server{at(source)}."
         found["problems"].append(Finding("config-invalid", said, do))
     return TIMELOCK

@@ -102,10 +102,10 @@ def _require_same_store(before, after, namespace: str) -> None:
             "config-namespace-mismatch", found, "Set dbName to the database's present name in every node's file."
         )
     if (after.mode, after.namespace) != (TIMELOCK, namespace):
-        raise unsafe("the outcome would have another namespace.")
+        raise unsafe("the edited file would have the wrong namespace.")
 
 
 _MAY_DIFFER = (
-    f"AtlasDB allows that where {OVERRIDE} is true (0.381.0 and later): write that into every node's file first, or"
+    f"AtlasDB 0.381.0 and later allows different names if {OVERRIDE} is true. Set that in every node's file first, or"
     " give the store the new name."
 )

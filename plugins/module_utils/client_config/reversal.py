@@ -68,7 +68,7 @@ def to_embedded(
         raise refuse_new_login(login.username)
     mode = read_config(install, runtime, version=version or None, **where).mode
     if mode not in (EMBEDDED, LEADER):
-        raise unsafe(f"the outcome would take its timestamps from {mode}.")
+        raise unsafe(f"the edited file would still have the timestamp source '{mode}'.")
     return Transformed.between((install_text, runtime_text), (install, runtime), ["TimeLock removed."])
 
 
@@ -78,8 +78,8 @@ def _login(install_text: str, root: str | None) -> str | None:
 
 def refuse_new_login(username: str) -> Refusal:
     """Return the refusal for a file that would keep the fence's login after a rollback."""
-    found = f"The login {username} would stay: no kept file has the former one and its password in the open."
-    do = "Write the former login and its password into the file, and restart no node."
+    found = f"The fence's login {username} cannot be replaced: no kept file has the old login with a plain password."
+    do = "Write the old login and its password into the configuration file. Do not restart any node."
     return Refusal("config-invalid", found, do)
 
 
@@ -171,13 +171,13 @@ def _require_writable(node: DocumentNode) -> None:
         one = resolved(one)
         if isinstance(one, Mapping):
             if len(one.names()) < len(one.entries):
-                raise unsafe(f"a key of the former file is not a single value{at(one)}.")
+                raise unsafe(f"a key of the kept file is not a single value{at(one)}.")
             inner = [part for entry in one.entries for part in (entry.key, entry.value)]
         else:
             inner = one.items if isinstance(one, Sequence) else []
         size += len(one.value) if isinstance(one, Scalar) else _SIGNS_OF_AN_ITEM * len(inner)
         if depth > DEEPEST or size > CONFIG_LIMIT.max_bytes:
-            raise unsafe(f"the former file's aliases stand for more than a configuration may have{at(node)}.")
+            raise unsafe(f"the kept file's YAML aliases expand beyond the size limit{at(node)}.")
         waiting += [(part, depth + 1) for part in inner]
 
 

@@ -75,4 +75,4 @@ def _require_only_servers_changed(before: ClientConfig, after: ClientConfig, ser
     listed = after.timelock.servers if after.timelock else []
     rest: SharedServiceSettings = {**after.shared(), "timelock_servers": before.shared()["timelock_servers"]}
     if in_order(listed) != in_order(servers) or rest != before.shared():
-        raise unsafe("the outcome would be another configuration.")
+        raise unsafe("the edit would not change exactly the list of servers.")

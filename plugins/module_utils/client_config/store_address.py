@@ -16,11 +16,9 @@ from .postgres_address import postgres_address
 from .store_settings import StoreAddress, is_unresolved
 from .values import mapping_of, text_of
 
-NOT_BUILT = ("oracle",)
-
 _SHARED = "sharedResourcesConfig"
 _OF_ANOTHER = UnsupportedKey(
-    "lets the clients of a process share connections, whichever hikariProperties each of them has"
+    "lets the AtlasDB clients of one process share connections, so hikariProperties may not apply"
 )
 
 
@@ -39,9 +37,9 @@ def store_address(
         return cassandra_address(block, runtime, namespace, overrides, version)
     if is_unresolved(kind):
         found = "The type of the store is a placeholder."
-        return StoreAddress(None, [Finding("config-secret-encrypted", found, "Write it into every node's file.")])
+        return StoreAddress(None, [Finding("config-secret-encrypted", found, "Write the type in every node's file.")])
     if kind != "relational":
-        return _unsupported(f"The store type is {kind}.")
+        return _unsupported(f"The store type {kind} is not supported.")
     connection = mapping_of(block, "connection", "keyValueService.connection")
     if connection is None:
         return StoreAddress(None, [Finding("config-invalid", f"keyValueService has no connection{at(block)}.")])
@@ -51,10 +49,8 @@ def store_address(
     if ddl_kind not in (None, database_kind):
         found = f"ddl is for {ddl_kind}, but connection is for {database_kind}{at(ddl)}."
         return StoreAddress(None, [Finding("config-invalid", found)])
-    if database_kind in NOT_BUILT:
-        return _unsupported(f"The database type {database_kind} is not supported.")
     if database_kind != "postgres":
-        return _unsupported(f"The database type is {database_kind}.")
+        return _unsupported(f"The database type {database_kind} is not supported.")
     if runtime is not None and text_of(runtime, "type", "the runtime keyValueService") != kind:
         runtime = None  # AtlasDB passes over a block of another type.
     address = postgres_address(connection, ddl, runtime, overrides, version)

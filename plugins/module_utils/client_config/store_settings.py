@@ -80,7 +80,7 @@ def unresolved(name: str, option: str) -> Finding:
     return Finding(
         "config-secret-encrypted",
         f"{name} of the store is encrypted or a placeholder.",
-        f"Only the service itself can resolve that: give {option} with atlasdb_kvs_overrides, a secret from a vault.",
+        f"Only the service can resolve it. Set {option} in atlasdb_kvs_overrides, and keep any secret in a vault.",
     )
 
 
@@ -108,7 +108,7 @@ def told_by(node: DocumentNode, key: str, name: str) -> str | Finding:
         return Finding(
             "config-invalid",
             f"The Java option {value.option} replaces {key} in {name}.",
-            "Give its value with atlasdb_kvs_overrides, or write it into every node's file and start them without it.",
+            "Set the value in atlasdb_kvs_overrides. Or write it into every node's file, and start without the option.",
         )
     if isinstance(node, Alias):
         return value.value if node.anchor == value.value else _misread(key, name, f"is the alias *{node.anchor}", node)
@@ -120,7 +120,7 @@ def told_by(node: DocumentNode, key: str, name: str) -> str | Finding:
 def _misread(key: str, name: str, how: str, node: DocumentNode) -> Finding:
     return Finding(
         "config-invalid",
-        f"{key} in {name} {how}, which AtlasDB reads as a different text{at(node)}.",
+        f"{key} in {name} {how}, so AtlasDB may read another value than is written{at(node)}.",
         f"Find out which {key} the service really uses, and write that in quotes into every node's file.",
     )
 
@@ -160,8 +160,8 @@ class Options:
         """
         unknown = sorted(set(map(key_name, overrides)) - {*self.names, *_TLS, "host", NAMESPACE})
         if unknown:
-            found = f"No option of the store is called {', '.join(unknown)}."
-            do = f"{_CORRECT} It may have {', '.join(sorted({*self.names, *_TLS, NAMESPACE}))}."
+            found = f"atlasdb_kvs_overrides has the unknown key {', '.join(unknown)}."
+            do = f"{_CORRECT} Its keys are {', '.join(sorted({*self.names, *_TLS, NAMESPACE}))}."
             return StoreAddress(None, [Finding("config-invalid", found, do)])
         given = given_of(overrides)
         if wrong := self._wrong_overrides(given):
@@ -193,7 +193,7 @@ class Options:
             elif key in ("tls", "validate_certs", "verify_names") and str(value).lower() not in _TRUE + _FALSE:
                 wrong[key] = f"is {value}, which is neither true nor false"
             elif key == "hosts" and any("://" in host or "@" in host[1:] for host in value):
-                wrong[key] = "has a URL or a login, and takes only names or addresses"
+                wrong[key] = "has a URL or a login, but takes only names or addresses"
             elif key == "service_login" and not is_login:
                 wrong[key] = "must have username and password, and nothing else"
         return [f"{key} in atlasdb_kvs_overrides {found}." for key, found in wrong.items()]

@@ -53,7 +53,7 @@ def templated(
             overrides=overrides,
         )
     except Refusal as refusal:
-        raise Refusal("config-template", f"{refusal.code}: {refusal.found}") from None
+        raise Refusal("config-template", f"The template's result gives {refusal.code}: {refusal.found}") from None
     if "install" in new.changed_files:
         raise Refusal("config-template", f"The template's result still needs these edits: {' '.join(new.summary)}")
     after = read_config(
@@ -105,8 +105,8 @@ def _diff(old_text: str, new: Document) -> str:
 
 
 def _require_usable(after: ClientConfig) -> None:
-    if after.problems:
-        raise Refusal("config-template", f"{after.problems[0].code}: {after.problems[0].found}")
+    for problem in after.problems:
+        raise Refusal("config-template", f"The template's result gives {problem.code}: {problem.found}")
     if after.mode != TIMELOCK:
         raise Refusal(
             "config-template", f"The template's result has the timestamp source '{after.mode}', not TimeLock."
@@ -118,7 +118,7 @@ def _require_same(before: ClientConfig, after: ClientConfig, also: tuple) -> Non
     for key in (*_SAME, *also):
         if old[key] != new[key]:
             raise Refusal(
-                "config-template", f"The template gives {key} as {new[key]}, and the service's file has {old[key]}."
+                "config-template", f"The template gives {key} as {new[key]}, but the service's file has {old[key]}."
             )
     if (before.kvs or {}).get("password") != (after.kvs or {}).get("password"):
-        raise Refusal("config-template", "The template gives the store another password than the service has.")
+        raise Refusal("config-template", "The template's database password differs from the one in the service's file.")

@@ -100,11 +100,7 @@ def to_timelock(
     shape = shape_for(version)
     wanted = _servers_list(timelock)
     if is_hold(install_text.encode(errors="replace")):
-        raise Refusal(
-            "config-invalid",
-            "The file is a hold, which a run wrote to keep the node down. The configuration is in the kept"
-            " file beside it.",
-        )
+        raise Refusal("config-invalid", "A run has held this file. The real configuration is the kept file beside it.")
 
     def plan(install: Document, runtime: Document | None) -> _Work:
         return _Work(install, runtime, root, runtime_root, shape, wanted, login, overrides)
@@ -114,7 +110,7 @@ def to_timelock(
     proven = proved(work.install, install), proved(work.runtime, runtime) if work.runtime else None
     again = plan(*proven)
     if again.install.changes or (again.runtime and again.runtime.changes):
-        raise unsafe("a second time would change it again.")
+        raise unsafe("repeating the edit would change the file again.")
     plans = [("install", work.install, again.install), ("runtime", work.runtime, again.runtime)]
     changed = [(name, before.document, after.document) for name, before, after in plans if before and before.changes]
     words = "".join(diff(name, before, after) for name, before, after in changed)
@@ -151,7 +147,7 @@ class _Work:
             settings["client"] = namespace.name
         elif not namespace.explicit:
             self.install.put(self._block, "namespace", namespace.name)
-            self.summary.append(f"{self._block.pointer}: namespace {namespace.name} written down.")
+            self.summary.append(f"{self._block.pointer}: namespace {namespace.name} added.")
         if shape == RUNTIME and runtime_block is not None:
             self._write_runtime(runtime_block, wanted)
         else:
@@ -208,11 +204,11 @@ def _servers_list(timelock: TimelockBlock) -> dict:
         name = SSL_OPTIONS["trust_store_path"]
         raise Refusal(
             "config-tls-missing",
-            f"There is no {name}, and an AtlasDB client does not start without one, even with http.",
+            f"timelock_client_ssl has no {name}. An AtlasDB client does not start without one, even with http.",
         )
     needy = [key for key in ("key_store_password", "key_store_key_alias") if ssl.get(key)]
     if needy and not ssl.get("key_store_path"):
-        found = f"There is {SSL_OPTIONS[needy[0]]}, but no {SSL_OPTIONS['key_store_path']}."
+        found = f"timelock_client_ssl has {SSL_OPTIONS[needy[0]]}, but no {SSL_OPTIONS['key_store_path']}."
         raise Refusal("config-tls-missing", found, "Name the key store in timelock_client_ssl, or remove that key.")
     return {
         "servers": servers,
@@ -228,7 +224,7 @@ def tls_problems(ssl: dict) -> list[Finding]:
         if said[kind].upper() not in ("", *_STORE_TYPES) and not is_unresolved(said[kind]):
             wrong[kind] = f"is {said[kind]}", f"Write one of {', '.join(_STORE_TYPES)}."
         if said[path].startswith("~"):
-            wrong[path] = f"is {said[path]}, and Java does not expand ~", "Write the whole path."
+            wrong[path] = f"is {said[path]}, and Java does not expand ~", "Write the absolute path."
     is_jks = said["key_store_type"] == "JKS" if said["key_store_type"] else said["key_store_path"].endswith(".jks")
     if said["key_store_path"] and is_jks and not said["key_store_password"]:
         wrong["key_store_password"] = "is missing, and a JKS key store needs it", "Add it, from a vault."
@@ -251,7 +247,7 @@ def _check_same(existing, wanted: dict, where: str) -> None:
     if set(servers) != set(wanted["servers"]):
         raise Refusal(
             "config-other-timelock",
-            f"{where} names {', '.join(servers) or 'no servers'}, not {', '.join(wanted['servers'])}.",
+            f"{where} lists {', '.join(servers) or 'no servers'} for TimeLock, not {', '.join(wanted['servers'])}.",
         )
     ssl = mapping_of(existing, "sslConfiguration", "sslConfiguration")
     keys = {_camel(name): name for name in ssl.names()} if ssl else {}
@@ -262,8 +258,8 @@ def _check_same(existing, wanted: dict, where: str) -> None:
     if different:
         raise Refusal(
             "config-other-timelock",
-            f"{where} names the same servers with another sslConfiguration: {', '.join(different)}.",
-            "Remove that block from the file, or set timelock_client_ssl to what it says.",
+            f"{where} has other TLS settings than timelock_client_ssl: {', '.join(different)}.",
+            "Remove that block from the file, or change timelock_client_ssl to match it.",
         )
 
 

@@ -45,13 +45,10 @@ def verify_hold_blocks_start(node: LocalNode) -> None:
         hold.require_intact(node.install, None)  # Somebody has released the node meanwhile.
     if not hold.is_intact(node.install, marker):
         disk.write(path, text, hold.original_ownership(node.install, marker))
-        raise Refusal(
-            "config-rewritten",
-            f"The start of {node.service.name} has written {path} over the hold (the file that keeps the node"
-            " from starting).",
-        )
+        found = f"The start of {node.service.name} has rewritten {path}, so a hold cannot keep the node down."
+        raise Refusal("config-rewritten", found)
     if evidence:
-        found = f"{node.service.name} was started while {path} was held, and {evidence}."
+        found = f"The hold on {path} does not keep {node.service.name} down: after a test start, {evidence}."
         raise Refusal("hold-impossible", found, "Name the file that the service reads in atlasdb_config_path.")
 
 
@@ -78,4 +75,4 @@ def _watch_for_startup(node: LocalNode, snapshot: ProcessSnapshot, command: Comm
         elif outcome.status != 0 or time.monotonic() > last_busy + _PROCESS_GRACE_SECONDS:
             return None
         time.sleep(_POLL_SECONDS)
-    return f"it has not ended after {node.service.start_timeout} s" if node.probe.look(snapshot).running else None
+    return f"it still runs after {node.service.start_timeout} s" if node.probe.look(snapshot).running else None

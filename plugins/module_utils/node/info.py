@@ -141,7 +141,7 @@ def _find_obstacle(
     change = (switching.read_record(node.install) or {}).get("change")
     if began < time.time() - node.service.start_timeout and (not change or change["served"]):
         return None
-    return f"it does not listen on port {', '.join(map(str, node.usual_ports))}, as it did before"
+    return f"it does not listen on port {', '.join(map(str, node.usual_ports))}, which it used before the stop"
 
 
 def _course(
@@ -214,7 +214,7 @@ def _require_commands(service: Service) -> None:
     """Check the commands now. Otherwise a missing one shows only with the node stopped and the store invalidated."""
     for option in ("start_command", "stop_command", "pid_file"):
         if not getattr(service, option):
-            found = f"atlasdb_{option} is not set, and without it the service cannot be stopped, seen and started."
+            found = f"atlasdb_{option} is not set. The service manager 'command' needs it."
             raise Refusal("probe-blind", found, f"Set atlasdb_{option}, or correct atlasdb_service_manager.")
     for option, (program, *_arguments) in (
         ("start_command", service.start_command),
@@ -225,7 +225,7 @@ def _require_commands(service: Service) -> None:
             # A command for a shell may begin with PASSWORD=secret.
             name = program.partition("=")[0]
             do = f"Correct atlasdb_{option}. If it needs a shell, write it as /bin/sh -c 'COMMAND'."
-            raise Refusal("probe-blind", f"{name} cannot be run on this node.", do)
+            raise Refusal("probe-blind", f"The program {name} is missing on this node, or is not executable.", do)
 
 
 def _holds(node: LocalNode, marker: HoldMarker, seen: Look) -> bool:

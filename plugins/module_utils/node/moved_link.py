@@ -39,7 +39,7 @@ def check_release_link_not_moved(node: LocalNode, run_id: str | None, is_staged_
             if is_ours and os.lstat(link).st_ctime >= noted_at:
                 found = (
                     f"The link {link} was moved from {release} to {os.path.realpath(link)} during a run. The node's"
-                    f" {'hold' if is_held else 'new configuration'} has stayed behind."
+                    f" {'hold' if is_held else 'new configuration'} is still in {release}."
                 )
                 return Refusal("config-changed", found, f"Pause the deployment, and point the link at {release} again.")
     return None

@@ -87,5 +87,5 @@ def _beside(path: str, variable: str) -> Beside:
         raise Refusal("config-missing", f"{path!r} is not an absolute path.", do)
     if not path.isprintable():
         # Such a path could span several lines in the hold and in the unit's drop-in.
-        raise Refusal("config-missing", f"{path!r} has characters that no path of a configuration has.", do)
+        raise Refusal("config-missing", f"The path {path!r} contains unprintable characters.", do)
     return Beside(os.path.normpath(path))

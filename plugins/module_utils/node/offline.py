@@ -30,11 +30,11 @@ _LAST_POLL_SECONDS = 0.25
 _KILLED_SECONDS = 10.0
 # A socket closes with its process, but the kernel needs time to clean up.
 _PORT_SECONDS = 3.0
-_FIND_IT = "On the node, ss -tnp shows to root which process has them. Stop it."
+_FIND_IT = "Run ss -tnp as root on the node to find the process with these connections, and stop it."
 # After this many new processes without a moment between them, the service is not going to be seen gone.
 _RESTARTS = 5
 PAUSE_IT = (
-    "Pause what restarts it, such as a watchdog, monit, cron or a unit's Restart=, or stop the service by a command"
+    "Pause whatever restarts the service, such as a watchdog, monit, cron or a unit's Restart=. Or use a stop command"
     " that keeps it down, such as sv down or monit stop."
 )
 
@@ -61,7 +61,7 @@ class Restarts:
         return f"Something restarts {self._node.service.name}: it has started process {_list(self.pids)}."
 
     def refusal(self, look: Look) -> Refusal:
-        return Refusal("node-still-running", f"{self.found} Its manager says: {look.state.words}.", PAUSE_IT)
+        return Refusal("node-still-running", f"{self.found} Service manager: {look.state.words}.", PAUSE_IT)
 
 
 def would_change(node: LocalNode, stop: bool, planned: list[ProcessOrPod]) -> bool:
@@ -139,11 +139,11 @@ def _take_again(node: LocalNode, marker: HoldMarker, look: Look, progress: dict)
     switched = switching.is_done(node.install, record, (switching.SWITCHED, switching.REVERSED), marker)
     if hold.retake(node.install, marker, record["sha256"] if switched else None):
         progress["changed"] = True
-        progress["noticed"].append("A hold that had been cut short, or undone, was completed.")
+        progress["noticed"].append("The node's hold was incomplete or undone, so the run has held it again.")
     of_before = node.probe.of_before(look.processes, marker["seen"])
     late = [process.pid for process in look.processes if process not in of_before]
     if late:
-        progress["noticed"].append(f"Process {_list(late)} had been started although the node was held.")
+        progress["noticed"].append(f"Process {_list(late)} was started although the node was held.")
 
 
 def stop_service(
@@ -178,12 +178,12 @@ def stop_service(
     said = f": {outcome}" if outcome else f" had not ended after {service.stop_timeout} s"
     look = node.probe.look(seen)
     spared = sorted(process.pid for process in set(look.processes) - set(node.probe.proved(look, planned)))
-    unproved = f" Process {_list(spared)} got no signal: it is not proved to be the service's own." if spared else ""
+    unproved = f" Process {_list(spared)} got no signal, because it may not be the service's." if spared else ""
     do = None
     if outcome is not None and outcome.status in (None, 126, 127):
         do = "Correct the stop command: it cannot be run."
     elif spared:
-        do = f"See what process {_list(spared)} is. End it if it is the service's; if not, correct atlasdb_pid_file."
+        do = f"Check process {_list(spared)}. If it is the service's, stop it. If not, correct atlasdb_pid_file."
     raise still_running(node, look, seen, f" The stop command{said}.{unproved}", restarts, do)
 
 
@@ -271,8 +271,8 @@ def still_running(
 def _still_running(node: LocalNode, look: Look, more: str, do: str | None = None) -> Refusal:
     who = f"Process {_list(look.pids)} of {node.service.name} is" if look.pids else f"{node.service.name} may be"
     suspended = " ".join(map(str, node.probe.suspended(look)))
-    do = f"It is suspended: kill -CONT {suspended} lets it end." if suspended else do
-    return Refusal("node-still-running", f"{who} alive; its manager says: {look.state.words}.{more}", do)
+    do = f"The process is suspended. Let it exit with: kill -CONT {suspended}" if suspended else do
+    return Refusal("node-still-running", f"{who} still running. Service manager: {look.state.words}.{more}", do)
 
 
 def require_held(node: LocalNode, marker: HoldMarker | None) -> HoldMarker:
@@ -282,9 +282,9 @@ def require_held(node: LocalNode, marker: HoldMarker | None) -> HoldMarker:
         if node.probe.is_restarted(look, marker["seen"]):
             raise Refusal(
                 "hold-impossible",
-                f"{node.install.path} has been rewritten while the node was held: its old file was put back, and it"
-                f" was started (process {_list(look.pids)}).",
-                "Stop the node now, and pause whoever did that, usually configuration management.",
+                f"{node.install.path} has been rewritten while the node was held: something restored the old file, and"
+                f" started the service (process {_list(look.pids)}).",
+                "Stop the node now, and pause whatever did that, usually configuration management.",
             )
     return hold.require_intact(node.install, marker)
 
@@ -310,7 +310,7 @@ def prove(node: LocalNode, store: Endpoints | None, restarts: Restarts | None = 
     while in_doubt := sorted(set(look.listening) - set(node.probe.lost_ports(look))):
         if time.monotonic() > deadline:
             who = describe_port_holders(node.probe.port_holders(look))
-            raise Refusal("port-still-open", f"Something listens on port {_list(in_doubt)}{who and ': '}{who}.")
+            raise Refusal("port-still-open", f"Port {_list(in_doubt)} is still open after the stop{who and ': '}{who}.")
         time.sleep(_LAST_POLL_SECONDS)
         look = node.probe.look(seen)
     unconnected = [_prove_unconnected(node, store, seen)] if store else []

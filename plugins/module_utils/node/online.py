@@ -26,7 +26,7 @@ from .commands import launch, logind
 from .commands.as_service import resolve_hosts_as_service
 from .commands.command import Command, Outcome
 from .failed_start import kinds
-from .failed_start.cause import StartDiagnoser
+from .failed_start.cause import StartDiagnoser, add_evidence
 from .files import disk, hold, switching
 from .files.epoch import Run
 from .files.lock import is_wanted
@@ -54,13 +54,13 @@ _REST_SHARE = 3
 _GONE_SECONDS = 5.0
 # A service whose process was replaced this often during one start is restarted by something else.
 _REPLACED = 2
-_WHO_CHANGED_IT = "Find who changed the file, usually configuration management, and stop that."
-_SEE_LOG = "Fix what the node's log says, on the node or in the inventory."
-_CHECK_COMMAND = "Fix what the node's log says. If it shows no start, correct atlasdb_start_command."
-_MAY_BE_SLOW = f"{_SEE_LOG} If it only starts slowly, raise atlasdb_start_timeout."
+_WHO_CHANGED_IT = "Find what changed the file, usually configuration management, and pause it."
+_SEE_LOG = "Fix the error in the node's log, on the node or in the inventory."
+_CHECK_COMMAND = "Fix the error in the node's log. If the log shows no start, correct atlasdb_start_command."
+_MAY_BE_SLOW = f"{_SEE_LOG} If the service only starts slowly, raise atlasdb_start_timeout."
 _SLOW_TO_END = (
-    "It was told to end. See in its log why it takes so long, or end it with kill and its number. Once it has ended,"
-    " the node is down until a run starts it."
+    "The process was told to stop. Check in its log why that takes so long, or end it with kill PID. After that, the"
+    " node stays down until a run starts it."
 )
 _DONE = (switching.SWITCHED, switching.REVERSED)
 
@@ -72,6 +72,11 @@ class _Missing(NamedTuple):
     do: str = _SEE_LOG
     code: str = "node-unhealthy"
     kind: str = kinds.NOT_SERVING
+    may_hang: bool = False
+    """Whether the process may be stuck in its start, so that another start might help."""
+
+
+_stuck = partial(_Missing, do=_MAY_BE_SLOW, may_hang=True)
 
 
 def switch_in(
@@ -115,15 +120,14 @@ def put_back(
     if switched if not kept else marker and switching.is_done(node.install, record, _DONE, marker):
         raise Refusal(
             "config-mixed-active",
-            f"{node.install.path} is the new configuration, switched in by run {record['run_id']}.",
-            "If the store is invalidated, that file is right. If it is active, stop the service, and find out why"
-            " the node has that file.",
+            f"{node.install.path} cannot be restored: run {record['run_id']} has installed the new configuration.",
+            "If the store is invalidated, the new file is the right one. If the store is active, stop the service, and"
+            " find out why the node has the new file.",
         )
     if marker is None:
         current = disk.read(node.install.path)
         if current is not None and is_hold(current):
-            found = f"{node.install.path} is a hold, but {node.install.marker} is gone."
-            raise Refusal("hold-impossible", found, hold.WHO_REMOVED_IT)
+            raise hold.refuse_missing_marker(node.install)
         return _clear(node, effects)
     _require_hold_or_original(node, marker)
     require_permit(permit or {}, run.guard, marker["sha256"], OWN)
@@ -140,8 +144,7 @@ def put_back(
 
 def _require_hold_or_original(node: LocalNode, marker: HoldMarker) -> None:
     if not (hold.is_intact(node.install, marker) or hold.is_original(node.install, marker)):
-        found = f"{node.install.path} has been rewritten while the node was held."
-        raise Refusal("hold-impossible", found, hold.GIVE_BACK)
+        raise hold.refuse_rewritten(node.install)
 
 
 def prove_configured(node: LocalNode, restarts: Restarts | None = None) -> dict:
@@ -151,9 +154,9 @@ def prove_configured(node: LocalNode, restarts: Restarts | None = None) -> dict:
     """
     record = switching.read_record(node.install)
     if hold.read_marker(node.install) or not switching.is_done(node.install, record, _DONE, None):
-        raise Refusal("proof-missing", f"{node.install.path} is not the file that the run put there.", _WHO_CHANGED_IT)
+        raise Refusal("proof-missing", f"{node.install.path} is not the file that the run installed.", _WHO_CHANGED_IT)
     Starting(node, [], restarts=restarts).is_needed()
-    detail = f"{node.install.path} is what run {record['run_id']} switched in, and no older process lives"
+    detail = f"{node.install.path} is the file that run {record['run_id']} installed, and no older process runs"
     return {"kind": "configured", "how": record["how"], "seen_before": record["was_running"], "detail": detail}
 
 
@@ -163,7 +166,7 @@ def _require_as_looked_at(node: LocalNode, looked_at: ConfigHashes) -> None:
         current = disk.read(beside.path) if beside is not None else None
         if (disk.sha256(current) if current is not None else None) != sha256:
             path = (beside or node.install).path
-            raise Refusal("config-changed", f"{path} is not what it was when this run looked at it.", _WHO_CHANGED_IT)
+            raise Refusal("config-changed", f"{path} has changed since this run read it.", _WHO_CHANGED_IT)
 
 
 def _another_is_staged(node: LocalNode, record: LastConfigSwitch) -> bool:
@@ -214,6 +217,15 @@ def wants_start(node: LocalNode, state: str) -> bool:
     return is_back and (record["was_running"] or node.manager.starts_on_demand)
 
 
+def _leave(command: Command | None) -> None:
+    if command:
+        command.leave()
+
+
+def _with_advice(failure: FailedStart, more: str) -> FailedStart:
+    return FailedStart(failure.code, failure.found, f"{failure.do} {more}", failure.cause_kind, failure.cause)
+
+
 def _pause(began: float) -> None:
     seconds = (time.monotonic() - began) * _POLL_SHARE
     time.sleep(min(max(seconds, _FIRST_POLL_SECONDS), _LAST_POLL_SECONDS))
@@ -225,7 +237,7 @@ class Starting:
     The service must connect to one of ``endpoints`` (TimeLock's ``host:port``), unless the list is empty.
     ``rewritten`` has the files that the start has written anew, and ``started`` whether the start command was run.
     ``was_healthy`` says that the health URL has accepted the login earlier in this run.
-    ``withheld`` are the saved variables without which a second start was made, after the first had failed.
+    ``withheld`` are the saved variables that the last start did not get.
     """
 
     def __init__(
@@ -238,6 +250,7 @@ class Starting:
         self.started = False
         self.withheld: tuple[str, ...] = ()
         self._as_login = False
+        self._doubt_limit = launch.Doubt.CERTAIN
         self._restarts = restarts or Restarts(node)
         self._mains: set[int] = set()
         self._while_held = switching.while_held(node)
@@ -266,9 +279,9 @@ class Starting:
         if old := self._older(look):
             raise Refusal(
                 "node-still-running",
-                f"Process {', '.join(str(one.pid) for one in old)} of {self._node.service.name} is older than its"
-                " configuration.",
-                "It may use the old one: stop it by hand, and see that it is gone.",
+                f"Process {', '.join(str(one.pid) for one in old)} of {self._node.service.name} started before its"
+                " configuration file last changed.",
+                "The process may still use the old configuration: stop it by hand, and check that it is gone.",
             )
         self._cause.ignore_previous_exit(look)
         return not look.running
@@ -299,8 +312,10 @@ class Starting:
         manager = self._node.manager
         self.started = True
         manager.before_start()
-        options = launch.build_start_options(self._node, self._user, self._as_login, self.withheld)
-        return Command(manager.start, manager.folder, False, options)
+        options = launch.build_start_options(self._node, self._user, self._as_login, self._doubt_limit)
+        command = Command(manager.start, manager.folder, False, options)
+        self.withheld = command.launch.withheld
+        return command
 
     def await_service(self, command: Command | None) -> tuple[dict, float]:
         """Wait until the service serves. Return the proof, and the time.monotonic from before the look behind it.
@@ -347,12 +362,15 @@ class Starting:
                     try:
                         self._conclude(command, missing, look, outcome)
                     except FailedStart as failure:
-                        return self._start_as_by_hand(failure, command, bool(is_idle))
+                        return self._start_as_by_hand(failure, command, look, bool(missing and missing.may_hang))
+                    finally:
+                        _leave(command)
                     self._keep_sight(look)
                     return proof, looked_at
             if look.running and not has_strays and is_wanted(self._node.install, self._epoch):
+                _leave(command)
                 self._conclude(command, None, look, outcome)
-                raise Refusal("operator-lock-lost", f"A later run wants {self._node.service.name}, which is starting.")
+                raise Refusal("operator-lock-lost", f"A newer run took over while {self._node.service.name} started.")
             # A look reads every process of the host, and so slows the service's start. A health check is cheap.
             if well:
                 time.sleep(min(_REST_SHARE * (time.monotonic() - looked_at), _LOOK_SECONDS))
@@ -362,22 +380,32 @@ class Starting:
                 if not answer["ok"]:
                     _pause(began)
 
-    def _start_as_by_hand(self, failure: FailedStart, command: Command | None, has_ended: bool) -> tuple[dict, float]:
-        """Start a service that ``has_ended`` again, without the saved variables that may be the cause of that.
+    def _start_as_by_hand(
+        self, failure: FailedStart, command: Command | None, look: Look, may_hang: bool
+    ) -> tuple[dict, float]:
+        """Start a service that has ended or ``may_hang`` again, without the saved variables that may be the cause.
 
-        Raises the ``failure``, with what the run has supplied, if that does not help.
+        Raises the ``failure`` if that does not help.
         """
-        if command is None or self.withheld or failure.cause_kind in kinds.NODE_LOCAL_KINDS:
+        if command is None or self._doubt_limit != launch.Doubt.CERTAIN or failure.cause_kind in kinds.NODE_LOCAL_KINDS:
             raise failure
-        if has_ended and command.launch.doubtful:
-            self.withheld = command.launch.doubtful
+        limit = launch.Doubt.LIKELY if look.running else launch.Doubt.POSSIBLE
+        suspects = [name for name, doubt in command.launch.supplied if doubt >= limit]
+        if not suspects or (look.running and not may_hang):
+            raise failure
+        if look.running:
             try:
-                return self.await_service(self.start())
-            except FailedStart as second:
-                # The gate must hear of a process that runs, and is not on TimeLock.
-                failure = second if self._node.probe.look(self._seen).running else failure
-        do = failure.do + launch.describe_supplied(command.launch, self.withheld)
-        raise FailedStart(failure.code, failure.found, do, failure.cause_kind, failure.cause)
+                self._stop(Restarts(self._node))
+            except Refusal:
+                raise _with_advice(failure, "The run could not stop the process for a second start.") from None
+            command.kill()
+        self._doubt_limit = limit
+        try:
+            return self.await_service(self.start() if self.is_needed() else None)
+        except FailedStart as second:
+            # The gate must hear of a process that runs, and is not on TimeLock.
+            failure = second if self._node.probe.look(self._seen).running else failure
+        raise _with_advice(failure, f"A second start without {launch.list_names(suspects)} failed too.")
 
     def _prove(self, look: Look, answer: HealthCheckResult | None, is_last: bool) -> tuple[dict, _Missing | None]:
         seen = self._node.probe.sight(look)
@@ -387,31 +415,32 @@ class Starting:
             do = _CHECK_COMMAND if self._node.service.manager == "command" else _SEE_LOG
             return proof, _Missing("it has no process", do, kind=kinds.PROCESS_EXITED)
         if self._end_strays(look):
-            return proof, _Missing("something has started it while it was held", offline.PAUSE_IT)
+            return proof, _Missing("something else started it while the node was held", offline.PAUSE_IT)
         if self._older(look):
             return proof, _Missing("its process is older than its configuration", "Stop that process by hand.")
         if not look.state.main | look.state.others:
             # The process was found only by its likeness, which the next run may not know.
-            do = "See that its start writes the pid file, and that atlasdb_pid_file names that file."
-            return proof, _Missing("its manager does not see its process", do)
+            do = "Check that the start command writes a pid file, and that atlasdb_pid_file names that file."
+            return proof, _Missing("its service manager does not see its process", do, may_hang=True)
         closed = sorted(set(self._node.service.ports) - set(listening))
         if closed:
             kind = kinds.PORT_TAKEN if set(closed) & set(seen["listening"]) else kinds.NOT_SERVING
-            return proof, _Missing(f"it does not listen on port {', '.join(map(str, closed))}", _MAY_BE_SLOW, kind=kind)
+            return proof, _stuck(f"it does not listen on port {', '.join(map(str, closed))}", kind=kind)
         if awaited := self._list_awaited_ports(look, seen, is_last):
-            what = f"it does not listen on port {', '.join(map(str, awaited))}, as it did before"
-            return proof, _Missing(what, f"{_MAY_BE_SLOW} If its ports have changed, set atlasdb_service_ports.")
+            what = f"it does not listen on port {', '.join(map(str, awaited))}, which it used before the stop"
+            return proof, _stuck(what, do=f"{_MAY_BE_SLOW} If its ports have changed, set atlasdb_service_ports.")
         proof["health"] = answer
         is_healthy, version = bool(answer and answer["ok"]), self._node.service.atlasdb_version
         if is_client_waiting(self._node, look, self._log_path, is_healthy, version):
-            return proof, _Missing(WAITING, _MAY_BE_SLOW)
+            return proof, _stuck(WAITING)
         if answer is not None and not answer["ok"]:
-            return proof, _Missing(answer["detail"], _MAY_BE_SLOW, kind=kinds.classify_health_failure(answer).kind)
+            kind = kinds.classify_health_failure(answer).kind
+            return proof, _stuck(answer["detail"], kind=kind, may_hang=kind != kinds.HEALTH_LOGIN_REFUSED)
         if self._endpoints:
             proof["timelock"] = self._list_connected_servers(look, seen)
             if not proof["timelock"]:
-                what = f"it holds no connection to any of {', '.join(self._endpoints)}"
-                do = "Fix what the node's log and configuration show, on the node or in the inventory."
+                what = f"it has no connection to any of TimeLock's servers {', '.join(self._endpoints)}"
+                do = "Check the node's log and configuration file, and fix the cause on the node or in the inventory."
                 return proof, _Missing(what, do, "node-not-on-timelock")
         return proof, None
 
@@ -441,25 +470,26 @@ class Starting:
         return any(one["how"] == UNDONE for one in self.rewritten)
 
     def _conclude(self, command: Command | None, missing: _Missing | None, look: Look, outcome: Outcome | None) -> None:
-        """Let go of the command, and raise Refusal unless nothing is ``missing`` and the configuration is intact."""
+        """Raise Refusal unless nothing is ``missing`` and the configuration is intact."""
         undone = self._undone()
         if command:
             # A command that hangs without a service would keep the node's lock, and might start the service later.
-            (command.leave if look.running else command.kill)()
+            if not look.running:
+                command.kill()
             self._watch.record_rewrites(self.rewritten)
             if not self._outlive_login(command.launch, look) and missing is None:
-                do = "Let Ansible become root, or run on the node: loginctl enable-linger, with the login's name."
-                missing = _Missing("it ends when Ansible logs out, by logind", do)
+                do = "Let Ansible become root, or run on the node, for Ansible's user: loginctl enable-linger USER."
+                missing = _Missing("systemd-logind will kill it when Ansible logs out", do)
         if missing is None and not undone:
             return
         name = self._node.service.name
-        ended = f" The start command: {outcome or 'it has not ended'}." if command else ""
+        ended = f" Start command: {outcome or 'still running'}." if command else ""
         told = self._cause.diagnose(look, command.printed() if command else "", outcome.status if outcome else None)
-        said = f"Its manager says: {look.state.words}.{ended} {told.evidence}"
         paths = " and ".join(one["path"] for one in self.rewritten if one["how"] != SAME)
         if missing is None or undone:
-            found = f"The start of {name} has rewritten {paths}, and undone what this run had put there."
-            raise Refusal("config-rewritten", f"{found} {self._take_down()}" + (f" {said}" if missing else ""))
+            found = f"The start of {name} has rewritten {paths}, which undid this run's change."
+            found = add_evidence(f"{found} {self._take_down()}", told.evidence if missing else "", "")
+            raise Refusal("config-rewritten", found)
         taken = describe_port_holders(self._node.probe.port_holders(look))
         kind, line = told.choose_cause(kinds.FailureCause(missing.kind, missing.what), taken)
         if outcome is not None and outcome.status in (None, 126, 127) and not look.running and not taken:
@@ -468,10 +498,13 @@ class Starting:
         found, do = f"{line}. {name} does not serve after its start{lacks}.", missing.do
         found += f" Its last process {told.ended}." if told.ended and told.ended not in line else ""
         if len(replaced := self._mains - set(look.pids)) >= _REPLACED:
-            found += f" Something restarts it: {len(replaced)} of its processes have ended."
+            found += f" Something keeps restarting it: {len(replaced)} of its processes have ended."
             do = f"{_SEE_LOG} {offline.PAUSE_IT}"
-        rewritten = f" The start has rewritten {paths}." if paths else ""
-        raise FailedStart(missing.code, f"{found}{rewritten} {said}", kinds.ADVICE_BY_KIND.get(kind, do), kind, line)
+        found += f" The start has rewritten {paths}." if paths else ""
+        do = kinds.ADVICE_BY_KIND.get(kind, do)
+        do += launch.describe_supplied(command.launch) if command and kind not in kinds.NODE_LOCAL_KINDS else ""
+        found = add_evidence(f"{found} Service manager: {look.state.words}.{ended}", told.evidence, do)
+        raise FailedStart(missing.code, found, do, kind, line)
 
     def _outlive_login(self, how: launch.LaunchOptions, look: Look) -> bool:
         """Take the service out of any session that it is still in, and return whether it outlives that."""
@@ -488,17 +521,19 @@ class Starting:
             return None
         was, name = logind.get_user_name(self._user["uid"]), self._node.service.name
         user = logind.get_user_name(now[0])
-        return f"{name} ran as {was}, and runs as {user} now. Have its start command choose the user."
+        return f"{name} ran as the user {was}, but now runs as {user}. Make its start command switch to {was}."
+
+    def _stop(self, restarts: Restarts) -> None:
+        offline.stop_service(self._node, self._node.probe.describe(self._node.probe.look(self._seen)), None, restarts)
 
     def _take_down(self) -> str:
         """Stop a service that may take its timestamps from the wrong place, and say how that went."""
         restarts = Restarts(self._node)
         try:
-            seen = self._node.probe.describe(self._node.probe.look(self._seen))
-            offline.stop_service(self._node, seen, None, restarts)
+            self._stop(restarts)
         except Refusal as refusal:
-            return f"Stop it now: it may issue timestamps that were issued before. {refusal.found}"
+            return f"Stop the service now: it may repeat timestamps. {refusal.found}"
         self._watch.restore_files()
         if restarts.pids:
-            return f"{restarts.found} Pause that now: it may issue timestamps that were issued before."
-        return "The service is stopped, and has this run's file again."
+            return f"{restarts.found} Pause whatever restarts it now: the service may repeat timestamps."
+        return "The run has stopped the service, and installed its own file again."

@@ -53,7 +53,7 @@ class Service:
         """
         for option in ("unit", "start_command", "stop_command", "pid_file", "manager_user", "manager_command"):
             if "\0" in (options.get(option) or ""):
-                found = f"The service's {option} {options[option]!r} holds a character NUL."
+                found = f"The service's {option} {options[option]!r} contains a NUL character."
                 variable = "atlasdb_service_unit" if option == "unit" else f"atlasdb_{option}"
                 raise Refusal("probe-blind", found, f"Correct {variable}.")
         headers, login = _health_secrets(options.get("health_secrets_b64") or "")
@@ -84,7 +84,7 @@ def _check_health_timeout(seconds: float | None) -> float:
     """Return the ``seconds`` for an answer of the health URL, or the default. Raises Refusal if they are unusable."""
     if seconds is not None and not 0 < seconds <= _LONGEST_HEALTH_TIMEOUT:
         do = f"Set atlasdb_health_timeout to more than 0 seconds, and at most {_LONGEST_HEALTH_TIMEOUT}."
-        raise Refusal("inventory-vars-invalid", f"The time-out of the health URL is {seconds:g} s.", do)
+        raise Refusal("inventory-vars-invalid", f"The timeout of the health URL is {seconds:g} s.", do)
     return seconds or Service.health_timeout
 
 
@@ -96,7 +96,7 @@ def _health_secrets(encoded: str) -> tuple[dict[str, str], str]:
         login = found.get("login")
         return headers, f"{login['username']}:{login['password']}".rstrip("\r\n") if login else ""
     except (ValueError, LookupError, TypeError, AttributeError):
-        do = "Let atlasdb_health_login have a username and a password, and atlasdb_health_headers be a dictionary."
+        do = "Give atlasdb_health_login a username and a password, and make atlasdb_health_headers a dictionary."
         raise Refusal("inventory-vars-invalid", "The login for the health URL cannot be read.", do) from None
 
 

@@ -20,7 +20,7 @@ from .commands.as_service import ExecutionContext
 from .commands.command import Command
 from .commands.launch import LaunchOptions
 from .commands.program import Setting
-from .failed_start.cause import excerpt_log
+from .failed_start.cause import add_evidence, excerpt_log
 from .files import disk, switching
 from .files.file_view import ProcessFileView
 from .files.names import Beside
@@ -56,7 +56,7 @@ def parse_validate_command(command: str) -> list[str]:
         found = f"atlasdb_validate_command cannot be split into arguments: {error}."
         raise Refusal("inventory-vars-invalid", found, _COMMAND_ADVICE) from None
     if "\0" in command or "%s" not in _PLACEHOLDER.findall(command):
-        found = "atlasdb_validate_command must be a command with %s in it, which stands for the new file."
+        found = "atlasdb_validate_command must contain %s, which stands for the path of the new file."
         raise Refusal("inventory-vars-invalid", found, _COMMAND_ADVICE)
     return words
 
@@ -65,7 +65,7 @@ def validate_new_config(node: LocalNode, marker: HoldMarker | None, command: str
     """Run the validation ``command`` on copies of the ``new`` files; raise Refusal ``config-invalid`` if it fails."""
     words = parse_validate_command(command)
     if node.runtime is None and "%r" in _PLACEHOLDER.findall(command):
-        found = "atlasdb_validate_command has %r, and there is no atlasdb_runtime_config_path."
+        found = "atlasdb_validate_command contains %r, but atlasdb_runtime_config_path is not set."
         raise Refusal("inventory-vars-invalid", found, _COMMAND_ADVICE)
     files = [("%s", node.install, new.install)]
     if node.runtime is not None and new.runtime is not None:
@@ -119,15 +119,14 @@ def _run_validate_command(
         raise Refusal(
             "inventory-vars-invalid", found, f"{_COMMAND_ADVICE} It runs without a shell, as the service's user."
         )
-    ended = f"has not ended within {node.service.start_timeout} s" if outcome is None else f"ends with {outcome}"
+    ended = f"did not end within {node.service.start_timeout} s" if outcome is None else f"failed with {outcome}"
     printed = excerpt_log(running.printed(), secrets)
-    raise Refusal(
-        "config-invalid",
-        f"With the new configuration for {node.install.path}, atlasdb_validate_command {ended}."
-        + (f" It printed: [{printed}]." if printed else ""),
-        "Correct what it names, in the node's file or in the inventory; --check --diff shows what the run would change."
-        " If the configuration is right, correct atlasdb_validate_command.",
+    found = f"With the new configuration for {node.install.path}, atlasdb_validate_command {ended}."
+    do = (
+        "Fix that error in the node's file or in the inventory; --check --diff shows what the run would change."
+        " If the configuration is right, correct atlasdb_validate_command."
     )
+    raise Refusal("config-invalid", add_evidence(found, printed and f"It printed: [{printed}].", do), do)
 
 
 def _choose_cwd_and_launch_options(

@@ -74,16 +74,16 @@ class ExecutionContext:
                 os.setgid(self.user["gid"])
                 os.setuid(self.user["uid"])
         except OSError as error:
-            raise RunAsServiceError(f"the service's folder or user cannot be taken: {error.strerror}") from None
+            raise RunAsServiceError(f"the switch to the service's user or folder failed: {error.strerror}") from None
 
     def _enter_namespaces(self) -> None:
         if self.is_container_down:
-            raise RunAsServiceError("the service's container does not run")
+            raise RunAsServiceError("the service's container is not running")
         if self.pid is not None and os.geteuid() == 0:
             try:
                 linux_namespaces.enter_namespaces(self.pid)
             except OSError as error:
-                raise RunAsServiceError(f"the service's namespaces cannot be entered: {error.strerror}") from None
+                raise RunAsServiceError(f"the service's Linux namespaces cannot be entered: {error.strerror}") from None
             return
         for link, what in (("root", "a file system"), ("ns/net", "a network")):
             with contextlib.suppress(OSError):  # no process, or none that this login may see
@@ -143,4 +143,4 @@ def _enter_and_run(context: ExecutionContext, work: Callable[[], object]) -> dic
     except RunAsServiceError as error:
         return {"why": str(error)}
     except Exception as error:  # its message might quote a secret
-        return {"why": f"the check ended with {type(error).__name__}"}
+        return {"why": f"the check failed with {type(error).__name__}"}

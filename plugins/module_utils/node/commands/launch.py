@@ -13,7 +13,8 @@ import re
 import resource
 import shlex
 import shutil
-from collections.abc import Collection
+from collections.abc import Sequence
+from enum import IntEnum
 from typing import NamedTuple
 
 from ...findings import NOTE, WOULD_NOT_START, Finding, FindingData
@@ -42,7 +43,8 @@ _UNSAFE_FOR_ROOT = re.compile(
 _JAVA_AGENT_OPTION = re.compile(r"(?:^|\s+)-(?:javaagent:|agentlib:|agentpath:|Xrun)\S*")
 """A Java agent's option, which keeps Java from starting if given twice. A script may append it to what it inherits."""
 _JAVA_VARIABLE = re.compile(r"\w*(JAVA|JDK|JRE|JVM|CLASSPATH)\w*|LD_\w+")
-_MAX_NAMES = 12
+_PATH_IN_OPTION = re.compile(r"[=:](/[\w.][^\s:,]*)")
+_MAX_NAMES = 8
 
 _SU_COMMAND = re.compile(r"(?<![\w.-])(su|runuser)\s")
 _USER_SWITCH_COMMAND = re.compile(
@@ -65,6 +67,18 @@ _NEEDS_ROOT_MESSAGE = re.compile(
 )
 
 
+class Doubt(IntEnum):
+    """How likely a saved variable is out of date. The less a second start can lose, the less doubt justifies it."""
+
+    NONE = 0
+    POSSIBLE = 1
+    """A start that has left no process is repeated without it."""
+    LIKELY = 2
+    """A process that does not serve is also stopped, and started without it."""
+    CERTAIN = 3
+    """No start gets it."""
+
+
 class LaunchOptions(NamedTuple):
     """The user, environment and systemd scope with which a service's start or stop command is run.
 
@@ -73,25 +87,25 @@ class LaunchOptions(NamedTuple):
     ``scope`` names the service, if what the command leaves behind is to live outside the login's control group. With
     ``opens_session`` it leaves only after its start: outside a session, su opens one, which may take it along.
 
-    ``supplied`` names the saved variables that a start by hand from this login would lack. Those in ``doubtful`` may
-    be out of date.
+    ``supplied`` are the saved variables that a start by hand from this login would lack, the most doubtful first.
+    ``withheld`` are the saved variables that this start does not get.
     """
 
     user: ProcessUser | None = None
     setting: Setting | None = None
     scope: str | None = None
     opens_session: bool = False
-    supplied: tuple[str, ...] = ()
-    doubtful: tuple[str, ...] = ()
+    supplied: tuple[tuple[str, Doubt], ...] = ()
+    withheld: tuple[str, ...] = ()
 
 
 def build_start_options(
-    node: LocalNode, user: ProcessUser | None, as_login: bool = False, without: Collection[str] = ()
+    node: LocalNode, user: ProcessUser | None, as_login: bool = False, limit: Doubt = Doubt.CERTAIN
 ) -> LaunchOptions:
     """Return the user, environment and systemd scope with which to run the service's start command.
 
     The service ran as ``user``. With ``as_login`` the command runs as Ansible's login, even if that user might run it.
-    The variables in ``without`` are as that login has them.
+    Saved variables whose doubt reaches ``limit`` are as that login has them.
     """
     if node.manager.start_ends:
         return LaunchOptions(scope=node.service.name if node.manager.start_leaves_a_monitor else None)
@@ -103,38 +117,48 @@ def build_start_options(
     if saved is None:
         return options
     setting = _merge_environments(saved, user, as_user, scripts)
-    variables = {name: value for name, value in setting.environment.items() if name not in without}
-    variables.update((name, os.environ[name]) for name in without if name in os.environ)
     by_hand = {**os.environ, **(variables_of(user["uid"]) if user and as_user else {})}
-    supplied = tuple(sorted(name for name, value in variables.items() if value != by_hand.get(name)))
-    doubtful = tuple(name for name in supplied if _may_be_out_of_date(node, name, variables[name], scripts))
-    return options._replace(setting=setting._replace(environment=variables), supplied=supplied, doubtful=doubtful)
+    differing = sorted(item for item in setting.environment.items() if item[1] != by_hand.get(item[0]))
+    doubts = {name: _judge_variable(node, name, value, scripts) for name, value in differing}
+    withheld = tuple(name for name in doubts if doubts[name] >= limit)
+    supplied = tuple(sorted((item for item in doubts.items() if item[1] < limit), key=lambda item: -item[1]))
+    variables = {name: value for name, value in setting.environment.items() if name not in withheld}
+    variables.update((name, by_hand[name]) for name in withheld if name in by_hand)
+    return options._replace(setting=setting._replace(environment=variables), supplied=supplied, withheld=withheld)
 
 
-def _may_be_out_of_date(node: LocalNode, name: str, value: str, scripts: str) -> bool:
-    """Return whether a start may need another value of a saved variable, and is safe without the saved one.
+def _judge_variable(node: LocalNode, name: str, value: str, scripts: str) -> Doubt:
+    """Return how likely a start needs another value of a saved variable.
 
     An update may have replaced the JVM or a folder, and a script may fetch a new password. A variable that may choose
-    the service's file or its store always stays.
+    the service's file or its store always stays. A missing path alone is no proof: it may be a pid file's, or a URL's.
     """
     if name == "PATH":
-        return shutil.which("java") not in (None, shutil.which("java", path=value))
+        return Doubt.NONE if shutil.which("java") in (None, shutil.which("java", path=value)) else Doubt.LIKELY
     if parse_config_override_options(value) or os.path.basename(node.install.path) in value:
-        return False
+        return Doubt.NONE
     is_gone = os.path.isabs(value) and not glob.glob(value.partition(":")[0])
-    is_fetched = is_secret_name(name) and re.search(rf"\b{re.escape(name)}:?=", scripts)
-    return bool(_JAVA_VARIABLE.fullmatch(name) or is_gone or is_fetched)
+    is_set_by_script = re.search(rf"\b{re.escape(name)}:?=|\{{{re.escape(name)}:?-[^}}]", scripts)
+    if not _JAVA_VARIABLE.fullmatch(name):
+        return Doubt.LIKELY if is_gone or (is_set_by_script and is_secret_name(name)) else Doubt.NONE
+    if is_set_by_script or name in os.environ:
+        return Doubt.CERTAIN if is_gone and ":" not in value else Doubt.LIKELY
+    folders = map(os.path.dirname, _PATH_IN_OPTION.findall(value))
+    return Doubt.LIKELY if is_gone or not all(map(glob.glob, folders)) else Doubt.POSSIBLE
 
 
-def describe_supplied(launch: LaunchOptions, without: Collection[str]) -> str:
-    """Return sentences on what the run has given a start that has failed, and what it has tried ``without``."""
+def describe_supplied(launch: LaunchOptions) -> str:
+    """Return sentences on what the run has given a start that has failed, and what it has left out."""
     if launch.setting is None:
         return ""
-    names = sorted(launch.supplied, key=lambda name: name not in launch.doubtful)
-    more = f" and {len(names) - _MAX_NAMES} more" if len(names) > _MAX_NAMES else ""
-    variables = f", and its variables {', '.join(names[:_MAX_NAMES])}{more}" if names else ""
-    retried = f" A second start without {', '.join(without)} has failed too." if without else ""
-    return f" The run gave the start the limits and umask of the last process{variables}.{retried}"
+    variables = f", and its variables {list_names([name for name, _ in launch.supplied])}" if launch.supplied else ""
+    withheld = f" It left out {list_names(launch.withheld)} as probably outdated." if launch.withheld else ""
+    return f" The run gave the start command the previous process's limits and umask{variables}.{withheld}"
+
+
+def list_names(names: Sequence[str]) -> str:
+    """Return the first of the variables' ``names`` for a message, and the number of the others."""
+    return ", ".join(names[:_MAX_NAMES]) + (f" and {len(names) - _MAX_NAMES} more" if names[_MAX_NAMES:] else "")
 
 
 def build_stop_options(node: LocalNode, user: ProcessUser | None) -> LaunchOptions:
@@ -249,9 +273,9 @@ def predict_stop_consequences(node: LocalNode, probe: Look) -> StopConsequences:
 def _note_removed_code(node: LocalNode, probe: Look) -> list[FindingData]:
     """Return a note if the service runs code that an update has removed. Its start command may well find the new."""
     removed = [path for pid in probe.pids for path in node.processes.removed_code(pid)]
-    do = "Restart one node first, by hand or in a rehearsal."
+    do = "Check that the service can still start: restart one node first, by hand or in a rehearsal."
     return [
-        Finding(WOULD_NOT_START, f"Its process runs {path}, which is gone.", do, NOTE).as_stop_check_entry()
+        Finding(WOULD_NOT_START, f"The running service uses {path}, which was deleted.", do, NOTE).as_stop_check_entry()
         for path in removed[:1]
     ]
 
@@ -264,8 +288,8 @@ def _check_service_survives_logout(node: LocalNode) -> FindingData | None:
         return None
     user = logind.get_user_name(os.geteuid())
     found = (
-        f"{node.service.name} would end when Ansible logs out: logind has KillUserProcesses, and {user} has no"
-        " systemd of its own to start it in."
+        f"{node.service.name} would end when Ansible logs out: systemd-logind has KillUserProcesses set, and lingering"
+        f" is off for the user {user}."
     )
     do = f"Let Ansible become root, or run on the node: loginctl enable-linger {shlex.quote(user)}."
     return Finding("probe-blind", found, do).as_text_and_advice()
@@ -288,7 +312,7 @@ def _list_settings_lost_on_restart(node: LocalNode, probe: Look) -> list[str]:
         lost.append(f"the variables and limits that its start command resets when it changes the user{withheld}")
     if not _read_capabilities(os.getpid(), "CapEff") & _CAP_SYS_RESOURCE:
         lost += [
-            f"its limit of {saved_environment.LIMIT_NAMES[rlimit]}, which is above this login's"
+            f"its limit of {saved_environment.LIMIT_NAMES[rlimit]}, which is above what Ansible's user may set"
             for rlimit, soft, _hard in live.setting.limits
             if _exceeds_limit(soft, resource.getrlimit(rlimit)[1])
         ]

@@ -26,11 +26,13 @@ from .kernel_log import find_oom_killed_pids
 from .kinds import FailureCause
 from .log_analysis import find_cause_entry, find_trailing_output
 from .logs import NodeLogs
-from .root_cause import find_root_cause
+from .root_cause import cut_middle, find_root_cause
 
 _MAX_EXCERPT_LINES = 10
 _MAX_LINE_LENGTH = 400
 _MAX_CAUSE_LENGTH = 160
+_MAX_MESSAGE_LENGTH = 720
+_MIN_EVIDENCE_LENGTH = 160
 _STACK_FRAME = re.compile(r"\s+(at \S+\(.*|\.\.\. \d+ .*)|! (at |\.\.\. ).*")
 """A line of a Java stack trace that is no message. A trace has dozens, which would push its cause out."""
 _NO_CAUSE_SUFFIX = "; no cause in the log"
@@ -51,17 +53,19 @@ class StartDiagnosis(NamedTuple):
         """Return the one-line reason why a node does not serve: a port in use, else the diagnosis, else ``symptom``.
 
         ``symptom`` is what the node lacks to count as serving. A node whose health check is refused or cut short may be
-        well, so its log does not explain that. A full disk explains a check that hangs.
+        well, so an error in its log changes no decision, and is only quoted. A full disk explains a check that hangs.
         """
         if port_holders or symptom.kind == kinds.PORT_TAKEN:
             return FailureCause(
-                kinds.PORT_TAKEN, _shorten(port_holders or f"{symptom.line}, which another process has")
+                kinds.PORT_TAKEN, _shorten(port_holders or f"{symptom.line}, which another process uses")
             )
         is_full = bool(self.reason and self.reason.kind == kinds.DISK_FULL)
         is_check_failure = symptom.kind == kinds.HEALTH_LOGIN_REFUSED or (
             symptom.kind == kinds.HEALTH_TIMEOUT and not is_full
         )
         kind, line = symptom if is_check_failure or not self.reason else self.reason
+        if kind == kinds.HEALTH_TIMEOUT and self.reason and self.reason.kind == kinds.LOGGED_ERROR:
+            line = f"the health check timed out; the log has: {self.reason.line}"
         is_unexplained = self.lacks_cause and not is_check_failure and kind != kinds.DISK_FULL
         return FailureCause(kind, _shorten(line, _NO_CAUSE_SUFFIX if is_unexplained else ""))
 
@@ -122,8 +126,8 @@ class StartDiagnoser:
         logged = [*files.values(), *manager_logs.values()]
         if not any(logged):
             paths = " or ".join(self.logs.locations)
-            hint = "With atlasdb_log_path, the end of its log would stand here."
-            evidence.append(f"Nothing new is in {paths}." if paths else hint)
+            hint = "Set atlasdb_log_path to see the end of the service's log here."
+            evidence.append(f"Nothing new was logged in {paths}." if paths else hint)
         is_restarted = bool(probe.state.restarts or probe.state.coming or self._seen_pids - set(probe.pids))
         logs = [command_log, *logged] if status else [*logged, command_log]
         reason = find_logged_cause(logs, secrets, probe.running, is_restarted)
@@ -170,8 +174,13 @@ class StartDiagnoser:
 
 def _shorten(text: str, end: str = "") -> str:
     """Return ``text`` printable and cut to fit one line of a screen, followed by ``end``."""
-    text, room = printable(text).rstrip("."), _MAX_CAUSE_LENGTH - len(end)
-    return (text if len(text) <= room else f"{text[: room - 3]}...") + end
+    return cut_middle(printable(text).rstrip("."), _MAX_CAUSE_LENGTH - len(end)) + end
+
+
+def add_evidence(found: str, evidence: str, do: str) -> str:
+    """Return ``found`` with as much ``evidence`` as fits on a screen beside ``do``. node_info returns all of it."""
+    room = max(_MAX_MESSAGE_LENGTH - len(found) - len(do), _MIN_EVIDENCE_LENGTH)
+    return f"{found} {cut_middle(printable(evidence), room)}".rstrip()
 
 
 def excerpt_log(text: str, secrets: set[str]) -> str:
@@ -232,10 +241,7 @@ def _excerpt_entries(log: list[LogEntry], secrets: set[str]) -> str:
     if cause := find_cause_entry(log, True, True):
         root = find_root_cause(_redact_and_drop_stack_frames(cause, secrets)).line
         shown.update({} if any(root in line for line in shown) else {root: None})
-    half = _MAX_LINE_LENGTH // 2
-    return " | ".join(
-        text if len(text) <= _MAX_LINE_LENGTH else f"{text[:half]}...{text[-half:]}" for text in reversed(shown)
-    )
+    return " | ".join(cut_middle(text, _MAX_LINE_LENGTH) for text in reversed(shown))
 
 
 def _redact_and_drop_stack_frames(entry: LogEntry, secrets: set[str]) -> list[str]:

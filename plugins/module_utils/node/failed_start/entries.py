@@ -44,6 +44,13 @@ _DROPWIZARD_LINE = re.compile(r"[A-Z]+ +\[\d{4}-")
 _SYSTEMD_MESSAGE = re.compile(r"(Start|Stopp)(ing|ed) |Failed to start \S+\.service|\S+\.service: (?!Failed (at|to) )")
 _HTTP_REQUEST = re.compile(r'"[A-Z]{3,7} \S+(?: HTTP/[\d.]+)?" (\d{3})\b')
 _THROWABLE_PLACEHOLDER = re.compile(r"\{(throwable\w+)\}")
+_FIELD_PATTERNS = (
+    ("level", re.compile(rf"({'|'.join(_LEVELS_BY_NAME)})\Z")),
+    ("timestamp", re.compile(r"\d{13}\Z|\d{4}-\d\d-\d\d[T ]\S+\Z")),
+    ("exception", re.compile(r"(?s).*\n\tat ")),
+    ("logger", re.compile(r"(\w+\.)+[A-Z][\w$]*\Z")),
+)
+_MESSAGE_KEY = re.compile("message|msg", re.IGNORECASE)
 _DAY_SECONDS = 86400
 _ZONE_STEP_SECONDS, _MAX_ZONE_SECONDS = 900, 14 * 3600
 _FLUSH_SECONDS = 5
@@ -198,6 +205,7 @@ def _unpack_json_record(record: dict[str, Any]) -> tuple[str, _LogTime | None, l
 
     A record without a level is a metric or the like. Of ``unsafeParams`` only a trace's messages are shown.
     """
+    record = record if "origin" in record else {**_recognize_renamed_fields(record), **record}
 
     def get_first_value(*keys: str) -> Any:
         return next((record[key] for key in keys if record.get(key)), "")
@@ -218,6 +226,20 @@ def _unpack_json_record(record: dict[str, Any]) -> tuple[str, _LogTime | None, l
     moment = get_first_value("timestamp", "time", "@timestamp")
     stamp = _LogTime(moment / 1000, True) if isinstance(moment, int) else _parse_time(str(moment))
     return _LEVELS_BY_NAME.get(level, INFO), stamp, f"{head}\n{trace}".splitlines()
+
+
+def _recognize_renamed_fields(record: dict[str, Any]) -> dict[str, Any]:
+    """Return the fields of a JSON log record under Dropwizard's own names, whatever its customFieldNames call them."""
+    found: dict[str, Any] = {}
+    texts = {}
+    for key, value in record.items():
+        name = next((name for name, pattern in _FIELD_PATTERNS if pattern.match(str(value))), None)
+        if name and not _MESSAGE_KEY.search(key):
+            found.setdefault(name, value)
+        elif isinstance(value, str) and "thread" not in key.lower():
+            texts[key] = value
+    key = max(texts, key=lambda key: (bool(_MESSAGE_KEY.search(key)), " " in texts[key], len(texts[key])), default="")
+    return {**found, "message": texts.get(key)} if "level" in found else {}
 
 
 def _parse_time(line: str) -> _LogTime | None:

@@ -31,15 +31,15 @@ NODE_LOCAL_KINDS = (PORT_TAKEN, DISK_FULL)
 """The causes of a failed start that imply nothing about the service's other nodes, even if two fail alike."""
 
 ADVICE_BY_KIND = {
-    PORT_TAKEN: "Another process has that port. See whose it is, and end it or give it another port.",
+    PORT_TAKEN: "Another process uses the service's port. Stop that process, or give it another port.",
     DISK_FULL: FREE_SPACE,
     OUT_OF_MEMORY: "Give the service more memory (its unit's or container's limit, or the host's), or a smaller heap.",
     START_COMMAND_UNRUNNABLE: "Correct the start command, or install the program that it calls.",
     HEALTH_LOGIN_REFUSED: (
         "Correct atlasdb_health_login or atlasdb_health_headers. If the service refuses a good login while it starts,"
-        " raise atlasdb_start_timeout: the login is tried again when that has passed."
+        " raise atlasdb_start_timeout: the run tries the login again after that time."
     ),
-    HEALTH_TIMEOUT: "If the health URL is only slow, raise atlasdb_health_timeout. Otherwise see the node's log.",
+    HEALTH_TIMEOUT: "If the health URL is only slow, raise atlasdb_health_timeout. Otherwise check the node's log.",
 }
 """The advice for the operator, for each cause of a failed start that has a remedy of its own."""
 

@@ -37,12 +37,18 @@ _KIND_PATTERNS = (
 )
 
 
+def cut_middle(text: str, room: int) -> str:
+    """Return ``text`` in at most ``room`` characters. An error begins with its class, and ends with its reason."""
+    head = room * 2 // 5
+    return text if len(text) <= room else f"{text[:head]}...{text[head + 3 - room :]}"
+
+
 def find_root_cause(entry: list[str]) -> FailureCause:
     """Return the root cause of the error in a log entry, as its kind and one line of text.
 
     The lines of ``entry`` come with their indentation, and without stack frames.
     """
-    lines = [re.sub("^! ", "", line[:_MAX_SCANNED_LENGTH].rstrip()) for line in entry]
+    lines = [re.sub("^! ", "", cut_middle(line.rstrip(), _MAX_SCANNED_LENGTH)) for line in entry]
     if refusal := _describe_config_errors(lines):
         return FailureCause(kinds.CONFIG_REJECTED, refusal)
     jvm_error = next(filter(None, map(_JVM_STARTUP_ERROR.search, lines)), None)

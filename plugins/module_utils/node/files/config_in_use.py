@@ -85,7 +85,7 @@ def check_service_sees_replaced_file(processes: Processes, pid: int, own: set[in
         name for name in named - set(mounts) if view.is_same_file(name, path) and not view.is_same_dir_entry(name, path)
     )
     if linked:
-        found = f"The service reads {linked[0]}, a hard link of {path}: it would keep the old file."
+        found = f"The service reads {linked[0]}, a hard link of {path}, so it would not see a replaced file."
         return Refusal(
             "hold-impossible",
             found,
@@ -95,11 +95,11 @@ def check_service_sees_replaced_file(processes: Processes, pid: int, own: set[in
     if not read and view.has_own_root_or_mounts and not view.find_paths_via_shared_folder(path):
         read = mounts
     if read and (keeper := _describe_why_mount_persists(processes, pid, own, path)):
-        found = f"{path} is mounted by itself at {read[0]}, and {keeper}: the service would keep seeing the old file."
-        do = f"Mount its folder {os.path.dirname(path)} instead, or name a manager that stops the whole container."
+        found = f"The single file {path} is mounted at {read[0]}, and {keeper}. The service would not see a new file."
+        do = f"Mount the folder {os.path.dirname(path)} instead, or use a service manager that stops the container."
         return Refusal("hold-impossible", found, do)
     if view.has_own_root_or_mounts and not mounts and not view.find_paths_via_shared_folder(path):
-        found = f"The service has mounts of its own, and {path} is in none of them: the service reads another file."
+        found = f"The service has its own mounts, and {path} is in none of them, so it reads another file."
         return Refusal("hold-impossible", found, _format_mount_advice(path))
     return _check_container_uses_config(processes, pid, own, path) if view.has_own_root else None
 
@@ -110,7 +110,7 @@ def _describe_why_mount_persists(processes: Processes, pid: int, own: set[int], 
         return "the host keeps that mount"
     namespace = processes.namespace(pid, "mnt")
     if any(mount.source == namespace for mount in parse_mountinfo(processes.mounts(os.getpid()))):
-        return "the host keeps that namespace"
+        return "the host keeps that mount namespace"
     others = sorted(filter(processes.get, processes.in_namespace("mnt", namespace) - own))
     return f"process {others[0]} keeps that mount when the service stops" if others else None
 
@@ -118,10 +118,10 @@ def _describe_why_mount_persists(processes: Processes, pid: int, own: set[int], 
 def _build_container_path_refusal(view: ProcessFileView, path: str) -> Refusal:
     on_host = view.find_host_path(path)
     if on_host is None:
-        found = f"{path} is in the container's image or its own layer, where no hold can replace it."
+        found = f"{path} exists only inside the container, where a run cannot replace it."
         return Refusal("hold-impossible", found, _format_mount_advice(path))
-    found = f"{path} is the container's path. On the host that file is {on_host}."
-    do = f"Name {on_host} in its place, in atlasdb_config_path or atlasdb_runtime_config_path."
+    found = f"{path} is a path inside the container. On the host that file is {on_host}."
+    do = f"Use {on_host} instead, in atlasdb_config_path or atlasdb_runtime_config_path."
     return Refusal("config-missing", found, do)
 
 
@@ -143,12 +143,9 @@ def _check_container_uses_config(processes: Processes, pid: int, own: set[int], 
             and _mentions_key_value_service(reached)
             and disk.changed_at(reached) < began - _TIME_SLACK_SECONDS
         ):
-            found = (
-                f"The service in its container reads {name}. That file is not {path}, and is not made from it at a"
-                " start."
-            )
+            found = f"The service's container reads {name}, which is neither {path} nor generated from it at the start."
             on_host = view.find_host_path(name)
-            do = f"Name {on_host} in the inventory." if on_host else _format_mount_advice(name)
+            do = f"Set atlasdb_config_path to {on_host}." if on_host else _format_mount_advice(name)
             return Refusal("hold-impossible", found, do)
     return None
 

@@ -25,17 +25,17 @@ from ...refusal import Refusal
 from .names import Beside
 
 FREE_SPACE = "Free space on that disk."
-REMOUNT = "Mount that file system for writing. If the kernel has made it read-only, dmesg says why."
+REMOUNT = "Remount that file system read-write. If the kernel has made it read-only, dmesg says why."
 BECOME = "Let Ansible write in the file's folder: set ansible_become, or correct the permissions."
 _REMEDIES = {
     errno.ENOSPC: FREE_SPACE,
     errno.EDQUOT: "Free space on that disk, or raise the quota.",
     errno.EROFS: REMOUNT,
     errno.EACCES: BECOME,
-    errno.EPERM: "If lsattr shows i for the file or its folder, take it off: chattr -i. Otherwise set ansible_become.",
+    errno.EPERM: "If lsattr shows the flag i on the file or its folder, run chattr -i. Otherwise set ansible_become.",
     errno.EIO: "Repair that disk: dmesg on the node says what is wrong.",
 }
-_DAMAGED = "Restore that file from a backup: it is the collection's own, and nothing else may write it."
+_DAMAGED = "Restore that file from a backup: only this collection's playbooks may write it."
 
 
 @dataclass(frozen=True)
@@ -144,8 +144,8 @@ def read(path: str, most: int = -1) -> bytes | None:
     except sizes.NotRegularFile:
         raise Refusal("config-missing", f"{path} is not a regular file.") from None
     except sizes.FileTooLarge as error:
-        do = "See that atlasdb_config_path and atlasdb_runtime_config_path name the service's configuration files."
-        raise Refusal("config-invalid", f"{path} is not read: {error.strerror}.", do) from None
+        do = "Check that atlasdb_config_path and atlasdb_runtime_config_path name the service's configuration files."
+        raise Refusal("config-invalid", f"{path} was not read: {error.strerror}.", do) from None
     except OSError as error:
         raise not_readable(path, error) from error
 
@@ -186,9 +186,9 @@ def read_json(path: str, keys: tuple) -> Any:
     try:
         found = json.loads(data)
     except ValueError as error:
-        raise Refusal("config-changed", f"{path} was damaged: it cannot be read as JSON.", _DAMAGED) from error
+        raise Refusal("config-changed", f"{path} is damaged: it is not valid JSON.", _DAMAGED) from error
     if not isinstance(found, dict) or not set(keys) <= set(found):
-        raise Refusal("config-changed", f"{path} was damaged: it lacks some of {', '.join(keys)}.", _DAMAGED)
+        raise Refusal("config-changed", f"{path} is damaged: it needs the keys {', '.join(keys)}.", _DAMAGED)
     return found
 
 
@@ -259,7 +259,7 @@ def cleaning_up(warnings: list[str]) -> Iterator[None]:
     try:
         yield
     except Refusal as refusal:
-        warnings.append(f"The clean-up is incomplete: {refusal.found} Remove what is left once that is fixed.")
+        warnings.append(f"The clean-up is incomplete: {refusal.found} Fix that, and remove the leftover file.")
 
 
 def not_writable(path: str, error: OSError) -> Refusal:

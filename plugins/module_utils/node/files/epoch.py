@@ -54,9 +54,9 @@ def is_new_run(found: RunIdAndLockEpoch | None, run: Run, where: str) -> bool:
     if found["service"] != run.service:
         raise Refusal(
             "inventory-node-shared",
-            f"{where} was handled as the configuration of service {found['service']}, not of {run.service}.",
+            f"An earlier run used {where} for the service {found['service']}, but this run uses it for {run.service}.",
             f"If that is the same service, call it {found['service']} again in atlasdb_service_name. If not, give each "
-            "a configuration file of its own.",
+            "service its own configuration file.",
         )
     require_latest(Guard(found["run_id"], found["epoch"]), run.guard)
     return found["epoch"] < run.epoch

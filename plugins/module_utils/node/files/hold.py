@@ -18,59 +18,55 @@ import time
 from ...refusal import Refusal
 from ...snapshot import HoldMarker, ProcessSnapshot
 from . import disk
-from .epoch import MIGRATE, REHEARSE, REPAIR, SERVER_LIST, Run
+from .epoch import MIGRATE, REHEARSE, REPAIR, Run
 from .names import HOLD_FIRST_LINE, Beside, is_hold
 from .plain_file import require_plain
 
-AGAIN = "Nothing is to be fixed on the node: the next run takes that step again."
-WHO_REMOVED_IT = (
-    "Find out who removed the marker. The hold's text names the original file, and says when it may be put back."
-)
+AGAIN = "Nothing needs fixing on the node: the next run repeats that step."
 _RESTORE = "Restore that file from a backup."
 GIVE_BACK = (
-    "Stop whoever wrote it, usually configuration management. Then give the node its kept file back, without"
-    " starting it, as 'Nodes stay held' in the runbook says."
+    "Pause whatever wrote the file, usually configuration management. Then copy the kept file over it, but do not"
+    " start the node: see 'Nodes stay held' in the runbook."
 )
 _KEYS = (
     "service", "epoch", "run_id", "since", "operator", "kept", "sha256", "hold_sha256", "mode", "uid", "gid", "seen",
     "was_running", "playbook",
 )  # fmt: skip
-_STILL_ACTIVE = "status.yml says that the store of the service is still active"
-_NOTHING_LOST = (
-    "\n# and neither calls the service wrong, nor names kvs-identity, inventory-changed or a node that could not be"
-    " looked at"
-)
-"""An unfinished run may have put a node on TimeLock, and the store may have lost its invalidation since."""
-_IS_EMBEDDED = "\n# and the file that is kept is not for TimeLock"
-_AS_IT_WAS = {
-    MIGRATE: f"{_STILL_ACTIVE}, and not that a node may migrate itself,{_NOTHING_LOST},{_IS_EMBEDDED}",
-    REPAIR: f"{_STILL_ACTIVE},{_NOTHING_LOST},{_IS_EMBEDDED}",
-    REHEARSE: f"{_STILL_ACTIVE},{_NOTHING_LOST},{_IS_EMBEDDED}",
-    SERVER_LIST: "status.yml says that the store of the service is still invalidated, and that no run is unfinished,"
-    "\n# and the file that is kept has the namespace of the other nodes",
-}
-"""The condition under which a held node may get its old file back, by playbook.
-
-A rollback and a rename have none. They go on without a node that is held on record, and TimeLock would still serve it.
-"""
+_CHECKLIST = """\
+#   1. No run is alive: no controller runs ansible-playbook for it, and ps shows no AnsiballZ process on any node.
+#   2. You can log in to every node of the service, and the inventory lists them all.
+#   3. Every node is stopped, and no other AtlasDB client or run is connected to the service's database.
+#   4. No node has a block timelock or timelockRuntime in its configuration files, or in the kept file that it names.
+#   5. The service has one node, or the leader block of every node lists all nodes, and that node as localServer.
+#   6. The database was not restored, replaced or failed over since the run began.
+#   7. The store is active. Check that last, with the service's schema, table prefix or keyspace:
+#      PostgreSQL returns one number for: SELECT last_allocated FROM _timestamp;
+#      Cassandra returns 16 hex digits in the row whose column1 is 0x7473 for:
+#        CONSISTENCY QUORUM; SELECT column1, value FROM "_timestamp";"""
+"""When the nodes may be restored without a playbook. No line needs one, and each is safe only with all the others."""
 
 
 def _by_hand(beside: Beside, playbook: str, kept: str) -> str:
-    if playbook not in _AS_IT_WAS:
-        return "Never release it by hand: a run may go on without this node, and then relies on this file."
-    command = f"mv {shlex.quote(kept)} {shlex.quote(beside.path)} && rm {shlex.quote(beside.marker)}"
-    return f"By hand, and only if {_AS_IT_WAS[playbook]}:\n#   {command}"
+    # The other playbooks go on without a node that is held on record, and TimeLock would still serve it.
+    if playbook not in (MIGRATE, REHEARSE, REPAIR):
+        return "Never release it by hand: a run may continue without this node, and relies on it staying down."
+    return f"""If no playbook can run, restore the nodes by hand, but only if you are sure of every line:
+{_CHECKLIST}
+# Then run the command from its own held file on every held node. On this node it is:
+#   mv {shlex.quote(kept)} {shlex.quote(beside.path)} && rm {shlex.quote(beside.marker)}
+# Then undo a fence, if there is one (see 'A service has a fence' in the runbook), and start the nodes.
+# Run atlasdb.timelock.abort as soon as you can."""
 
 
 def render(beside: Beside, run: Run, since: str, sha256: str) -> bytes:
     """The file that replaces the configuration while the node is held."""
     kept = beside.kept(sha256)
     return f"""{HOLD_FIRST_LINE}
-# The service {json.dumps(run.service)} is being moved between its embedded timestamps and TimeLock. A node that
-# started now could issue timestamps a second time, so this node must stay down.
+# A run is changing where the service {json.dumps(run.service)} gets its timestamps. This file keeps the node down,
+# because a node that started now could repeat timestamps and corrupt data. The last line names the kept original.
 # held since: {since}
 # by: {json.dumps(run.operator)}, run {json.dumps(run.run_id)}, epoch {run.epoch}
-# To release it: the playbook atlasdb.timelock.resume finishes what was begun, and atlasdb.timelock.abort undoes it.
+# To release it, run the playbook atlasdb.timelock.resume (finishes the run) or atlasdb.timelock.abort (undoes it).
 # {_by_hand(beside, run.playbook, kept)}
 atlasdb-timelock-held: {_quoted(kept)}
 """.encode()
@@ -99,15 +95,22 @@ def is_original(beside: Beside, marker: HoldMarker) -> bool:
     return current is not None and disk.sha256(current) == marker["sha256"]
 
 
+def refuse_rewritten(beside: Beside) -> Refusal:
+    return Refusal("hold-impossible", f"{beside.path} has been rewritten while the node was held.", GIVE_BACK)
+
+
+def refuse_missing_marker(beside: Beside) -> Refusal:
+    do = "Find out who removed the marker. The held file names the kept original, and says whether you may restore it."
+    return Refusal("hold-impossible", f"{beside.path} is a held file, but its marker {beside.marker} is missing.", do)
+
+
 def require_intact(beside: Beside, marker: HoldMarker | None) -> HoldMarker:
     """The marker. Raises Refusal proof-missing if the node is not held, hold-impossible if its hold was
     overwritten."""
     if marker is None:
-        raise Refusal(
-            "proof-missing", f"The node is not held (kept from starting): there is no {beside.marker}.", AGAIN
-        )
+        raise Refusal("proof-missing", f"The node is not held: its marker file {beside.marker} is missing.", AGAIN)
     if not is_intact(beside, marker):
-        raise Refusal("hold-impossible", f"{beside.path} has been rewritten while the node was held.", GIVE_BACK)
+        raise refuse_rewritten(beside)
     return marker
 
 
@@ -121,8 +124,8 @@ def keep(beside: Beside, data: bytes, ownership: disk.Ownership) -> str:
     if found is not None and found != data:
         raise Refusal(
             "config-changed",
-            f"{kept} was changed. It is the run's copy of {beside.path}, and no longer has the checksum in its name.",
-            "Find who changed the copy, and stop that. Move the copy away: the next run makes a new one.",
+            f"{kept}, the kept copy of {beside.path}, was changed: it no longer matches the checksum in its name.",
+            "Find what changed the copy, and pause it. Then move the copy away: the next run makes a new one.",
         )
     if found is None or disk.Ownership.of(kept) != ownership:
         disk.write(kept, data, ownership)
@@ -134,9 +137,9 @@ def read_kept(beside: Beside, sha256: str) -> bytes:
     kept = beside.kept(sha256)
     data = disk.read(kept)
     if data is None:
-        raise Refusal("config-missing", f"{kept}, the original of {beside.path}, is not there.", _RESTORE)
+        raise Refusal("config-missing", f"{kept}, the kept original of {beside.path}, is missing.", _RESTORE)
     if disk.sha256(data) != sha256:
-        raise Refusal("config-changed", f"{kept}, the original of {beside.path}, was changed.", _RESTORE)
+        raise Refusal("config-changed", f"{kept}, the kept original of {beside.path}, was changed.", _RESTORE)
     return data
 
 
@@ -152,8 +155,7 @@ def take(beside: Beside, run: Run, seen: ProcessSnapshot, was_running: bool) -> 
     if original is None:
         raise Refusal("config-missing", f"{beside.path} does not exist.")
     if is_hold(original):
-        found = f"{beside.path} is a hold, but its marker {beside.marker} is gone."
-        raise Refusal("hold-impossible", found, WHO_REMOVED_IT)
+        raise refuse_missing_marker(beside)
     ownership = disk.Ownership.of(beside.path)
     sha256 = disk.sha256(original)
     keep(beside, original, ownership)
@@ -169,7 +171,7 @@ def take(beside: Beside, run: Run, seen: ProcessSnapshot, was_running: bool) -> 
         disk.write_json(beside.marker, marker)
         try:
             if disk.read(beside.path) != original:
-                raise Refusal("config-changed", f"{beside.path} was changed at the very moment when it was to be held.")
+                raise Refusal("config-changed", f"{beside.path} was changed just as the run began to hold the node.")
             disk.move(beside.next, beside.path)
         except Refusal:
             if disk.read(beside.path) != text:
@@ -186,7 +188,7 @@ def retake(beside: Beside, marker: HoldMarker, also: str | None) -> bool:
     if current is not None and disk.sha256(current) == marker["hold_sha256"]:
         return False
     if current is None or disk.sha256(current) not in (marker["sha256"], also):
-        raise Refusal("hold-impossible", f"{beside.path} has been rewritten while the node was held.", GIVE_BACK)
+        raise refuse_rewritten(beside)
     require_plain(beside.path)
     keep(beside, current, disk.Ownership.of(beside.path))
     run = Run(marker["service"], marker["epoch"], marker["run_id"], marker["operator"], marker["playbook"])

@@ -132,8 +132,8 @@ def _acquire(beside: Beside, call: NodeModuleCall) -> int:
                 os.close(descriptor)
                 raise Refusal(
                     "operator-locked",
-                    f"Another module still works on {beside.path} after {timeout:g} s of waiting: {holder}.",
-                    "Wait until that process has ended. If it hangs, find out why before you end it.",
+                    f"Another task is still working on {beside.path} after {timeout:g} s: {holder}.",
+                    "Wait until the process with that pid has ended. If it hangs, find out why before you kill it.",
                 ) from None
         if call.epoch:
             _try_bytes(descriptor, fcntl.LOCK_SH, call.epoch, 1)

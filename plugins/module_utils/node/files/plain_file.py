@@ -44,7 +44,7 @@ def require_plain(path: str) -> None:
     if not stat.S_ISREG(found.st_mode):
         raise Refusal("config-missing", f"{path} is not a regular file.")
     if is_mount(path):
-        raise Refusal("hold-impossible", f"{path} is a mount point: a file cannot be renamed over it.")
+        raise Refusal("hold-impossible", f"{path} is a mount point, so a run cannot replace it.")
 
 
 def why_not_writable(path: str) -> Finding | None:
@@ -59,9 +59,9 @@ def why_not_writable(path: str) -> Finding | None:
     if not os.access(folder, os.W_OK | os.X_OK):
         if os.statvfs(folder).f_flag & os.ST_RDONLY:
             return Finding(_NOT_WRITABLE, f"{folder} is mounted read-only", disk.REMOUNT)
-        return Finding(_NOT_WRITABLE, f"{folder} is not writable for this login", disk.BECOME)
+        return Finding(_NOT_WRITABLE, f"{folder} is not writable for Ansible's user", disk.BECOME)
     if os.geteuid() not in (0, found.st_uid):
-        detail = f"{path} belongs to uid {found.st_uid}, and this login cannot make a file that does"
+        detail = f"{path} belongs to uid {found.st_uid}, and Ansible's user cannot create files for that owner"
         return Finding(_NOT_WRITABLE, detail, "Let Ansible become root, or the file's owner: set ansible_become.")
     full = why_full(folder, 2 * found.st_size)
     return Finding(_NOT_WRITABLE, full, disk.FREE_SPACE) if full else None

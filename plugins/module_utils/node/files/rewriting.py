@@ -20,7 +20,7 @@ SAME = "same"
 CHANGED = "changed"
 UNDONE = "undone"
 """What a start has written into a configuration file: the same settings, others, or those from before the switch."""
-REWRITE_ADJECTIVES = {SAME: "the same", CHANGED: "other", UNDONE: "former"}
+REWRITE_ADJECTIVES = {SAME: "the same", CHANGED: "other", UNDONE: "the previous"}
 
 _COMMENT = re.compile(rb"(?m)(?:^|[ \t])#.*")
 _TIMELOCK_KEYS = {b"timelock", b"timelockRuntime"}

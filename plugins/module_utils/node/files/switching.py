@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import shlex
 
 from ...refusal import Refusal
 from ...snapshot import ConfigHashes, HoldMarker, LastConfigSwitch, RecordedConfigChange, StagedFileInfo
@@ -98,8 +99,8 @@ def plan_switch(node: LocalNode, marker: HoldMarker | None) -> tuple[StagedFileI
     if about["source_sha256"] != marker["sha256"]:
         raise Refusal(
             "config-changed",
-            f"What is staged beside {node.install.path} was made from a file with the SHA-256"
-            f" {about['source_sha256'][:16]}, but the node's original has {marker['sha256'][:16]}.",
+            f"The new configuration for {node.install.path} was made from another version of that file (SHA-256"
+            f" {about['source_sha256'][:16]}) than the node's kept original ({marker['sha256'][:16]}).",
         )
     return about, _plan_runtime(node, about)
 
@@ -112,8 +113,8 @@ def _plan_runtime(node: LocalNode, about: StagedFileInfo) -> StagedFileInfo | No
     if node.runtime is None:
         raise Refusal(
             "config-changed",
-            f"The new configuration that is staged beside {node.install.path} needs a runtime file.",
-            "Name it in atlasdb_runtime_config_path.",
+            f"The new configuration for {node.install.path} needs a runtime file, but the inventory names none.",
+            "Set atlasdb_runtime_config_path.",
         )
     current = disk.read(node.runtime.path)
     if current is not None and disk.sha256(current) == wanted:
@@ -122,7 +123,7 @@ def _plan_runtime(node: LocalNode, about: StagedFileInfo) -> StagedFileInfo | No
     if runtime["sha256"] != wanted:
         raise Refusal(
             "config-changed",
-            f"The file that is staged beside {node.runtime.path} does not belong to the staged install configuration.",
+            f"The new file prepared for {node.runtime.path} does not match the one prepared for {node.install.path}.",
         )
     staging.require_source_unchanged(node.runtime, None)
     return runtime
@@ -214,7 +215,7 @@ def clear(node: LocalNode) -> bool:
     """Remove the handover's temporary files, and return whether there were any.
 
     The marker goes last, so that a rerun finishes an interrupted cleanup. A failure is only noted in the node's
-    ``leftovers``, unless both the manager's barrier and the marker stay: together they keep the service down.
+    ``leftovers``. If both the manager's barrier and the marker stay, the barrier is suspended, or Refusal is raised.
     """
     removed, has_barrier = False, True
     for beside in reversed(node.files):
@@ -222,6 +223,19 @@ def clear(node: LocalNode) -> bool:
             removed |= staging.unstage(beside)
     with disk.cleaning_up(node.leftovers):
         removed, has_barrier = node.manager.remove_barrier() or removed, False
-    with contextlib.nullcontext() if has_barrier else disk.cleaning_up(node.leftovers):
+    with disk.cleaning_up(node.leftovers):
         removed |= disk.discard(node.install.marker)
+    if has_barrier and os.path.lexists(node.install.marker):
+        _suspend_barrier(node)
     return removed
+
+
+def _suspend_barrier(node: LocalNode) -> None:
+    name, marker = node.service.name, node.install.marker
+    do = f"Run on the node, once the file can be removed (see lsattr and dmesg): rm {shlex.quote(marker)}"
+    try:
+        node.manager.suspend_barrier()
+    except Refusal as refusal:
+        found = f"The hold of {name} is over, but systemd does not start it while {marker} exists."
+        raise Refusal("config-not-writable", f"{found} {node.leftovers[-1]} {refusal.found}", do) from None
+    node.leftovers.append(f"After a reboot, systemd will not start {name} while {marker} exists. {do}")

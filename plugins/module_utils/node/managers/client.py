@@ -40,10 +40,10 @@ class ManagerCli:
         try:
             return program.ask(self.build_command(*arguments), _TIMEOUT_SECONDS)
         except TimeoutError as error:
-            do = f"See on the node why {self._name} does not answer."
+            do = f"Check on the node why {self._name} does not answer."
             raise Refusal("probe-blind", f"{self._name} did not answer within {_TIMEOUT_SECONDS} s.", do) from error
         except OSError as error:
-            found = f"There is no {os.path.basename(self._command[0])} on this node that can be run."
+            found = f"The program {os.path.basename(self._command[0])} is missing on this node, or is not executable."
             do = "Correct atlasdb_service_manager, or name the program in atlasdb_manager_command."
             raise Refusal("probe-blind", found, do) from error
 
@@ -62,24 +62,18 @@ class ManagerCli:
         """Return the refusal for a failed call of the manager's client, with its exit status and its message."""
         message = (answer.words.strip() or answer.output.strip())[:_MAX_MESSAGE_LENGTH].rstrip(".")
         found = f"{self._name} {verb} failed with status {answer.status}: {message}."
-        return Refusal("probe-blind", found, do or f"Fix what {self._name} says there.")
+        return Refusal("probe-blind", found, do or f"Fix the error that {self._name} reports.")
 
 
 def _look_up_account(user: str) -> pwd.struct_passwd:
     try:
         account = pwd.getpwuid(int(user)) if user.isdecimal() else pwd.getpwnam(user)
     except (KeyError, OverflowError):
-        found = f"There is no user {user} in the operating system of this node."
-        raise Refusal(
-            "probe-blind",
-            found,
-            "Correct atlasdb_manager_user: it names the user whose service manager runs the service.",
-        ) from None
+        found = f"The user {user} does not exist on this node."
+        do = "Set atlasdb_manager_user to the user whose service manager runs the service."
+        raise Refusal("probe-blind", found, do) from None
     if os.geteuid() not in (0, account.pw_uid):
-        found = (
-            f"The service runs under the service manager of the user {user}, and Ansible's login is neither that"
-            " user nor root."
-        )
+        found = f"The service manager belongs to the user {user}, but Ansible runs as neither that user nor root."
         raise Refusal("probe-blind", found, "Run the task with become, as root.")
     return account
 

@@ -162,10 +162,10 @@ class ContainerManager(Manager):
         if self._compose_pid is None:
             return []
         found = (
-            f"Process {self._compose_pid} of compose ends with the container {self._name}, and whatever runs that"
-            " process may then remove or restart the container."
+            f"The compose process {self._compose_pid} exits when the container {self._name} stops. Whatever started"
+            " that process may then remove or restart the container."
         )
-        do = "If supervisord or a script does, name that as the service's manager."
+        do = "If supervisord or a script runs compose, set atlasdb_service_manager to supervisord or command."
         return [report_slip(found, do, is_grave=False)]
 
     def after_stop(self) -> StopConsequences:
@@ -174,8 +174,8 @@ class ContainerManager(Manager):
             or not engine.inspect_container(self._client, self._name, self._processes).is_auto_removed
         ):
             return super().after_stop()
-        found = f"The container {self._name} was made with --rm: once it stops, it is gone."
-        do = "Make it without --rm. If a unit or supervisord makes it anew, name that as the service's manager."
+        found = f"The container {self._name} was created with --rm, so a stop deletes it, and it cannot be restarted."
+        do = "Create it without --rm. If systemd or supervisord recreates it, name that in atlasdb_service_manager."
         return {**super().after_stop(), "why_not_startable": Finding("probe-blind", found, do).as_text_and_advice()}
 
     def logs(self, since: float | None) -> dict[str, str]:

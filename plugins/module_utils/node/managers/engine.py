@@ -23,7 +23,7 @@ _ACTIVE_STATUSES = ("running", "paused", "stopping")
 _COMPOSE_FILTER = "label=com.docker.compose.project"
 _DATABASE_COMMAND = re.compile(r"(\S*/)?(postgres|postmaster|pgbouncer)\b|.*\.CassandraDaemon\b")
 _CONTAINER_NAME_ADVICE = (
-    "Set atlasdb_service_unit to a name that the engine's ps --all shows; compose calls a container PROJECT-SERVICE-1."
+    "Set atlasdb_service_unit to a name that docker or podman ps --all shows; compose uses PROJECT-SERVICE-1."
     " For a rootless container, name its user in atlasdb_manager_user."
 )
 
@@ -78,7 +78,7 @@ def inspect_container(client: ManagerCli, name: str, processes: Processes) -> Co
             if binding["HostPort"].isdecimal() and port.endswith("/tcp")
         }
     except (ValueError, LookupError, TypeError, AttributeError):  # its answer has the environment, with its secrets
-        found = f"The container engine's answer about the container {name} cannot be read."
+        found = f"The output of 'container inspect {name}' cannot be parsed."
         raise Refusal("probe-blind", found, "Correct atlasdb_service_manager or atlasdb_manager_command.") from None
     coming = status == "restarting" or bool(found["State"].get("Restarting"))
     if status not in _ACTIVE_STATUSES and (settings.get("RestartPolicy") or {}).get("Name") not in (None, "", "no"):
@@ -114,11 +114,8 @@ def _list_container_pids(name: str, pid: int, processes: Processes) -> set[int]:
         processes.sockets(pid)  # raises if this login may not look; else the process has just ended
         return set()
     if mounts in (processes.namespace(os.getpid(), "mnt"), processes.namespace(1, "mnt")):
-        found = (
-            f"The engine says that the container {name} is process {pid}, but on this host that process is not in a"
-            " container."
-        )
-        raise Refusal("probe-blind", found, "Put the machine on which the engine itself runs into the inventory.")
+        found = f"The container {name} seems to run on another machine: here its process {pid} is not in a container."
+        raise Refusal("probe-blind", found, "List the machine that runs the container in the inventory instead.")
     return processes.in_namespace("mnt", mounts)
 
 
@@ -145,7 +142,7 @@ def list_compose_containers(target: ContainerTarget) -> list[ComposeContainer]:
             and (details["State"]["Status"], details["State"]["ExitCode"]) != ("exited", 0)
         )
     except (ValueError, LookupError, TypeError, AttributeError):
-        found = "The container engine's answer about the containers of compose cannot be read."
+        found = "The output of 'container inspect' for the compose project cannot be parsed."
         raise Refusal("probe-blind", found, "Correct atlasdb_service_manager or atlasdb_manager_command.") from None
 
 
@@ -162,7 +159,7 @@ def check_container_identifiable(manager: str, target: ContainerTarget | None) -
     if target is None or target.name or os.path.basename(target.engine) != "docker":
         return []
     if target.project is None:
-        found = f"{manager} runs a container without a name, whose processes cannot be found."
+        found = f"{manager} runs a container without a name, so the run cannot find its processes."
         return [report_slip(found, "Add --name to its docker run, and restart it.", is_grave=True)]
     running = [member.name for member in list_compose_containers(target) if member.pid]
     found = f"{manager} runs several containers: {', '.join(running)}."
@@ -181,8 +178,8 @@ def check_no_other_container_stops(manager: str, others: set[ComposeContainer], 
     inside = (pid for member in running for pid in _list_container_pids(member.name, member.pid, processes))
     has_store = any(_DATABASE_COMMAND.match(" ".join(processes.command_line(pid))) for pid in inside)
     found = f"Stopping {manager} also stops the container {', '.join(member.name for member in running)}"
-    do = "Let the unit run and stop the service's container alone, or run compose up -d in a unit of Type=oneshot."
-    return [report_slip(found + (", and with that a database." if has_store else "."), do, has_store)]
+    do = "Make the unit start and stop only the service's container, or run compose up -d in a unit of Type=oneshot."
+    return [report_slip(found + (", including a database." if has_store else "."), do, has_store)]
 
 
 def read_container_log(client: ManagerCli, name: str, since: float | None) -> str:

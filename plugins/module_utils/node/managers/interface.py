@@ -13,7 +13,7 @@ from typing import NamedTuple
 from ...findings import NOTE, REFUSAL, Finding
 from ...snapshot import ProcessSnapshot, ServiceManagerFacts, StopConsequences
 
-LOGGED = "Its manager has logged"
+LOGGED = "The service manager's log has"
 
 
 class Ending(NamedTuple):
@@ -59,7 +59,7 @@ def ended_by(status: int, is_out_of_memory: bool = False) -> Ending:
     names = {one.value: one.name for one in signal.Signals}
     if status < 0:
         return Ending(f"was killed by {names.get(-status, f'signal {-status}')}")
-    like_signal = f", as after {names[status - 128]}" if status - 128 in names else ""
+    like_signal = f", which usually means {names[status - 128]}" if status - 128 in names else ""
     return Ending(f"ended with status {status}{like_signal}")
 
 
@@ -119,6 +119,9 @@ class Manager:
     def remove_barrier(self) -> bool:
         """Remove the barrier, and return whether there was one."""
         return False
+
+    def suspend_barrier(self) -> None:
+        """Disable a barrier that cannot be removed, until the next boot or ``install_barrier``. Raises Refusal."""
 
     def before_start(self) -> None:
         """Clear any obstacle to a start that the last call of ``state`` found."""

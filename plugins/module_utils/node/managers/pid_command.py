@@ -20,7 +20,7 @@ _QUOTED = re.compile(r"""'[^']*'|"(?:[^"\\]|\\.)*"|\\.""", re.DOTALL)
 _OF_A_SHELL = re.compile(r"(&&?|\|\|?|<)|\w+(;)|[0-9&]?(>)(?!=)\S*|(\$\(|`)\S*")
 """A word that only a shell understands. The one group that matches captures the operator."""
 _STARTS = (["start"], ["restart"])
-_WITH_A_SHELL = "Write it as /bin/sh -c 'COMMAND', or quote what is meant as an argument."
+_WITH_A_SHELL = "Write it as /bin/sh -c 'COMMAND', or quote those characters if they are an argument."
 
 
 class PidCommand(Manager):
@@ -40,7 +40,7 @@ class PidCommand(Manager):
         found = [slip for option, text in self._written.items() for slip in _of_a_shell(option, text)]
         if self.start == self.stop:
             same = "atlasdb_start_command and atlasdb_stop_command are the same."
-            found.append(report_slip(same, "Correct one.", is_grave=self.start[-1:] not in _STARTS))
+            found.append(report_slip(same, "Correct one of them.", is_grave=self.start[-1:] not in _STARTS))
         elif self.start[-1:] == ["stop"] and self.stop[-1:] == ["start"]:
             swapped = "atlasdb_start_command ends with stop, and atlasdb_stop_command with start."
             found.append(report_slip(swapped, "Swap them.", is_grave=True))
@@ -55,7 +55,7 @@ def _of_a_shell(option: str, command: str) -> list[Finding]:
     words = _QUOTED.sub("_", command).split()
     for place, word in enumerate(words):
         if match := _OF_A_SHELL.fullmatch(word):
-            found = f"atlasdb_{option} has {''.join(match.groups(''))} in it, and is run without a shell."
+            found = f"atlasdb_{option} contains {''.join(match.groups(''))}, but is run without a shell."
             is_grave = option == "start_command" and words[:place][-1:] not in _STARTS
             return [report_slip(found, _WITH_A_SHELL, is_grave)]
     return []

@@ -33,11 +33,11 @@ def state_of(paths: list[str], folder: str, processes: Processes, remembered: Pr
             raise Refusal("probe-blind", f"{path} cannot be read: {error.strerror}.", do) from error
         process = processes.get(int(text)) if text.isdigit() else None
         if process is None:
-            words.append(f"{path} names no living process")
+            words.append(f"{path} names no running process")
         elif _is_another(process, written[path], remembered, path) or _is_stale(
             process, written[path], folder, processes
         ):
-            words.append(f"{path} is stale: number {process.pid} now belongs to another process")
+            words.append(f"{path} is stale: pid {process.pid} now belongs to another process")
         else:
             words.append(f"{path} names process {process.pid}")
             main[process.pid] = path

@@ -28,7 +28,7 @@ _PROGRAM_NAME_ADVICE = (
     "Set atlasdb_service_unit to one name that supervisorctl status shows: PROGRAM, or GROUP:PROGRAM."
 )
 _CONNECTION_ADVICE = (
-    "Start supervisord, or say how it is reached, as in atlasdb_manager_command: supervisorctl -c FILE."
+    "Start supervisord, or name its configuration file, as in atlasdb_manager_command: supervisorctl -c FILE."
 )
 
 
@@ -62,7 +62,7 @@ class SupervisordManager(Manager):
         main = {int(number)} - {0} if number and number.isdecimal() else set()
         self._is_starting = status in _STARTING_STATUSES
         state = State(
-            words=f"supervisord has {self._name} as {status}",
+            words=f"supervisord reports {self._name} as {status}",
             main=main,
             others=set(),
             active=self._is_starting or status in ("RUNNING", "STOPPING"),

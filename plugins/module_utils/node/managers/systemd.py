@@ -26,6 +26,7 @@ from .command_lines import ContainerTarget
 from .interface import LOGGED, Ending, Manager, State, ended_by, report_slip
 
 UNIT_FOLDER = "/etc/systemd/system"
+CONTROL_FOLDER = "/run/systemd/system.control"
 _DROP_IN = "atlasdb-timelock-hold.conf"
 _OPTIONS = ["--no-pager", "--no-ask-password"]
 _LINGERING = "/var/lib/systemd/linger"
@@ -95,6 +96,12 @@ class Systemd(Manager):
     def _drop_in(self) -> str:
         account = self._client.account
         folder = os.path.join(account.pw_dir, ".config/systemd/user") if account else UNIT_FOLDER
+        return os.path.join(folder, f"{self._unit}.d", _DROP_IN)
+
+    @property
+    def _override(self) -> str:
+        """The path in memory at which a file takes the place of the drop-in (systemd.unit(5), the load path)."""
+        folder = f"/run/user/{self._uid}/systemd/user.control" if self._user else CONTROL_FOLDER
         return os.path.join(folder, f"{self._unit}.d", _DROP_IN)
 
     def state(self, remembered: ProcessSnapshot | None) -> State:
@@ -178,15 +185,15 @@ class Systemd(Manager):
         if not users:
             return None
         if not users[0]:
-            return "It is a unit of the system's systemd: leave atlasdb_manager_user out."
-        return f"It is a unit of a user's systemd: set atlasdb_manager_user: {users[0]}."
+            return "The service is a system unit: remove atlasdb_manager_user."
+        return f"The service is a user unit: set atlasdb_manager_user: {users[0]}."
 
     def slips(self) -> list[Finding]:
         slips = self._of_containers()
         account = self._client.account
         if account is None or os.path.exists(os.path.join(_LINGERING, account.pw_name)):
             return slips
-        found = f"The systemd of {account.pw_name} ends with that user's last session, and the service with it."
+        found = f"The service will stop when the user {account.pw_name} logs out, because lingering is off."
         return [*slips, report_slip(found, f"Run: loginctl enable-linger {account.pw_name}.", is_grave=False)]
 
     def _of_containers(self) -> list[Finding]:
@@ -211,7 +218,7 @@ class Systemd(Manager):
         found = self._show(",".join(("LoadState", "CanStart", "Transient", *_STOP_ALONG, *_START_ALONG, *_AT_START)))
         why_not = None
         if found.get("Transient") == "yes":
-            said = f"{self._unit} is transient: once it stops, systemd does not know it any more."
+            said = f"{self._unit} is a transient unit: systemd forgets it at the stop, and cannot restart it."
             why_not = Finding("probe-blind", said, "Give the service a unit file of its own.").as_text_and_advice()
         elif found.get("CanStart") == "no":
             said = f"systemd would not start {self._unit} again: LoadState={found['LoadState']}, CanStart=no."
@@ -235,7 +242,7 @@ class Systemd(Manager):
         paths += [path for path, may_lack in _VARIABLES.findall(found.get("EnvironmentFiles", "")) if may_lack == "no"]
         is_sure = os.geteuid() == 0 and not any(found.get(name) for name in _MAY_PROVIDE_PATHS)
         is_sure &= found.get("NeedDaemonReload") != "yes"  # The hold reloads the unit's file.
-        do = "Put it back, or correct the unit."
+        do = "Restore that path, or correct the unit."
         return [
             Finding(WOULD_NOT_START, f"{self._unit} needs {path}, which is gone.", do, REFUSAL if is_sure else NOTE)
             for path in paths
@@ -255,7 +262,7 @@ class Systemd(Manager):
     def _call(self, *arguments: str) -> str:
         answer = self._client.run(*arguments)
         if answer.status:
-            linger = f"Let that user's systemd run: loginctl enable-linger {self._user}."
+            linger = f"Start that user's systemd with: loginctl enable-linger {self._user}."
             is_down = self._user and not os.path.isdir(f"/run/user/{self._uid}/systemd")
             raise self._client.build_refusal(arguments[0], answer, linger if is_down else None)
         return answer.output
@@ -289,13 +296,24 @@ class Systemd(Manager):
         return written and self._drop_in in _listed(self._show(), "DropInPaths")
 
     def install_barrier(self, marker: str) -> None:
+        if os.path.lexists(self._override):
+            disk.discard(self._override)
         self._make_folder(os.path.dirname(self._drop_in))
         disk.write(self._drop_in, _drop_in_text(marker), disk.Ownership(0o644, self._uid, self._gid))
         self._call("daemon-reload")
         if not self.has_barrier(marker):
-            found = f"systemd does not read {self._drop_in} for the unit {self._unit}."
-            do = f"systemctl cat {shlex.quote(self._unit)} shows which files it reads instead."
+            found = f"systemd ignores {self._drop_in}, the drop-in with which a run holds {self._unit}."
+            do = f"Check which files systemd reads instead, with: systemctl cat {shlex.quote(self._unit)}"
             raise Refusal("hold-impossible", found, do)
+
+    def suspend_barrier(self) -> None:
+        folder = os.path.dirname(self._override)
+        self._make_folder(os.path.dirname(folder))
+        self._make_folder(folder)
+        disk.write(self._override, b"[Unit]\n", disk.Ownership(0o644, self._uid, self._gid))
+        self._call("daemon-reload")
+        if self._drop_in in _listed(self._show(), "DropInPaths"):
+            raise Refusal("config-not-writable", f"This systemd does not let {self._override} override its drop-in.")
 
     def _make_folder(self, folder: str) -> None:
         if os.path.isdir(folder):
@@ -304,7 +322,7 @@ class Systemd(Manager):
             # As that user, who must own it, and may have laid links into the home.
             answer = ManagerCli(["mkdir"], self._user).run("-p", folder)
             if answer.status:
-                raise Refusal("config-not-writable", f"{folder} cannot be made: {answer.words.strip()}.")
+                raise Refusal("config-not-writable", f"{folder} cannot be created: {answer.words.strip()}.")
             return
         try:
             disk.make_folder(folder)

@@ -18,7 +18,7 @@ from urllib.parse import SplitResult, unquote, urljoin, urlsplit, urlunsplit
 from ...snapshot import HealthCheckResult
 
 LOOPBACK = ("localhost", "127.0.0.1", "::1")
-_NO_URL = "atlasdb_health_url is no URL, or a header is not valid"
+_NO_URL = "atlasdb_health_url is not a valid URL, or a header is not valid"
 _MOVED = (301, 302, 303, 307, 308)
 _MOST_REDIRECTS = 5
 _LOGIN_PAGE = re.compile(r"log-?[io]n|sign[-_]?in|\b(sso|saml2?|o?auth2?|authorize)\b", re.IGNORECASE)
@@ -109,13 +109,13 @@ class Health:
             way = f"{said} to {_shown(target)}"
             if why_not := _why_not_followed(parts, target, bool(headers)):
                 return answer.status, f"{way}, which {why_not}"
-            parts, way = target, f"{way}, and there "
+            parts, way = target, f"{way}, then "
         return answer.status, f"{said}, more than {_MOST_REDIRECTS} times"
 
 
 def _why_not_followed(source: SplitResult, target: SplitResult, has_secrets: bool) -> str:
     if target.hostname != source.hostname or target.scheme not in ("http", "https"):
-        return "is another host"
+        return "is on another host"
     if _LOGIN_PAGE.search(target.path) and not _LOGIN_PAGE.search(source.path):
         return "is a login page"  # its 200 would say nothing about the service
     is_weaker = (source.scheme, target.scheme) == ("https", "http")
@@ -172,5 +172,5 @@ def _context(host: str, ca_path: str) -> ssl.SSLContext:
     try:
         context.load_verify_locations(ca_path)
     except OSError as error:
-        raise OSError(f"the authority {ca_path} cannot be read: {error.strerror}") from error
+        raise OSError(f"the CA certificate {ca_path} cannot be read: {error.strerror}") from error
     return context

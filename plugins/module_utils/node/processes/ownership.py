@@ -84,9 +84,9 @@ class ServiceProcessClassifier:
         if pid == 1:
             return "is the first process of the host"
         if pid in self.self_and_ancestors:
-            return "this login descends from"
+            return "is a parent of Ansible's own session"
         names = self._list_program_names(pid)
-        return "is a supervisor" if names & _SUPERVISORS else None
+        return "is a supervisor, not the service" if names & _SUPERVISORS else None
 
     def _list_program_names(self, pid: int) -> set[str]:
         program, *arguments = self._processes.command_line(pid) or [""]
@@ -163,13 +163,13 @@ class ServiceProcessClassifier:
     def _explain_why_tree_is_foreign(self, pid: int, evident: set[int]) -> str | None:
         if not evident:
             return (
-                None if self._has_cwd_above_config(pid) else "holds no port, connection or configuration of the service"
+                None if self._has_cwd_above_config(pid) else "uses no port, connection or configuration of the service"
             )
         other = self._find_unrelated_descendant(pid, evident)
         return (
             None
             if other is None
-            else f"has also started {self.describe_process(other)}, and that is no part of the service"
+            else f"has also started {self.describe_process(other)}, an unrelated program"
         )
 
     def _find_unrelated_descendant(self, pid: int, evident: set[int]) -> int | None:
@@ -220,7 +220,7 @@ class ServiceProcessClassifier:
         ]
         if not found and not evident:
             found = list(filter(self.uses_service_port_or_config, filter(self._has_outgoing_connection, others)))
-        return f"is not the service: that is {self.describe_process(found[0])}" if found else None
+        return f"is not the service: the service is {self.describe_process(found[0])}" if found else None
 
     def _add_descendants(self, pids: set[int]) -> set[int]:
         return descendants(pids, self._all_processes)

@@ -35,12 +35,12 @@ def describe_command(processes: Processes, pid: int) -> str:
 
 
 def describe_port_holders(holders: Iterable[OtherProcessOnPort]) -> str:
-    """Describe which processes occupy the service's ports, as in ``process 7 (nc -l 8080) has its port 8080``.
+    """Describe which processes occupy the service's ports, as in ``process 7 (nc -l 8080) uses its port 8080``.
 
     The first holder of a port stands for its workers.
     """
     first = {holder["port"]: holder for holder in sorted(holders, key=lambda holder: -holder["pid"])}
     phrases = (
-        f"process {holder['pid']} ({holder['command']}) has its port {port}" for port, holder in sorted(first.items())
+        f"process {holder['pid']} ({holder['command']}) uses its port {port}" for port, holder in sorted(first.items())
     )
     return ", and ".join(phrases)

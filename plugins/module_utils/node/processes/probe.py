@@ -29,9 +29,9 @@ from .procfs import GRAIN_SECONDS, Process, Processes, descendants
 from .sockets import Socket, Sockets, Table
 
 _NAME_THE_SERVICE = (
-    "Let atlasdb_pid_file name a file with the host's number of the service's own process, and set"
-    " atlasdb_service_ports. Remove a pid file that is left over. A container, or a program of supervisord, has an"
-    " atlasdb_service_manager of its own."
+    "Set atlasdb_pid_file to a file with the pid of the service itself, as the host sees it, and set"
+    " atlasdb_service_ports. Remove a stale pid file. For a container or a program of supervisord, set"
+    " atlasdb_service_manager to docker, podman or supervisord."
 )
 
 
@@ -197,16 +197,13 @@ class Probe:
     def stranger(self, look: Look, planned: list[ProcessOrPod] | None = None) -> Refusal | None:
         """Why the stop command could hit another process than the service's. ``planned`` as in ``proved``."""
         if look.vouched & look.ownership.self_and_ancestors:
-            found = (
-                "Stopping the service would also end Ansible's own login. The service manager says:"
-                f" {look.state.words}."
-            )
-            return Refusal("probe-blind", found, "Correct atlasdb_service_unit: it has to name the service alone.")
+            found = f"Stopping the service would also end Ansible's own session. Service manager: {look.state.words}."
+            return Refusal("probe-blind", found, "Correct atlasdb_service_unit: it must name only the service.")
         strangers = dict(look.verdict.foreign)
         # If what the plan has seen is gone, the service was restarted since.
         if planned and _among(filter(None, (self._processes.get(one["pid"]) for one in planned)), planned):
             new = (look.verdict.likely & set(look.state.hints)) - _among(look.processes, planned)
-            strangers.update(dict.fromkeys(new, "the plan has not seen"))
+            strangers.update(dict.fromkeys(new, "was not there during the plan"))
         said = [
             f"{look.state.hints[pid]} names {look.ownership.describe_process(pid)}, which {why}."
             for pid, why in sorted(strangers.items())
@@ -336,7 +333,7 @@ class Probe:
         # A stranger's answer is not the service's, and it must get no login.
         may_be_secret = service.health_headers or service.health_login or "@" in service.health_url
         if (look.main is None or may_be_secret) and (lost := self.lost_ports(look)):
-            return {"ok": False, "detail": f"another program has port {', '.join(map(str, lost))}"}
+            return {"ok": False, "detail": f"another program uses port {', '.join(map(str, lost))}"}
         if self._health is None:
             secrets = service.health_headers, service.health_login
             self._health = Health(service.health_url, service.health_ca_path, *secrets, service.health_timeout)

@@ -54,7 +54,7 @@ class Processes:
         options = next((mount[3] for mount in reversed(mounts) if mount[1] == self._root), "")
         hides, group = (re.search(rf"\b{name}=(\w+)", options) for name in ("hidepid", "gid"))
         user = logind.get_user_name(os.geteuid())
-        found = f"The task runs as {user}, who sees no process of other users: /proc is mounted with"
+        found = f"The task runs as {user}, who cannot see other users' processes: /proc is mounted with"
         spared = f"add {user} to the group {group[1]}" if group else f"mount /proc with gid= and a group of {user}"
         do = f"Run the task as root (ansible_become: true, and no other ansible_become_user), or {spared}."
         return Refusal("probe-blind", f"{found} {hides[0] if hides else 'hidepid'}.", do)
@@ -268,11 +268,8 @@ class Processes:
 
 
 def _not_shown(what: str) -> Refusal:
-    return Refusal(
-        "probe-blind",
-        f"This login may not see {what}.",
-        "Run the task with become, as root or as the user of the service.",
-    )
+    do = "Run the task with become, as root or as the user of the service."
+    return Refusal("probe-blind", f"Ansible's user is not allowed to read {what}.", do)
 
 
 def descendants(pids: set[int], everything: dict[int, Process]) -> set[int]:

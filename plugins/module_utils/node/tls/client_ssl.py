@@ -33,16 +33,16 @@ _OPENSSL_TIMEOUT_SECONDS = 10
 _PASSWORD_VARIABLE = "KEY_STORE_PASSWORD"
 _PEM_BLOCK = re.compile(r"^-----BEGIN ([A-Z ]+)-----$([^-]*)", re.MULTILINE)
 
-_RECOPY_ADVICE = "Copy it there again, as a binary file."
+_RECOPY_ADVICE = "Copy the file to that path again, in binary mode."
 _PEM_CERTIFICATE_ADVICE = (
-    "Keep only certificates in it, in ASCII and each on lines of its own, as openssl x509 prints them."
-    " Or move that file away."
+    "Keep only certificates in the file, in ASCII and each on its own lines, as openssl x509 prints them."
+    " Or move the file away."
 )
 _PEM_KEY_ADVICE = (
-    "Put an RSA key there in PEM, not encrypted, in ASCII with the line ends of Unix. Its certificate comes before"
-    " those of its issuers, each once. Or use a key store in PKCS12."
+    "Use an unencrypted RSA key in PEM, in ASCII with Unix line endings. Put the key's certificate first, then each"
+    " issuer's, once. Or use a key store in PKCS12."
 )
-_REEXPORT_ADVICE = "Make it anew by keytool, or by openssl pkcs12 -export with its default ciphers."
+_REEXPORT_ADVICE = "Create the store again with keytool, or with openssl pkcs12 -export with its default ciphers."
 
 
 class TrustedCertificates(NamedTuple):
@@ -130,7 +130,7 @@ class _TlsStoreReader:
             self._findings.append(Finding(STORE_FINDING_CODE, f"{self._name} {error}", _RECOPY_ADVICE))
         except UnsupportedFormat:
             self._findings.append(
-                Finding(STORE_FINDING_CODE, f"{self._name}, whose encoding only Java reads", kind=UNCHECKED)
+                Finding(STORE_FINDING_CODE, f"{self._name}, because only Java can read its encoding", kind=UNCHECKED)
             )
 
     def _require_resolvable_settings(self) -> None:
@@ -138,7 +138,7 @@ class _TlsStoreReader:
         if hidden:
             raise _StoreLoadError(UNCHECKED, f"the {self.label}, since only the service can resolve its {hidden[0]}")
         if not os.path.isabs(self._path) and not self._store_files.knows_working_folder:
-            raise _StoreLoadError(UNCHECKED, f"{self._name}, since it is not known in which folder the service starts")
+            raise _StoreLoadError(UNCHECKED, f"{self._name}, since the service's working directory is unknown")
 
     @contextlib.contextmanager
     def _refuse_if_damaged(self, path: str, do: str) -> Iterator[None]:
@@ -149,15 +149,15 @@ class _TlsStoreReader:
             raise _StoreLoadError(REFUSAL, f"{path} {error}, so the client cannot load its {self.label}", do) from None
 
     def _parse_binary_store(self) -> JksStore | Pkcs12Store:
-        as_pem = f"If it is PEM, set {self.prefix}Type: PEM in timelock_client_ssl. Else copy it there again."
+        as_pem = f"If it is PEM, set {self.prefix}Type: PEM in timelock_client_ssl. Otherwise deploy the file again."
         if self._store_files.is_folder(self._path):
-            raise _StoreLoadError(REFUSAL, f"{self._name} is a folder, and the client reads it as {self._type}", as_pem)
+            raise _StoreLoadError(REFUSAL, f"{self._name} is a folder, but the client reads it as {self._type}", as_pem)
         content = self._read_file(self._path)
         store = parse_binary_store(content)
         if store is None and not content:
-            raise _StoreLoadError(REFUSAL, f"{self._name} is empty", "Copy it there again.")
+            raise _StoreLoadError(REFUSAL, f"{self._name} is empty", "Deploy the file again.")
         if store is None:
-            found = f"{self._name} is neither JKS nor PKCS12, and the client reads it as {self._type}"
+            found = f"{self._name} is neither JKS nor PKCS12, but the client reads it as {self._type}"
             raise _StoreLoadError(REFUSAL, found, as_pem)
         return store
 
@@ -178,7 +178,7 @@ class _TlsStoreReader:
         path = os.path.join(self._path, name)
         if not self._store_files.is_folder(path):
             self._read_file(path)  # which says so if it is missing, or out of reach
-            found = f"{path} is no folder, and the client needs one for its {self.label} of the type PUPPET"
+            found = f"{path} is not a folder, but the client needs one for its {self.label} of the type PUPPET"
             raise _StoreLoadError(
                 REFUSAL, found, f"Correct {self.prefix}Path or {self.prefix}Type in timelock_client_ssl."
             )
@@ -190,7 +190,7 @@ class _TlsStoreReader:
         except OSError as error:
             raise self._build_unreadable_error(path, error) from None
         if content is None:
-            found = f"{os.path.abspath(path)} does not exist, and the client needs it for its {self.label}"
+            found = f"{os.path.abspath(path)} does not exist, but the client needs it for its {self.label}"
             raise _StoreLoadError(REFUSAL, found, f"Put it there, or correct {self.prefix}Path in timelock_client_ssl.")
         if len(content) == self._store_files.max_file_bytes:
             raise _StoreLoadError(UNCHECKED, f"{path}, which is too large for a {self.label}")
@@ -199,12 +199,12 @@ class _TlsStoreReader:
     def _build_unreadable_error(self, path: str, error: OSError) -> _StoreLoadError:
         path = os.path.abspath(path)
         if not isinstance(error, PermissionError):
-            found = f"{path} is no file that can be read, and the client needs it for its {self.label}"
+            found = f"{path} is not a readable file, but the client needs it for its {self.label}"
             return _StoreLoadError(
                 REFUSAL, found, f"Move it away, or correct {self.prefix}Path in timelock_client_ssl."
             )
         if self._store_files.user is None:
-            return _StoreLoadError(UNCHECKED, f"{path}, which Ansible's login cannot read")
+            return _StoreLoadError(UNCHECKED, f"{path}, which Ansible's user cannot read")
         found = f"{path} cannot be read by the service, which runs as the user {self._store_files.user}"
         return _StoreLoadError(REFUSAL, found, f"Let that user read it: namei -l {shlex.quote(path)} shows the modes.")
 
@@ -225,11 +225,11 @@ class _TrustStoreReader(_TlsStoreReader):
             return self._explain_non_java_pkcs12(store, path)
         add = f"keytool -importcert -noprompt -alias timelock-ca -file AUTHORITY.pem -keystore {shlex.quote(path)}"
         return TrustedCertificates(
-            store.trusted, self._describe_missing_ca(), f"Add that authority {self._store_files.location_phrase}: {add}"
+            store.trusted, self._describe_missing_ca(), f"Import the CA {self._store_files.location_phrase}: {add}"
         )
 
     def _describe_missing_ca(self) -> str:
-        return f"{self._name} lacks the authority of its certificate"
+        return f"{self._name} lacks the CA that signed the server's certificate"
 
     def _suggest_file_name(self, path: str, ending: str) -> str:
         stem = os.path.splitext(path)[0]
@@ -242,17 +242,13 @@ class _TrustStoreReader(_TlsStoreReader):
         """
         new = self._suggest_file_name(path, "pem")
         visible = f"only {len(store.trusted)} of its certificates" if store.trusted else "no certificate in it"
-        encrypted = (
-            "are encrypted, while the client opens it without a password, and as a rule "
-            if store.has_encrypted_part
-            else ""
-        )
+        encrypted = "are encrypted (the client uses no password), and usually " if store.has_encrypted_part else ""
         legacy = " (OpenSSL 3 needs -legacy for an old store)" if store.has_encrypted_part else ""
         return TrustedCertificates(
             store.trusted,
-            f"{self._name} is PKCS12 that keytool has not made, and the client finds {visible}: they {encrypted}lack"
+            f"{self._name} is PKCS12 not made by keytool, so the client finds {visible}: its entries {encrypted}lack"
             " Java's trust attribute",
-            f"Set trustStorePath in timelock_client_ssl to {new}, with no trustStoreType, and make that"
+            f"Set trustStorePath in timelock_client_ssl to {new}, with no trustStoreType, and create that file"
             f" {self._store_files.location_phrase}{legacy}:"
             f" {shlex.join(['openssl', 'pkcs12', '-nokeys', '-in', path, '-out', new])}",
             has_hidden_certificates=True,
@@ -268,8 +264,8 @@ class _TrustStoreReader(_TlsStoreReader):
         visible = f"only {len(store.trusted)} of its certificates" if store.trusted else "no certificate in it"
         return TrustedCertificates(
             store.trusted,
-            f"{self._name} is PKCS12, which the client opens without a password, and so finds {visible}",
-            f"Set trustStorePath in timelock_client_ssl to {new}, and make that {self._store_files.location_phrase},"
+            f"{self._name} is encrypted PKCS12. The client opens it without a password, and so finds {visible}",
+            f"Set trustStorePath in timelock_client_ssl to {new}, and create it {self._store_files.location_phrase},"
             f" with the store's password: {shlex.join(['keytool', '-importkeystore', *convert])}",
             has_hidden_certificates=True,
         )
@@ -287,12 +283,10 @@ class _TrustStoreReader(_TlsStoreReader):
             return TrustedCertificates(
                 certificates,
                 self._describe_missing_ca(),
-                f"Add that authority to {path} {self._store_files.location_phrase}, in PEM.",
+                f"Add the CA's certificate to {path} {self._store_files.location_phrase}, in PEM.",
             )
-        message = f"{self._describe_missing_ca()}, or has it in {passed_over[0]} where the client passes it over"
-        return TrustedCertificates(
-            certificates, message, "Have that authority there, with nothing before BEGIN on its line."
-        )
+        message = f"{self._describe_missing_ca()}, or has it in a part of {passed_over[0]} that the client skips"
+        return TrustedCertificates(certificates, message, "Add the CA there, with nothing before -----BEGIN on a line.")
 
     def _parse_pem_certificates(self, path: str, content: bytes) -> list[bytes]:
         try:
@@ -300,7 +294,7 @@ class _TrustStoreReader(_TlsStoreReader):
         except RejectedByJava:
             if parse_binary_store(content) is None:
                 raise
-        found = f"{path} is a store of Java, and the client reads it as PEM"
+        found = f"{path} is a binary Java store, but the client reads it as PEM"
         raise _StoreLoadError(REFUSAL, found, "Name it in trustStorePath, with trustStoreType: JKS.")
 
 
@@ -318,7 +312,7 @@ class _KeyStoreReader(_TlsStoreReader):
             if key.pem is None:
                 path = os.path.abspath(self._path)
                 change = shlex.join(["keytool", "-keypasswd", "-alias", key.alias, "-keystore", path])
-                found = f"the key {key.alias} in {self._name} has another password than the store"
+                found = f"the key {key.alias} in {self._name} has a different password from the store"
                 raise _StoreLoadError(
                     REFUSAL, found, f"Give it the store's password {self._store_files.location_phrase}: {change}"
                 )
@@ -329,7 +323,7 @@ class _KeyStoreReader(_TlsStoreReader):
 
     def _require_alias(self, aliases: list[str]) -> None:
         if "KeyAlias" in self._settings and not any(map(self._matches_key_alias, aliases)):
-            others = f"but {', '.join(aliases)}" if aliases else "nor any other with a certificate"
+            others = f"only {', '.join(aliases)}" if aliases else "and no other key with a certificate"
             found = f"{self._name} has no key {self._settings['KeyAlias'].lower()}, {others}"
             raise _StoreLoadError(REFUSAL, found, "Correct keyStoreKeyAlias in timelock_client_ssl.")
 
@@ -349,7 +343,7 @@ class _KeyStoreReader(_TlsStoreReader):
 
     def _build_password_error(self) -> _StoreLoadError:
         if "Password" not in self._settings:
-            found = f"{self._name} has no keyStorePassword to open a key with"
+            found = f"{self._name} needs a password, but keyStorePassword is not set"
             return _StoreLoadError(REFUSAL, found, "Add keyStorePassword to timelock_client_ssl, from a vault.")
         found = f"keyStorePassword is not the password of {self._name}, or that file is damaged"
         return _StoreLoadError(REFUSAL, found, "Correct keyStorePassword in timelock_client_ssl.")
@@ -364,10 +358,10 @@ class _KeyStoreReader(_TlsStoreReader):
                 raise self._build_password_error()
             store.require_ciphers_known_to_java()
         if not re.fullmatch("[ -~]*", password):
-            found = f"the password of {self._name} is not ASCII, and Java 17 opens no PKCS12 with such a one"
+            found = f"the password of {self._name} is not ASCII, so Java 17 cannot open this PKCS12 file"
             self._findings.append(Finding(STORE_FINDING_CODE, found, "Give the store a password in ASCII.", NOTE))
         if store.has_plain_key and not store.keys:
-            found = f"the key in {self._name} is not encrypted, and Java passes over such a key"
+            found = f"the key in {self._name} is not encrypted, so Java ignores it"
             self._findings.append(Finding(STORE_FINDING_CODE, found, _REEXPORT_ADVICE, NOTE))
             return []
         if store.keys:
@@ -406,9 +400,9 @@ class _KeyStoreReader(_TlsStoreReader):
                     raise self._build_password_error()
         if not password and shutil.which("openssl") is None and not store.accepts_password(""):
             raise self._build_password_error()
-        is_right = "the password is right, and " if password and store.has_mac else ""
+        is_right = "the password is right, but " if password and store.has_mac else ""
         raise _StoreLoadError(
-            UNCHECKED, f"whether TimeLock takes the key in {self._name}: {is_right}no openssl opens it"
+            UNCHECKED, f"whether TimeLock accepts the key in {self._name}: {is_right}openssl is missing or fails on it"
         )
 
     def _read_pem_keys(self) -> list[_ClientKey]:

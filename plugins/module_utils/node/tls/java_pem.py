@@ -55,12 +55,12 @@ def parse_trusted_certificates(content: bytes) -> list[Certificate]:
     with _explain_pem_damage_on_error(content):
         for label, body in _split_blocks(content):
             if label.endswith("PRIVATE KEY"):
-                raise RejectedByJava("holds a private key")
+                raise RejectedByJava("contains a private key")
             if not found and body.find(_SIGNED_DATA_OID, 2, 17) > 0:
                 return _parse_pkcs7_bundle(body)
             found.append(_parse_certificate_block(label, body, len(found) + 1))
         if content and not found:
-            raise RejectedByJava("holds no certificate")
+            raise RejectedByJava("contains no certificate")
     return found
 
 
@@ -68,23 +68,23 @@ def parse_private_key(content: bytes) -> tuple[str, bytes]:
     """Return the PEM label and the DER of the first private key in a file of a key store."""
     found = _KEY_BLOCK.search(content)
     if found is None and b"-----BEGIN EC PRIVATE KEY" in content:
-        raise RejectedByJava("holds a key that is not RSA")
+        raise RejectedByJava("contains a key that is not RSA")
     if found is None or not found[3] or found[1] != found[4] or b"ENCRYPTED" in found[2]:
-        raise RejectedByJava("is in UTF-16" if _UTF_16_DASHES in content else "holds no plain private key")
+        raise RejectedByJava("is in UTF-16" if _UTF_16_DASHES in content else "contains no unencrypted private key")
     text = found[2].replace(b"\n", b"")
     if b"\r" in text:
-        raise RejectedByJava("has the line ends of Windows (CRLF) in its private key")
+        raise RejectedByJava("has Windows line endings (CRLF) in its private key")
     if re.search(rb"[ \t]", text):
-        raise RejectedByJava("has blanks in its private key")
+        raise RejectedByJava("has spaces in its private key")
     try:
         key = _decode_base64(text.rstrip(b"="))
         if found[1]:
             check_pkcs1_key(key)
         is_rsa = bool(found[1]) or check_pkcs8_key(key) == RSA
     except RejectedByJava:
-        raise RejectedByJava("holds a damaged private key") from None
+        raise RejectedByJava("contains a damaged private key") from None
     if not is_rsa:
-        raise RejectedByJava("holds a key that is not RSA")
+        raise RejectedByJava("contains a key that is not RSA")
     return "RSA PRIVATE KEY" if found[1] else "PRIVATE KEY", key
 
 
@@ -96,13 +96,13 @@ def parse_certificate_chain(content: bytes) -> list[Certificate]:
             with _explain_pem_damage_on_error(found[0]):
                 chain.append(_parse_certificate_block(*next(_split_blocks(found[0])), len(chain) + 1))
     if not chain:
-        raise RejectedByJava("holds no certificate for the client's key")
+        raise RejectedByJava("contains no certificate for the client's key")
     if len(set(chain)) < len(chain):
-        raise RejectedByJava("holds a certificate twice")
+        raise RejectedByJava("contains a certificate twice")
     for number, (current, following) in enumerate(zip(chain, chain[1:]), start=1):
         if current.issuer != following.subject:
             raise RejectedByJava(
-                f"holds no chain: its certificate {number + 1} is not the issuer of certificate {number}"
+                f"has a broken chain: its certificate {number + 1} is not the issuer of certificate {number}"
             )
     if chain[0].key != RSA:
         raise RejectedByJava("begins with the certificate of another key")
@@ -129,7 +129,7 @@ def _split_blocks(content: bytes) -> Iterator[tuple[str, bytes]]:
             try:
                 whole = der.parse_first_element(content, at).encoded
             except RejectedByJava:
-                raise RejectedByJava("is cut short, or has text that begins with 0, which Java takes for DER") from None
+                raise RejectedByJava("is truncated, or has text that begins with 0, which Java reads as DER") from None
             yield "CERTIFICATE", whole
             at += len(whole)
             continue
@@ -140,7 +140,7 @@ def _split_blocks(content: bytes) -> Iterator[tuple[str, bytes]]:
             at = dashes.start()
         block = _PEM_BLOCK.match(content, at)
         if block is None:
-            raise RejectedByJava("is cut short, or has a line of dashes that begins no block")
+            raise RejectedByJava("is truncated, or has a line of dashes that begins no block")
         header, footer = block[1].rstrip(_WHITESPACE), (block[3] or block[5]).replace(b"\r", b"").rstrip(_WHITESPACE)
         label = re.fullmatch(rb"-----BEGIN (.*)-----", header)
         if label is None or footer != b"-----END " + label[1] + b"-----":
@@ -154,7 +154,7 @@ def _decode_base64(text: bytes) -> bytes:
     found = _BASE64.fullmatch(text)
     lacking = -len(found[1]) % 4 if found else 0
     if found is None or lacking == 3 or len(found[2]) not in (0, lacking):
-        raise RejectedByJava("has a block that is not Base64: a character is lost or foreign")
+        raise RejectedByJava("has a block that is not Base64: a character is missing or invalid")
     return base64.b64decode(found[1] + b"=" * lacking)
 
 
@@ -163,8 +163,8 @@ def _parse_certificate_block(label: str, body: bytes, number: int) -> Certificat
         return parse_certificate(body)
     except RejectedByJava as error:
         if label in ("TRUSTED CERTIFICATE", "X509 CRL", "PUBLIC KEY", "CERTIFICATE REQUEST", "EC PARAMETERS"):
-            raise RejectedByJava(f"holds a block of the kind {label}") from None
-        raise RejectedByJava(f"holds a certificate, number {number}, that {error}") from None
+            raise RejectedByJava(f"contains a {label} block") from None
+        raise RejectedByJava(f"contains a certificate, number {number}, that {error}") from None
 
 
 def _parse_pkcs7_bundle(body: bytes) -> list[Certificate]:

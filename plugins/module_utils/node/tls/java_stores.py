@@ -94,7 +94,7 @@ class JksStore:
 
     def accepts_password(self, password: str) -> bool:
         if len(self._signature) < _SHA1_BYTES:
-            raise RejectedByJava("is cut short")
+            raise RejectedByJava("is truncated")
         signed = password.encode("utf-16-be") + b"Mighty Aphrodite" + self._signed
         return hashlib.sha1(signed).digest() == self._signature
 
@@ -126,7 +126,7 @@ class JksStore:
     def _read_bytes(self, size: int) -> bytes:
         taken = self._file.read(size)
         if len(taken) < size:
-            raise RejectedByJava("is cut short, or damaged")
+            raise RejectedByJava("is truncated, or damaged")
         return taken
 
 
@@ -271,7 +271,7 @@ def extract_certificate(content: bytes) -> bytes:
     try:
         return parse_certificate(der.parse_first_element(content).encoded).encoded
     except RejectedByJava as error:
-        raise RejectedByJava(f"holds a certificate that {error}") from None
+        raise RejectedByJava(f"contains a certificate that {error}") from None
 
 
 def _parse_content_info(info: DerElement) -> tuple[str, list[DerElement]]:

@@ -43,7 +43,7 @@ _CERTIFICATE_ALERT = re.compile(r"ALERT_(CERTIFICATE_\w+|BAD_CERTIFICATE|UNKNOWN
 _PUBLIC_CA_POLICY = re.compile(rb"\x06[\x05\x06]\x67\x81\x0c\x01")
 """A policy of the CA/Browser Forum (2.23.140.1), which a public authority must name in a server's certificate."""
 
-_ROUTE_ADVICE = "Let the node resolve and reach these addresses, or correct timelock_server_urls."
+_ROUTE_ADVICE = "Fix DNS or the network from the node to these addresses, or correct timelock_server_urls."
 
 
 def check_timelock_access(
@@ -82,7 +82,7 @@ def _check_tls_stores_and_servers(
             findings.append(
                 Finding(
                     STORE_FINDING_CODE,
-                    f"the handshake: OpenSSL says {_describe_error(error)} of a store",
+                    f"the TLS handshake, since OpenSSL cannot load the trust or key store ({_describe_error(error)})",
                     kind=UNCHECKED,
                 )
             )
@@ -100,7 +100,7 @@ def _check_servers_in_parallel(servers: list[str], client: _HandshakeClient | No
 
     Nothing can interrupt a resolver, so a thread that waits for one is left.
     """
-    late = Finding(ROUTE_FINDING_CODE, f"no name or no answer within {_SERVER_TIMEOUT_SECONDS} s", _ROUTE_ADVICE, NOTE)
+    late = Finding(ROUTE_FINDING_CODE, f"no DNS or TCP reply within {_SERVER_TIMEOUT_SECONDS} s", _ROUTE_ADVICE, NOTE)
     found: dict[str, Finding | None] = dict.fromkeys(servers, late)
 
     def check_and_record(url: str) -> None:
@@ -132,8 +132,8 @@ def _check_server(server: SplitResult, client: _HandshakeClient | None) -> Findi
 
 
 def build_handshake_finding(error: Exception) -> Finding:
-    do = "Look at the server's log: it may want a client certificate, or another version of TLS."
-    return Finding(TLS_FINDING_CODE, f"the handshake did not end well ({_describe_error(error)})", do, NOTE)
+    do = "Check the TimeLock server's log: it may require a client certificate, or another version of TLS."
+    return Finding(TLS_FINDING_CODE, f"the TLS handshake failed ({_describe_error(error)})", do, NOTE)
 
 
 def build_ping_request(server: SplitResult) -> bytes:
@@ -187,7 +187,7 @@ class _HandshakeClient:
             found = f"the server rejects the certificate in the key store ({rejections[0]})"
         else:
             found = f"the server wants a client certificate, and the client has none ({rejections[0]})"
-        return Finding(TLS_FINDING_CODE, found, "Name a key store that TimeLock trusts in timelock_client_ssl.")
+        return Finding(TLS_FINDING_CODE, found, "In timelock_client_ssl, name a key store that TimeLock trusts.")
 
     def _handshake_with_key(self, key: str, server: SplitResult) -> Finding | None:
         with self._context(key).wrap_socket(_open_connection(server), server_hostname=server.hostname) as connection:
@@ -218,9 +218,9 @@ def build_unknown_ca_finding(certificate: bytes | None, trust: TrustedCertificat
     The client also trusts a list of public authorities. The node's own list will not do: it has private ones.
     """
     if certificate is None:
-        return Finding(TLS_FINDING_CODE, f"{trust.untrusted_message}, unless that is a public one", trust.advice, NOTE)
+        return Finding(TLS_FINDING_CODE, f"{trust.untrusted_message}, unless that CA is public", trust.advice, NOTE)
     if _PUBLIC_CA_POLICY.search(certificate):
-        found = "its certificate is of a public authority, which only the client's own list of those can vouch for"
+        found = "the server's certificate is from a public CA, which only the client's built-in list can verify"
         return Finding(TLS_FINDING_CODE, found, kind=UNCHECKED)
     return Finding(TLS_FINDING_CODE, trust.untrusted_message, trust.advice)
 
@@ -260,9 +260,9 @@ def _check_host_name(certificate: DecodedCertificate, host: str) -> Finding | No
     do = "List the server in timelock_server_urls by a name that its certificate has, or give it another certificate."
     if any(_matches_host(name, host) for name in common):
         return Finding(
-            TLS_FINDING_CODE, "its certificate names it only in CN, which not every client accepts", do, NOTE
+            TLS_FINDING_CODE, "the server's name is only in the certificate's CN, which some clients reject", do, NOTE
         )
-    return Finding(TLS_FINDING_CODE, f"its certificate is for {', '.join(names or common) or 'no name'}", do)
+    return Finding(TLS_FINDING_CODE, f"the certificate is only for {', '.join(names or common) or 'no name'}", do)
 
 
 def _matches_host(name: str, host: str) -> bool:
@@ -275,9 +275,9 @@ def _matches_host(name: str, host: str) -> bool:
 
 def _check_validity_dates(certificate: DecodedCertificate) -> Finding | None:
     begins, ends = certificate["notBefore"], certificate["notAfter"]
-    do = "Set the node's clock, or give the server another certificate."
+    do = "Correct the node's clock, or give the server another certificate."
     if ssl.cert_time_to_seconds(ends) < time.time():
-        return Finding(TLS_FINDING_CODE, f"its certificate has expired by the node's clock, on {ends}", do)
+        return Finding(TLS_FINDING_CODE, f"the server's certificate expired on {ends}, by the node's clock", do)
     if ssl.cert_time_to_seconds(begins) > time.time():
-        return Finding(TLS_FINDING_CODE, f"its certificate is not valid until {begins} by the node's clock", do, NOTE)
+        return Finding(TLS_FINDING_CODE, f"the certificate is not valid until {begins} by the node's clock", do, NOTE)
     return None
