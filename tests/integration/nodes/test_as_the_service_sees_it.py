@@ -40,7 +40,7 @@ def restarted_inside(node: Node, mount: str) -> None:
 
 def test_one_file_that_is_mounted_into_a_container_that_stays_up_is_refused(node):
     restarted_inside(node, f"-v {node.path}:/conf/install.yml")
-    node.assert_refused("hold-impossible", "mounted by itself at /conf/install.yml", f"Mount its folder {node.folder}")
+    node.assert_refused("hold-impossible", "mounted at /conf/install.yml", f"Mount the folder {node.folder}")
 
 
 def test_a_folder_that_is_mounted_into_a_container_that_stays_up_shows_the_hold(node):
@@ -68,7 +68,7 @@ def baked(node: Node, mount: str) -> Node:
 def test_a_configuration_in_the_image_is_refused_with_what_to_mount(node):
     baked(node, mount=" ").assert_refused("hold-impossible", f"{node.path} is in none of them", "mount that folder")
     (objection,) = node.do("node_info", path="/etc/install.yml")["objections"]
-    assert "container's image" in objection["found"] and "mount that folder" in objection["do"]
+    assert "inside the container" in objection["found"] and "mount that folder" in objection["do"]
 
 
 def test_a_mounted_configuration_is_refused_if_the_service_reads_that_of_its_image(node):
@@ -78,10 +78,10 @@ def test_a_mounted_configuration_is_refused_if_the_service_reads_that_of_its_ima
 def test_the_containers_path_of_a_mounted_file_is_answered_with_the_hosts(node):
     setups.podman(node)
     (objection,) = node.await_serving().do("node_info", path="/conf/install.yml")["objections"]
-    assert objection["do"].startswith(f"Name {node.path} in its place, in atlasdb_config_path")
+    assert objection["do"].startswith(f"Use {node.path} ")
 
 
-@pytest.mark.parametrize(("link", "words"), [("ln", "a hard link"), ("mount --bind", "mounted by itself")])
+@pytest.mark.parametrize(("link", "words"), [("ln", "a hard link"), ("mount --bind", "single file")])
 def test_another_name_that_would_keep_the_old_file_is_refused(node, link, words):
     other = f"{node.folder}/other.yml"
     node.sh(f"{'true' if link == 'ln' else 'touch'} {other}; {link} {node.path} {other}")

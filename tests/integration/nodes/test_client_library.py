@@ -16,12 +16,14 @@ from urllib.parse import urlsplit
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import NOTE, REFUSAL, UNCHECKED
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands import program
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands.as_service import ExecutionContext
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.client_ssl import read_tls_stores
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.tls.store_files import LocalTlsStoreFiles
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.client import TimeLock
 
+from support.node_parts.in_process import ask_without_fork
 from support.tls import store_samples
 from support.tls.client_library import client_library
 from support.tls.store_samples import AUTHORITY, CURVE, LEAF, certify, edits_of, mutated
@@ -30,7 +32,7 @@ from support.tls.tls_parts import serve
 __all__ = ["serve"]
 
 SEED, DRAWS = int(os.environ.get("STORE_SEED", "1")), int(os.environ.get("STORE_DRAWS", "800"))
-OF_ANOTHER_RELEASE = ("only clients from before 2020", "Java 17 opens no")
+OF_ANOTHER_RELEASE = ("only clients from before 2020", "Java 17 cannot open")
 """What another release of the library or of Java loads, and is a warning on a node."""
 
 
@@ -49,6 +51,7 @@ def samples(tmp_path_factory):
 def compare(library, tmp_path, monkeypatch):
     """Gives each of some named samples to both, and counts the verdicts. A sample that they differ on is kept."""
     monkeypatch.setenv("KEY_STORE_PASSWORD", "")  # which the reading sets
+    monkeypatch.setattr(program, "ask", ask_without_fork)
     (tmp_path / "none.pem").touch()
 
     def verdict(settings):
@@ -69,9 +72,9 @@ def compare(library, tmp_path, monkeypatch):
         return "loaded" if is_same else f"Java finds {len(java.trusted)} certificates and {java.keys} keys"
 
     def all_of(named):
-        counts, differences = collections.Counter(), []
+        counts, differences, known = collections.Counter(), [], {}
         for number, (name, sample) in enumerate(named):
-            said = verdict(sample.written(tmp_path))
+            said = known[repr(sample)] = known.get(repr(sample)) or verdict(sample.written(tmp_path))
             counts[said] += 1
             if said not in ("loaded", "refused", UNCHECKED):
                 (tmp_path / f"{number}-{sample.name}").write_bytes(sample.content)

@@ -13,7 +13,7 @@ import pytest
 from lab.hosts import network
 from support.node_parts import docker_setups, setups
 from support.node_parts.booted import Node, booted
-from support.node_parts.docker_setups import DOCKER, IDLE, options, project, under_a_unit, up_and_down
+from support.node_parts.docker_setups import DOCKER, IDLE, project, under_a_unit, up_and_down
 
 pytestmark = pytest.mark.long("hosts")
 
@@ -39,19 +39,6 @@ def migrate(node: Node, **options) -> dict:
     node.do("node_offline")
     assert not node.serves()
     return node.online("timelock", **options)
-
-
-def test_a_unit_with_several_containers_is_answered_with_their_names(node):
-    name = project(node, beside={"other": IDLE})
-    under_a_unit(node, up_and_down())
-    is_grave, said = objection(node)
-    assert is_grave and name in said and "atlasdb_service_manager: docker" in said
-
-
-def test_a_unit_whose_container_has_no_name_is_refused_by_the_plan(node):
-    under_a_unit(node, f"ExecStart={DOCKER} run --rm {options(node).replace(f'--name {node.name}', '')}")
-    is_grave, said = objection(node)
-    assert is_grave and "Add --name" in said
 
 
 @pytest.mark.parametrize(("program", "is_store"), [("postgres", True), ("exporter", False)])

@@ -74,7 +74,7 @@ def test_a_link_that_a_deployment_moves_keeps_the_node_from_its_stop_and_is_name
     done(host.offline(**through))
     point(new)
     moved = refused(host.online("timelock", **through), "config-changed")
-    assert "hold has stayed behind" in moved["found"] and not moved.get("held")
+    assert f"hold is still in {host.config.parent}" in moved["found"] and not moved.get("held")
     point(host.config.parent)
     (staged,) = host.config.parent.glob(f".{host.config.name}.timelock-staged")
     whole = staged.read_bytes()
@@ -106,8 +106,8 @@ def test_a_failed_start_quotes_no_older_line_whatever_became_of_the_log(make, sc
     log.write_text(OLD)
     result = failing(host, script, log)
     assert result["found"].startswith("its start command ended with exit status 3; no cause in the log. orders does")
-    assert "Nothing new is in" in result["found"] and "yester" not in result["found"]
-    assert "Nothing new is in" in done(host.info(log_path=str(log.parent)))["cause"]["evidence"]
+    assert "Nothing new was logged" in result["found"] and "yester" not in result["found"]
+    assert "Nothing new was logged" in done(host.info(log_path=str(log.parent)))["cause"]["evidence"]
 
 
 def test_a_start_that_writes_its_log_anew_with_the_lines_of_the_last_one_is_quoted(make):
@@ -116,6 +116,15 @@ def test_a_start_that_writes_its_log_anew_with_the_lines_of_the_last_one_is_quot
     log.write_text("FATAL no trust store\n")
     result = failing(host, "(sleep 0.6; echo FATAL no trust store) >o.log", log)
     assert result["found"].startswith("FATAL no trust store. ") and result["cause"] == "FATAL no trust store"
+
+
+def test_a_failed_start_fits_on_a_screen_and_keeps_the_end_of_its_cause_whatever_the_logs_hold(make):
+    host = held(make())
+    error = f"java.io.IOException: {'cannot open it, ' * 90}permission denied"
+    script = f"for n in 1 2 3 4; do seq -f '%0900g' 30 | tee $n.log; echo '{error}' >>$n.log; done"
+    result = failing(host, script, host.folder / "var/log/o.log")
+    assert result["cause"].startswith("IOException: cannot") and result["cause"].endswith("permission denied")
+    assert result["found"].startswith(result["cause"]) and len(result["msg"]) <= 800
 
 
 @pytest.mark.skipif(not mounts.MAY_MOUNT, reason="not permitted: a mount")
@@ -150,9 +159,7 @@ def test_an_immutable_file_or_folder_is_refused_by_the_plan_with_chattr(make, na
 
 
 def test_a_command_that_cannot_be_run_and_a_port_that_is_taken_have_their_own_remedies(make):
-    host = make().up()
-    assert "stop command" in refused(host.offline(service={"stop_command": "/no/stop"}), "node-still-running")["do"]
-    held(host)
+    host = held(make())
     start = {"start_command": "/bin/sh -c no-such-java"}
     result = refused(host.online("timelock", service=start), "node-unhealthy")
     assert result["cause_kind"] == "start-command" and "no-such-java" in result["cause"]
@@ -162,4 +169,4 @@ def test_a_command_that_cannot_be_run_and_a_port_that_is_taken_have_their_own_re
     clock = Clock((host.folder / "begun").exists)
     with socket.create_server(("127.0.0.1", host.port)):
         result = refused(host.online("timelock", service=start, clock=clock), "node-unhealthy")
-    assert "Another process has that port" in result["do"] and f"process {os.getpid()} (" in result["found"]
+    assert result["cause_kind"] == "port-taken" and f"process {os.getpid()} (" in result["found"]

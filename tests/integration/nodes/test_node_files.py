@@ -105,30 +105,26 @@ def _kinds(states: list[dict]) -> set[str]:
 
 
 @pytest.mark.parametrize(
-    ("mode", "umask"), [(0o600, 0), (0o640, 0), (0o400, 0), (0o604, 0), (0o644, 0o077)], indirect=["umask"], ids=oct
+    ("mode", "umask"), [(0o640, 0), (0o400, 0), (0o604, 0), (0o644, 0o077)], indirect=["umask"], ids=oct
 )
 def test_no_file_is_ever_more_readable_than_the_one_that_it_stands_for(host, states, mode):
     for path in (host.config, host.runtime):
         path.chmod(mode)
         if os.geteuid() == 0:
             os.chown(path, 12345, 23456)
+    owner = [host.config.stat().st_uid, host.config.stat().st_gid]
     _there_and_back(host)
     seen = states()
     assert {"staged", "staged.json", "kept", "held", "switched", "next", "epoch", "lock"} <= _kinds(seen)
     for state in seen:
         assert state["mode"] & ~(mode | 0o600) == 0, state
+        if state["name"].rpartition("timelock-")[2].startswith(("staged", "held", "switched", "epoch", "lock")):
+            assert state["mode"] == 0o600, state
+        if state["name"] == host.config.name:
+            assert state["owner"] == owner, state
         # The group's right is that of the original's group.
         assert not state["mode"] & 0o070 or state["owner"][1] == host.config.stat().st_gid, state
     assert stat.S_IMODE(host.config.stat().st_mode) == stat.S_IMODE(host.runtime.stat().st_mode) == mode
-
-
-def test_what_is_the_collection_s_own_is_for_its_owner_alone(host, states):
-    host.config.chmod(0o644)
-    _there_and_back(host)
-    for state in states():
-        kind = state["name"].rpartition("timelock-")[2]
-        if kind.startswith(("staged", "held", "switched", "epoch", "lock")):
-            assert state["mode"] == 0o600, state
 
 
 @as_root

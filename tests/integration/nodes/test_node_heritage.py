@@ -13,13 +13,19 @@ import shlex
 import stat
 import subprocess
 import tempfile
+import time
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
 from lab import ports
-from nodes.test_node_modules import done, refused
+from nodes.test_node_modules import done, make, refused, soon_gone
+from nodes.test_node_start import before_start, held
 from support.node_parts.host import Host, wait_for
+from support.node_parts.in_process import PATIENCE
+
+__all__ = ["make", "soon_gone"]
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="not permitted: to run as another user")
 
@@ -72,8 +78,14 @@ class Service:
         return done(self.host.online("embedded", **self.options))
 
 
+def late_from(file: Path) -> SimpleNamespace:
+    """A clock on which the timeout of a start is over as soon as the ``file`` exists."""
+    return SimpleNamespace(sleep=time.sleep, monotonic=lambda: time.monotonic() + PATIENCE * file.exists())
+
+
 @pytest.fixture
-def service():
+def service(monkeypatch):
+    monkeypatch.delenv("JAVA_HOME", raising=False)
     made = []
     with tempfile.TemporaryDirectory() as folder:
         os.chmod(folder, 0o755)
@@ -117,6 +129,7 @@ def test_a_java_agent_that_the_script_appends_is_there_once_and_a_session_of_bef
     assert now["JAVA_OPTS"] == "-Xmx1g -javaagent:/jmx.jar" and "SSH_AUTH_SOCK" not in now
 
 
+@pytest.mark.usefixtures("soon_gone")
 def test_the_environment_outlasts_a_failed_start_and_is_in_no_result_and_no_file_that_others_can_read(service):
     orders = service("sls", AS_USER, ORDERS_ID="top-secret")
     host, whole = orders.host, orders.script.read_text()
@@ -152,15 +165,42 @@ def test_a_service_that_has_gone_down_since_a_run_started_it_comes_back_as_it_wa
     assert orders.process() == orders.was
 
 
-def test_a_service_whose_jdk_was_replaced_starts_as_by_hand_and_keeps_its_other_variables(service, monkeypatch):
-    monkeypatch.delenv("JAVA_HOME", raising=False)
+@pytest.mark.parametrize(
+    ("check", "starts"),
+    [
+        (': "${JAVA_HOME:=/usr}"; [ -d "$JAVA_HOME" ] || sleep 900', 1),
+        ('[ ! "$JAVA_HOME" ] || exit 1', 2),
+        ('[ ! "$JAVA_HOME" ] || { touch var/run/hangs; sleep 901; }', 2),
+    ],
+    ids=["sets its own", "exits", "hangs"],
+)
+def test_a_service_whose_jdk_was_replaced_starts_as_by_hand_and_keeps_its_other_variables(service, check, starts):
     orders = service("sls", AS_USER, PROFILE="prod", JAVA_OPTS="-Ddw.atlasdb.namespace=orders")
-    updated = ': "${JAVA_HOME:=/usr}"; [ "$1" = stop ] || [ -d "$JAVA_HOME" ]'
-    orders.script.write_text(orders.script.read_text().replace('[ "$JAVA_HOME" ]', updated))
-    assert "JAVA_HOME" in str(orders.restart()["warnings"])
+    host = orders.host
+    done(host.offline(**orders.options))
+    script = orders.script.read_text().replace('[ "$JAVA_HOME" ]', f"echo >>var/run/starts; {check}; true")
+    orders.script.write_text(script)
+    result = done(host.online("embedded", clock=late_from(host.folder / "var/run/hangs"), **orders.options))
+    assert "JAVA_HOME" in str(result["warnings"]) and (host.folder / "var/run/starts").read_text() == "\n" * starts
     now = orders.process()["environment"]
     assert now.get("JAVA_HOME") != "/opt/jdk"
     assert (now["PROFILE"], now["JAVA_OPTS"]) == ("prod", "-Ddw.atlasdb.namespace=orders")
+
+
+@pytest.mark.parametrize(("variable", "is_restarted"), [("-Dstore=/gone/cacerts", True), ("-Xmx1g", False)])
+def test_a_process_that_never_serves_is_replaced_only_if_a_variable_looks_outdated(
+    make, monkeypatch, variable, is_restarted
+):
+    with monkeypatch.context() as patch:
+        patch.setenv("JVM_OPTS", variable)
+        host = held(make("sls"))
+    hung = host.folder / "hung"
+    hang = f"sh -c 'echo $$ >var/run/orders.pid; echo $$ >hung; exec sleep 900' {host.config} & wait; sleep 901"
+    before_start(host, f'if [ "$JVM_OPTS" ]; then {hang}; fi; [ ! -e /proc/$(cat hung)/exe ] || exit 1')
+    result = host.online("timelock", clock=late_from(hung))
+    assert host.is_serving() == is_restarted != result["failed"], result.get("msg")
+    assert "JVM_OPTS" in str(result["warnings" if is_restarted else "do"])
+    assert Path(f"/proc/{hung.read_text().strip()}/exe").exists() != is_restarted
 
 
 def test_a_program_and_a_key_store_that_are_gone_are_found_while_the_service_runs(service):

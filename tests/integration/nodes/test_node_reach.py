@@ -76,10 +76,6 @@ def only(kind, words, findings):
     return findings[0]
 
 
-def test_a_server_that_the_trust_store_vouches_for_is_reached(made, serve):
-    assert found(made.pem, serve(made.server), serve(made.server, newest=ssl.TLSVersion.TLSv1_2)) == []
-
-
 def test_a_closed_port_and_a_name_that_does_not_resolve_are_sure_failures(made, monkeypatch):
     def unknown(*_arguments):
         raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
@@ -106,27 +102,28 @@ def test_servers_that_do_not_answer_are_waited_for_together_and_may_be_merely_sl
 
 def test_a_trust_store_without_the_authority_is_a_sure_failure_even_if_the_host_trusts_it(made, serve, monkeypatch):
     monkeypatch.setenv("SSL_CERT_FILE", made.authority.path)
-    finding = only(REFUSAL, "lacks the authority", found({"trustStorePath": made.other.path}, serve(made.server)))
+    finding = only(REFUSAL, "lacks the CA", found({"trustStorePath": made.other.path}, serve(made.server)))
     assert finding.code == "timelock-tls" and made.other.path in finding.do
 
 
 def test_a_certificate_of_a_public_authority_needs_no_entry_and_is_not_checked(made, serve):
     policy = x509.CertificatePolicies([x509.PolicyInformation(x509.ObjectIdentifier("2.23.140.1.2.1"), None)])
     url = serve(made.authority.issue("public", more=[policy]))
-    only(UNCHECKED, "public authority", found({"trustStorePath": made.other.path}, url))
+    only(UNCHECKED, "public CA", found({"trustStorePath": made.other.path}, url))
 
 
 def test_a_servers_own_certificate_may_stand_for_its_authority_even_after_its_end(made, serve):
+    assert found(made.pem, serve(made.server), serve(made.server, newest=ssl.TLSVersion.TLSv1_2)) == []
     expired = made.authority.issue("expired", lifetime=-DAY)
     url = serve(expired)
     assert found({"trustStorePath": expired[0]}, url) == []
-    only(REFUSAL, "has expired", found(made.pem, url))
+    only(REFUSAL, "expired on", found(made.pem, url))
 
 
 def test_a_certificate_must_name_the_server(made, serve):
     url = serve(made.authority.issue("elsewhere", alternatives=[x509.DNSName("tl-1.example.com")]))
-    only(REFUSAL, "is for tl-1.example.com", found(made.pem, url))
-    only(NOTE, "only in CN", found(made.pem, serve(made.authority.issue("127.0.0.1", alternatives=[]))))
+    only(REFUSAL, "for tl-1.example.com", found(made.pem, url))
+    only(NOTE, "CN", found(made.pem, serve(made.authority.issue("127.0.0.1", alternatives=[]))))
     wild = serve(made.authority.issue("wild", alternatives=[x509.DNSName("Local*")]))
     assert found(made.pem, wild.replace("127.0.0.1", "localhost")) == []
 
@@ -155,7 +152,7 @@ def test_the_printed_line_mends_a_trust_store_that_keytool_makes_by_default(made
 def test_the_printed_line_adds_the_authority_to_a_store(made, java, serve, tmp_path):
     settings = {"trustStorePath": shutil.copy(java / "trust.jks", tmp_path)}
     url = serve(made.other.issue("of-the-other"))
-    finding = only(REFUSAL, "lacks the authority", found(settings, url))
+    finding = only(REFUSAL, "lacks the CA", found(settings, url))
     type_keytool_line(finding.do.replace("AUTHORITY.pem", made.other.path))
     assert found(settings, url) == []
 
@@ -165,10 +162,10 @@ def test_a_store_that_the_client_cannot_load_is_a_sure_failure_even_with_http(ma
     for name, content, words in (
         ("pem.jks", pem, "neither JKS nor PKCS12"),
         ("empty.jks", b"", "is empty"),
-        ("short.jks", whole[:100], "cut short"),
-        ("short.p12", (java / "open.p12").read_bytes()[:100], "cut short"),
+        ("short.jks", whole[:100], "truncated"),
+        ("short.p12", (java / "open.p12").read_bytes()[:100], "truncated"),
         ("jks.pem", whole, "reads it as PEM"),
-        ("words.pem", b"to do\n", "holds no certificate"),
+        ("words.pem", b"to do\n", "contains no certificate"),
     ):
         (tmp_path / name).write_bytes(content)
         assert only(REFUSAL, words, found({"trustStorePath": str(tmp_path / name)})).code == "config-tls-missing"
@@ -180,9 +177,9 @@ def test_a_store_that_the_client_cannot_load_is_a_sure_failure_even_with_http(ma
 @pytest.mark.parametrize(
     ("store", "edit", "cause"),
     [
-        ("keyStore", "CRLF", "has the line ends of Windows"),
-        ("keyStore", "the first certificate twice", "holds a certificate twice"),
-        ("keyStore", "indented", "has blanks in its private key"),
+        ("keyStore", "CRLF", "CRLF"),
+        ("keyStore", "the first certificate twice", "a certificate twice"),
+        ("keyStore", "indented", "spaces in its private key"),
         ("keyStore", "UTF-16", "is in UTF-16"),
         ("trustStore", "a byte order mark", "begins with a byte order mark"),
         ("trustStore", "joined", "joined without a line break"),
@@ -204,17 +201,7 @@ def test_pem_that_only_openssl_would_read_is_refused_with_what_was_done_to_it(ma
 def test_an_authority_that_the_client_passes_over_is_not_said_to_be_missing(made, serve, tmp_path):
     path = tmp_path / "trust.pem"
     path.write_bytes(Path(made.other.path).read_bytes() + TEXT["indented"](Path(made.authority.path).read_bytes()))
-    only(REFUSAL, "where the client passes it over", found({"trustStorePath": str(path)}, serve(made.server)))
-
-
-def test_a_line_break_after_a_store_in_pkcs12_does_no_harm(made, java, serve, tmp_path):
-    for name in ("open.p12", "ours.p12"):
-        (tmp_path / name).write_bytes((java / name).read_bytes() + b"\n")
-    settings = {"trustStorePath": "open.p12", "keyStorePath": "ours.p12", "keyStorePassword": STORE_PASSWORD}
-    assert (
-        found(settings, serve(made.server, clients=made.authority), place=ExecutionContext(None, None, str(tmp_path)))
-        == []
-    )
+    only(REFUSAL, "that the client skips", found({"trustStorePath": str(path)}, serve(made.server)))
 
 
 @pytest.mark.parametrize("options", ["", "-certpbe NONE"])
@@ -235,7 +222,7 @@ def test_every_file_of_a_folder_counts_unless_it_is_hidden(made, serve, tmp_path
     folder = {"trustStorePath": str(certs), "trustStoreType": "PEM"}
     assert found(folder, url) == found({"trustStorePath": str(tmp_path), "trustStoreType": "PUPPET"}, url) == []
     (certs / "README").write_text("not hidden")
-    only(REFUSAL, "README holds no certificate", found(folder, url))
+    only(REFUSAL, "README contains no certificate", found(folder, url))
 
 
 def test_a_relative_path_is_the_services_own_and_a_placeholder_is_not_checked(made, serve, tmp_path):
@@ -246,7 +233,7 @@ def test_a_relative_path_is_the_services_own_and_a_placeholder_is_not_checked(ma
         f"{tmp_path}/authority.pem does not exist",
         found(settings, place=ExecutionContext(None, None, str(tmp_path))),
     )
-    only(UNCHECKED, "in which folder", found(settings, url))
+    only(UNCHECKED, "working directory", found(settings, url))
     encrypted = made.pem | {"keyStorePath": "/key.jks", "keyStorePassword": "${enc:c2VjcmV0}"}
     only(UNCHECKED, "its keyStorePassword", found(encrypted, serve(made.server, clients=made.authority)))
 
@@ -278,7 +265,7 @@ def test_the_key_store_of_java_8_is_opened_and_without_openssl_only_its_password
     settings = made.pem | {"keyStorePath": str(path), "keyStorePassword": STORE_PASSWORD}
     assert found(settings, url) == []
     monkeypatch.setenv("PATH", str(tmp_path))
-    only(UNCHECKED, "no openssl", found(settings, url))
+    only(UNCHECKED, "openssl is missing", found(settings, url))
     only(REFUSAL, "is not the password", found(settings | {"keyStorePassword": "another"}, url))
 
 
@@ -289,7 +276,7 @@ def test_a_server_that_wants_a_client_certificate_gets_one_in_pem_or_is_a_sure_f
     settings = made.pem | {"keyStorePath": str(both)}
     assert found(settings, url) == []
     only(NOTE, "has a keyStorePassword", found(settings | {"keyStorePassword": STORE_PASSWORD}, url))
-    only(REFUSAL, "no plain private key", found(made.pem | {"keyStorePath": made.client[0]}, url))
+    only(REFUSAL, "no unencrypted private key", found(made.pem | {"keyStorePath": made.client[0]}, url))
     for folder, source in zip(("certs", "private_keys"), made.client, strict=True):
         (tmp_path / folder).mkdir()
         shutil.copyfile(source, tmp_path / folder / "node.pem")

@@ -70,7 +70,7 @@ def test_a_node_that_is_started_again_after_every_stop_is_called_that_and_is_put
         assert wait_for(host.pid_file.exists)
         result = refused(host.offline(**service), "node-still-running")
         assert result["found"].startswith("Something restarts orders: it has started process ")
-        assert result["do"].startswith("Pause what restarts it") and "atlasdb_stop_timeout" not in result["msg"]
+        assert result["do"].startswith("Pause whatever restarts") and "atlasdb_stop_timeout" not in result["msg"]
         assert "Something restarts" in refused(host.offline(state="proved", **service), "node-still-running")["found"]
         back = done(host.online("embedded", **service))
         assert host.config.read_bytes() == host.old and "Something restarts" in str(back["warnings"])
@@ -126,7 +126,7 @@ def test_a_process_that_began_unseen_before_the_hold_never_passes_for_a_new_one(
         (host.folder / "go").touch()
         assert wait_for(host.is_serving)
         result = refused(host.online("timelock"), "node-still-running")
-        assert f"Process {old.pid} of orders is older than its configuration" in result["found"]
+        assert f"Process {old.pid} of orders started before" in result["found"]
 
 
 @pytest.mark.usefixtures("soon_gone")
@@ -158,8 +158,8 @@ def test_a_node_that_fails_again_and_again_under_a_supervisor_has_its_cause_and_
     loop = f"for try in 1 2 3; do {one} & echo $! >{host.pid_file}; wait; echo FATAL no route >>{log}; done"
     start = {"start_command": shlex.join(["/bin/sh", "-c", loop])}
     result = refused(host.online("timelock", service=start, log_path=str(log)), "node-unhealthy")
-    assert result["cause"] == "FATAL no route" and "it has no process. Something restarts it" in result["found"]
-    assert "Pause what restarts it" in result["do"]
+    assert result["cause"] == "FATAL no route" and "it has no process. Something keeps restarting" in result["found"]
+    assert "Pause whatever restarts" in result["do"]
 
 
 def test_a_node_that_an_agent_has_given_its_old_file_and_started_is_called_that(make):
@@ -169,6 +169,5 @@ def test_a_node_that_an_agent_has_given_its_old_file_and_started_is_called_that(
     info = done(host.up().info())
     assert info["restarted_while_held"] and info["hold_undone"] and not info["hold_intact"]
     for result in (host.offline(state="proved"), host.online("timelock")):
-        said = f"its old file was put back, and it was started (process {host.pid()})"
-        assert said in refused(result, "hold-impossible")["found"]
+        assert f"(process {host.pid()})" in refused(result, "hold-impossible")["found"]
     assert host.config.read_bytes() == host.old

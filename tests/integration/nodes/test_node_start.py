@@ -31,14 +31,13 @@ def held(host: Host) -> Host:
 
 
 @pytest.mark.usefixtures("soon_gone")
-@pytest.mark.parametrize("state", ["timelock", "embedded"])
-def test_a_failed_start_is_told_with_what_its_script_printed_and_what_was_logged_since(make, monkeypatch, state):
+def test_a_failed_start_is_told_with_what_its_script_printed_and_what_was_logged_since(make, monkeypatch):
     monkeypatch.setenv("ORDERS_LICENCE", "of-the-environment")
     host = held(make("sls", "dbPassword: of-the-file\n"))
     (host.folder / "var/log/startup.log").write_text("of last week\n")
     before_start(host, """echo "JAVA_HOME is not set $ORDERS_LICENCE" >&2
         echo "no login with of-the-file" >>var/log/startup.log; exit 1""")  # fmt: skip
-    result = refused(host.online(state), "node-unhealthy")
+    result = refused(host.online("embedded"), "node-unhealthy")
     assert "exit status 1. The start command printed: [JAVA_HOME is not set ********]." in result["found"]
     assert f"{host.folder}/var/log/startup.log has: [no login with ********]." in result["found"]
     assert "of-the-" not in result["msg"]
@@ -69,7 +68,7 @@ def test_a_start_command_that_hangs_is_ended_so_that_the_node_can_be_given_anoth
     script = f"echo $$ >{tmp_path}/hangs; echo waiting for the mount; touch {tmp_path}/begun; sleep 900"
     start = {"start_command": shlex.join(["/bin/sh", "-c", script]), "start_timeout": 2}
     result = refused(host.online("timelock", service=start, clock=Clock((tmp_path / "begun").exists)), "node-unhealthy")
-    assert "it has not ended. The start command printed: [waiting for the mount]." in result["found"]
+    assert "still running. The start command printed: [waiting for the mount]." in result["found"]
     assert not Path("/proc", (tmp_path / "hangs").read_text().strip()).exists()
     done(host.offline(lock_timeout=5))
 

@@ -67,13 +67,13 @@ def test_a_held_node_waits_for_the_checker_only_with_a_file_that_is_new_to_it(ma
 def test_a_checker_that_hangs_is_ended(make):
     host = make().up()
     result = refused(host.stage(service={"start_timeout": 1}, validate=shell("sleep 3600")), "config-invalid")
-    assert "has not ended within 1 s" in result["found"] and beside(host) == []
+    assert "within 1 s" in result["found"] and beside(host) == []
 
 
 @pytest.mark.parametrize(
     ("command", "words"),
-    [("/nowhere/check %s", "could not be run"), ("true %%s", "with %s in it"), ("true '%s", "cannot be split"),
-     ("true %s %r", "no atlasdb_runtime_config_path")],
+    [("/nowhere/check %s", "could not be run"), ("true %%s", "contain %s"), ("true '%s", "cannot be split"),
+     ("true %s %r", "atlasdb_runtime_config_path")],
 )  # fmt: skip
 def test_a_checker_that_cannot_be_run_is_a_mistake_of_the_inventory(make, command, words):
     host = make()

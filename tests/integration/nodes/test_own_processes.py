@@ -7,9 +7,11 @@
 from __future__ import annotations
 
 import json
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from support.node_parts import setups
 from support.node_parts.booted import SERVICE, Node, host
 
 __all__ = ["host"]
@@ -60,13 +62,13 @@ def test_a_pid_file_of_a_supervisor_is_refused_though_it_has_no_other_program(no
 def test_a_pid_file_that_names_what_the_login_descends_from_is_refused(node):
     started(node)
     node.as_user = ("sh", "-c", f'echo $$ > {node.pid_file}; "$@"; true', node.path)
-    node.assert_refused("probe-blind", "this login descends from")
+    node.assert_refused("probe-blind", "parent of Ansible's own session")
 
 
 def test_a_unit_that_the_login_runs_in_is_refused(node):
     started(node)
     node.as_user = ("systemd-run", "--quiet", "--pipe", "--wait", "--collect", f"--unit={node.name}")
-    node.assert_refused("probe-blind", "would also end Ansible's own login", service={"manager": "systemd"})
+    node.assert_refused("probe-blind", "would also end Ansible's own session", service={"manager": "systemd"})
 
 
 @pytest.mark.parametrize("ports", [{}, WITHOUT_PORTS], ids=["with ports", "without"])
@@ -83,12 +85,26 @@ def test_a_pid_file_that_names_another_service_after_the_plan_is_refused_before_
     assert neighbour.serves() and node.serves() and not node.beside("held").exists()
 
 
-def test_a_pid_file_that_changes_during_the_stop_leads_no_signal_to_the_other_process(node):
+def a_pid_file_that_changes_during_the_stop_leads_no_signal_to_the_other_process(node):
     pid, other = started(node), node.spawn("sleep 600")
     service = {"stop_command": f"/bin/sh -c 'echo {other} > {node.pid_file}'", "stop_timeout": STOP_SECONDS, **KILLING}
     result = node.call("node_offline", service=service)
     assert result["code"] == "node-still-running" and f"Process {other} got no signal" in result["found"]
     assert node.lives(other) and not node.lives(pid)
+
+
+def test_a_unit_whose_drop_in_and_marker_cannot_be_removed_is_started_and_its_next_hold_counts(node):
+    setups.systemd(node)
+    node.await_serving().stage(node.new, node.old)
+    node.do("node_offline")
+    marker = f"{node.folder}/conf/{node.beside('held').name}"
+    files = f"{marker} /etc/systemd/system/{node.name}.service.d/atlasdb-timelock-hold.conf"
+    node.sh(f"for file in {files}; do mount --bind $file $file; done")
+    assert f"rm {marker}" in str(node.online("timelock")["warnings"]) and node.serves()
+    node.sh(f"umount {files}; rm {marker}")
+    node.stage(node.old, node.new)
+    node.do("node_offline")
+    assert "Assertion failed" in node.sh(f"systemctl start {node.name} 2>&1; true")
 
 
 @pytest.mark.parametrize("misled_by", ["the first process", "a stranger"])
@@ -109,8 +125,7 @@ def test_what_an_earlier_release_remembered_wrongly_gets_no_signal_and_keeps_no_
     assert node.online("embedded")["started"] and node.serves()
 
 
-@pytest.mark.parametrize("wrapper", ["{} 2>&1 | cat | cat", "{} & while sleep 1; do :; done"], ids=["pipes", "naps"])
-def test_a_wrapper_of_the_service_and_of_nothing_else_is_stopped_with_it(node, wrapper):
+def a_wrapper_of_the_service_and_of_nothing_else_is_stopped_with_it(node, wrapper):
     script = started(node, f"sh -c '{wrapper.format(node.command)}'")
     names(node, script)
     assert node.do("node_info")["objections"] == []
@@ -118,7 +133,7 @@ def test_a_wrapper_of_the_service_and_of_nothing_else_is_stopped_with_it(node, w
     assert not node.lives(script) and not node.serves()
 
 
-def test_a_wrapper_that_starts_the_service_again_and_again_is_stopped_after_a_trial_of_the_hold(node):
+def a_wrapper_that_keeps_restarting_the_service_is_stopped_after_a_trial_of_the_hold(node):
     loop = f"{node.folder}/loop"
     # The trial must see the service's process. A JVM runs for a while before it reads its file, and this one would not.
     node.host.write(f"{loop}.py", f"import runpy, time\ntime.sleep(2)\nrunpy.run_path({SERVICE!r})\n")
@@ -132,7 +147,7 @@ def test_a_wrapper_that_starts_the_service_again_and_again_is_stopped_after_a_tr
     assert node.online("embedded", service=service)["started"] and node.serves()
 
 
-def test_a_service_that_its_wrapper_forks_at_the_moment_of_the_stop_is_stopped_too(node):
+def a_service_that_its_wrapper_forks_at_the_moment_of_the_stop_is_stopped_too(node):
     loop = f"{node.folder}/loop"
     # It reads no file for as long as the test lasts, like a JVM that is slow to start.
     slow = f"import os, runpy, time\nos.path.exists('{loop}.slow') and time.sleep(3600)\nrunpy.run_path({SERVICE!r})\n"
@@ -143,3 +158,17 @@ def test_a_service_that_its_wrapper_forks_at_the_moment_of_the_stop_is_stopped_t
     started(node, f"sh {loop}")
     node.do("node_offline", service={"pid_file": f"{loop}.pid", "stop_timeout": STOP_SECONDS})
     assert not node.lives(int(node.sh(f"cat {loop}.orphan")))
+
+
+def test_the_stops_that_wait_out_half_of_their_timeout_side_by_side(host):
+    wrapped = a_wrapper_of_the_service_and_of_nothing_else_is_stopped_with_it
+    with ThreadPoolExecutor(5) as pool:
+        stories = [
+            pool.submit(a_pid_file_that_changes_during_the_stop_leads_no_signal_to_the_other_process, Node(host)),
+            pool.submit(wrapped, Node(host), "{} 2>&1 | cat | cat"),
+            pool.submit(wrapped, Node(host), "{} & while sleep 1; do :; done"),
+            pool.submit(a_wrapper_that_keeps_restarting_the_service_is_stopped_after_a_trial_of_the_hold, Node(host)),
+            pool.submit(a_service_that_its_wrapper_forks_at_the_moment_of_the_stop_is_stopped_too, Node(host)),
+        ]
+    for story in stories:
+        story.result()

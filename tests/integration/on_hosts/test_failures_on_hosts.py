@@ -141,7 +141,7 @@ def test_a_fault_of_a_host_costs_at_most_its_node_and_the_next_run_ends_it_for_a
         said = {name: " ".join(line for line in run.verdict if line.startswith(f"{name}:")) for name in SERVICES}
         assert all(f"{name}: migrated" in said[name] for name in UNHARMED), said
         assert all(node.name in said[node.service.name] for node in (blind, full, denied)), said
-        assert f"node-still-running: {stubborn.name}: Process {undying} of {STUBBORN} is alive" in said[STUBBORN]
+        assert f"node-still-running: {stubborn.name}: Process {undying} of {STUBBORN} is still" in said[STUBBORN]
         assert stubborn.process().pid == undying
 
         deaf.unlink()

@@ -168,7 +168,7 @@ def test_a_secret_of_the_environment_is_in_no_output_and_is_left_nowhere(story):
 def test_a_unit_that_renders_its_file_is_called_that_with_its_journal_by_the_run_and_by_status(story):
     said = " ".join(line for line in story.run.verdict if line.startswith("unit:"))
     assert "config-rewritten" in said and f"has rewritten {story.unit.install}" in said, story.run.tail
-    assert "Its manager has logged: [" in said and "rendering" in said
+    assert "manager's log has: [" in said and "rendering" in said
     assert f"has rewritten {story.unit.install}" in " ".join(story.status.said()), story.status.tail
 
 

@@ -14,6 +14,7 @@ import json
 import math
 import os
 import signal
+import subprocess
 import sys
 import time
 from collections.abc import Callable
@@ -23,6 +24,7 @@ from typing import BinaryIO
 from ansible.module_utils import _internal
 from ansible.module_utils.testing import patch_module_args
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import offline, online
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands import program
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files import disk
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers import systemd
 
@@ -92,12 +94,21 @@ class Running:
         return {"failed": False, "killed": False, **told, "effects": effects}
 
 
+def ask_without_fork(arguments: list[str], seconds: float, user=None, ask=program.ask) -> program.ProgramResult:
+    """Stands for ``program.ask``, whose fork copies the page tables of all of pytest for each short program."""
+    if user:
+        return ask(arguments, seconds, user)
+    ran = subprocess.run(arguments, stdin=subprocess.DEVNULL, capture_output=True, check=False, timeout=PATIENCE)
+    return program.ProgramResult(ran.returncode, *(text.decode(errors="replace") for text in (ran.stdout, ran.stderr)))
+
+
 def begin(
     name: str, options: dict, fault: Fault | None = None, check: bool = False, units: str = "",
     clock: Clock | None = None,
 ) -> Running:  # fmt: skip
     """Begin module ``name``; ``units`` stands for /etc/systemd/system."""
     module = importlib.import_module(f"{MODULES}.{name}")
+    importlib.import_module("..processes.health", systemd.__package__)  # Each child would import it again.
     answer, answer_writer = os.pipe()
     trace = os.fdopen(os.memfd_create("effects"), "w+b")
     pid = os.fork()
@@ -110,7 +121,8 @@ def begin(
             sys.stdout = os.fdopen(1, "w", closefd=False)
             # Where other tests have imported the controller, a warning would go to its display, not into the result.
             _internal.is_controller = False
-            systemd.UNIT_FOLDER = units
+            systemd.UNIT_FOLDER, systemd.CONTROL_FOLDER = units, f"{units}.control"
+            program.ask, os.fsync = ask_without_fork, bool  # A kill loses nothing that the kernel has.
             offline.time = online.time = clock or time
             _instrument(fault, 3)
             with patch_module_args({**options, "_ansible_check_mode": check, "_ansible_remote_tmp": "/tmp"}):

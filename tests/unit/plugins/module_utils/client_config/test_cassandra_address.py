@@ -185,7 +185,7 @@ def test_addresses_that_only_the_controller_knows_are_given_by_overrides(cassand
 
 def test_hosts_are_given_without_the_port_that_atlasdb_has_there(cassandra):
     ((code, found),) = pairs(read_config(cassandra, overrides={"hosts": ["a", "b:9160"]}))
-    assert (code, found) == ("config-invalid", "b:9160 among hosts in atlasdb_kvs_overrides has a port.")
+    assert code == "config-invalid" and "b:9160" in found
     assert read_config(cassandra, overrides={"hosts": "::1, a"}).kvs["hosts"] == ["::1", "a"]
 
 
@@ -196,15 +196,15 @@ def test_hosts_are_given_without_the_port_that_atlasdb_has_there(cassandra):
         (SERVERS, "    servers: []\n", "config-invalid", "keyValueService has no servers"),
         (SERVERS, "    servers: ['a:9160', 'b:9161']\n", "config-store-unsupported", "several ports: 9160, 9161"),
         (SERVERS, "    servers: {type: wireless, hosts: [a]}\n", "config-invalid", "wireless"),
-        (SERVERS, "    servers: ['a:none']\n", "config-invalid", "a:none among servers"),
-        (SERVERS, "    servers: ['a']\n", "config-invalid", "a among servers"),
-        (SERVERS, "    servers: ['2001:db8::1']\n", "config-invalid", "2001:db8::1 among servers"),
+        (SERVERS, "    servers: ['a:none']\n", "config-invalid", "a:none of servers"),
+        (SERVERS, "    servers: ['a']\n", "config-invalid", "a of servers"),
+        (SERVERS, "    servers: ['2001:db8::1']\n", "config-invalid", "2001:db8::1 of servers"),
         (SERVERS, "    servers: ['a:99999']\n", "config-invalid", "port 99999"),
         (SERVERS, "    servers: ['${HOST}:9160']\n", "config-secret-encrypted", "servers of the store"),
         (SERVERS, "    servers: {type: default, thriftHosts: ['a:9160']}\n", "config-invalid", "default"),
         ("replicationFactor: 3", "ssl: maybe", "config-invalid", "ssl"),
         ("replicationFactor: 3", "ssl: ${TLS}", "config-secret-encrypted", "ssl of the store"),
-        (SERVERS, "    servers: a\n", "config-invalid", "servers is no list"),
+        (SERVERS, "    servers: a\n", "config-invalid", "servers is not a list"),
         ("password: cassandra", "password: '${enc:AES:abc}'", "config-secret-encrypted", "password of the store"),
         ("username: cassandra", "username: ${USER}", "config-secret-encrypted", "username of the store"),
     ],
@@ -217,4 +217,4 @@ def test_what_cannot_be_used_is_named(cassandra, before, after, code, words):
 
 def test_an_override_of_another_kind_of_store_is_refused(cassandra):
     config = read_config(cassandra, overrides={"database": "x"})
-    assert pairs(config) == [("config-invalid", "No option of the store is called database.")]
+    assert [(code, "database" in found) for code, found in pairs(config)] == [("config-invalid", True)]

@@ -80,7 +80,7 @@ def test_placeholders_need_not_be_yaml_before_the_service_has_replaced_them():
     assert [entry.value.value for entry in document.root.get("a").entries] == ["${SCHEMA}", "${X}"]
     first = document.root.get("d").items[0]
     assert first.value == text[first.start : first.end] == "${HOST:-a, b}:9160"
-    with pytest.raises(Refusal, match="not YAML"):
+    with pytest.raises(Refusal, match="not valid YAML"):
         parse("a: {b: ${SCHEMA}")
 
 

@@ -104,7 +104,7 @@ def test_a_line_of_a_megabyte_is_searched_once(shape):
     """No count sees into a regular expression. One that began anew at each character would not end today."""
     text = USUAL.replace(*LONG_VALUES[shape])
     config = read_config(text)
-    assert config.store == "relational" or "is not YAML" in config.problems[0].found
+    assert config.store == "relational" or "not valid YAML" in config.problems[0].found
     assert "s3cret" not in mask(text)
 
 
@@ -119,12 +119,12 @@ def test_a_secret_at_the_end_of_a_long_chain_of_aliases_is_hidden():
 )
 def test_aliases_of_a_leader_block_that_cannot_be_written_out_are_refused_on_the_way_back(aliases):
     moved = to_timelock(USUAL + aliases, **ABOUT).install_text
-    with pytest.raises(Refusal, match="aliases stand for more than a configuration may have"):
+    with pytest.raises(Refusal, match="aliases expand beyond"):
         to_embedded(moved + "# since\n", None, Former(USUAL + aliases), **ABOUT)
 
 
 def test_aliases_that_repeat_more_text_than_a_configuration_may_have_are_refused():
-    with pytest.raises(Refusal, match="aliases up to line 2 of the file stand for more than 4 MiB"):
+    with pytest.raises(Refusal, match="aliases up to line 2 .* 4 MiB"):
         parse(f"a: &a {'x' * 100_000}\nb: [{'*a, ' * 50}]\n")
 
 

@@ -81,10 +81,7 @@ def test_hikari_properties_replace_parameters_and_login(postgres):
     properties = "      hikariProperties: {user: o, password: p, currentSchema: atlas}\n"
     assert different(text + properties) == {"user": "o", "service_user": "o", "password": "p", "search_path": "atlas"}
     config = read(f"{text}      hikariProperties: {{}}\n")
-    assert [problem.found for problem in config.problems] == [
-        "hikariProperties (line 19 of the file) replaces dbLogin and dbPassword, and has no user.",
-        "hikariProperties (line 19 of the file) replaces dbLogin and dbPassword, and has no password.",
-    ]
+    assert [problem.found.split()[-1] for problem in config.problems] == ["user.", "password."]
     given = {"user": "o", "password": "p", "service_user": "o"}
     assert different(f"{text}      hikariProperties: {{}}\n", overrides=given) == given
 

@@ -90,11 +90,11 @@ def test_a_held_file_is_known_by_its_first_line():
     ("rest", "words"),
     [
         ("  leader: {leaders: [a]}\n  timelock: {}\n", "both a leader and a timelock"),
-        ("  leader: {leaders: [a]}\n  lock: {servers: [b]}\n  timestamp: {servers: [b]}\n", "both a leader block"),
-        ("  timelock: {" + SERVERS + "}\n  lock: {servers: [b]}\n  timestamp: {servers: [b]}\n", "both a timelock"),
-        ("  lock: {servers: [b]}\n", "only one of lock and timestamp"),
+        ("  leader: {leaders: [a]}\n  lock: {servers: [b]}\n  timestamp: {servers: [b]}\n", "leader and a lock"),
+        ("  timelock: {" + SERVERS + "}\n  lock: {servers: [b]}\n  timestamp: {servers: [b]}\n", "timelock and a"),
+        ("  lock: {servers: [b]}\n", "only one of"),
         ("  leader: {leaders: []}\n", "names no leaders"),
-        ("  leader: {leaders: [a]}\natlasDbRuntime: {timelockRuntime: {" + SERVERS + "}}\n", "beside another source"),
+        ("  leader: {leaders: [a]}\natlasDbRuntime: {timelockRuntime: {" + SERVERS + "}}\n", "both timelockRuntime"),
         ("  timelock: {}\n", "names no server"),
         ("  leader: yes\n", "not a block"),
         ("  leader: {leaders: {a: b}}\n", "not a list"),
@@ -271,8 +271,8 @@ def test_nodes_with_logins_of_their_own_are_not_of_one_service_whoever_looks(pos
 
 
 def test_a_mistake_in_the_runtime_file_is_told_from_one_in_the_install_file(postgres):
-    assert read_config(postgres, "a: [").problems[0].found.startswith("The runtime file is not YAML")
-    assert read_config("a: [", "a: 1\n").problems[0].found.startswith("The file is not YAML")
+    assert read_config(postgres, "a: [").problems[0].found.startswith("The runtime file is not valid YAML")
+    assert read_config("a: [", "a: 1\n").problems[0].found.startswith("The file is not valid YAML")
 
 
 def test_a_runtime_block_of_any_name_is_known_by_what_it_holds(postgres):

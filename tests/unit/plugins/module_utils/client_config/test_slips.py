@@ -47,7 +47,7 @@ def test_a_placeholder_may_stand_for_the_whole_list_of_leaders(size, quorum):
 
 def test_a_placeholder_for_a_whole_list_of_hosts_is_settled_by_the_inventory():
     (problem,) = read_config(CASSANDRA).problems
-    assert "give hosts with atlasdb_kvs_overrides" in problem.do
+    assert "hosts in atlasdb_kvs_overrides" in problem.do
     assert read_config(CASSANDRA, overrides={"hosts": ["db"]}).kvs["hosts"] == ["db"]
 
 
@@ -123,7 +123,7 @@ def test_what_cannot_be_edited_is_named_with_file_and_line():
     [
         ("sslmode is wrong.", "/etc/install.yml: sslmode is wrong."),
         ("a is no block (line 2 of /etc/runtime.yml).", "a is no block (line 2 of /etc/runtime.yml)."),
-        ("/etc/runtime.yml holds several YAML documents.", "/etc/runtime.yml holds several YAML documents."),
+        ("/etc/runtime.yml has several YAML documents.", "/etc/runtime.yml has several YAML documents."),
     ],
 )
 def test_a_problem_gets_the_path_of_the_install_file_only_if_it_names_no_file(problem, named):

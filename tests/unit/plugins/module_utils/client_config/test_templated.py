@@ -65,14 +65,14 @@ def test_a_runtime_file_of_its_own_is_edited():
 @pytest.mark.parametrize(
     ("old", "new", "found"),
     [
-        ("  namespace: orders\n", "", "namespace orders written down"),
+        ("  namespace: orders\n", "", "namespace orders added"),
         ("  timelock: {}\n", "", "timelock added"),
         ("  timelock: {}\n", "  timelock: {}\n  leader: {leaders: [a]}\n", "leader removed"),
         ("namespace: orders", "namespace: users", "config-namespace-mismatch"),
         ("tl-1:8421", "tl-9:8421", "config-other-timelock"),
         ("/etc/trust.jks", "/tmp/other.jks", "config-other-timelock"),
         ("host: db", "host: db2", "gives kvs as"),
-        ("s3cret", "another", "another password"),
+        ("s3cret", "another", "password differs"),
         ("atlasdb:\n", "atlasdb: [\n", "config-invalid"),
     ],
 )

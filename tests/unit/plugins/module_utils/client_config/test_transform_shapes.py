@@ -149,6 +149,7 @@ def test_all_options_of_tls_are_written(postgres):
         (["https://u:p@tl1:8421"], {"trust_store_path": "t"}, "timelock-not-timelock"),
         (["https://tl1:8421\n"], {"trust_store_path": "t"}, "timelock-not-timelock"),
         (["http://tl1:8421"], {}, "config-tls-missing"),
+        (["http://tl1:8421"], {"trust_store_path": "t", "key_store_key_alias": "a"}, "config-tls-missing"),
         (["http://tl1:8421"], {"trust_store_path": None}, "config-tls-missing"),
         (["http://tl1:8421"], {"trust_store_path": "t", "key_store_password": "p"}, "config-tls-missing"),
         (["http://tl1:8421"], {"trust_store_path": "t", "ca_path": "p"}, "config-tls-missing"),
@@ -158,20 +159,6 @@ def test_a_timelock_that_no_client_could_use_is_refused(postgres, servers, ssl, 
     with pytest.raises(Refusal) as refusal:
         to_timelock(postgres, version="0.905.0", timelock=TimelockBlock(servers, ssl))
     assert refusal.value.code == code
-
-
-@pytest.mark.parametrize(
-    ("ssl", "found"),
-    [
-        ({}, "There is no trustStorePath, and"),
-        ({"trust_store_path": "t", "key_store_password": "p"}, "There is keyStorePassword, but no keyStorePath."),
-        ({"trust_store_path": "t", "key_store_key_alias": "a"}, "There is keyStoreKeyAlias, but no keyStorePath."),
-    ],
-)
-def test_what_a_timelock_lacks_is_named_as_the_inventory_spells_it(postgres, ssl, found):
-    with pytest.raises(Refusal) as refusal:
-        to_timelock(postgres, version="0.905.0", timelock=TimelockBlock(["http://tl1:8421"], ssl))
-    assert refusal.value.found.startswith(found) and "timelock_client_ssl" in refusal.value.do
 
 
 @pytest.mark.parametrize(
@@ -199,26 +186,16 @@ def test_one_block_named_for_both_purposes_is_refused(postgres, timelock):
     assert "as the install block and as the runtime block" in refusal.value.found
 
 
-def test_a_runtime_block_of_two_levels_is_made_at_the_end(postgres, timelock):
-    got = transformed(postgres, timelock=timelock, runtime_root="runtime.atlas")
-    assert got.install_text.endswith("\nruntime:\n  atlas:\n    timelockRuntime:\n" + indented(SERVERS_LIST, 6))
-
-
-def test_another_timelock_behind_the_same_trust_store_is_another_timelock(postgres, timelock):
-    ssl = "sslConfiguration: {trustStorePath: var/security/trustStore.jks}"
-    runtime = f"atlasDbRuntime: {{timelockRuntime: {{serversList: {{servers: ['https://other:8421'], {ssl}}}}}}}\n"
-    with pytest.raises(Refusal) as refusal:
-        to_timelock(postgres, runtime, version="0.905.0", timelock=timelock)
-    assert refusal.value.code == "config-other-timelock"
-    assert "https://other:8421" in refusal.value.found
-
-
 @pytest.mark.parametrize(
     ("install", "runtime"),
     [
         ("  timelock: {serversList: {servers: ['https://other:8421']}}\n", None),
         ("  timelock: {serversList: {servers: ['https://tl1:8421']}}\n", None),
-        ("", "atlasDbRuntime: {timelockRuntime: {serversList: {servers: ['https://other:8421']}}}\n"),
+        (
+            "",
+            "atlasDbRuntime: {timelockRuntime: {serversList: {servers: ['https://other:8421'], "
+            "sslConfiguration: {trustStorePath: var/security/trustStore.jks}}}}\n",
+        ),
         ("", "atlasDbRuntime: {timelockRuntime: {serversList: {servers: []}}}\n"),
         (
             "",

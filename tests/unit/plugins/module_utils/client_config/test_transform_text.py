@@ -21,12 +21,8 @@ RUNTIME = "atlasDbRuntime: {}\n"
 def after(timelock):
     def transform_install(install, **roots):
         first = to_timelock(install, RUNTIME, version="0.905.0", timelock=timelock, **roots)
-        assert (
-            to_timelock(
-                first.install_text, first.runtime_text, version="0.905.0", timelock=timelock, **roots
-            ).changed_files
-            == []
-        )
+        again = to_timelock(first.install_text, first.runtime_text, version="0.905.0", timelock=timelock, **roots)
+        assert again.changed_files == []
         return first.install_text
 
     return transform_install
@@ -266,7 +262,7 @@ def test_what_cannot_be_edited_without_touching_something_else_is_refused(refuse
 
 def test_a_scalar_that_would_take_up_the_empty_lines_behind_a_block_is_refused(refused, after):
     text = "atlasdb:\n  note: |+\n    words\n  leader: {leaders: [a]}\n\n" + STORE
-    assert "would not mean" in refused(text)
+    assert "intended settings" in refused(text)
     assert after(text.replace("|+", "|")) == "atlasdb:\n" + NEW + "  note: |\n    words\n\n" + STORE
 
 
@@ -307,6 +303,6 @@ def test_an_edit_that_went_wrong_is_noticed_before_anybody_sees_it(refused, monk
 
 def test_a_proof_that_a_second_time_changes_nothing_is_part_of_every_run(refused, monkeypatch):
     monkeypatch.setattr(transform, "proved", lambda plan, text: plan.document)
-    assert "second time" in refused("atlasdb:\n" + STORE)
-    assert "second time" in refused("atlasdb:\n" + STORE, None)
+    assert "repeating the edit" in refused("atlasdb:\n" + STORE)
+    assert "repeating the edit" in refused("atlasdb:\n" + STORE, None)
     assert proofs.proved is not transform.proved

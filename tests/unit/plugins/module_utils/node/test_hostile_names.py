@@ -137,7 +137,7 @@ def test_a_script_is_one_file_and_never_an_option(name, manager):
 @pytest.mark.parametrize("option", ["unit", "start_command", "stop_command", "pid_file"])
 def test_what_the_system_takes_for_no_name_is_refused(option):
     given = {**_options("command", "x", start_command="a", stop_command="b", pid_file="/run/x"), option: "a\0b"}
-    with pytest.raises(Refusal, match=f"probe-blind: The service's {option} 'a.x00b' holds a character NUL"):
+    with pytest.raises(Refusal, match=f"probe-blind: The service's {option} 'a.x00b' contains a NUL"):
         Service.from_options("orders", given)
 
 
@@ -161,11 +161,11 @@ def test_of_a_command_that_cannot_be_used_no_password_is_told(option, command):
 @pytest.mark.parametrize(
     ("start", "stop", "found", "is_grave"),
     [
-        ("sleep 1 && start", "stop", "atlasdb_start_command has && in it", True),
-        ("sleep 1; start", "stop", "has ; in it", True),
-        ("java -jar a.jar >/hunter2 2>&1 &", "stop", "has > in it", True),
-        ("orders start >/hunter2 2>&1", "orders stop", "has > in it", False),
-        ("start", "kill $(cat /run/x)", "atlasdb_stop_command has $( in it", False),
+        ("sleep 1 && start", "stop", "atlasdb_start_command contains &&", True),
+        ("sleep 1; start", "stop", "contains ;", True),
+        ("java -jar a.jar >/hunter2 2>&1 &", "stop", "contains >", True),
+        ("orders start >/hunter2 2>&1", "orders stop", "contains >", False),
+        ("start", "kill $(cat /run/x)", "atlasdb_stop_command contains $(", False),
         ("orders stop", "orders  stop", "are the same", True),
         ("/bin/true", "/bin/true", "are the same", True),
         ("orders restart", "orders restart", "are the same", False),

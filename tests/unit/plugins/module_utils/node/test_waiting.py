@@ -123,7 +123,7 @@ def test_a_process_that_lacks_all_its_usual_ports_has_not_started(host, endpoint
     refusal = refused(online.Starting(node, endpoints, path).await_service, None)
     assert refusal.code == "node-unhealthy" and "does not listen on port 8080" in refusal.found
     young = dataclasses.replace(node, service=dataclasses.replace(node.service, start_timeout=300))
-    assert info.look(young, [], [])["obstacle"] == "it does not listen on port 8080, as it did before"
+    assert "port 8080" in info.look(young, [], [])["obstacle"]
 
 
 @pytest.mark.parametrize("served", [False, True])

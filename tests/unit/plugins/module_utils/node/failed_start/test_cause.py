@@ -103,7 +103,7 @@ STARTS = ("INFO", "com.zaxxer.hikari.HikariDataSource", "db-pool-atlas - Startin
 IS_UP = ("INFO", "c.p.TransactionManagers", "Successfully created, and now returning a transaction manager", "")
 STOPS = ("INFO", "org.eclipse.jetty.server.AbstractConnector", "Stopped application@5{HTTP/1.1}", "")
 FAILS = ("ERROR", "io.dropwizard.cli.ServerCommand", "Unable to start server", "java.net.ConnectException: no TimeLock")
-LAYOUTS = ("dropwizard", "logback", "level first", "dropwizard json", "palantir", "wrapped")
+LAYOUTS = ("dropwizard", "logback", "level first", "dropwizard json", "palantir", "wrapped", "renamed", "terse")
 HOUR = 3600
 
 
@@ -124,6 +124,9 @@ def written(layout: str, entry: tuple, at: float, zone: int = 0) -> str:
         "logback": f"{clock}.{ms} [main] {level:5} {logger} - {message}\n{trace}",
         "level first": f"{level:5} {clock}.{ms} [main] {logger} - {message}\n{trace}",
         "dropwizard json": json.dumps(dropwizard) + "\n",
+        "renamed": json.dumps({"app": "the shop of " * 9, **{f"@{key}": dropwizard[key] for key in dropwizard}}) + "\n",
+        "terse": json.dumps({"thread": "GET /a-customer " * 9, **dict(zip("tlcmx", dropwizard.values(), strict=True))})
+        + "\n",
         "palantir": json.dumps(service) + "\n",
         "wrapped": json.dumps({"type": "wrapped.1", "payload": {"serviceLogV1": service}}) + "\n",
     }[layout]
@@ -174,7 +177,7 @@ def read(host, layout: str, zone: int, entries: dict, age: int | None) -> dict:
     return info.look(host.node(start_timeout=300), [], [], None, str(log))
 
 
-EVERYWHERE = pytest.mark.parametrize(("layout", "zone"), list(zip(LAYOUTS, (-8, 9, -5, 0, 0, 0), strict=True)))
+EVERYWHERE = pytest.mark.parametrize(("layout", "zone"), list(zip(LAYOUTS, (-8, 9, -5, 0, 0, 0, 0, 0), strict=True)))
 
 
 @EVERYWHERE
@@ -226,9 +229,10 @@ def test_a_wrapper_that_is_older_than_a_start_may_take_has_restarted_its_service
 
 
 @pytest.mark.parametrize(("logged", "named"), [("disk-full", "disk-full"), ("logged-error", "health-timeout")])
-def test_only_a_full_disk_explains_a_health_check_that_hangs(logged, named):
+def test_only_a_full_disk_explains_a_health_check_that_hangs_and_a_logged_error_is_quoted(logged, named):
     told = StartDiagnosis(FailureCause(logged, "what was found"), "")
-    assert told.choose_cause(FailureCause("health-timeout", "no answer within 5 s")).kind == named
+    kind, line = told.choose_cause(FailureCause("health-timeout", "no answer within 5 s"))
+    assert kind == named and line.endswith("what was found")
 
 
 @pytest.mark.parametrize(

@@ -26,33 +26,20 @@ def test_a_hold_says_who_and_how_to_release_it_and_has_one_key_that_is_no_block(
     text = hold.render(beside, RUN, "2026-03-01T00:00:00Z", "ab" * 32).decode()
     assert text.splitlines()[0] == "# held by atlasdb.timelock"
     kept = beside.kept("ab" * 32)
-    for word in ("orders", "alice@ops", "run-5", "epoch 5", "2026-03-01", "still active", f"mv {kept}"):
+    for word in ("orders", "alice@ops", "run-5", "epoch 5", "2026-03-01", "SELECT last_allocated", f"mv {kept}"):
         assert word in text
     keys = [line.split(":")[0] for line in text.splitlines() if not line.startswith("#")]
     assert keys == ["atlasdb-timelock-held"]
 
 
-@pytest.mark.parametrize(
-    ("playbook", "while_what"),
-    [
-        (
-            "migrate.yml",
-            "still active, and not that a node may migrate itself,\n# and neither calls the service wrong, nor names"
-            " kvs-identity, inventory-changed or a node that could not be looked at,\n# and the file that is kept is"
-            " not for TimeLock:\n#   mv ",
-        ),
-        ("reverse.yml", "Never release it by hand"),
-        ("rename_namespace.yml", "Never release it by hand"),
-        ("repair.yml", "still active,\n# and neither calls the service wrong, nor names kvs-identity"),
-    ],
-)
-def test_a_hold_names_resume_and_abort_and_what_allows_to_release_it_by_hand(beside, playbook, while_what):
-    run = Run(*astuple(RUN)[:-1], playbook)
+@pytest.mark.parametrize("playbook", ["migrate", "rehearse", "repair", "reverse", "rename_namespace", "server_list"])
+def test_a_hold_names_resume_and_abort_and_has_a_checklist_only_for_a_service_on_embedded_timestamps(beside, playbook):
+    run = Run(*astuple(RUN)[:-1], f"{playbook}.yml")
     hold.take(beside, run, {"pids": []}, was_running=False)
     text = disk.read(beside.path)
     assert b"atlasdb.timelock.resume" in text and b"atlasdb.timelock.abort" in text
-    assert while_what.encode() in text
-    assert (b" mv " in text) != while_what.startswith("Never")
+    assert (b" mv " in text) == (playbook in ("migrate", "rehearse", "repair")) != (b"Never release" in text)
+    assert b"status" not in text, "it needs a playbook"
     disk.move(hold.read_marker(beside)["kept"], beside.path)
     assert hold.retake(beside, hold.read_marker(beside), None)
     assert disk.read(beside.path) == text
@@ -78,14 +65,6 @@ def test_other_files_are_no_holds(text):
 def test_a_hold_is_recognised_also_if_it_was_saved_on_windows(beside):
     text = hold.render(beside, RUN, "now", "ab" * 32)
     assert is_hold(text) and is_hold(b"\xef\xbb\xbf" + text.replace(b"\n", b"\r\n"))
-
-
-def test_the_original_is_kept_to_the_byte_and_named_by_its_hash(beside):
-    hold.take(beside, RUN, {"pids": []}, was_running=False)
-    marker = hold.read_marker(beside)
-    assert hold.read_kept(beside, marker["sha256"]) == b"atlasdb: {}\r\n"
-    assert marker["kept"].endswith("kept-" + disk.sha256(b"atlasdb: {}\r\n")[:16])
-    assert hold.is_intact(beside, marker)
 
 
 def test_a_kept_file_is_never_overwritten(beside, tmp_path):

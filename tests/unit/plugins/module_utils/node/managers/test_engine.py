@@ -95,7 +95,7 @@ def test_a_container_between_two_restarts_has_to_be_stopped():
     ("state", "ended"),
     [
         ({"Status": "exited", "ExitCode": 137, "OOMKilled": True}, "was killed by the kernel for lack of memory"),
-        ({"Status": "restarting", "ExitCode": 137}, "ended with status 137, as after SIGKILL"),
+        ({"Status": "restarting", "ExitCode": 137}, "ended with status 137, which usually means SIGKILL"),
         ({"Status": "created", "ExitCode": 0}, ""),
     ],
 )
@@ -121,7 +121,7 @@ def test_systemd_tells_the_restarts_and_how_the_process_ended(monkeypatch, shown
 
 
 def test_the_number_that_an_engine_on_another_machine_gives_is_not_believed():
-    with pytest.raises(Refusal, match="on this host that process is not in a container"):
+    with pytest.raises(Refusal, match="another machine"):
         inspect(of_docker(Status="running", Pid=os.getpid()))
 
 

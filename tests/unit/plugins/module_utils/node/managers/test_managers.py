@@ -147,10 +147,4 @@ def test_a_users_manager_is_asked_with_that_users_groups_by_options_that_the_set
     monkeypatch.setattr(os, "geteuid", lambda: 0)
     monkeypatch.setattr(pwd, "getpwnam", lambda name: pwd.struct_passwd((name, "", 7, 8, "", "/home/app", "")))
     monkeypatch.setattr(os, "getgrouplist", lambda _name, group: [group, 999])
-    assert ManagerCli(["id"], "app").build_command()[:5] == [
-        "setpriv",
-        "--reuid=7",
-        "--regid=8",
-        "--groups=8,999",
-        "env",
-    ]
+    assert " ".join(ManagerCli(["id"], "app").build_command()[:5]) == "setpriv --reuid=7 --regid=8 --groups=8,999 env"

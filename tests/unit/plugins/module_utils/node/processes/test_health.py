@@ -65,7 +65,7 @@ def test_only_200_is_well(serve, status):
 def test_a_redirect_on_the_same_host_is_followed_with_the_login(serve):
     admin = serve({"/moved": "guarded?token=s3cret"})
     found = Health(f"{serve({'/': f'{admin.url}/moved'}).url}/", login=LOGIN).ask()
-    assert found["ok"] and found["detail"].endswith(f"status 301 to {admin.url}/guarded, and there status 200")
+    assert found["ok"] and found["detail"].endswith(f"status 301 to {admin.url}/guarded, then status 200")
 
 
 @pytest.mark.parametrize(("target", "said"), [("/login", "is a login page"), ("/", "more than 5 times")])
@@ -77,7 +77,7 @@ def test_a_redirect_to_a_login_page_or_in_a_circle_is_not_well(serve, target, sa
 def test_a_redirect_to_another_host_is_not_followed(serve):
     other = serve({"/": 200}, "127.0.0.2")
     found = Health(serve({"/": f"{other.url}/"}).url, headers={"X-Token": "s3cret"}).ask()
-    assert not found["ok"] and found["detail"].endswith(f"status 301 to {other.url}/, which is another host")
+    assert not found["ok"] and found["detail"].endswith(f"status 301 to {other.url}/, which is on another host")
     assert not other.heard
 
 

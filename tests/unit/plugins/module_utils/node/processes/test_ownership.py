@@ -105,9 +105,9 @@ def test_what_a_wrapper_forks_as_it_ends_is_found_if_it_is_the_service_or_starts
     assert host.node().probe.look(seen).pids == ([late] if is_found else [])
 
 
-@pytest.mark.parametrize("who", ["first process", "supervisor", "login"])
+@pytest.mark.parametrize("who", ["first process", "supervisor", "session"])
 def test_some_processes_are_never_the_services_own_even_with_its_port(host, who):
-    pid = {"first process": 1, "supervisor": OTHER, "login": os.getpid()}[who]
+    pid = {"first process": 1, "supervisor": OTHER, "session": os.getpid()}[who]
     if who == "supervisor":
         host.start(OTHER, "supervisord")
     host.start(OWN, has=(LISTENING,), parent=pid)
@@ -163,7 +163,7 @@ def test_a_stranger_that_the_pid_file_names_after_the_stop_is_no_restart_of_the_
     host.end(OWN)
     host.start(OTHER, "billing")
     host.names(OTHER)
-    assert refused(offline.prove, host.node(), None).found.startswith(f"Process {OTHER} of orders is alive")
+    assert refused(offline.prove, host.node(), None).found.startswith(f"Process {OTHER} of orders")
 
 
 def test_a_process_is_gone_by_its_number_and_its_start_and_no_other_like_it_may_be_there(host):
@@ -195,7 +195,7 @@ def test_a_service_with_mounts_of_its_own_is_held_only_if_its_next_start_sees_th
         (host.root / f"{pid}/mountinfo").write_text("")
 
     in_a_container(OWN, has=(LISTENING,))
-    assert "mounts of its own" in host.refuses_the_hold().found
+    assert "its own mounts" in host.refuses_the_hold().found
     (host.root / f"{OWN}/mountinfo").write_text(f"2 1 8:1 {host.config} /etc/install.yml rw\n")
     in_a_container(OTHER)
     assert f"process {OTHER} keeps that mount" in host.refuses_the_hold().found

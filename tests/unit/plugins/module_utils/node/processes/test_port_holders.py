@@ -47,9 +47,9 @@ def read(host) -> dict:
 def test_a_stranger_on_the_port_is_named_without_its_secrets_and_is_not_asked_for_its_health(stopped, command, shown):
     stopped.start(OTHER, *command.split(), has=(LISTENING,), environment="LICENCE=of-its-environment")
     found = read(stopped)
-    assert found["cause"]["line"] == f"process {OTHER} ({shown}) has its port 8080"
+    assert found["cause"]["line"] == f"process {OTHER} ({shown}) uses its port 8080"
     assert (found["process"]["running"], found["process"]["lost_ports"]) == (False, [8080])
-    assert found["health"] == {"ok": False, "detail": "another program has port 8080"}
+    assert found["health"] == {"ok": False, "detail": "another program uses port 8080"}
 
 
 @pytest.mark.parametrize("by", ["store", "child", "configuration", "folder", "command", "supervisor", "container"])

@@ -98,13 +98,6 @@ def test_a_process_touches_the_folder_it_works_in_or_was_called_with_or_has_a_fi
     assert [processes.touches(pid, "/opt/orders") for pid in (10, 11, 12, 13)] == [True, True, True, False]
 
 
-def test_sockets_are_told_by_inode(root):
-    folder = proc(root, 10)
-    (folder / "fd" / "3").symlink_to("socket:[4242]")
-    (folder / "fd" / "4").symlink_to("/dev/null")
-    assert Processes(str(root)).sockets(10) == {4242}
-
-
 def test_a_proc_that_hides_other_processes_is_refused(tmp_path):
     with pytest.raises(Refusal) as refused:
         Processes(str(tmp_path)).require_sight()

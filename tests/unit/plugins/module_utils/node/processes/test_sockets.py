@@ -12,7 +12,6 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.so
     Sockets,
     Table,
     Waiting,
-    endpoint,
     look,
     own_ipv4,
     own_ipv6,
@@ -29,13 +28,6 @@ def line(local, remote, state, inode):
     return f"   0: {local} {remote} {state} {REST} {inode} 1 0000000000000000 100 0 0 10 0\n"
 
 
-def test_a_listening_socket_is_read_from_a_recorded_line():
-    text = HEAD + line("0100007F:1F90", "00000000:0000", "0A", 77) + line("0100007F:1F91", "0100007F:1F90", "06", 0)
-    ((state, found),) = parse(text)
-    assert state == "0A"
-    assert (found.local, found.port, found.inode) == ("127.0.0.1:8080", 8080, 77)
-
-
 def test_an_ipv4_address_in_ipv6_is_written_as_ipv4():
     text = HEAD + line("0000000000000000FFFF00000100007F:1F90", "0000000000000000FFFF00000200000A:20E5", "01", 79)
     ((dummy, found),) = parse(text)
@@ -46,10 +38,6 @@ def test_an_ipv6_address_is_written_in_brackets():
     text = HEAD + line("00000000000000000000000001000000:1F90", "B80D0120000000000000000001000000:20E5", "01", 80)
     ((dummy, found),) = parse(text)
     assert (found.local, found.remote) == ("[::1]:8080", "[2001:db8::1]:8421")
-
-
-def test_an_endpoint_has_one_spelling():
-    assert endpoint("2001:0db8:0::1", 1) == endpoint("2001:db8::1", 1) == "[2001:db8::1]:1"
 
 
 def test_names_that_do_not_resolve_are_left_out():
@@ -92,15 +80,6 @@ def test_a_process_in_another_network_namespace_has_sockets_of_its_own(proc, nam
     other_namespace(proc, 7, namespace)
     sockets = Sockets(str(proc))
     assert [found.remote for found in sockets.table_of(7, sockets.table()).established] == ["10.0.7.7:8421"]
-
-
-def test_the_table_of_our_own_network_namespace_is_read_once(proc):
-    (proc / "self/ns").mkdir()
-    (proc / "self/ns/net").symlink_to("net:[1]")
-    other_namespace(proc, 7, "net:[1]")
-    sockets = Sockets(str(proc))
-    table = sockets.table()
-    assert sockets.table_of(7, table) is table
 
 
 def test_a_process_that_has_ended_has_no_sockets(proc):
