@@ -163,7 +163,7 @@ def test_a_store_that_the_client_cannot_load_is_a_sure_failure_even_with_http(ma
         ("pem.jks", pem, "neither JKS nor PKCS12"),
         ("empty.jks", b"", "is empty"),
         ("short.jks", whole[:100], "truncated"),
-        ("short.p12", (java / "open.p12").read_bytes()[:100], "truncated"),
+        ("short.p12", (java / "open.p12").read_bytes()[:100], "damaged"),
         ("jks.pem", whole, "reads it as PEM"),
         ("words.pem", b"to do\n", "contains no certificate"),
     ):
