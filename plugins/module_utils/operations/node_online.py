@@ -114,8 +114,8 @@ def _start_and_await_service(
     if warning := starting.started and starting.other_user(result["proof"]):
         result[WARNINGS].append(warning)
     if starting.withheld:
-        variables = f"the values of {', '.join(starting.withheld)} that its last process had"
-        result[WARNINGS].append(f"{node.service.name} did not start with {variables}, and has started without them.")
+        variables = f"its previous process's {', '.join(starting.withheld)}, which may be out of date"
+        result[WARNINGS].append(f"{node.service.name} was started without {variables}. It serves.")
     for file in starting.rewritten:
         rewritten = f"has rewritten {file['path']}, with {REWRITE_ADJECTIVES[file['how']]} settings"
         result[WARNINGS].append(f"The start of {node.service.name} {rewritten}.")

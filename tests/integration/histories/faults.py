@@ -395,25 +395,23 @@ def change_migration(world, _host, _run):
 
 # People, and their tools.
 
-_BY_HAND = re.compile(r"By hand, and only if (.*):\n#   mv (\S+) \S+ && rm (\S+)", re.DOTALL)
+_BY_HAND = re.compile(r"only if you are sure of every line:(.*)\n#   mv (\S+) \S+ && rm (\S+)", re.DOTALL)
 
 
-def _may_be_released(world, host, _run):
+def _may_be_released(world, host, run):
     """Return whether each condition is true that the held file names."""
     offer = host.is_on and _BY_HAND.search(host.content.decode())
     if not offer or offer[3] not in host.files:
         return False
     kept, document = parse(host.files[offer[2]][0]), world.record.document
+    is_at_rest = not (run or any(other.client for other in world.hosts))
     namespaces = [own.namespace for other in world.hosts if (own := parse(other.content))]
     conditions = {
-        "is still active": world.store != INVALIDATED,
-        "is still invalidated": world.store == INVALIDATED,
-        "may migrate itself": not document.get("own_migration"),
-        "calls the service wrong": not (world.has_second_service or any(namespaces)),
-        "could not be looked at": all(other.is_reachable and other.is_listed for other in world.hosts),
-        "is not for TimeLock": not kept.namespace,
-        "no run is unfinished": not is_unfinished(world),
-        "the namespace of the other nodes": kept.namespace == world.source,
+        "The store is active": world.store != INVALIDATED,
+        "Every node is stopped": is_at_rest or not document.get("own_migration"),  # Else less is asked, to search more.
+        "no other AtlasDB client": not world.has_second_service,
+        "log in to every node": all(other.is_reachable and other.is_listed for other in world.hosts),
+        "No node has a block timelock": not (kept.namespace or any(namespaces)),
         "has its new namespace yet": is_unfinished(world) and document.get("rename_to") not in namespaces,
     }
     return all(is_true for words, is_true in conditions.items() if words in offer[1])

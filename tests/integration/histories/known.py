@@ -65,8 +65,8 @@ CASES = {
     ),
     "a held file allows nothing that is unsafe": _case(
         [MIGRATE, killed(RENAME, "restart_first"), Event("lose_ssh", THREE), Event("release", THREE), RESUME],
-        Edit("node/files/hold.py", "playbook not in _AS_IT_WAS", "playbook == 'reverse.yml'"),
-        Edit("node/files/hold.py", "_AS_IT_WAS[playbook]", "_AS_IT_WAS.get(playbook, 'has its new namespace yet')"),
+        Edit("node/files/hold.py", "playbook not in (MIGRATE, REHEARSE, REPAIR)", "playbook == 'reverse.yml'"),
+        Edit("node/files/hold.py", "{_CHECKLIST}", "{_CHECKLIST * (playbook == MIGRATE)}# has its new namespace yet"),
         Edit("procedures/coordinator.py", "_may_sessions_use_old_namespace(caller, inputs.context)"),
         options=("starts all together",),
     ),

@@ -393,9 +393,9 @@ class Simulation:
         is_any_in_doubt = any(other.is_in_doubt for other in self.world.hosts)
         if "Free space" in said and (host.client or host.has_foreign_file) and is_any_in_doubt:
             return "repair"
-        if "give the node its kept file back" in said:
+        if "copy the kept file over it" in said:
             return "give_kept_file"
-        if "Write the former login" in said and "give it an embedded file" not in said:
+        if "Write the old login" in said and "give it an embedded file" not in said:
             return "give_old_login"
         if "no copy of the configuration file" in said:
             return "give_embedded_file"

@@ -124,7 +124,7 @@ def test_each_login_finds_what_is_wrong_in_a_restricted_pod_and_leaves_nothing(c
                 (REFUSAL, "/etc/keys/none.p12 does not exist"), (REFUSAL, "from the pod (Connection refused)"),
             )  # fmt: skip
             findings = found(workload, urls, calls, trustStorePath=f"{TRUST_STORE.parent}/other.pem", keyStorePath=KEY)
-            has(findings[-1:], (REFUSAL, "lacks the authority"))
+            has(findings[-1:], (REFUSAL, "lacks the CA"))
             stale = [] if resources == POD else [(UNCHECKED, "by subPath")]
             has(found(workload, urls, trustStorePath=BY_SUB_PATH), *stale)
 

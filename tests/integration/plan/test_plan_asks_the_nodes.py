@@ -66,7 +66,7 @@ def test_a_node_that_was_switched_and_never_served_is_judged_by_the_file_that_it
         assert "node-unhealthy" in services.play("migrate.yml", *_trusting(wrong, **said)).codes
         for store in (wrong, also_wrong):
             (reason,) = services.play("migrate.yml", *_trusting(store)).reasons
-            assert f"{store} lacks the authority" in reason
+            assert f"{store} lacks the CA" in reason
         services.migrate()
         services.assert_migrated()
 

@@ -172,7 +172,7 @@ class Mistakes:
     def a_file_that_is_not_yaml(self, service: Service) -> str:
         path = service.nodes[0].config_path
         path.write_text(f"{path.read_text()}\nmail: {{to: [somebody\n")
-        return "is not YAML"
+        return "is not valid YAML"
 
     @_mistake("config-nodes-disagree", nodes=2)
     def nodes_of_two_namespaces(self, service: Service) -> str:

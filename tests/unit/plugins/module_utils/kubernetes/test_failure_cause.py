@@ -22,7 +22,7 @@ NO_MEMORY = "OOMKilled: its last process was killed by the kernel for lack of me
         (FOR_MEMORY, "no answer", "out-of-memory", NO_MEMORY),
         (
             {"exitCode": 137, "reason": "Error"}, "killed after a request has failed", "ended",
-            "its last process ended with status 137, as after SIGKILL; no cause in the log",
+            "its last process ended with status 137, which usually means SIGKILL; no cause in the log",
         ),
         (BY_ITSELF, "unknown key", "configuration", "config.yml: Unrecognized field at: atlasdb.timelok"),
         (BY_ITSELF, "unknown host", "logged-error", "java.net.UnknownHostException: timelock-9"),

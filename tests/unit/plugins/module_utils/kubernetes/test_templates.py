@@ -95,9 +95,9 @@ def look(**overrides):
         (TEMPLATE.replace("SECRET", "hunter22"), {}, ["password"]),
         (TEMPLATE.replace("SECRET", "hunter22"), {"password": "hunter22"}, []),
         (TEMPLATE.replace("dbName: orders", "dbName: other"), {}, ["database", "namespace"]),
-        (TEMPLATE + "  namespace: other\n", {}, ["what the plan refuses as config-namespace-mismatch"]),
+        (TEMPLATE + "  namespace: other\n", {}, ["a setting that is refused as config-namespace-mismatch"]),
         (TEMPLATE.partition("  leader")[0], {}, ["leader_count", "mode"]),
-        ("no: atlasdb\n", {}, ["what the plan refuses as config-invalid"]),
+        ("no: atlasdb\n", {}, ["a setting that is refused as config-invalid"]),
     ],
 )
 def test_the_file_in_a_pod_is_compared_with_the_template_and_stays_out_of_the_plan(
