@@ -3,12 +3,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Makes a workflow in an automation controller (AWX) from the plan in timelock_plan_file. Launches nothing.
-- name: Make the workflow of a plan
+- name: Create the workflow of a plan
   hosts: localhost
   gather_facts: false
   vars: {ansible_become: false}
   tasks:
-    - name: Make the workflow
+    - name: Create the workflow
       # An imported role would validate its variables whatever the tags of the call.
       ansible.builtin.include_role:
         name: atlasdb.timelock.timelock_workflow

@@ -9,7 +9,7 @@
   vars:
     timelock_applied_plan: "{{ timelock_plan_file | default('') }}"
 
-- name: Hand over
+- name: Migrate
   hosts: "{{ (hostvars | default({})).get('localhost', {}).get('timelock_order', ['atlasdb_services']) }}"
   serial: "{{ hostvars['localhost'].timelock_sizes | default([1]) if hostvars is defined else [1] }}"
   gather_facts: false
@@ -22,7 +22,7 @@
     ansible_pipelining: "{{ timelock_pipelining | default(true) }}"
     timelock_direction: migrate
   tasks:
-    - name: Hand over
+    - name: Migrate
       ansible.builtin.include_role:
         name: atlasdb.timelock.timelock
         # The steps are in the role's migrate.yml, or in automated.yml where the client migrates itself.

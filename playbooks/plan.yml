@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Shows what would be done with each service, or why it is refused. Changes nothing.
-- name: (Plan) Look at every node
+- name: (Plan) Inspect every node
   hosts: atlasdb_services
   gather_facts: false
   # These override ansible.cfg.
@@ -15,7 +15,7 @@
     ansible_pipelining: "{{ timelock_pipelining | default(true) }}"
     timelock_direction: migrate
   tasks:
-    - name: Look
+    - name: Inspect
       ansible.builtin.import_role:
         name: atlasdb.timelock.timelock
         tasks_from: look.yml
@@ -38,7 +38,7 @@
         tasks_from: first_plan.yml
         rolespec_validate: false
 
-    - name: Show the plan, and refuse what must not be done
+    - name: Show the plan, and stop if it is refused
       ansible.builtin.import_role:
         name: atlasdb.timelock.timelock
         tasks_from: show_plan.yml

@@ -14,7 +14,7 @@
   timeout: 0
   debugger: never
   tasks:
-    - name: Note that only a lock is to be released
+    - name: Note that this run only releases locks
       ansible.builtin.set_fact:
         timelock_dead_run: "{{ timelock_release_lock | string }}"
         timelock_order: ["all:!all"]
@@ -22,7 +22,7 @@
       delegate_facts: true
       when: timelock_release_lock | default('') is truthy
 
-    - name: Let the pods of a deleted workload go
+    - name: Release the pods of a deleted workload
       ansible.builtin.include_role:
         name: atlasdb.timelock.atlasdb
         tasks_from: release_pods.yml
@@ -37,7 +37,7 @@
     timelock_has_first_play: "{{ timelock_release_lock | default('') is falsy }}"
     timelock_applied_plan: ""
 
-- name: Hand over
+- name: Repair
   hosts: "{{ (hostvars | default({})).get('localhost', {}).get('timelock_order', ['atlasdb_services']) }}"
   serial: "{{ hostvars['localhost'].timelock_sizes | default([1]) if hostvars is defined else [1] }}"
   gather_facts: false
@@ -51,7 +51,7 @@
     timelock_direction: migrate
     timelock_repair: true
   tasks:
-    - name: Hand over
+    - name: Repair
       ansible.builtin.include_role:
         name: atlasdb.timelock.timelock
         tasks_from: >-

@@ -4,7 +4,7 @@
 ---
 # Finishes what a run began, for each service by its own record, and starts the nodes of a migrated service that are
 # down. Begins nothing.
-- name: (Plan) Choose the way of each service
+- name: (Plan) Choose the procedure of each service
   hosts: atlasdb_services
   gather_facts: false
   # These override ansible.cfg, so that no error abandons a service that is down, and no host runs ahead.
@@ -29,7 +29,7 @@
     timelock_has_first_play: "{{ hostvars['localhost'].timelock_choices_by_service is defined }}"
     timelock_applied_plan: "{{ timelock_plan_file | default('') }}"
 
-- name: Take the way of each service
+- name: Resume or abort
   hosts: "{{ (hostvars | default({})).get('localhost', {}).get('timelock_order', ['atlasdb_services']) }}"
   serial: "{{ hostvars['localhost'].timelock_sizes | default([1]) if hostvars is defined else [1] }}"
   gather_facts: false
@@ -39,7 +39,7 @@
   debugger: never
   vars: *vars
   tasks:
-    - name: Take the service's way
+    - name: Run the service's procedure
       ansible.builtin.include_role:
         name: atlasdb.timelock.timelock
         tasks_from: "{{ timelock_entry_point }}.yml"

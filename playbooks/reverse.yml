@@ -10,7 +10,7 @@
     timelock_direction: reverse
     timelock_applied_plan: "{{ timelock_plan_file | default('') }}"
 
-- name: Give back
+- name: Roll back
   hosts: "{{ (hostvars | default({})).get('localhost', {}).get('timelock_order', ['atlasdb_services']) }}"
   serial: "{{ hostvars['localhost'].timelock_sizes | default([1]) if hostvars is defined else [1] }}"
   gather_facts: false
@@ -23,7 +23,7 @@
     ansible_pipelining: "{{ timelock_pipelining | default(true) }}"
     timelock_direction: reverse
   tasks:
-    - name: Give back
+    - name: Roll back
       ansible.builtin.include_role:
         name: atlasdb.timelock.timelock
         tasks_from: >-

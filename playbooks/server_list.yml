@@ -10,7 +10,7 @@
     timelock_direction: new list
     timelock_applied_plan: "{{ timelock_plan_file | default('') }}"
 
-- name: Bring the list
+- name: Update the list of TimeLock servers
   hosts: "{{ (hostvars | default({})).get('localhost', {}).get('timelock_order', ['atlasdb_services']) }}"
   serial: "{{ hostvars['localhost'].timelock_sizes | default([1]) if hostvars is defined else [1] }}"
   gather_facts: false
@@ -23,7 +23,7 @@
     ansible_pipelining: "{{ timelock_pipelining | default(true) }}"
     timelock_direction: new list
   tasks:
-    - name: Bring the list
+    - name: Update the list of TimeLock servers
       ansible.builtin.include_role:
         name: atlasdb.timelock.timelock
         tasks_from: >-

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Shows the current state of every service. Changes nothing in the fleet.
-- name: (Status) Look at every node
+- name: (Status) Inspect every node
   hosts: atlasdb_services
   gather_facts: false
   # These override ansible.cfg.
@@ -15,7 +15,7 @@
     ansible_pipelining: "{{ timelock_pipelining | default(true) }}"
     timelock_direction: migrate
   tasks:
-    - name: Look
+    - name: Inspect
       ansible.builtin.import_role:
         name: atlasdb.timelock.timelock
         tasks_from: look.yml
@@ -23,7 +23,7 @@
       vars:
         timelock_starts_nodes: false
 
-- name: (Status) Say where every service is
+- name: (Status) Show the state of every service
   hosts: atlasdb_services:localhost
   gather_facts: false
   strategy: ansible.builtin.linear

@@ -4,7 +4,7 @@
 ---
 # Installs, bootstraps, configures, restarts and upgrades the group timelock_servers, and proves the cluster.
 # Run it again after whatever went wrong: it goes on, and changes nothing where all is done.
-- name: (1/6) Look at every server
+- name: (1/6) Inspect every server
   hosts: timelock_servers
   gather_facts: false
   # These override ansible.cfg, so that no server runs ahead of the others, or continues after one has failed.
@@ -18,7 +18,7 @@
       {{ hostvars['localhost'].timelock_server_order | default(undef('no plan' | atlasdb.timelock.refusal_for))
          is sequence and not ansible_check_mode }}
   tasks:
-    - name: Look
+    - name: Inspect
       ansible.builtin.include_role:
         name: atlasdb.timelock.timelock_server
         tasks_from: look.yml
@@ -26,7 +26,7 @@
       register: timelock_server_look
 
 # The play includes localhost, so that an inventory without servers is refused and not skipped.
-- name: (2/6) Evaluate them together
+- name: (2/6) Plan the cluster
   hosts: timelock_servers:localhost
   gather_facts: false
   strategy: ansible.builtin.linear
@@ -42,7 +42,7 @@
       # This spares localhost, for which a condition on the playbook's import need not be defined.
       run_once: "{{ ansible_play_batch[-2:] == [inventory_hostname, 'localhost'] }}"
 
-- name: &install (3/6) Install beside what runs
+- name: &install (3/6) Install the version, without a restart
   hosts: timelock_servers
   gather_facts: false
   strategy: ansible.builtin.linear
@@ -57,7 +57,7 @@
     - name: Install
       when: timelock_server_applies
       block:
-        - name: Let no other run work on the cluster
+        - name: Take the cluster's lock
           ansible.builtin.include_role:
             name: atlasdb.timelock.timelock_server
             tasks_from: lock.yml
@@ -69,7 +69,7 @@
             name: atlasdb.timelock.timelock_server
             tasks_from: install.yml
       always: &unlock
-        - name: Let others work on the cluster where this run ends
+        - name: Release the cluster's lock if the run ends here
           ansible.builtin.include_role:
             name: atlasdb.timelock.timelock_server
             tasks_from: lock.yml
@@ -77,7 +77,7 @@
             timelock_server_lock_state: released
           when: timelock_step == 'prove' or ansible_play_hosts | length < ansible_play_hosts_all | length
 
-        - name: Say what a bootstrap that fails has left
+        - name: Show the state of a failed bootstrap
           ansible.builtin.include_role:
             name: atlasdb.timelock.timelock_server
             tasks_from: unfinished.yml
@@ -86,7 +86,7 @@
             - ansible_play_hosts | length < ansible_play_hosts_all | length
             - hostvars['localhost'].timelock_server_planned.bootstrapping
 
-- name: &start (4/6) Start what is needed for a quorum
+- name: &start (4/6) Start the servers that a quorum needs
   hosts: timelock_servers
   gather_facts: false
   strategy: ansible.builtin.linear
@@ -107,7 +107,7 @@
             tasks_from: start_first.yml
       always: *unlock
 
-- name: &take_over (5/6) Rolling restart, where anything has changed
+- name: &take_over (5/6) Restart each changed server in turn
   hosts: "{{ (hostvars | default({})).get('localhost', {}).get('timelock_server_order', ['timelock_servers']) }}"
   serial: 1
   gather_facts: false
@@ -129,7 +129,7 @@
             tasks_from: take_over.yml
       always: *unlock
 
-- name: &prove (6/6) Prove the cluster
+- name: &prove (6/6) Verify the cluster
   hosts: timelock_servers
   gather_facts: false
   strategy: ansible.builtin.linear
@@ -141,10 +141,10 @@
     timelock_title: *prove
     timelock_step: prove
   tasks:
-    - name: Prove
+    - name: Verify
       when: timelock_server_applies
       block:
-        - name: Prove
+        - name: Verify
           ansible.builtin.include_role:
             name: atlasdb.timelock.timelock_server
             tasks_from: prove.yml

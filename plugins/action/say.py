@@ -8,15 +8,25 @@ from __future__ import annotations
 
 from typing import Any
 
+from ansible import context
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
 from ..module_utils.printable import printable
-from ..plugin_utils.output.last_screen import save_success_summary_for_exit, uses_default_stdout_callback
+from ..plugin_utils.output.command_line import find_invoked_playbook
+from ..plugin_utils.output.failed_tasks import omit_shown_evidence, shorten_failures, wrap_lines
+from ..plugin_utils.output.last_screen import (
+    save_success_summary_for_exit,
+    save_summary_for_exit,
+    uses_default_stdout_callback,
+)
+
+shorten_failures()
 
 ARGUMENT_SPEC = {
     "lines": {"type": "list", "elements": "str", "required": True},
     "is_good_verdict": {"type": "bool", "default": False},
+    "verdict": {"type": "list", "elements": "str", "default": []},
 }
 
 
@@ -33,9 +43,16 @@ class ActionModule(ActionBase):  # type: ignore[misc]
             # Such a callback may print one JSON document, so it shows the result itself, as that of a debug task.
             return {**result, "_ansible_verbose_always": True}
         if params["lines"] and not self._task.no_log:
-            lines = [printable(part) for line in params["lines"] for part in line.split("\n")]
-            Display().display("\n".join(lines))
+            lines, verdict = _format(params["lines"]), _format(params["verdict"])
+            # The lines cannot wait for the end if a later play may ask whether to go on, or replace the verdict.
+            if lines != verdict or not find_invoked_playbook() or len(context.CLIARGS["args"]) > 1:
+                Display().display("\n".join(lines))
+            save_summary_for_exit(verdict)
             if params["is_good_verdict"]:
                 save_success_summary_for_exit(lines)
         # With -v the callback would print the lines again.
         return {**result, "_ansible_verbose_override": True}
+
+
+def _format(lines: list[str]) -> list[str]:
+    return wrap_lines(omit_shown_evidence(printable(part)) for line in lines for part in line.split("\n"))

@@ -14,8 +14,10 @@ from typing import Any
 from ansible.plugins.action.normal import ActionModule as NormalAction
 
 from ..plugin_utils.output.call_secrets import install_display_masking, register_secrets
+from ..plugin_utils.output.failed_tasks import shorten_failures
 
 install_display_masking()
+shorten_failures()
 
 
 class ActionModule(NormalAction):  # type: ignore[misc]

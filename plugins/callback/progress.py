@@ -11,16 +11,15 @@ name: progress
 type: stdout
 author: the atlasdb.timelock authors (!UNKNOWN)
 version_added: 0.1.0
-short_description: A line for each service and step of a handover
+short_description: A line for each service and step of a run
 description:
-  - Prints when each play begins, what the plan and the verdict say, a line for each service and step with what it took,
-    what fails and why, and with C(--diff) what is changed. Not for other playbooks than those of this collection.
-  - In a terminal, the last line says what the run waits for, for how long it has, and, where that can be told, for how
-    long still at most. Elsewhere, such as in a file, a line says so for a wait that is long.
-  - Of services that move side by side, a terminal shows the longest wait.
-  - The elapsed seconds stand at the beginning of each line.
+  - Prints each play's name, the plan, the verdict, failures, and the duration of each step of each service. With
+    C(--diff) it also prints changes. Use it only for the playbooks of this collection.
+  - In a terminal, the last line shows what the run is waiting for, for how long, and the time left if that is known.
+    If services run side by side, it shows the longest wait. In a file, only long waits get a line.
+  - Each line begins with the seconds since the start of the run.
 requirements:
-  - to be asked for, as C(ANSIBLE_STDOUT_CALLBACK=atlasdb.timelock.progress) or by C(stdout_callback) in C(ansible.cfg)
+  - Set C(ANSIBLE_STDOUT_CALLBACK=atlasdb.timelock.progress), or C(stdout_callback) in C(ansible.cfg).
 """
 
 import os
@@ -38,6 +37,7 @@ from ansible.template import Templar
 
 from ..module_utils.printable import printable
 from ..module_utils.procedures.table import RECOVERY_STEP, SHORT_TITLES
+from ..plugin_utils.output.failed_tasks import list_failure_lines
 from ..plugin_utils.output.progress import LONG_SECONDS, Progress, Task
 
 ERASE_LINE = "\r\x1b[K"
@@ -95,7 +95,7 @@ class CallbackModule(CallbackBase):
         items = [item for item in result.result.get("results") or [] if isinstance(item, dict)]
         failed = [item for item in items if item.get("failed") or item.get("unreachable")]
         for told in failed or [result.result]:
-            first, *more = _reason(told) or [""]
+            first, *more = list_failure_lines(told) or [""]
             for line in (f"{where}{what}: {first}", *more):
                 self._say(f"   {line}", color)
 
@@ -256,10 +256,3 @@ class CallbackModule(CallbackBase):
         told = {"changed": counts["changed"], "failed": counts["failures"], "unreachable": counts["unreachable"]}
         said = " ".join(f"{key}={count}" for key, count in told.items() if count or key == "changed")
         self._say(f"== {said} over {len(hosts)} {'host' if len(hosts) == 1 else 'hosts'}")
-
-
-def _reason(told: dict) -> list:
-    """The reason for a failure, as lines: the message and a command's output, or a notice that they are hidden."""
-    said = [told.get("msg") or told.get("censored") or "no reason given"]
-    said += [told[key] for key in ("stderr", "module_stderr", "stdout", "module_stdout") if told.get(key)][:1]
-    return [line for text in said for line in str(text).splitlines()]

@@ -71,16 +71,14 @@ _RECORD, _FORWARD, _LOGIN = "handover_record", "timelock_fast_forward", "kvs_log
 _INVALIDATE, _RESTORE, _OPEN = "timestamp_invalidate", "timestamp_restore", "timestamp_open"
 _SESSIONS, _TIMELOCK, _STORE = "kvs_sessions_info", "timelock_info", "timestamp_info"
 
-_IDLE_WAIT = ProgressWaitDescription(
-    "TimeLock to be asked by nobody else", ("timelock_context.quiet_wait", "timelock_timeout")
-)
+_IDLE_WAIT = ProgressWaitDescription("the namespace to be idle", ("timelock_context.quiet_wait", "timelock_timeout"))
 _START_TIMEOUT = "timelock_context.start_timeout"
 _TIMELOCK_USE_WAIT = ProgressWaitDescription(
     "a node to take timestamps from TimeLock", (_START_TIMEOUT, "timelock_timeout")
 )
-_BOUND_USE_WAIT = ProgressWaitDescription("a node to take timestamps from its bound", (_START_TIMEOUT,))
-_OLD_LOGIN_WAIT = ProgressWaitDescription("the store to let the old login in")
-_STEADY_WAIT = ProgressWaitDescription("the nodes to have served for long enough", ("timelock_steady_seconds",))
+_BOUND_USE_WAIT = ProgressWaitDescription("a node to take embedded timestamps", (_START_TIMEOUT,))
+_OLD_LOGIN_WAIT = ProgressWaitDescription("the store to enable the old login")
+_STEADY_WAIT = ProgressWaitDescription("the nodes to stay up", ("timelock_steady_seconds",))
 
 RECOVERY_STEP = "put_back"
 """The name of the step that follows a failed one, in which the service is restored or stays held.
@@ -93,52 +91,52 @@ STEPS = {
         StepTask(prepare.lock, _RECORD), StepTask(prepare.prepare, _RECORD, _TIMELOCK), StepTask(prepare.staged),
     )),
     "stop": StepSpec("Hold and stop", (StepTask(fence.gone), StepTask(fence.shut_out, _LOGIN))),
-    "read": StepSpec("Read TS", (StepTask(migrate.read, _RECORD, _SESSIONS),)),
+    "read": StepSpec("Read the bound", (StepTask(migrate.read, _RECORD, _SESSIONS),)),
     "fast_forward": StepSpec("Fast-forward", (StepTask(migrate.fast_forward, _FORWARD),)),
     "invalidate": StepSpec("Invalidate", (StepTask(migrate.invalidate, _INVALIDATE),)),
-    "read_back": StepSpec("Read back", (StepTask(migrate.read_back, _RECORD, _SESSIONS),)),
-    "restart_first": StepSpec("Restart one", (StepTask(migrate.restart_first, _RECORD, _TIMELOCK_USE_WAIT),)),
+    "read_back": StepSpec("Verify", (StepTask(migrate.read_back, _RECORD, _SESSIONS),)),
+    "restart_first": StepSpec("Start one", (StepTask(migrate.restart_first, _RECORD, _TIMELOCK_USE_WAIT),)),
     "own_migration": StepSpec("Own migration", (
         StepTask(automated.let_migrate, _RECORD, _SESSIONS), StepTask(automated.open_for_client, _OPEN),
         StepTask(automated.migrated, _RECORD, _TIMELOCK_USE_WAIT),
     )),
-    "restart_others": StepSpec("Restart others"),
+    "restart_others": StepSpec("Start others"),
     "report": StepSpec("Report", (StepTask(migrate.report, _RECORD),)),
 
     "quiet_stop": StepSpec("Hold and stop", (StepTask(leave_namespace.quiet_stop, _RECORD, _IDLE_WAIT),)),
     "reverse_configure": StepSpec("Configure"),
-    "reverse_restore": StepSpec("Restore", (
+    "reverse_restore": StepSpec("Reactivate", (
         StepTask(rollback.reverse_restore, _RESTORE), StepTask(rollback.reverse_raise, _RESTORE),
         StepTask(fence.let_in, _LOGIN, _OLD_LOGIN_WAIT),
     )),
     "reverse_start_first": StepSpec("Start", (StepTask(rollback.reverse_start_first, waits_for=_BOUND_USE_WAIT),)),
-    "reverse_start_others": StepSpec("All serve", (StepTask(rollback.reverse_start_others),)),
+    "reverse_start_others": StepSpec("Check nodes", (StepTask(rollback.reverse_start_others),)),
     "reverse_report": StepSpec(
         "Report", (StepTask(rollback.reverse_open, _RESTORE, _OPEN), StepTask(rollback.reverse_report, _RECORD))
     ),
 
-    "rename_read": StepSpec("Read the last", (StepTask(rename.rename_read, _RECORD, _TIMELOCK),)),
-    "rename_read_back": StepSpec("Read back", (StepTask(rename.rename_read_back, _RECORD, _SESSIONS),)),
+    "rename_read": StepSpec("Last timestamp", (StepTask(rename.rename_read, _RECORD, _TIMELOCK),)),
+    "rename_read_back": StepSpec("Verify", (StepTask(rename.rename_read_back, _RECORD, _SESSIONS),)),
     "rename_report": StepSpec("Report"),
 
     "node_by_node": StepSpec("Node by node", (
         StepTask(rolling.turn, _RECORD), StepTask(rolling.permit_former_list, _RECORD),
     )),
     "list_report": StepSpec("Report", (StepTask(rolling.list_report, _RECORD),)),
-    "try_hold": StepSpec("Try the hold"),
-    "start_as_before": StepSpec("Start as before", (StepTask(rehearsal.as_before, _RECORD, _STORE),)),
+    "try_hold": StepSpec("Test the hold"),
+    "start_as_before": StepSpec("Restore", (StepTask(rehearsal.as_before, _RECORD, _STORE),)),
     "rehearsal_report": StepSpec("Report", (StepTask(rehearsal.rehearsal_report, _RECORD),)),
-    "go_back": StepSpec("Start as before", (StepTask(abort.check_restorable, _RECORD),)),
+    "go_back": StepSpec("Restore", (StepTask(abort.check_restorable, _RECORD),)),
     "back_report": StepSpec("Report", (StepTask(abort.abort_report, _RECORD),)),
 
-    "give_up": StepSpec("Give up", (
+    "give_up": StepSpec("End attempt", (
         StepTask(recover.invalidate_instead, _INVALIDATE), StepTask(recover.unlock, _RECORD),
     )),
     "prepare_back": StepSpec("Prepare rollback"),
     "steady": StepSpec("Stay up", (
         StepTask(check_steady.watch, waits_for=_STEADY_WAIT), StepTask(check_steady.steady),
     )),
-    RECOVERY_STEP: StepSpec("Put back", (
+    RECOVERY_STEP: StepSpec("Recover", (
         StepTask(recover.decide, _RESTORE, _STORE), StepTask(recover.allow_restore, _RECORD),
         StepTask(recover.record_recovery, _RECORD),
     )),
@@ -158,7 +156,7 @@ _ROLE_TASKS_DIR = Path(__file__).parents[3] / "roles/timelock/tasks"
 def _load_step_includes(procedure: str) -> dict[str, Mapping[str, Any]]:
     """Read the procedure's Ansible task file, and return the task that begins each step, in order, by step name.
 
-    A task's name is the step's title, such as (3/9) Read TS.
+    A task's name is the step's title, such as (1/9) Prepare.
     """
     tasks = yaml_load((_ROLE_TASKS_DIR / f"{get_procedure(procedure).task_file}.yml").read_text(encoding="utf-8"))
     first: dict[str, Mapping[str, Any]] = {}

@@ -21,6 +21,7 @@ from ansible.plugins.loader import filter_loader, test_loader
 
 from ..ansible_insides.patches import install_template_cache
 from ..output.call_secrets import install_display_masking
+from ..output.failed_tasks import shorten_failures
 from ..output.skipped_tasks import hide_skipped_tasks
 from .template_cache import SharedTemplateCache
 
@@ -30,8 +31,8 @@ _PLUGINS_PACKAGE = "ansible_collections.atlasdb.timelock.plugins"
 def preload_plugins(*plugins: str) -> None:
     """Load Ansible's filters and tests, and the collection's ``plugins``, before the workers are forked.
 
-    A plugin is named like ``filter.fleet``. This also installs the masking of secrets, the hiding of skipped tasks and
-    the template cache.
+    A plugin is named like ``filter.fleet``. This also installs the masking of secrets, the patches of the default
+    callback and the template cache.
     """
     # Only a run has workers: a linter imports actions too.
     if not context.CLIARGS.get("forks"):
@@ -51,10 +52,9 @@ def preload_plugins(*plugins: str) -> None:
 def _import_plugins(plugins: tuple[str, ...]) -> None:
     for plugin in plugins:
         import_module(f"{_PLUGINS_PACKAGE}.{plugin}")
-    # From here on, a signal gives the run a last screen.
-    import_module(f"{_PLUGINS_PACKAGE}.plugin_utils.output.last_screen")
     install_display_masking()
     hide_skipped_tasks()
+    shorten_failures()
     # One of Ansible, one of Jinja and one of ours: for each, Ansible loads all that are beside it.
     for name in ("default", "list", "atlasdb.timelock.server_urls"):
         filter_loader.get(name)

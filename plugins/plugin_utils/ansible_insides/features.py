@@ -79,6 +79,12 @@ HIDDEN_SKIPS = FeatureApiRequirements(
     )
 )  # fmt: skip
 
+SHORT_FAILURES = FeatureApiRequirements(
+    _declare_private_attributes(
+        "ansible.plugins.callback.default", "CallbackModule", "v2_runner_on_failed", "_dump_results"
+    )
+)
+
 # Features that an option needs.
 
 INCLUDE_ROLE = PrivateApiName(_INCLUDE_ROLE, "IncludeRole")

@@ -38,7 +38,7 @@ Any other value stays as it is.
 _SSH_ARGUMENT_OPTIONS = ("ssh_args", "ssh_common_args", "ssh_extra_args", "scp_extra_args", "sftp_extra_args")
 _BECOME_COMMAND_OPTIONS = ("become_exe", "become_flags")
 _CANNOT_MASK_WARNING = (
-    "This ansible-core does not let atlasdb.timelock edit what it displays. Its errors, and -v, may show a password"
+    "This ansible-core does not let atlasdb.timelock mask its output. Its errors, and -v, may show a password"
     " that is part of an option. Plan, journal, record and report still hide it."
 )
 _SECRETS_FILE = open_memory_file()

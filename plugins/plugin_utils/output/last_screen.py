@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Prints a run's final message below Ansible's recap: the state of its services, and after a failure what to type.
+"""Prints every playbook's final message below Ansible's recap: its verdict, or why it failed, and what to type.
 
 Ansible loads a playbook's actions in its main process, then forks a worker for each task. A worker notes in shared
 memory each line of the journal, and later the verdict's last screen, which the main process prints when it ends. After
@@ -18,6 +18,7 @@ import mmap
 import os
 import sys
 from collections.abc import Mapping
+from typing import Any
 
 from ansible import constants
 from ansible.plugins.loader import callback_loader
@@ -36,14 +37,19 @@ from .command_line import find_invoked_playbook, format_command_hint
 from .exit_hook import register_exit_callback
 from .run_reports import write_report_from_journal
 
-_UNFINISHED_HEADLINE = "The run has ended in the middle."
-_STATUS_HINT = "To see how the services are"
+_UNFINISHED_HEADLINE = "The run ended before it was finished."
+_STATUS_HINT = "To see the state of the services"
 _SERVERS_PLAYBOOK = "timelock_servers.yml"
 _PLAYBOOKS_WITHOUT_STATUS_HINT = (STATUS, _SERVERS_PLAYBOOK, "awx_workflow.yml")
 """The playbooks after whose interruption status.yml is not suggested, since it would show nothing new."""
 _EXIT_STATE = mmap.mmap(-1, 1 << 16)
 _JOURNAL_COPY = open_memory_file()
 _WARNINGS = open_memory_file()
+_SUMMARIES = open_memory_file()
+"""The verdicts of the call's playbooks, each a list of lines. None marks the earlier ones as outdated."""
+
+_FAILURES: list[list[str]] = []
+"""The failures outside a run's steps, which the main process notes itself."""
 
 
 def save_warnings_for_exit(warnings: list[str]) -> None:
@@ -67,16 +73,31 @@ def save_journal_line_for_exit(path: str, playbook: str, line: JournalLine) -> N
 def save_verdict_for_exit(screen: list[str]) -> None:
     """Save the lines of the run's final result, to print them when Ansible exits. There are none if it ended well."""
     _store_exit_state({"screen": screen})
+    save_summary_for_exit(None)
+
+
+def save_summary_for_exit(lines: list[str] | None) -> None:
+    """Save a playbook's verdict, to print it at exit unless a run has failed or is unfinished."""
+    with contextlib.suppress(OSError):
+        append_json_line(_SUMMARIES, lines)
 
 
 def save_success_summary_for_exit(lines: list[str]) -> None:
-    """Record the summary ``lines`` of a run in which no service has failed, to repeat them at exit.
-
-    Only the last lines that fit on a screen are kept.
-    """
+    """Save the verdict of a run in which no service has failed, as far as its last ``lines`` fit on a screen."""
     more = len(lines) - MAX_SCREEN_LINES
     above = [f"No service has failed. The verdict has {more + 1} more lines, above the recap."]
-    _store_exit_state({"good": lines if more <= 0 else [*above, *lines[more + 1 :]]})
+    save_summary_for_exit(lines if more <= 0 else [*above, *lines[more + 1 :]])
+
+
+def save_failure_for_exit(lines: list[str]) -> None:
+    """Save why a task has ended the run, to print it once at exit. Call it in the main process."""
+    if lines not in _FAILURES:
+        _FAILURES.append(lines)
+
+
+def get_failure_screen() -> list[str]:
+    """Return the final message that a failed run has saved so far."""
+    return list(_read_exit_state().get("screen", []))
 
 
 def save_server_lock_state_for_exit(is_held: bool) -> None:
@@ -89,7 +110,7 @@ def save_server_lock_state_for_exit(is_held: bool) -> None:
 
 def save_server_failure_for_exit() -> None:
     """Record, for the exit message, that the run has failed on a TimeLock server while changing the cluster."""
-    _store_exit_state({"screen": describe_unfinished_server_change(find_invoked_playbook(), has_failed=True)})
+    _store_exit_state({"servers": True, "failed": True})
 
 
 def _store_exit_state(state: Mapping[str, object]) -> None:
@@ -98,11 +119,23 @@ def _store_exit_state(state: Mapping[str, object]) -> None:
         _EXIT_STATE[: len(text)] = text
 
 
+def _read_exit_state() -> dict[str, Any]:
+    return dict(json.loads(_EXIT_STATE[: _EXIT_STATE.find(b"\0", 0)] or b"{}"))
+
+
 def _print_final_message(was_interrupted: bool) -> None:
+    state = _read_exit_state()
+    summary: list[str] = []
+    for lines in [] if state.get("screen") or "journal" in state else read_json_lines(_SUMMARIES):
+        summary = [] if lines is None else summary + lines
     with contextlib.suppress(OSError, RuntimeError):
         for warning in dict.fromkeys(read_json_lines(_WARNINGS)):
-            Display().display(warning, color=constants.COLOR_WARN, stderr=not uses_default_stdout_callback())
-    state = json.loads(_EXIT_STATE[: _EXIT_STATE.find(b"\0", 0)] or b"{}")
+            if warning not in summary:
+                Display().display(warning, color=constants.COLOR_WARN, stderr=not uses_default_stdout_callback())
+        if summary:
+            Display().display("\n".join(summary), color=None if _FAILURES else constants.COLOR_OK)
+        for failure in _FAILURES:
+            Display().display("\n".join(failure), color=constants.COLOR_ERROR)
     if "journal" in state:
         written = journal.parse(read_whole_file(_JOURNAL_COPY).splitlines())
         lines = [line for line in written if line["run"] == state["run"]]
@@ -112,14 +145,11 @@ def _print_final_message(was_interrupted: bool) -> None:
     # Another callback has shown the verdict in its own way, which may be one JSON document.
     elif state.get("screen") and uses_default_stdout_callback():
         _print_error_lines(state["screen"])
-    elif state.get("good"):
-        with contextlib.suppress(OSError, RuntimeError):
-            Display().display("\n".join(state["good"]), color=constants.COLOR_OK)
-    elif state.get("servers") and was_interrupted:
-        _print_error_lines(describe_unfinished_server_change(find_invoked_playbook()))
+    elif state.get("servers") and (was_interrupted or (state.get("failed") and uses_default_stdout_callback())):
+        _print_error_lines(describe_unfinished_server_change(find_invoked_playbook(), "failed" in state))
     elif not state and was_interrupted and (playbook := find_invoked_playbook()):
         status = [] if playbook in _PLAYBOOKS_WITHOUT_STATUS_HINT else format_command_hint(STATUS, _STATUS_HINT)
-        _print_error_lines(["The run was interrupted. It has stopped and started nothing.", *status])
+        _print_error_lines(["The run was interrupted. It has not stopped or started any node.", *status])
 
 
 register_exit_callback(_print_final_message)
@@ -157,13 +187,13 @@ def describe_unfinished_server_change(playbook: str | None, has_failed: bool = F
 
     A ``playbook`` of the user's own may set variables, such as the version, that the collection's would lack.
     """
-    purpose = "When the cause above the recap is fixed" if has_failed else "To go on"
+    purpose = "When the failure above is fixed" if has_failed else "To continue"
     again = (
         format_command_hint(_SERVERS_PLAYBOOK, purpose)
         if playbook == _SERVERS_PLAYBOOK
         else [f"{purpose}, type the same command."]
     )
-    return [_UNFINISHED_HEADLINE, "A server of TimeLock may be stopped, and stays so until a run goes on.", *again]
+    return [_UNFINISHED_HEADLINE, "A TimeLock server may be down, and stays down until you continue.", *again]
 
 
 def build_interruption_message(lines: list[JournalLine], playbook: str) -> list[str]:
@@ -175,15 +205,15 @@ def build_interruption_message(lines: list[JournalLine], playbook: str) -> list[
     for name, service_lines in journal.by_service(lines).items():
         if name in down:
             since, nodes = _format_outage_start(down[name]["since"]), ", ".join(down[name]["nodes"])
-            summaries.append(f"{name}: told to stop, and not seen to serve since {since}: {nodes}.")
+            summaries.append(f"{name}: told to stop {since}, and not seen serving since: {nodes}.")
         elif _is_service_unfinished(service_lines):
-            summaries.append(f"{name}: begun, and not finished. No node that this run has stopped is still down.")
+            summaries.append(f"{name}: begun, and not finished. This run has left no node down.")
         else:
             continue
         plans = [line["plan"]["services"][name] for line in service_lines if "plan" in line]
         unfinished.append(ServicePlan.from_result(plans[-1]) if plans else ServicePlan(limit=name))
     if not summaries:
-        return ["The run has ended before its verdict.", *format_command_hint(STATUS, _STATUS_HINT)]
+        return ["The run ended before its final check of the services.", *format_command_hint(STATUS, _STATUS_HINT)]
     hints = [
         line
         for purpose, do in list_commands_after_interruption(unfinished, playbook)
@@ -193,7 +223,7 @@ def build_interruption_message(lines: list[JournalLine], playbook: str) -> list[
 
 
 def _is_service_unfinished(lines: list[JournalLine]) -> bool:
-    """Return whether the journal ``lines`` show that the run began to change a service and still holds its lock."""
+    """Return whether the journal ``lines`` show that the run began to change a service and still has its lock."""
     effects = [line for line in lines if "effect" in line]
     if not any(line["came"] in SUCCESS_OUTCOMES for line in effects):
         return False
@@ -205,11 +235,18 @@ def _is_service_unfinished(lines: list[JournalLine]) -> bool:
     )
 
 
-def uses_default_stdout_callback() -> bool:
-    """Return whether the run's stdout callback is Ansible's default one or is derived from it, as AWX's is."""
+def find_default_callback() -> Any:
+    """Return Ansible's default callback class if the run's stdout callback is or derives from it, as AWX's does."""
     callback = callback_loader.get(constants.DEFAULT_STDOUT_CALLBACK, class_only=True)
-    return any(vars(kind).get("CALLBACK_NAME") == "default" for kind in callback.__mro__)
+    return next(
+        (kind for kind in getattr(callback, "__mro__", ()) if vars(kind).get("CALLBACK_NAME") == "default"), None
+    )
+
+
+def uses_default_stdout_callback() -> bool:
+    """Return whether the run's stdout callback is Ansible's default one or is derived from it."""
+    return find_default_callback() is not None
 
 
 def _format_outage_start(since: str | None) -> str:
-    return f"{since[:19]}Z" if since else "an earlier run"
+    return f"at {since[:19]}Z" if since else "in an earlier run"

@@ -18,21 +18,21 @@ WAITS = {
     "client_config": ("{nodes} to stage the new configuration", ()),
     "client_config_info": ("a check of {nodes}", ()),
     "fleet_plan": ("the stores and TimeLock to answer", ()),
-    "handover_record": ("the store to write it down", ()),
-    "kvs_login": ("the old login to be shut out, and its sessions to end", ()),
-    "kvs_sessions_info": ("the store to have no session of others", ("timelock_session_wait",)),
-    "kvs_sockets_info": ("the store's hosts to say who is connected", ("timelock_store_wait",)),
+    "handover_record": ("the store to update the handover record", ()),
+    "kvs_login": ("the old login to be disabled, and its sessions to end", ()),
+    "kvs_sessions_info": ("the other sessions of the store to end", ("timelock_session_wait",)),
+    "kvs_sockets_info": ("the store's hosts to list their connections", ("timelock_store_wait",)),
     "node_info": ("a check of {nodes}", ()),
     "node_offline": ("{nodes} to stop", ("atlasdb_stop_timeout",)),
     "node_online": ("{nodes} to serve", ("atlasdb_start_timeout",)),
     "service_play": ("the services of {nodes}", ()),
-    "timelock_fast_forward": ("TimeLock to come above TS", ("timelock_timeout",)),
+    "timelock_fast_forward": ("TimeLock to pass the final bound", ("timelock_timeout",)),
     "timelock_info": ("TimeLock to answer", ("timelock_timeout",)),
     "timestamp_info": ("the store to answer", ()),
-    "timestamp_invalidate": ("the store to invalidate the old timestamp service", ()),
+    "timestamp_invalidate": ("the store to invalidate the bound", ()),
     "timestamp_open": ("the store to show that no client waits to migrate it", ()),
     "timestamp_restore": ("the store to raise the bound", ()),
-    "wait_steady": ("the nodes to have served for long enough", ("timelock_to_read.seconds",)),
+    "wait_steady": ("the nodes to stay up", ("timelock_to_read.seconds",)),
 }
 """For each module: what its task waits for, and the time limit in seconds.
 
@@ -40,7 +40,7 @@ The limit is a sum of numbers and variables, or empty if unknown, as for a store
 retries.
 """
 
-_FOR_NO_MODULE = ProgressWaitDescription("a check of what the nodes have said")
+_FOR_NO_MODULE = ProgressWaitDescription("a check of the nodes' results")
 
 LONG_SECONDS = 10.0
 """A task without a description of its wait, such as a service's hook, is shown only after this long."""

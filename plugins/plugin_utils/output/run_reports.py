@@ -49,7 +49,7 @@ def _read_journal_or_warn(path: str) -> list[JournalLine]:
     try:
         return journal.read(path)
     except OSError as error:
-        Display().warning(printable(f"The journal {path} gets no report: {error.strerror}. Move it elsewhere."))
+        Display().warning(printable(f"No report for the unreadable journal {path}: {error.strerror}. Move it away."))
         return []
 
 

@@ -29,11 +29,8 @@ if TYPE_CHECKING:
 
 _DISPLAY_SKIPPED, _DISPLAY_OK = "display_skipped_hosts", "display_ok_hosts"
 _COLLECTION_ROOT = Path(__file__).parents[3]
-_OWN_TASK_FOLDERS = tuple(
-    f"{root / folder}/"
-    for root in (_COLLECTION_ROOT, _COLLECTION_ROOT.resolve())
-    for folder in ("playbooks", "roles/timelock", "roles/atlasdb")
-)
+_ROOTS = (_COLLECTION_ROOT, _COLLECTION_ROOT.resolve())
+
 _PRINTING_ACTIONS = ("atlasdb.timelock.say", "atlasdb.timelock.wait_steady")
 
 
@@ -90,6 +87,11 @@ def _list_display_options_to_disable(task: Task) -> list[str]:
     A task that prints lines itself needs its name above them.
     """
     prints_lines = task.action in _PRINTING_ACTIONS and task.args.get("lines") != []
-    if prints_lines or not task.get_path().startswith(_OWN_TASK_FOLDERS):
+    if prints_lines or not is_task_in(task, "playbooks", "roles/timelock", "roles/atlasdb"):
         return []
     return [_DISPLAY_SKIPPED, _DISPLAY_OK] if task.action == "ansible.builtin.set_fact" else [_DISPLAY_SKIPPED]
+
+
+def is_task_in(task: Task, *folders: str) -> bool:
+    """Return whether the file of ``task`` is in one of these ``folders`` of the collection. That of a hook is not."""
+    return bool(task.get_path().startswith(tuple(f"{root / folder}/" for root in _ROOTS for folder in folders)))

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Do what the service wants done before it stops
+- name: Run atlasdb_before_stop_tasks
   ansible.builtin.include_tasks: run_hook_and_handlers.yml
   vars:
     atlasdb_hook_file: "{{ atlasdb_before_stop_tasks }}"

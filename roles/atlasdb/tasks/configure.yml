@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Switch the configuration, and prove that nothing of before lives
+- name: Switch the configuration, and prove that no old process runs
   atlasdb.timelock.node_online:
     state: timelock
     start: false

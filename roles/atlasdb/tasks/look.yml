@@ -9,7 +9,7 @@
   ignore_unreachable: true
   ignore_errors: true
 
-- name: Look at the node and its configuration
+- name: Inspect the node and its configuration
   atlasdb.timelock.client_config_info:
     path: "{{ atlasdb_config_path }}"
     runtime_path: "{{ atlasdb_runtime_config_path or omit }}"

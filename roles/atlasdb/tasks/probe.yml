@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: See whether the node serves
+- name: Check whether the node serves
   atlasdb.timelock.node_info:
     path: "{{ atlasdb_config_path }}"
     runtime_path: "{{ atlasdb_runtime_config_path or omit }}"

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Tell the node to go back, before any is waited for
+- name: Begin to restore all nodes, without waiting
   atlasdb.timelock.node_online:
     wait: false
     <<: &options
@@ -22,14 +22,14 @@
   ignore_unreachable: true
   failed_when: false
 
-- name: Put the old configuration back, and start the node where it ran before
+- name: Restore the configuration, and start the node if it ran before
   atlasdb.timelock.node_online: *options
   register: atlasdb_put_back
   ignore_unreachable: true
   ignore_errors: true
 
 # The hook also runs if before_stop ran but the node was not stopped: the node is up, but out of its load balancer.
-- name: Do what the service wants done after it has started
+- name: Run atlasdb_after_start_tasks
   ansible.builtin.include_tasks: after_start.yml
   vars:
     atlasdb_start: atlasdb_put_back

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Tell the node to start, before any is waited for
+- name: Begin to start all nodes, without waiting
   atlasdb.timelock.node_online:
     wait: false
     <<: &options
@@ -32,7 +32,7 @@
   ignore_unreachable: true
   ignore_errors: "{{ atlasdb_defers_failure }}"
 
-- name: Do what the service wants done after it has started
+- name: Run atlasdb_after_start_tasks
   ansible.builtin.include_tasks: after_start.yml
   vars:
     atlasdb_start: atlasdb_online

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Tell the node to stop, before any is waited for
+- name: Begin to stop all nodes, without waiting
   atlasdb.timelock.node_offline:
     wait: false
     <<: &options

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Tell the node to try its hold, before any is waited for
+- name: Begin to test all holds, without waiting
   atlasdb.timelock.node_offline:
     wait: false
     <<: &options
@@ -19,7 +19,7 @@
   ignore_unreachable: true
   failed_when: false
 
-- name: Start the held node, and see that it does not come up
+- name: Start the held node, and check that it stays down
   atlasdb.timelock.node_offline: *options
   register: atlasdb_tried
   ignore_unreachable: true

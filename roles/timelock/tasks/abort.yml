@@ -12,12 +12,12 @@
   vars: {timelock_step: prepare}
   when: timelock_can_continue
 
-- name: (2/4) Hold, stop, prove offline
+- name: (2/4) Hold and stop the nodes
   ansible.builtin.include_tasks: steps/stop.yml
   vars: {timelock_step: quiet_stop}
   when: timelock_can_continue
 
-- name: (3/4) Start the nodes as before
+- name: (3/4) Restore the nodes
   ansible.builtin.include_tasks: steps/check_and_restore.yml
   vars: {timelock_step: go_back}
   when: timelock_can_continue
@@ -26,10 +26,10 @@
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: back_report, timelock_step_file: steps/report_times.yml, timelock_task: abort_report}
 
-- name: After a failure, put the service back, or leave it held
+- name: After a failure, restore the service or leave it held
   ansible.builtin.include_tasks: failure/recover.yml
   run_once: "{{ timelock_is_only_service and not timelock_has_failed }}"
   when: [timelock_has_failed, timelock_needs_recovery]
 
-- name: See that the first wave stays up
+- name: Check that the first wave stays up
   ansible.builtin.import_tasks: steps/gate_second_wave.yml

@@ -12,31 +12,31 @@
   vars: {timelock_step: prepare}
   when: timelock_can_continue
 
-- name: (2/7) Hold, stop, prove offline
+- name: (2/7) Hold and stop the nodes
   ansible.builtin.include_tasks: steps/stop.yml
   vars: {timelock_step: stop}
   when: timelock_can_continue
 
-- name: (3/7) Read TS
+- name: (3/7) Read the final bound
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: read, timelock_step_file: steps/read.yml}
 
-- name: (4/7) Fast-forward TimeLock to TS
+- name: (4/7) Fast-forward TimeLock
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: fast_forward, timelock_step_file: steps/fast_forward.yml}
 
-- name: Put back a service that has failed so far
+- name: Restore the service if a step has failed
   ansible.builtin.include_tasks: failure/recover.yml
   run_once: "{{ timelock_is_only_service and not timelock_has_failed }}"
   when: [timelock_has_failed, timelock_needs_recovery]
 
 # The point of no return.
-- name: (5/7) Configure, restart one node, and see how it has migrated
+- name: (5/7) Start one node, and verify its own migration
   ansible.builtin.include_tasks: steps/own_migration.yml
   vars: {timelock_step: own_migration}
   when: timelock_can_continue
 
-- name: (6/7) Configure and restart the other nodes
+- name: (6/7) Configure and start the other nodes
   ansible.builtin.include_tasks: steps/restart_others.yml
   vars: {timelock_step: restart_others}
   when: timelock_can_continue
@@ -45,16 +45,16 @@
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: report, timelock_step_file: steps/report.yml, timelock_task: report}
 
-- name: After a failure, put the service back, roll it back, or leave it held
+- name: After a failure, restore the service, roll it back, or leave it held
   ansible.builtin.include_tasks: failure/recover.yml
   vars: {timelock_may_roll_back: true}
   run_once: "{{ timelock_is_only_service and not timelock_has_failed }}"
   when: [timelock_has_failed, timelock_needs_recovery]
 
-- name: See that the first wave stays up
+- name: Check that the first wave stays up
   ansible.builtin.import_tasks: steps/gate_second_wave.yml
 
 # Earlier releases offered this entry point for any procedure. It comes last, since skipped steps overwrite results.
-- name: Take another procedure, if the plan has one
+- name: Run another procedure, if the plan has one
   ansible.builtin.include_tasks: handover.yml
   when: timelock_planned_procedure != 'automated'

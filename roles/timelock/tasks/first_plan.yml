@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Look at the hosts of stores that do not tell who is connected
+- name: Check the hosts of stores that do not list their sessions
   ansible.builtin.import_tasks: plan/probe_all_store_hosts.yml
 
 - name: Note the nodes that have failed in an earlier play  # noqa: var-naming[no-role-prefix] (the role atlasdb's)
@@ -41,7 +41,7 @@
         timelock_run_failed: true
       when: timelock_applied_plan is defined and (timelock_now is not defined or timelock_now is failed)
 
-- name: Keep the plan where every play finds it
+- name: Save the plan for the later plays
   ansible.builtin.set_fact:
     timelock_plan: "{{ timelock_now | combine({'run_id': timelock_run_name, 'expected': timelock_times}) }}"
     timelock_procedures: "{{ timelock_now.services | atlasdb.timelock.service_ways(timelock_repair | bool) }}"

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Take the procedure that the plan has for the service
+- name: Run the service's planned procedure
   ansible.builtin.include_tasks: >-
     {{ (timelock_planned_procedure | atlasdb.timelock.handover_steps).files | first }}.yml
   when: timelock_planned_procedure is truthy

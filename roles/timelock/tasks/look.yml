@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Look at the node
+- name: Inspect the node
   ansible.builtin.import_role:
     name: atlasdb.timelock.atlasdb
     tasks_from: look.yml

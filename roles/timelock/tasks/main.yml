@@ -2,6 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Refuse to do nothing
-  ansible.builtin.fail:
-    msg: "{{ 'no entry point' | atlasdb.timelock.refusal_for }}"
+- name: Refuse a call without an entry point
+  ansible.builtin.import_tasks: no_plan.yml
+  vars:
+    timelock_call_refusal: "{{ 'no entry point' | atlasdb.timelock.refusal_for }}"

@@ -12,40 +12,40 @@
   vars: {timelock_step: prepare}
   when: timelock_can_continue
 
-- name: (2/9) Hold, stop, prove offline
+- name: (2/9) Hold and stop the nodes
   ansible.builtin.include_tasks: steps/stop.yml
   vars: {timelock_step: stop}
   when: timelock_can_continue
 
-- name: (3/9) Read TS
+- name: (3/9) Read the final bound
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: read, timelock_step_file: steps/read.yml}
 
-- name: (4/9) Fast-forward TimeLock to TS
+- name: (4/9) Fast-forward TimeLock
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: fast_forward, timelock_step_file: steps/fast_forward.yml}
 
 # The point of no return: up to here the nodes can be restored as they were.
-- name: (5/9) Invalidate the old timestamp service
+- name: (5/9) Invalidate the bound
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: invalidate, timelock_step_file: steps/invalidate.yml}
 
 # It does not wait for the other services of its wave to start.
-- name: Put back a service that has failed so far
+- name: Restore the service if a step has failed
   ansible.builtin.include_tasks: failure/recover.yml
   run_once: "{{ timelock_is_only_service and not timelock_has_failed }}"
   when: [timelock_has_failed, timelock_needs_recovery]
 
-- name: (6/9) Read back
+- name: (6/9) Verify the invalidation
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: read_back, timelock_step_file: steps/read_back.yml}
 
-- name: (7/9) Configure, and restart one node
+- name: (7/9) Configure and start one node
   ansible.builtin.import_tasks: steps/restart_first.yml
   vars: {timelock_step: restart_first}
   when: timelock_can_continue
 
-- name: (8/9) Configure and restart the other nodes
+- name: (8/9) Configure and start the other nodes
   ansible.builtin.include_tasks: steps/restart_others.yml
   vars: {timelock_step: restart_others}
   when: timelock_can_continue
@@ -54,11 +54,11 @@
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: report, timelock_step_file: steps/report.yml, timelock_task: report}
 
-- name: After a failure, put the service back, roll it back, or leave it held
+- name: After a failure, restore the service, roll it back, or leave it held
   ansible.builtin.include_tasks: failure/recover.yml
   vars: {timelock_may_roll_back: true}
   run_once: "{{ timelock_is_only_service and not timelock_has_failed }}"
   when: [timelock_has_failed, timelock_needs_recovery]
 
-- name: See that the first wave stays up
+- name: Check that the first wave stays up
   ansible.builtin.import_tasks: steps/gate_second_wave.yml

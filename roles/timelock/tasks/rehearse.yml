@@ -12,12 +12,12 @@
   vars: {timelock_step: prepare}
   when: timelock_can_continue
 
-- name: (2/6) Hold, stop, prove offline
+- name: (2/6) Hold and stop the nodes
   ansible.builtin.include_tasks: steps/stop.yml
   vars: {timelock_step: stop}
   when: timelock_can_continue
 
-- name: (3/6) Read TS
+- name: (3/6) Read the final bound
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: read, timelock_step_file: steps/read.yml}
 
@@ -26,7 +26,7 @@
   vars: {timelock_step: try_hold}
   when: timelock_can_continue
 
-- name: (5/6) Start the nodes as before
+- name: (5/6) Restore the nodes
   ansible.builtin.include_tasks: steps/rehearsal/start_as_before.yml
   vars: {timelock_step: start_as_before}
   when: timelock_can_continue
@@ -35,10 +35,10 @@
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: rehearsal_report, timelock_step_file: steps/report_times.yml, timelock_task: rehearsal_report}
 
-- name: After a failure, put the service back, or leave it held
+- name: After a failure, restore the service or leave it held
   ansible.builtin.include_tasks: failure/recover.yml
   run_once: "{{ timelock_is_only_service and not timelock_has_failed }}"
   when: [timelock_has_failed, timelock_needs_recovery]
 
-- name: See that the first wave stays up
+- name: Check that the first wave stays up
   ansible.builtin.import_tasks: steps/gate_second_wave.yml

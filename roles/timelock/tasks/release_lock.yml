@@ -23,7 +23,7 @@
   no_log: true
   run_once: true
 
-- name: Say what became of each lock
+- name: Show the result for each lock
   run_once: true
   vars:
     timelock_locks: >-
@@ -35,6 +35,7 @@
         msg: "{{ timelock_locks.lines | join('\n') }}"
       when: not timelock_locks.all_are_free
 
-    - name: Say which locks are free
+    - name: Show the released locks
       atlasdb.timelock.say:
         lines: "{{ timelock_locks.lines }}"
+        verdict: "{{ timelock_locks.lines }}"

@@ -12,12 +12,12 @@
   vars: {timelock_step: prepare}
   when: timelock_can_continue
 
-- name: (2/8) Hold, stop, prove offline
+- name: (2/8) Hold and stop the nodes
   ansible.builtin.include_tasks: steps/stop.yml
   vars: {timelock_step: quiet_stop}
   when: timelock_can_continue
 
-- name: See that nobody else uses the store or TimeLock
+- name: Check that no other client uses the store or TimeLock
   ansible.builtin.include_tasks: steps/prove_idle.yml
   vars: {timelock_step: quiet_stop}
   when: timelock_can_continue
@@ -26,26 +26,26 @@
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: rename_read, timelock_step_file: steps/rename_read.yml}
 
-- name: (4/8) Fast-forward TimeLock to TS
+- name: (4/8) Fast-forward TimeLock
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: fast_forward, timelock_step_file: steps/fast_forward.yml}
 
-- name: (5/8) Read back
+- name: (5/8) Verify the new namespace
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: rename_read_back, timelock_step_file: steps/rename_read_back.yml}
 
-- name: Put back a service that has failed so far
+- name: Restore the service if a step has failed
   ansible.builtin.include_tasks: failure/recover.yml
   run_once: "{{ timelock_is_only_service and not timelock_has_failed }}"
   when: [timelock_has_failed, timelock_needs_recovery]
 
 # From here on only a rename leads on, or back.
-- name: (6/8) Configure, and restart one node
+- name: (6/8) Configure and start one node
   ansible.builtin.import_tasks: steps/restart_first.yml
   vars: {timelock_step: restart_first}
   when: timelock_can_continue
 
-- name: (7/8) Configure and restart the other nodes
+- name: (7/8) Configure and start the other nodes
   ansible.builtin.include_tasks: steps/restart_others.yml
   vars: {timelock_step: restart_others}
   when: timelock_can_continue
@@ -54,16 +54,16 @@
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: rename_report, timelock_step_file: steps/report.yml, timelock_task: report}
 
-- name: After a failure, put the service back, roll it back, or leave it held
+- name: After a failure, restore the service, roll it back, or leave it held
   ansible.builtin.include_tasks: failure/recover.yml
   vars: {timelock_may_roll_back: true}
   run_once: "{{ timelock_is_only_service and not timelock_has_failed }}"
   when: [timelock_has_failed, timelock_needs_recovery]
 
-- name: See that the first wave stays up
+- name: Check that the first wave stays up
   ansible.builtin.import_tasks: steps/gate_second_wave.yml
 
 # Earlier releases offered this entry point for any procedure. It comes last, since skipped steps overwrite results.
-- name: Take another procedure, if the plan has one
+- name: Run another procedure, if the plan has one
   ansible.builtin.include_tasks: handover.yml
   when: timelock_planned_procedure != 'rename'

@@ -12,17 +12,17 @@
   vars: {timelock_step: prepare}
   when: timelock_can_continue
 
-- name: (2/7) Hold, stop, prove offline
+- name: (2/7) Hold and stop the nodes
   ansible.builtin.include_tasks: steps/stop.yml
   vars: {timelock_step: quiet_stop}
   when: timelock_can_continue
 
-- name: See that nobody else uses the store or TimeLock
+- name: Check that no other client uses the store or TimeLock
   ansible.builtin.include_tasks: steps/prove_idle.yml
   vars: {timelock_step: quiet_stop}
   when: timelock_can_continue
 
-- name: Put back a service that has failed so far
+- name: Restore the service if a step has failed
   ansible.builtin.include_tasks: failure/recover.yml
   run_once: "{{ timelock_is_only_service and not timelock_has_failed }}"
   when: [timelock_has_failed, timelock_needs_recovery]
@@ -33,7 +33,7 @@
   vars: {timelock_step: reverse_configure}
   when: timelock_can_continue
 
-- name: (4/7) Make the bound live, above TimeLock
+- name: (4/7) Reactivate the bound above TimeLock
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: reverse_restore, timelock_step_file: rollback/restore_bound.yml}
 
@@ -42,7 +42,7 @@
   vars: {timelock_step: reverse_start_first}
   when: timelock_can_continue
 
-- name: (6/7) See that all nodes serve
+- name: (6/7) Check that all nodes serve
   ansible.builtin.include_tasks: rollback/all_serve.yml
   vars: {timelock_step: reverse_start_others}
   when: timelock_can_continue
@@ -51,15 +51,15 @@
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: reverse_report, timelock_step_file: rollback/open_and_report.yml}
 
-- name: After a failure, put the service back, or leave it held
+- name: After a failure, restore the service or leave it held
   ansible.builtin.include_tasks: failure/recover.yml
   run_once: "{{ timelock_is_only_service and not timelock_has_failed }}"
   when: [timelock_has_failed, timelock_needs_recovery]
 
-- name: See that the first wave stays up
+- name: Check that the first wave stays up
   ansible.builtin.import_tasks: steps/gate_second_wave.yml
 
 # Earlier releases offered this entry point for any procedure. It comes last, since skipped steps overwrite results.
-- name: Take another procedure, if the plan has one
+- name: Run another procedure, if the plan has one
   ansible.builtin.include_tasks: handover.yml
   when: timelock_planned_procedure != 'reverse'

@@ -12,7 +12,7 @@
   vars: {timelock_step: prepare}
   when: timelock_can_continue
 
-- name: (2/3) Restart one node after the other
+- name: (2/3) Restart the nodes one at a time
   ansible.builtin.include_tasks: steps/rolling/node_by_node.yml
   vars: {timelock_step: node_by_node}
   when: timelock_can_continue
@@ -21,10 +21,10 @@
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: rehearsal_report, timelock_step_file: steps/report_times.yml, timelock_task: rehearsal_report}
 
-- name: After a failure, put the service back, or leave it held
+- name: After a failure, restore the service or leave it held
   ansible.builtin.include_tasks: failure/recover.yml
   run_once: "{{ timelock_is_only_service and not timelock_has_failed }}"
   when: [timelock_has_failed, timelock_needs_recovery]
 
-- name: See that the first wave stays up
+- name: Check that the first wave stays up
   ansible.builtin.import_tasks: steps/gate_second_wave.yml

@@ -4,7 +4,7 @@
 ---
 # A new list of servers. Users' playbooks may still call this entry point of 0.2.0, one node at a time and without a
 # verdict. So each service's first node takes it through its steps in a play of its own.
-- name: Take the service through its steps
+- name: Run the service's steps
   ansible.builtin.import_tasks: side_by_side.yml
   when: inventory_hostname == timelock_planned.coordinator and timelock_planned.todo == 'new list'
 

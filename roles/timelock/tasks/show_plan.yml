@@ -2,13 +2,19 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Show what would be done
+- name: Show the plan
   atlasdb.timelock.say:
-    lines: >-
-      {{ timelock_first_plan | atlasdb.timelock.plan_lines(
-         at_once=hostvars['localhost'].timelock_at_once, widest=hostvars['localhost'].timelock_widest,
-         forks=ansible_forks, validate_certs=timelock_validate_certs | bool,
-         is_applied=timelock_applied_plan is defined, with_diff=ansible_diff_mode) }}
+    lines: "{{ timelock_first_plan | atlasdb.timelock.plan_lines(with_diff=ansible_diff_mode, **timelock_shown) }}"
+    verdict: >-
+      {{ [] if timelock_shown.is_applied
+         else timelock_first_plan | atlasdb.timelock.plan_lines(with_diff=false, **timelock_shown) }}
+  vars:
+    timelock_shown:
+      at_once: "{{ hostvars['localhost'].timelock_at_once }}"
+      widest: "{{ hostvars['localhost'].timelock_widest }}"
+      forks: "{{ ansible_forks }}"
+      validate_certs: "{{ timelock_validate_certs | bool }}"
+      is_applied: "{{ timelock_applied_plan is defined }}"
   run_once: true
 
 - name: Keep the plan in a file
@@ -25,7 +31,7 @@
     - timelock_plan_file | length > 0
     - timelock_applied_plan | default('') | length == 0
 
-- name: Refuse what must not be done
+- name: End the run if the plan is refused
   ansible.builtin.include_tasks: plan/refuse.yml
   run_once: true
   when: timelock_first_plan.refused

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Each service's first node represents the service in this play.
-- name: Take each service through its steps by itself, several at a time
+- name: Run the services side by side
   atlasdb.timelock.service_play:
     plan: "{{ timelock_planned }}"
     max_failed: "{{ timelock_max_failed_services }}"

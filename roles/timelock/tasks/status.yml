@@ -3,23 +3,24 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # A killed run cannot write its report, and no other playbook is sure to run after it.
-- name: Write any report that an earlier run still owes
+- name: Write the missing reports of killed runs
   atlasdb.timelock.handover_report:
     directory: "{{ timelock_reports }}"
   register: timelock_killed
   failed_when: false
   run_once: true
 
-- name: Show where every service is
+- name: Show the state of every service
   atlasdb.timelock.say:
-    lines: >-
+    lines: &status >-
       {{ (timelock_first_plan | atlasdb.timelock.fleet_status).lines
          + (timelock_killed.killed | map('regex_replace', '^', 'The report of a run that was killed: ')
             if timelock_killed.killed is defined
             else ['The report of a run that was killed could not be written: ' ~ timelock_killed.msg]) }}
+    verdict: *status
   run_once: true
 
-- name: Keep it in a file
+- name: Keep the status in a file
   ansible.builtin.copy:
     content: "{{ timelock_first_plan | atlasdb.timelock.run_document('status') | to_nice_json }}\n"
     dest: "{{ timelock_status_file }}"
@@ -33,6 +34,6 @@
 
 - name: Fail if the state of a service is wrong
   ansible.builtin.fail:
-    msg: "{{ (timelock_first_plan | atlasdb.timelock.fleet_status).alarming | join(', ') }}: see above."
+    msg: "Needs attention: {{ (timelock_first_plan | atlasdb.timelock.fleet_status).alarming | join(', ') }}"
   run_once: true
   when: (timelock_first_plan | atlasdb.timelock.fleet_status).alarming | length > 0

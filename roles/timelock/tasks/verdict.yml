@@ -24,7 +24,7 @@
     timelock_verdict: "{{ timelock_verdict }}"
   run_once: true
 
-- name: Write the report of the run, and say how every service ended
+- name: Write the report, and show the results
   ansible.builtin.import_tasks: ending/write_report.yml
   vars:
     timelock_lines: "{{ timelock_verdict.lines }}"

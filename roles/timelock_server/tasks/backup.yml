@@ -16,7 +16,7 @@
         argv: [install, --mode=0600, /dev/null, "{{ timelock_server_backup }}.partial"]
       changed_when: true
 
-    - name: Pack them
+    - name: Pack the backup
       ansible.builtin.command:
         argv: "{{ timelock_server_tar + ['--create', '--'] + timelock_server_kept_paths }}"
       changed_when: true
@@ -26,7 +26,7 @@
         argv: "{{ timelock_server_tar + ['--compare'] }}"
       changed_when: false
 
-    - name: Give it its name
+    - name: Give the backup its final name
       ansible.builtin.command:
         argv: [mv, "{{ timelock_server_backup }}.partial", "{{ timelock_server_backup }}"]
         creates: "{{ timelock_server_backup }}"

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Lay the key store
+- name: Copy the key store
   ansible.builtin.copy:
     src: >-
       {{ timelock_server_lab_ca_directory ~ '/' ~ inventory_hostname ~ '.p12' if timelock_server_is_lab
@@ -15,7 +15,7 @@
   no_log: true
   register: timelock_server_keystore_written
 
-- name: Lay the trust store
+- name: Copy the trust store
   ansible.builtin.copy:
     src: >-
       {{ timelock_server_lab_ca_directory ~ '/ca.pem' if timelock_server_is_lab else timelock_server_truststore }}

@@ -75,11 +75,11 @@
   ansible.builtin.include_tasks: unpack.yml
   when: timelock_server_version not in timelock_server_looked.versions
 
-- name: Make the stores of a lab
+- name: Make the key stores for a lab
   ansible.builtin.include_tasks: lab_ca.yml
   when: timelock_server_is_lab
 
-- name: Let init.sh open as many files
+- name: Set the limit of open files for init.sh
   ansible.builtin.copy:
     content: "{{ timelock_server_user }} - nofile {{ timelock_server_open_files }}\n"
     dest: "/etc/security/limits.d/{{ timelock_server_unit }}.conf"

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # timelock_server_lock_state: taken before anything is changed, held before a server is stopped, and released.
-- name: Let one run at a time work on the cluster
+- name: Take, check or release the cluster's lock
   atlasdb.timelock.timelock_server_lock:
     root: "{{ timelock_server_first.root }}"
     state: "{{ timelock_server_lock_state }}"

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Look at the server
+- name: Inspect the server
   atlasdb.timelock.timelock_server_info:
     root: "{{ timelock_server_root }}"
     data_directory: "{{ timelock_server_data_directory }}"

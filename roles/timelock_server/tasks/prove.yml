@@ -2,11 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Note when the proof began
+- name: Note when the check began
   ansible.builtin.set_fact:
     timelock_server_started: "{{ now(fmt='%s') | int }}"
 
-- name: Ask every server for one namespace
+- name: Query every server for the test namespace
   atlasdb.timelock.timelock_info:
     servers: "{{ timelock_server_connection.servers }}"
     ca_path: "{{ timelock_server_connection.ca_path }}"
@@ -28,7 +28,7 @@
   delay: 2
   failed_when: false
 
-- name: Refuse unless they are one cluster that has kept its timestamps
+- name: Check that the servers are one cluster, and timestamps have risen
   atlasdb.timelock.timelock_server_check:
     that: proved
     before: "{{ timelock_server_plan.highest }}"
@@ -36,11 +36,12 @@
   register: timelock_server_proved
   run_once: true
 
-- name: Say what was proved
+- name: Show the state of the cluster
   atlasdb.timelock.say:
-    lines:
+    lines: &verdict
       - >-
         {{ timelock_server_members | length }} servers answer, {{ timelock_server_seen.leader }} leads for all of them,
         fresh timestamp {{ timelock_server_proved.fresh }} of the namespace {{ timelock_server_proof_namespace }},
         {{ timelock_server_plan.highest }} before this run.
+    verdict: *verdict
   run_once: true

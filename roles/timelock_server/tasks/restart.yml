@@ -2,16 +2,16 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Say why
+- name: Show why the server restarts
   atlasdb.timelock.say:
     lines: "{{ timelock_server_outdated.reasons }}"
 
-- name: See that no other run has taken over the lock
+- name: Check that this run still has the lock
   ansible.builtin.include_tasks: lock.yml
   vars:
     timelock_server_lock_state: held
 
-- name: Take a fresh timestamp before
+- name: Take a fresh timestamp before the restart
   atlasdb.timelock.timelock_info: &fresh_timestamp
     servers: "{{ timelock_server_connection.servers }}"
     ca_path: "{{ timelock_server_connection.ca_path }}"
@@ -27,16 +27,16 @@
   failed_when: false
   when: timelock_server_members | length > 2 or timelock_server_look.listening
 
-- name: Refuse one that is not above all on record
+- name: Check that the timestamp is above all recorded ones
   atlasdb.timelock.timelock_server_check:
     that: increased
     before: "{{ timelock_server_plan.highest }}"
     cluster: "{{ timelock_server_before }}"
   when: timelock_server_before is not skipped
 
-- name: Stop it, and keep what it has
+- name: Stop the server, and back up its data
   block:
-    - name: Stop it
+    - name: Stop the server
       ansible.builtin.include_tasks: stop.yml
 
     - name: Back up its data
@@ -45,16 +45,16 @@
         - timelock_server_look.version is not none
         - timelock_server_look.version != timelock_server_version
   rescue:
-    - name: Start it as it was
+    - name: Start the server again, unchanged
       ansible.builtin.include_tasks: start.yml
 
-    - name: Refuse to go on
+    - name: Stop, since the server was not restarted
       ansible.builtin.fail:
         msg: >-
           {{ inventory_hostname }} was not restarted, and runs as before with {{ timelock_server_look.version }}:
           {{ ansible_failed_result.msg | default('no reason given') }}
 
-- name: Configure it
+- name: Configure the server
   ansible.builtin.include_tasks: configure.yml
   vars:
     timelock_server_is_new: false
@@ -65,17 +65,17 @@
     src: "{{ timelock_server_home }}"
     state: link
 
-- name: Start it
+- name: Start the server
   ansible.builtin.include_tasks: start.yml
 
-- name: Take a fresh timestamp after
+- name: Take a fresh timestamp after the restart
   atlasdb.timelock.timelock_info: *fresh_timestamp
   delegate_to: localhost
   become: false
   register: timelock_server_after
   failed_when: false
 
-- name: Refuse one that is not above the one before
+- name: Check that the timestamp has risen
   atlasdb.timelock.timelock_server_check:
     that: increased
     before: >-
@@ -84,7 +84,7 @@
     cluster: "{{ timelock_server_after }}"
   register: timelock_server_kept
 
-- name: Write down what it runs with
+- name: Record the server's version and files
   atlasdb.timelock.timelock_server_record:
     root: "{{ timelock_server_root }}"
     state: serving

@@ -4,7 +4,7 @@
 ---
 # After several failed starts, systemd refuses more for minutes, even if the cause is fixed. A unit that systemd does
 # not know yet has nothing to reset.
-- name: Forget starts that failed
+- name: Reset systemd's count of failed starts
   ansible.builtin.command:
     argv: [systemctl, reset-failed, "{{ timelock_server_unit }}.service"]
   changed_when: false
@@ -31,7 +31,7 @@
     timelock_server_started: "{{ now(fmt='%s') | int }}"
 
 # The wait is limited by elapsed time: without a quorum, each look takes its full timeout.
-- name: Wait until it answers
+- name: Wait until the server answers
   atlasdb.timelock.timelock_info:
     servers: "{{ timelock_server_connection.servers }}"
     ca_path: "{{ timelock_server_connection.ca_path }}"
@@ -50,7 +50,7 @@
   delay: 2
   failed_when: false
 
-- name: Refuse to go on without it
+- name: Check that the server answers
   atlasdb.timelock.timelock_server_check:
     that: answers
     name: "{{ inventory_hostname }}"

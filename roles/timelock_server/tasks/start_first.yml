@@ -2,12 +2,12 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Write down that it is about to start as new, and configure
+- name: Prepare the server's first start
   when: timelock_server_plan.unfinished
   block:
     # The record is written before any server starts, and before this one is configured. So a server without it has lost
     # its disk if others have started, and has lost the record if it is configured.
-    - name: Write down that it is about to start as new
+    - name: Record that the server starts as new
       atlasdb.timelock.timelock_server_record:
         root: "{{ timelock_server_root }}"
         state: founding
@@ -27,7 +27,7 @@
         state: link
 
 # A server that a failed bootstrap has left as new would refuse to start beside its own data.
-- name: Write that it is not new
+- name: Set is-new-service to false
   ansible.builtin.replace:
     path: "{{ timelock_server_config_file }}"
     regexp: "^( +is-new-service:) true$"
@@ -38,12 +38,12 @@
     - inventory_hostname in timelock_server_plan.start_first
     - timelock_server_looked.configured_as_new
 
-- name: Start it
+- name: Start the server
   ansible.builtin.include_tasks: start.yml
   when: inventory_hostname in timelock_server_plan.start_first
 
 # All servers have started by now: with any_errors_fatal, no host gets here earlier.
-- name: Write down that all have started
+- name: Record that all servers have started
   atlasdb.timelock.timelock_server_record:
     root: "{{ timelock_server_root }}"
     state: founded

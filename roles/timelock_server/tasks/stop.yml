@@ -18,7 +18,7 @@
     - timelock_server_manager == 'sls'
     - timelock_server_look.listening
 
-- name: See that nobody listens any more
+- name: Wait until the server's port is closed
   ansible.builtin.wait_for:
     host: "{{ timelock_server_host }}"
     port: "{{ timelock_server_port }}"

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Look at the cluster
+- name: Query the cluster
   atlasdb.timelock.timelock_info:
     servers: "{{ timelock_server_connection.servers }}"
     ca_path: "{{ timelock_server_connection.ca_path }}"
@@ -15,7 +15,7 @@
   register: timelock_server_seen
   failed_when: false
 
-- name: Refuse unless the others do without it
+- name: Check that the other servers keep a quorum
   atlasdb.timelock.timelock_server_check:
     that: may_stop
     name: "{{ inventory_hostname }}"
@@ -23,7 +23,7 @@
     urls: "{{ timelock_server_base_urls }}"
     cluster: "{{ timelock_server_seen }}"
 
-- name: See what would differ
+- name: Compare the server's files with the wanted ones
   ansible.builtin.include_tasks:
     file: configure.yml
     apply:
@@ -31,10 +31,10 @@
   vars:
     timelock_server_is_new: false
 
-- name: Look at the server again
+- name: Inspect the server again
   ansible.builtin.include_tasks: look.yml
 
-- name: See whether it runs with all that lies there
+- name: Check whether the server needs a restart
   atlasdb.timelock.timelock_server_check:
     that: outdated
     look: "{{ timelock_server_look }}"
@@ -42,6 +42,6 @@
     version: "{{ timelock_server_version }}"
   register: timelock_server_outdated
 
-- name: Start it anew
+- name: Restart the server
   ansible.builtin.include_tasks: restart.yml
   when: timelock_server_outdated.reasons | length > 0

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Look at what the bootstrap has left
+- name: Inspect the servers after the failed bootstrap
   atlasdb.timelock.timelock_server_info:
     root: "{{ hostvars[item].timelock_server_looked.root }}"
     data_directory: "{{ hostvars[item].timelock_server_looked.paxos_directory }}"
@@ -17,7 +17,7 @@
   failed_when: false
   register: timelock_server_left
 
-- name: Say what the bootstrap has left
+- name: Show the state of the bootstrap
   atlasdb.timelock.timelock_server_check:
     that: bootstrapped
     looks: "{{ dict(groups['timelock_servers'] | zip(timelock_server_left.results)) }}"

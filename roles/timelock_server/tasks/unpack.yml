@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Remove what an earlier run has not unpacked entirely
+- name: Remove a partly unpacked version
   ansible.builtin.file:
     path: "{{ timelock_server_home }}"
     state: absent
@@ -20,7 +20,7 @@
         mode: "0644"
       no_log: true
   rescue:
-    - name: Refuse what was not fetched
+    - name: Stop, since the download has failed
       atlasdb.timelock.timelock_server_check:
         that: package
         package:
@@ -37,20 +37,20 @@
     mode: "0644"
   when: "'://' not in timelock_server_distribution"
 
-- name: Add up the package
+- name: Compute the package's checksum
   ansible.builtin.stat:
     path: "{{ timelock_server_package }}"
     checksum_algorithm: sha256
   register: timelock_server_packaged
 
-- name: Refuse another package than the one that was named
+- name: Check the package's checksum
   atlasdb.timelock.timelock_server_check:
     that: package
     checksum: "{{ timelock_server_checksum }}"
     package:
       checksum: "sha256:{{ timelock_server_packaged.stat.checksum }}"
 
-- name: Make its folder
+- name: Make the version's folder
   ansible.builtin.file:
     path: "{{ timelock_server_home }}"
     state: directory
@@ -58,7 +58,7 @@
     group: root
     mode: "0755"
 
-- name: Unpack it, but for its own configuration
+- name: Unpack the package, without its var folder
   ansible.builtin.unarchive:
     src: "{{ timelock_server_package }}"
     dest: "{{ timelock_server_home }}"
@@ -67,13 +67,13 @@
     group: root
     extra_opts: [--strip-components=1, "--exclude=*/var"]
 
-- name: Read what it says of itself
+- name: Read the package's manifest
   ansible.builtin.slurp:
     src: "{{ timelock_server_home }}/deployment/manifest.yml"
   register: timelock_server_manifest
   failed_when: false
 
-- name: Refuse a package of another version
+- name: Check the package's version
   atlasdb.timelock.timelock_server_check:
     that: package
     version: "{{ timelock_server_version }}"
@@ -88,7 +88,7 @@
     src: "{{ timelock_server_root }}/var"
     state: link
 
-- name: Note that it is complete
+- name: Mark the version as complete
   ansible.builtin.copy:
     content: "{{ timelock_server_checksum }}\n"
     dest: "{{ timelock_server_home }}/.complete"

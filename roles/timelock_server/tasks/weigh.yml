@@ -50,12 +50,15 @@
   delegate_facts: true
   run_once: true
 
-- name: Say what would be done
+- name: Show the plan
   atlasdb.timelock.say:
-    lines: >-
+    lines: "{{ timelock_server_lines }}"
+    verdict: "{{ timelock_server_lines if ansible_check_mode else [] }}"
+  vars:
+    timelock_server_lines: >-
       {{ timelock_server_weighed.lines
-         + (['TLS by a private authority that was made for a lab, in ' ~ timelock_server_lab_ca_directory]
+         + (['TLS uses a private certificate authority, for labs only, in ' ~ timelock_server_lab_ca_directory]
             if timelock_server_is_lab else [])
-         + (['Nobody verifies the certificates of the servers: timelock_validate_certs is false']
+         + (['The certificates of the servers are not verified: timelock_validate_certs is false']
             if timelock_server_tls and not timelock_server_connection.validate_certs | bool else []) }}
   run_once: true

@@ -2,7 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Refuse to go on without awx.awx
+# See no_plan.yml of the role timelock.
+- name: Prepare the final message
+  atlasdb.timelock.say: {lines: []}
+
+- name: Check that awx.awx is installed
   ansible.builtin.fail:
     msg: "{{ 'no awx.awx' | atlasdb.timelock.refusal_for }}"
   # The lookup returns none only if the plugin cannot be loaded.
@@ -11,5 +15,5 @@
            on_missing='skip', errors='ignore') is none
 
 # Ansible resolves the modules of an included file only when it reaches the include.
-- name: Make the workflow with awx.awx
+- name: Create the workflow with awx.awx
   ansible.builtin.include_tasks: workflow.yml

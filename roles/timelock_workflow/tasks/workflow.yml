@@ -25,6 +25,7 @@
 - name: Show the workflow
   atlasdb.timelock.say:
     lines: "{{ timelock_workflow_wanted.lines }}"
+    verdict: "{{ timelock_workflow_wanted.lines }}"
 
 # An unlinked workflow node would start at once, without approval. A workflow's variable overrides a node's, so every
 # job refuses until the last task removes this variable.
@@ -38,7 +39,7 @@
     workflow_nodes: "{{ timelock_workflow_wanted.nodes }}"
   when: not timelock_workflow_wanted.is_there
 
-- name: Let the jobs of the workflow run
+- name: Enable the jobs of the workflow
   awx.awx.workflow_job_template:
     name: "{{ timelock_workflow_name }}"
     organization: "{{ timelock_workflow_organization }}"

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Do what the operator wants done at the end of a run
+- name: Run timelock_cleanup_tasks
   ansible.builtin.include_tasks:
     file: "{{ timelock_cleanup_tasks }}"
     apply:

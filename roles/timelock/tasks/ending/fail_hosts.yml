@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # All nodes of such a service fail, and one of them says why.
-- name: Fail the hosts that another node speaks for
+- name: Mark the other nodes of each unsuccessful service as failed
   ansible.builtin.fail:
     msg: Another node of this service says why, below.
   vars:
@@ -13,7 +13,7 @@
     - atlasdb_service_name | default('') in timelock_verdict.not_migrated
     - inventory_hostname in (timelock_nodes_of_service | select('in', ansible_play_hosts) | list)[1:]
 
-- name: Fail the hosts of every service that is not migrated
+- name: Mark each unsuccessful service as failed
   ansible.builtin.fail:
     msg: "{{ timelock_verdict.failures[atlasdb_service_name] | join('\n') }}"
   when: atlasdb_service_name | default('') in timelock_verdict.not_migrated

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Reads the services as status.yml does. All that the verdict says of nodes, store and TimeLock comes from here.
-- name: Wait until the nodes have served for long enough
+- name: Wait for timelock_steady_seconds
   atlasdb.timelock.wait_steady:
     seconds: "{{ timelock_to_read.seconds }}"
   run_once: true
@@ -17,11 +17,11 @@
   delegate_facts: true
   run_once: true
 
-- name: Look at the node
+- name: Inspect the node
   ansible.builtin.include_tasks: look.yml
   when: inventory_hostname in timelock_to_read.nodes
 
-- name: Look at the hosts of stores that do not tell who is connected
+- name: Check the hosts of stores that do not list their sessions
   ansible.builtin.import_tasks: plan/probe_all_store_hosts.yml
 
 - name: Read stores and TimeLock
@@ -40,7 +40,7 @@
     timelock_plan_own_run: "{{ timelock_run_id }}"
   run_once: true
 
-- name: Keep the reading where the verdict finds it
+- name: Save the reading for the verdict
   ansible.builtin.set_fact:
     timelock_last_reading: "{{ {'run_id': timelock_run_id, 'services': timelock_now.services | default({})} }}"
   delegate_to: localhost

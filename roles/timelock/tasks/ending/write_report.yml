@@ -17,7 +17,7 @@
   run_once: true
   when: not ansible_check_mode
 
-- name: Say how every service ended
+- name: Show the result of each service
   atlasdb.timelock.say:
     lines: >-
       {{ timelock_lines | default([])

@@ -4,13 +4,13 @@
 ---
 # The rescue of every step. It does not fail, so the other services of the wave go on. The failed service skips its
 # further steps, up to recover.yml.
-- name: Let the later waves know
+- name: Note the failure for the later waves
   ansible.builtin.set_fact:
     "timelock_failed_{{ timelock_planned.number }}": true
   delegate_to: localhost
   delegate_facts: true
 
-- name: Note what went wrong
+- name: Note the failure
   ansible.builtin.set_fact:
     timelock_failure:
       step: "{{ ansible_failed_result.step | default(timelock_step) }}"
@@ -39,7 +39,7 @@
          if ansible_failed_task.action | default('') in timelock_actions_of_node else '' }}
 
 # Another node's failure counts when the coordinator checks its result, in the next step at the latest.
-- name: Let the service's nodes know
+- name: Note the failure on all nodes of the service
   ansible.builtin.set_fact:
     timelock_has_failed: true
   loop: "{{ timelock_settings.nodes if timelock_is_coordinator else [] }}"

@@ -4,10 +4,10 @@
 ---
 # What follows a failed step: decide; then restore the service, or roll it back, or leave it held. The rules are in
 # module_utils/procedures/failure/decision.py. A failure in here ends the run for the node: nothing is left to try.
-- name: Decide, and restore the service if it has not passed its point of no return
+- name: Decide, and restore the service if that is still safe
   vars: {timelock_step: put_back}
   block:
-    - name: Choose what to do, and raise the bound where an invalidation may still be under way
+    - name: Choose the recovery, and cancel a pending invalidation
       atlasdb.timelock.handover_step:
         step: decide
       delegate_to: "{{ timelock_delegate }}"
@@ -15,12 +15,12 @@
       register: timelock_decision
       when: timelock_is_coordinator
 
-    - name: Put the service back
+    - name: Restore the service
       ansible.builtin.include_tasks: failure/restore.yml
       when: timelock_of_coordinator.timelock_decision.way | default('') in ['back', 'untouched']
 
     # Nodes that were not restored stay held. The run then keeps the lock, for its rollback or for the next run.
-    - name: Say how the service was left, and write it down
+    - name: Record the state of the service
       atlasdb.timelock.handover_step:
         step: record_recovery
       delegate_to: "{{ timelock_delegate }}"
@@ -29,7 +29,7 @@
       when: timelock_is_coordinator
 
 # These two are in no block, whose condition and variables the steps of the rollback would inherit.
-- name: Begin a rollback if no node has come to serve
+- name: Begin a rollback if no node serves
   ansible.builtin.set_fact:
     # The verdict needs these two even if the first step of the rollback fails.
     timelock_first_attempt: >-
@@ -39,6 +39,6 @@
     timelock_has_failed: false
   when: timelock_may_roll_back and timelock_needs_rollback
 
-- name: Roll back, or rename back
+- name: Roll back, or undo the rename
   ansible.builtin.include_tasks: "{{ timelock_steps.files | first }}.yml"
   when: timelock_may_roll_back and timelock_needs_rollback

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # The service has not passed its point of no return. Its nodes get the files that they had, and serve as before.
-- name: Write down that the nodes may start as before
+- name: Record that the nodes may be restored
   atlasdb.timelock.handover_step:
     step: allow_restore
   delegate_to: "{{ timelock_delegate }}"
@@ -11,5 +11,5 @@
   register: timelock_decision
   when: timelock_is_coordinator
 
-- name: Let the old login in, and put the nodes back
+- name: Enable the old login, and restore the nodes
   ansible.builtin.import_tasks: steps/restore_nodes.yml

@@ -4,7 +4,7 @@
 ---
 # For resume.yml and abort.yml: reads the services as status.yml does, and lets each one's record choose its procedure.
 # The plan follows, since a node is probed for one procedure. See module_utils/planning/resume_abort.py.
-- name: Look at the node
+- name: Inspect the node
   ansible.builtin.import_tasks: look.yml
   vars: {timelock_starts_nodes: false}
 
@@ -22,7 +22,7 @@
     timelock_plan_takes_timestamps: false
   run_once: true
 
-- name: Keep the choices where every play finds them
+- name: Save the choices for the later plays
   ansible.builtin.set_fact:
     timelock_choices_by_service: >-
       {{ dict(timelock_read_services | zip(timelock_read_services.values() | map(attribute='choice'))) }}

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Look at the hosts of every store
+- name: Check the hosts of every store
   ansible.builtin.import_tasks: plan/probe_store_hosts.yml
   vars:
     timelock_store_probe:

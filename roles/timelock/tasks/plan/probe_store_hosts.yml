@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # An unreachable store host must not drop the node that asks. The missing look is reported and taken into account.
-- name: Look at who is connected, on the hosts of the store
+- name: List the connections on the hosts of the store
   atlasdb.timelock.kvs_sockets_info:
     ports: >-
       {{ timelock_store_probe.pooler.ports[item] | default([])

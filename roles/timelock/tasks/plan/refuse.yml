@@ -4,7 +4,7 @@
 ---
 # Only a run that changes things defines timelock_applied_plan, even if empty. A refused run never reaches the verdict.
 - name: Write the report of a run that is refused
-  ansible.builtin.import_tasks: ending/write_report.yml
+  ansible.builtin.include_tasks: ending/write_report.yml
   when:
     - timelock_applied_plan is defined
     - groups['atlasdb_services'] | default([]) | length > 0
@@ -16,7 +16,7 @@
     timelock_run_failed: true
   when: timelock_applied_plan is defined
 
-- name: Refuse what must not be done
+- name: Stop, since the plan is refused
   ansible.builtin.fail:
     msg: "{{ timelock_first_plan.reasons | join('\n') }}"
   run_once: true

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: See that all nodes serve
+- name: Check that all nodes serve
   block:
     - name: Check that every node serves
       atlasdb.timelock.handover_step:
@@ -12,9 +12,9 @@
       register: timelock_serving
       when: timelock_is_coordinator
 
-    - name: See it again where the first one was proved to long ago
+    - name: Check again if the first proof is too old
       ansible.builtin.include_tasks: rollback/serve_again.yml
       when: not timelock_of_coordinator.timelock_serving.young | default(true)
   rescue:
-    - name: Note what went wrong
+    - name: Note the failure
       ansible.builtin.import_tasks: failure/note.yml

@@ -17,5 +17,5 @@
         timelock_defers_failure: true
       when: [timelock_part.stops, inventory_hostname in timelock_of_coordinator.timelock_idle.nodes]
   rescue:
-    - name: Note what went wrong
+    - name: Note the failure
       ansible.builtin.import_tasks: failure/note.yml

@@ -3,13 +3,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Ends a migration or rename whose first start has failed, so that the rollback begins like a run of its own.
-- name: Give up the start on TimeLock
+- name: End the failed attempt
   block:
-    - name: Hold the node that was to migrate itself
+    - name: Hold the node whose own migration has failed
       ansible.builtin.include_tasks: steps/stop_again.yml
       when: timelock_of_coordinator.timelock_decision.way == 'itself'
 
-    - name: Invalidate the store in the place of its client
+    - name: Invalidate the bound, since the client has not
       atlasdb.timelock.handover_step:
         step: invalidate_instead
       delegate_to: "{{ timelock_delegate }}"
@@ -17,14 +17,14 @@
       register: timelock_invalidated_instead
       when: timelock_is_coordinator and timelock_decision.way == 'itself'
 
-    - name: Give back the lock of the failed run
+    - name: Release the lock of the failed attempt
       atlasdb.timelock.handover_step:
         step: unlock
       delegate_to: "{{ timelock_delegate }}"
       become: false
       when: timelock_is_coordinator
   rescue:
-    - name: Note what went wrong
+    - name: Note the failure
       ansible.builtin.import_tasks: failure/note.yml
 
 # From here on the service goes as in reverse.yml or rename.yml.
@@ -41,7 +41,7 @@
 
 # These are all that module_utils/procedures/results.py names. A result cannot carry its attempt instead: Ansible itself
 # makes that of a node which is unreachable.
-- name: Let no result of the first attempt stand in for one of the rollback
+- name: Clear the results of the first attempt
   ansible.builtin.set_fact:
     "{{ item }}": {}
   loop: "{{ timelock_first_attempt | list if timelock_can_continue else [] }}"

@@ -4,19 +4,19 @@
 ---
 - name: Report
   block:
-    - name: Leave the store closed, or open it if that is wanted
+    - name: Open the store if timelock_reverse_opens_store is set
       atlasdb.timelock.handover_step:
         step: reverse_open
       delegate_to: "{{ timelock_delegate }}"
       become: false
       register: timelock_opened
 
-    - name: Write down the end, and give the lock back
+    - name: Check the result, record it, and release the lock
       atlasdb.timelock.handover_step:
         step: reverse_report
       delegate_to: "{{ timelock_delegate }}"
       become: false
       register: timelock_released
   rescue:
-    - name: Note what went wrong
+    - name: Note the failure
       ansible.builtin.import_tasks: failure/note.yml

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # The rename to the old namespace that a rename takes by itself, if no node has come to serve with the new one.
-- name: (1/8) Give up the start on TimeLock
+- name: (1/8) End the failed attempt
   ansible.builtin.include_tasks: rollback/end_first_attempt.yml
   vars: {timelock_step: give_up}
   when: timelock_can_continue
@@ -13,12 +13,12 @@
   vars: {timelock_step: prepare_back}
   when: timelock_can_continue
 
-- name: (3/8) Hold, stop, prove offline
+- name: (3/8) Hold and stop the nodes
   ansible.builtin.include_tasks: steps/stop.yml
   vars: {timelock_step: quiet_stop}
   when: timelock_can_continue
 
-- name: See that nobody else uses the store or TimeLock
+- name: Check that no other client uses the store or TimeLock
   ansible.builtin.include_tasks: steps/prove_idle.yml
   vars: {timelock_step: quiet_stop}
   when: timelock_can_continue
@@ -27,15 +27,15 @@
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: rename_read, timelock_step_file: steps/rename_read.yml}
 
-- name: (5/8) Fast-forward TimeLock to TS
+- name: (5/8) Fast-forward TimeLock
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: fast_forward, timelock_step_file: steps/fast_forward.yml}
 
-- name: (6/8) Read back
+- name: (6/8) Verify the new namespace
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: rename_read_back, timelock_step_file: steps/rename_read_back.yml}
 
-- name: (7/8) Configure, and restart one node
+- name: (7/8) Configure and start one node
   ansible.builtin.import_tasks: steps/restart_first.yml
   vars: {timelock_step: restart_first}
   when: timelock_can_continue
@@ -44,7 +44,7 @@
   ansible.builtin.import_tasks: steps/by_coordinator.yml
   vars: {timelock_step: rename_report, timelock_step_file: steps/report.yml, timelock_task: report}
 
-- name: Leave the service held if that has failed too
+- name: Leave the service held if the rollback has failed too
   ansible.builtin.include_tasks: failure/recover.yml
   vars: {timelock_may_roll_back: false}
   when: timelock_needs_recovery

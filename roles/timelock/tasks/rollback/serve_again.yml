@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: See again that the node serves
+- name: Check again that the node serves
   ansible.builtin.import_tasks: steps/start_node.yml
   vars:
     atlasdb_reverse: true
@@ -10,7 +10,7 @@
     # The hook has already run.
     atlasdb_after_start_tasks: ""
 
-- name: Check that every node serves still
+- name: Check that every node still serves
   atlasdb.timelock.handover_step:
     step: reverse_start_others
   delegate_to: "{{ timelock_delegate }}"

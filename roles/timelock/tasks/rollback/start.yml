@@ -10,12 +10,12 @@
       vars: {atlasdb_reverse: true, timelock_permitting_step: timelock_raised}
       when: inventory_hostname in timelock_of_coordinator.timelock_raised.nodes
 
-    - name: Wait until they take timestamps from the bound that they were given
+    - name: Wait until the nodes take embedded timestamps
       atlasdb.timelock.handover_step:
         step: reverse_start_first
       delegate_to: "{{ timelock_delegate }}"
       become: false
       when: timelock_is_coordinator
   rescue:
-    - name: Note what went wrong
+    - name: Note the failure
       ansible.builtin.import_tasks: failure/note.yml

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Check that every node is held, and gone
+- name: Check that every node is held and down
   atlasdb.timelock.handover_step:
     step: gone
   delegate_to: "{{ timelock_delegate }}"
@@ -10,12 +10,12 @@
   register: timelock_gone
   when: timelock_is_coordinator
 
-- name: Put up the fence
+- name: Apply the fence
   ansible.builtin.include_tasks: steps/fence.yml
   when: timelock_part.fenced
 
 # A node that did not stop keeps its connections, so waiting for them to close is pointless.
-- name: Look at the hosts of the store
+- name: Check the store's hosts
   ansible.builtin.import_tasks: plan/probe_store_hosts.yml
   vars: {timelock_store_wait: "{{ timelock_context.session_wait }}"}
   when: timelock_of_coordinator.timelock_gone is succeeded

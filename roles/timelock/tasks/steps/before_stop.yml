@@ -2,16 +2,16 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Do what the service wants done before the node stops
+- name: Run atlasdb_before_stop_tasks
   block:
-    - name: Do it
+    - name: Run the hook
       ansible.builtin.import_role:
         name: atlasdb.timelock.atlasdb
         tasks_from: before_stop.yml
         rolespec_validate: false
       when: timelock_stops
   rescue:
-    - name: Note what went wrong
+    - name: Note the failure
       ansible.builtin.import_tasks: failure/note.yml
 
 # The others would stop for nothing. And a host that its hook has taken out of the play cannot restore them.

@@ -2,9 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Start the nodes as before
+- name: Restore the nodes
   block:
-    - name: Check that the held nodes are gone, and the service can be put back
+    - name: Check that the held nodes are down, and may be restored
       atlasdb.timelock.handover_step:
         step: check_restorable
       delegate_to: "{{ timelock_delegate }}"
@@ -12,8 +12,8 @@
       register: timelock_decision
       when: timelock_is_coordinator
 
-    - name: Let the old login in, and put the nodes back
+    - name: Enable the old login, and restore the nodes
       ansible.builtin.import_tasks: steps/restore_nodes.yml
   rescue:
-    - name: Note what went wrong
+    - name: Note the failure
       ansible.builtin.import_tasks: failure/note.yml

@@ -2,15 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: See that the nodes stay up
+- name: Check that the nodes stay up
   vars: {timelock_step: steady}
   block:
-    - name: Wait until the nodes have served for long enough
+    - name: Wait for timelock_steady_seconds
       atlasdb.timelock.handover_step:
         step: watch
       when: timelock_is_coordinator
 
-    - name: See whether the node serves
+    - name: Check whether the node serves
       ansible.builtin.import_role:
         name: atlasdb.timelock.atlasdb
         tasks_from: probe.yml
@@ -21,5 +21,5 @@
         step: steady
       when: timelock_is_coordinator
   rescue:
-    - name: Note what went wrong
+    - name: Note the failure
       ansible.builtin.import_tasks: failure/note.yml

@@ -4,12 +4,12 @@
 ---
 - name: Fast-forward
   block:
-    - name: Bring the namespace above TS
+    - name: Advance the namespace past the final bound
       atlasdb.timelock.handover_step:
         step: fast_forward
       delegate_to: "{{ timelock_delegate }}"
       become: false
       register: timelock_forwarded
   rescue:
-    - name: Note what went wrong
+    - name: Note the failure
       ansible.builtin.import_tasks: failure/note.yml

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # In a wave the first node to stop has waited for the last.
-- name: Take the proofs again where they have become old
+- name: Renew the proofs that are too old
   ansible.builtin.include_role:
     name: atlasdb.timelock.atlasdb
     tasks_from: stop.yml
@@ -14,7 +14,7 @@
     atlasdb_store: "{{ timelock_settings.view if timelock_settings.view.kind == 'nodes' else {} }}"
   when: timelock_part.stops and not timelock_of_coordinator.timelock_gone.young | default(true)
 
-- name: Shut out the old login, and end its sessions
+- name: Disable the old login, and end its sessions
   atlasdb.timelock.handover_step:
     step: shut_out
   delegate_to: "{{ timelock_delegate }}"

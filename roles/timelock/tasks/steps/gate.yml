@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # These hold for the whole wave. As variables of the role, every task would work them out again.
-- name: See whether the service may begin, and keep its settings
+- name: Check whether the service may begin, and save its settings
   ansible.builtin.set_fact:
     timelock_has_begun: >-
       {{ timelock_planned_procedure == timelock_procedure

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # The second wave does not begin before the first has been seen steady. Later waves are seen at the end of the run.
-- name: See that the first wave stays up
+- name: Check that the first wave stays up
   ansible.builtin.include_tasks: steps/check_steady.yml
   vars:
     timelock_gates_second_wave: >-

@@ -4,14 +4,14 @@
 ---
 - name: Invalidate
   block:
-    - name: Renew old proofs, or look at the hosts of the store
+    - name: Renew old proofs, or check the store's hosts
       ansible.builtin.include_tasks: >-
         {{ 'plan/probe_store_hosts' if timelock_proofs_are_fresh else 'steps/stop_again' }}.yml
       vars:
         timelock_store_wait: "{{ timelock_context.session_wait }}"
       when: timelock_needs_all_nodes
 
-    - name: Invalidate the store at TS
+    - name: Invalidate the final bound in the store
       atlasdb.timelock.handover_step:
         step: invalidate
       delegate_to: "{{ timelock_delegate }}"
@@ -19,5 +19,5 @@
       register: timelock_invalidated
       when: timelock_is_coordinator
   rescue:
-    - name: Note what went wrong
+    - name: Note the failure
       ansible.builtin.import_tasks: failure/note.yml

@@ -9,7 +9,7 @@
       {{ timelock_is_coordinator and timelock_starts_first and timelock_client_log | length > 0
          and (timelock_context.plan.store == 'active' or timelock_context.plan.own_begun) }}
   block:
-    - name: See whether the proofs are still young
+    - name: Check that the proofs are recent
       atlasdb.timelock.handover_step:
         step: gone
       delegate_to: "{{ timelock_delegate }}"
@@ -17,7 +17,7 @@
       register: timelock_gone
       when: timelock_is_coordinator
 
-    - name: Renew old proofs, or look at the hosts of the store
+    - name: Renew old proofs, or check the store's hosts
       ansible.builtin.include_tasks: >-
         {{ 'plan/probe_store_hosts' if timelock_stops_are_fresh else 'steps/stop_again' }}.yml
       vars:
@@ -25,7 +25,7 @@
         timelock_store_wait: "{{ timelock_context.session_wait }}"
       when: timelock_settings.view.kind == 'hosts' or not timelock_stops_are_fresh
 
-    - name: Write down that a client may invalidate the store from now on, where we could
+    - name: Record that the client may now invalidate the bound
       atlasdb.timelock.handover_step:
         step: let_migrate
       delegate_to: "{{ timelock_delegate }}"
@@ -40,7 +40,7 @@
       become: false
       when: timelock_is_coordinator
 
-    - name: See what its log tells of earlier starts
+    - name: Read the node's log of earlier starts
       ansible.builtin.command:
         # Line numbers distinguish a repeated message from an old one.
         argv: &look_at_log
@@ -69,7 +69,7 @@
       ansible.builtin.import_tasks: steps/start_node.yml
       vars: {timelock_permitting_step: timelock_read_back}
       when: timelock_starts_first
-    - name: Wait until it has invalidated the store, and takes timestamps from TimeLock
+    - name: Wait until the node has invalidated the bound and uses TimeLock
       atlasdb.timelock.handover_step:
         step: migrated
       delegate_to: "{{ timelock_delegate }}"
@@ -77,7 +77,7 @@
       register: timelock_first_start
       when: timelock_is_coordinator
 
-    - name: Read what it says in its log
+    - name: Read the node's log
       ansible.builtin.command:
         argv: *look_at_log
       register: timelock_own_log
@@ -89,7 +89,7 @@
         - timelock_reads_log
         - timelock_next_nodes is falsy
 
-    - name: Check that it has migrated as we would have
+    - name: Verify the client's own migration
       atlasdb.timelock.handover_check:
         that: migrated_itself
         plan: "{{ timelock_context.plan }}"
@@ -101,10 +101,10 @@
       register: timelock_client_migration
       when: timelock_is_coordinator and timelock_next_nodes is falsy
 
-    - name: Go on with the next node if that one has failed
+    - name: Try the next node if that one has failed
       ansible.builtin.include_tasks: "steps/{{ timelock_step }}_failed.yml"
       run_once: "{{ timelock_is_only_service and not timelock_next_nodes }}"
       when: timelock_next_nodes is truthy
   rescue:
-    - name: Note what went wrong
+    - name: Note the failure
       ansible.builtin.import_tasks: failure/note.yml

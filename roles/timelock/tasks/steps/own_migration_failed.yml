@@ -7,7 +7,7 @@
   ansible.builtin.include_tasks: steps/stop_again.yml
   when: timelock_of_coordinator.timelock_first_start.untried | selectattr('switched', 'defined') is truthy
 
-- name: Invalidate the store in the place of its client
+- name: Invalidate the bound, since the client has not
   atlasdb.timelock.handover_step:
     step: invalidate_instead
   delegate_to: "{{ timelock_delegate }}"
@@ -15,12 +15,12 @@
   register: timelock_invalidated_instead
   when: timelock_is_coordinator
 
-- name: Look at the hosts of the store
+- name: Check the store's hosts
   ansible.builtin.include_tasks: plan/probe_store_hosts.yml
   vars: {timelock_store_wait: "{{ timelock_context.session_wait }}"}
   when: timelock_settings.view.kind == 'hosts'
 
-- name: See that the store is invalidated, and TimeLock above TS
+- name: Check that the bound is invalidated, and TimeLock is above it
   atlasdb.timelock.handover_step:
     step: read_back
   delegate_to: "{{ timelock_delegate }}"

@@ -4,7 +4,7 @@
 ---
 - name: Prepare
   block:
-    - name: Look at the node again
+    - name: Inspect the node again
       ansible.builtin.import_role:
         name: atlasdb.timelock.atlasdb
         tasks_from: look.yml
@@ -17,7 +17,7 @@
         atlasdb_tries_timelock: "{{ timelock_planned_procedure != 'put back' }}"
 
     # Side by side, the run may be connected for another service just now, and a socket does not show whose it is.
-    - name: Look at the hosts of its store again
+    - name: Check the store's hosts again
       ansible.builtin.include_tasks: plan/probe_store_hosts.yml
       vars:
         timelock_store_wait: "{{ timelock_session_wait if hostvars['localhost'].timelock_at_once > 1 else 0 }}"
@@ -25,13 +25,13 @@
       run_once: "{{ timelock_is_only_service and not (timelock_settings.view.kind == 'hosts') }}"
       when: timelock_settings.view.kind == 'hosts'
 
-    - name: Plan the service again, take its lock, and write down what is about to happen
+    - name: Plan the service again, take its lock, and record the procedure
       ansible.builtin.include_tasks: steps/take_lock.yml
       run_once: "{{ timelock_is_only_service }}"
       when: timelock_is_coordinator
 
     # There is none if the coordinator has failed: the other nodes get here before its failure is noted.
-    - name: Keep the node's part
+    - name: Save the node's part of the plan
       ansible.builtin.set_fact:
         timelock_part: "{{ timelock_of_coordinator.timelock_intent.parts[inventory_hostname] | default(none) }}"
 
@@ -58,5 +58,5 @@
       register: timelock_all_staged
       when: timelock_is_coordinator
   rescue:
-    - name: Note what went wrong
+    - name: Note the failure
       ansible.builtin.import_tasks: failure/note.yml

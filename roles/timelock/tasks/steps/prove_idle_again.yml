@@ -5,7 +5,7 @@
 - name: Hold and stop every node
   ansible.builtin.import_tasks: steps/stop_again.yml
 
-- name: Check that nobody uses the store, or takes timestamps of TimeLock
+- name: Check that no client uses the store or the namespace
   atlasdb.timelock.handover_step:
     step: quiet_stop
   delegate_to: "{{ timelock_delegate }}"

@@ -2,14 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Read TS
+- name: Read the final bound
   block:
-    - name: Prove that nobody uses the store, and write its bound down
+    - name: Check that no client uses the store, and record the final bound
       atlasdb.timelock.handover_step:
         step: read
       delegate_to: "{{ timelock_delegate }}"
       become: false
       register: timelock_bound
   rescue:
-    - name: Note what went wrong
+    - name: Note the failure
       ansible.builtin.import_tasks: failure/note.yml

@@ -4,12 +4,12 @@
 ---
 - name: Take the last timestamp of the old namespace
   block:
-    - name: Take the last timestamp, and write it down
+    - name: Take the last timestamp, and record it
       atlasdb.timelock.handover_step:
         step: rename_read
       delegate_to: "{{ timelock_delegate }}"
       become: false
       register: timelock_bound
   rescue:
-    - name: Note what went wrong
+    - name: Note the failure
       ansible.builtin.import_tasks: failure/note.yml

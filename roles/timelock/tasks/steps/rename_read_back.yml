@@ -2,14 +2,14 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Read back
+- name: Verify the new namespace
   block:
-    - name: Look at the hosts of the store
+    - name: Check the store's hosts
       ansible.builtin.include_tasks: plan/probe_store_hosts.yml
       vars: {timelock_store_wait: "{{ timelock_context.session_wait }}"}
       when: timelock_needs_all_nodes
 
-    - name: Check that the new namespace is above the old one, which nobody uses
+    - name: Check that the old namespace is idle, and the new one is above it
       atlasdb.timelock.handover_step:
         step: rename_read_back
       delegate_to: "{{ timelock_delegate }}"
@@ -17,5 +17,5 @@
       register: timelock_read_back
       when: timelock_is_coordinator
   rescue:
-    - name: Note what went wrong
+    - name: Note the failure
       ansible.builtin.import_tasks: failure/note.yml

@@ -4,12 +4,12 @@
 ---
 - name: Report
   block:
-    - name: Write down the end, and give the lock back
+    - name: Check the result, record it, and release the lock
       atlasdb.timelock.handover_step:
         step: "{{ timelock_task }}"
       delegate_to: "{{ timelock_delegate }}"
       become: false
       register: timelock_released
   rescue:
-    - name: Note what went wrong
+    - name: Note the failure
       ansible.builtin.import_tasks: failure/note.yml

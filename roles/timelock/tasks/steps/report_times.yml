@@ -4,12 +4,12 @@
 ---
 - name: Report
   block:
-    - name: Write down what was measured, and give the lock back
+    - name: Record the measured times, and release the lock
       atlasdb.timelock.handover_step:
         step: "{{ timelock_task }}"
       delegate_to: "{{ timelock_delegate }}"
       become: false
       register: timelock_released
   rescue:
-    - name: Note what went wrong
+    - name: Note the failure
       ansible.builtin.import_tasks: failure/note.yml

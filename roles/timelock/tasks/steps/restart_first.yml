@@ -17,7 +17,7 @@
       when: timelock_starts_first
 
     # Waits until the namespace moves by more than our own calls.
-    - name: See whether it takes timestamps from TimeLock
+    - name: Check that the node takes timestamps from TimeLock
       atlasdb.timelock.handover_step:
         step: restart_first
       delegate_to: "{{ timelock_delegate }}"
@@ -30,5 +30,5 @@
       run_once: "{{ timelock_is_only_service and not timelock_next_nodes }}"
       when: timelock_next_nodes is truthy
   rescue:
-    - name: Note what went wrong
+    - name: Note the failure
       ansible.builtin.import_tasks: failure/note.yml

@@ -9,7 +9,7 @@
   vars: {timelock_permitting_step: timelock_first_start}
   when: inventory_hostname in timelock_next_nodes
 
-- name: See whether it takes timestamps from TimeLock
+- name: Check that the node takes timestamps from TimeLock
   atlasdb.timelock.handover_step:
     step: restart_first
   delegate_to: "{{ timelock_delegate }}"

@@ -9,5 +9,5 @@
       vars: {timelock_permitting_step: timelock_first_start}
       when: inventory_hostname in timelock_of_coordinator.timelock_first_start.nodes
   rescue:
-    - name: Note what went wrong
+    - name: Note the failure
       ansible.builtin.import_tasks: failure/note.yml

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Gives the nodes that timelock_decision names the file that they had, and starts those that ran.
-- name: Let the old login in again
+- name: Enable the old login again
   atlasdb.timelock.handover_step:
     step: let_in
   delegate_to: "{{ timelock_delegate }}"
@@ -12,7 +12,7 @@
   ignore_errors: true
   when: timelock_is_coordinator and timelock_decision.way == 'back' and timelock_context.fenced
 
-- name: Put the nodes back
+- name: Restore the nodes
   ansible.builtin.import_role:
     name: atlasdb.timelock.atlasdb
     tasks_from: put_back.yml

@@ -2,9 +2,9 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Hold, stop, prove offline
+- name: Hold and stop the nodes
   block:
-    - name: Do what the service wants done before its nodes stop
+    - name: Run atlasdb_before_stop_tasks
       ansible.builtin.include_tasks: steps/before_stop.yml
       run_once: "{{ timelock_is_only_service and not timelock_part.has_stop_hook }}"
       when: timelock_part.has_stop_hook
@@ -21,10 +21,10 @@
       when: timelock_stops
 
     # If the store lists its own sessions and there is no fence, connections are checked by the next task instead.
-    - name: Put up the fence, and look at the hosts of the store
+    - name: Apply the fence, and check the store's hosts
       ansible.builtin.include_tasks: steps/after_stop.yml
       run_once: "{{ timelock_is_only_service and not timelock_part.watches_store }}"
       when: timelock_part.watches_store
   rescue:
-    - name: Note what went wrong
+    - name: Note the failure
       ansible.builtin.import_tasks: failure/note.yml

@@ -14,6 +14,6 @@
     atlasdb_store: "{{ timelock_settings.view if timelock_settings.view.kind == 'nodes' else {} }}"
   when: timelock_part.stops
 
-- name: Put up the fence, and look at the hosts of the store
+- name: Apply the fence, and check the store's hosts
   ansible.builtin.include_tasks: steps/after_stop.yml
   when: timelock_part.watches_store

@@ -26,7 +26,7 @@
   become: false
   register: timelock_lock
 
-- name: Write down what is about to happen, before TimeLock hears of the namespace
+- name: Record the procedure, before the namespace is first used
   atlasdb.timelock.handover_step:
     step: prepare
   delegate_to: "{{ timelock_delegate }}"

@@ -46,21 +46,21 @@ STOP_SECONDS = 45
 
 RARE = {
     # Where proofs have become too old.
-    ("invalidate", "Shut out the old login, and end its sessions"),
+    ("invalidate", "Disable the old login, and end its sessions"),
     ("invalidate", "Hold and stop the node, and prove it offline"),
     ("own_migration", "Hold and stop the node, and prove it offline"),
-    ("own_migration", "Shut out the old login, and end its sessions"),
-    ("quiet_stop", "Shut out the old login, and end its sessions"),
+    ("own_migration", "Disable the old login, and end its sessions"),
+    ("quiet_stop", "Disable the old login, and end its sessions"),
     ("reverse_start_others", "Switch the configuration, start the node, and prove that it serves"),
     # Where somebody uses TimeLock at that very moment.
-    ("reverse_restore", "Read it back, and raise it where TimeLock has come near to it meanwhile"),
+    ("reverse_restore", "Verify the bound, and raise it if TimeLock has come close"),
     # With timelock_reverse_opens_store, and after a rollback without it.
-    ("reverse_report", "Leave the store closed, or open it if that is wanted"),
+    ("reverse_report", "Open the store if timelock_reverse_opens_store is set"),
     ("own_migration", "Open the store if a rollback has closed it"),
     # Where nobody knows whether the store is invalidated.
-    (PUT_BACK, "Choose what to do, and raise the bound where an invalidation may still be under way"),
+    (PUT_BACK, "Choose the recovery, and cancel a pending invalidation"),
     # Where a node does not start with a new list of servers.
-    (PUT_BACK, "Have that file permitted"),
+    (PUT_BACK, "Get a permit for the former list"),
 }
 """Effects that a run has only where something is out of the ordinary, by step and task. A test that kills runs at one
 is marked with the task.
@@ -352,7 +352,7 @@ def kill_around_what_is_done_again(
         kill(services, "migrate.yml", shut_out, meanwhile=late)
 
     fence(timelock_max_proof_age=STOP_SECONDS)
-    with services.paused(moment_of("before", "stop", "Check that every node is held, and gone")) as run:
+    with services.paused(moment_of("before", "stop", "Check that every node is held and down")) as run:
         time.sleep(STOP_SECONDS)
     assert run.ok, run.tail
     services.assert_migrated()

@@ -12,5 +12,5 @@
       vars:
         atlasdb_run: "{{ timelock_part.run }}"
   rescue:
-    - name: Note what went wrong
+    - name: Note the failure
       ansible.builtin.import_tasks: failure/note.yml

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: See whether the node serves
+- name: Check whether the node serves
   ansible.builtin.import_role:
     name: atlasdb.timelock.atlasdb
     tasks_from: probe.yml

@@ -12,11 +12,11 @@
     atlasdb_store: {}
   when: timelock_part.stops
 
-- name: Note that its start decides whether it returns to its service
+- name: Note that the node has stopped
   ansible.builtin.set_fact:
     timelock_is_drained: false
 
-- name: Start it with the list
+- name: Start the node with the new list
   ansible.builtin.import_role:
     name: atlasdb.timelock.atlasdb
     tasks_from: start.yml
@@ -27,7 +27,7 @@
     atlasdb_run: "{{ timelock_part.run }}"
   when: not timelock_rehearsal
 
-- name: Try the hold
+- name: Test the hold
   ansible.builtin.import_role:
     name: atlasdb.timelock.atlasdb
     tasks_from: try_hold.yml
@@ -36,7 +36,7 @@
     atlasdb_run: "{{ timelock_part.run }}"
   when: timelock_rehearsal is truthy
 
-- name: Start it as before
+- name: Restore the node
   ansible.builtin.import_role:
     name: atlasdb.timelock.atlasdb
     tasks_from: put_back.yml

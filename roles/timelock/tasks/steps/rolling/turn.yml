@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Take the turn
+- name: Restart the next node
   vars:
     timelock_nodes_in_turn: "{{ timelock_context.plan.turns[timelock_turn] }}"
     # A coordinator that has failed gives no further turn.
@@ -11,15 +11,15 @@
     atlasdb_handover: "{{ timelock_permit }}"
     timelock_permitting_step: timelock_granted_turn
   block:
-    - name: See that the others serve
+    - name: Check that the other nodes serve
       ansible.builtin.import_tasks: steps/rolling/grant_turn.yml
 
-    - name: Do what the service wants done before the node stops
+    - name: Run atlasdb_before_stop_tasks
       ansible.builtin.include_tasks: steps/rolling/drain_node.yml
       when: timelock_turn_is_granted and inventory_hostname in timelock_nodes_in_turn
 
     # Draining a node may take minutes.
-    - name: See that the others serve still
+    - name: Check that the other nodes still serve
       ansible.builtin.include_tasks: steps/rolling/grant_turn.yml
       when: timelock_turn_is_granted and hostvars[timelock_nodes_in_turn[0]].timelock_had_a_hook | default(false)
 

@@ -35,7 +35,7 @@ def test_a_run_is_known_by_its_plan_and_a_clients_own_migration_by_the_step_that
     [
         ("prepare", "migrate", f"1/{len(steps.list_procedure_steps('migrate'))} Prepare"),
         ("report", "automated", "{0}/{0} Report".format(len(steps.list_procedure_steps("automated")))),
-        (steps.RECOVERY_STEP, "reverse", "Put back"),
+        (steps.RECOVERY_STEP, "reverse", "Recover"),
         ("of_a_later_version", "rename", "of_a_later_version"),
     ],
 )
@@ -170,7 +170,7 @@ def test_the_page_on_safety_calls_the_steps_of_a_migration_as_a_run_does():
     page = (ROOT / "docs/procedures.md").read_text(encoding="utf-8")
     titles = " | ".join(steps.get_step_title(step) for step in steps.list_procedure_steps("migrate"))
     section = page.partition("\n## Step by step")[2].partition("\n## ")[0]
-    headings = re.findall(r"^### (?!Plan|Configure and restart:)([\w -]+)", section, re.MULTILINE)
+    headings = re.findall(r"^### (?!Plan|Configure and start:)([\w -]+)", section, re.MULTILINE)
     assert len(headings) > 5
     assert [heading for heading in headings if f" {heading}" not in titles] == []
 

@@ -120,7 +120,7 @@ def test_a_task_without_words_of_its_own_is_named_once_it_takes_long():
     assert run.asked == []
 
 
-QUIET = "waits 0 s, at most 60 s more, for TimeLock to be asked by nobody else"
+QUIET = "waits 0 s, at most 60 s more, for the namespace to be idle"
 MOVING = "waits 0 s, at most 60 s more, for a node to take timestamps from TimeLock"
 ANSWER = "waits 0 s, at most 30 s more, for TimeLock to answer"
 
@@ -159,7 +159,7 @@ def test_hosts_of_no_service_have_a_line_each_for_a_step():
 def test_a_look_that_waits_for_nothing_has_no_limit():
     run = Run()
     run.task("prepare", "kvs_sockets_info", ["orders-1"], 0.0)
-    assert run.waiting == f"{get_step_title('prepare')} waits 0 s for the store's hosts to say who is connected"
+    assert run.waiting == f"{get_step_title('prepare')} waits 0 s for the store's hosts to list their connections"
 
 
 @pytest.mark.parametrize("module", sorted({*EFFECTS, *LOOKS}))
