@@ -5,15 +5,14 @@
 argument_specs:
   main:
     short_description: A workflow of an automation controller (AWX), made from a plan
-    description:
-      - The playbook C(awx_workflow.yml) runs this role. It needs the collection C(awx.awx), which finds the controller
-        by C(CONTROLLER_HOST) and C(CONTROLLER_OAUTH_TOKEN) in the environment.
+    description: The playbook C(awx_workflow.yml) runs this role. It needs the collection C(awx.awx), which finds the
+      controller by C(CONTROLLER_HOST) and C(CONTROLLER_OAUTH_TOKEN) in the environment.
     author: the atlasdb.timelock authors
     options:
       timelock_plan_file:
         type: path
         required: true
-        description: The plan that was agreed, as C(plan.yml) has written it.
+        description: The approved plan, as written by C(plan.yml).
       timelock_workflow_job_template:
         type: str
         required: true
@@ -29,16 +28,16 @@ argument_specs:
       timelock_workflow_plan_path:
         type: str
         default: "{{ timelock_plan_file | default('') | expanduser | realpath }}"
-        description: Where a job finds the plan in its container.
+        description: The path of the plan file in a job's container.
       timelock_workflow_canary:
         type: list
         elements: str
         default: []
-        description: The services that move before the approval. By default that is the first by name.
+        description: The services that migrate before the approval. By default that is the first by name.
       timelock_workflow_group_size:
         type: int
         default: 20
-        description: How many services each job after the approval moves.
+        description: How many services each job after the approval migrates.
       timelock_workflow_jobs_at_once:
         type: int
         default: 1

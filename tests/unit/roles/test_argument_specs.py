@@ -20,8 +20,8 @@ ROLES = Path(__file__).parents[3] / "roles"
 
 def documented(role):
     specs = yaml_load((ROLES / role / "meta/argument_specs.yml").read_text(encoding="utf-8"))["argument_specs"]
-    (entry,) = specs.values()
-    return entry["options"]
+    *_procedures, reference = specs.values()
+    return reference["options"]
 
 
 def defaults(role):
@@ -41,6 +41,14 @@ def test_a_default_is_of_the_type_that_is_documented(role):
     for name, value in defaults(role).items():
         if not (isinstance(value, str) and "{{" in value):
             assert isinstance(value, types[options[name]["type"]]), name
+
+
+def test_the_procedures_come_first_and_each_is_a_task_file_with_a_few_variables():
+    specs = yaml_load((ROLES / "timelock/meta/argument_specs.yml").read_text(encoding="utf-8"))["argument_specs"]
+    *procedures, _reference = specs.items()
+    assert procedures[0][0] == "migrate"
+    for name, entry in procedures:
+        assert (ROLES / f"timelock/tasks/{name}.yml").is_file() and len(entry["options"]) < 6
 
 
 def test_the_documented_service_managers_are_those_that_there_are():
