@@ -143,9 +143,11 @@ class ActionModule(OperationAction):
             return unread
         team = find_team_folders(context.CLIARGS.get("args") or (), self._loader)
         # After a mere plan, a play of the team's may take the steps, and that one reads its own folder.
-        may_be_read_later = team.has_own_plays and "timelock_applied_plan" not in task_vars
+        may_be_read_later = bool(team.plays) and "timelock_applied_plan" not in task_vars
         for folder in dict.fromkeys(map(os.path.realpath, team.paths)):
             unread.check_folder(folder, may_be_read_later)
+        for file, play in team.plays:
+            unread.check_play(file, play)
         unread.check_spelling()
         unread.check_run_options()
         unread.check_unreadable_files([get_host(name) for group in _HOST_GROUPS for name in groups.get(group, ())])
@@ -163,7 +165,7 @@ class ActionModule(OperationAction):
         if "services" not in result or (result.get("boot_id") and result["boot_id"] == boot_id()):
             return result
         where = printable(str(self._task.delegate_to or task_vars["inventory_hostname"]))
-        found = f"timelock_delegate names another machine, {where}. Only the controller can tell how old a proof is."
+        found = f"timelock_delegate names another machine, {where}. Only status.yml can run its checks there."
         return _refused(result, Refusal("delegate-elsewhere", found))
 
 

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import os
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -22,7 +23,13 @@ from .misspelt_options import find_misspelt_options, format_misspelling_warnings
 from .option_kinds import OPTION_NAMES
 from .task_variables import TaskVariables
 from .unreadable_files import SkippingLoader, read_host_variables
-from .variable_origins import EXTRA_VARS_ORIGIN, VariableOrigin, VariableOriginReader, find_template_words
+from .variable_origins import (
+    EXTRA_VARS_ORIGIN,
+    VariableOrigin,
+    VariableOriginReader,
+    find_template_words,
+    iterate_nested_strings,
+)
 
 if TYPE_CHECKING:
     from ansible.inventory.host import Host
@@ -34,6 +41,8 @@ _RUN_OPTIONS = (
     "timelock_skip_refused", "timelock_status_file", "timelock_waves",
 )  # fmt: skip
 """The options that a run reads once, on its first node."""
+_OUR_ROLE = re.compile(r"atlasdb\.timelock\.(atlasdb|timelock|timelock_server|timelock_workflow)")
+
 _MOVE_ADVICE = "Move these variables into group_vars/ or host_vars/ beside the inventory."
 
 
@@ -47,10 +56,10 @@ class UnreadSafeguard(NamedTuple):
 
 
 class TeamFolders(NamedTuple):
-    """The folders whose group_vars/ and host_vars/ a team may expect to count, and whether it has plays of its own."""
+    """The folders whose group_vars/ and host_vars/ a team may expect to count, and its own plays with their files."""
 
     paths: list[str]
-    has_own_plays: bool
+    plays: list[tuple[str, Mapping[str, Any]]]
 
 
 def find_team_folders(playbooks: Sequence[str], loader: DataLoader) -> TeamFolders:
@@ -59,14 +68,14 @@ def find_team_folders(playbooks: Sequence[str], loader: DataLoader) -> TeamFolde
     Without such a playbook, the working directory takes its place.
     """
     paths: list[str] = []
-    plays: list[Mapping[str, Any]] = []
+    plays: list[tuple[str, Mapping[str, Any]]] = []
 
     def follow(*chain: str) -> None:
         entries = SkippingLoader(loader).load_from_file(chain[-1])
         for entry in entries if isinstance(entries, list) else ():
             imported = next((str(entry[key]) for key in entry if key.endswith("import_playbook")), None)
             if imported is None:
-                plays.append(entry)
+                plays.append((chain[-1], entry))
             elif _is_team_playbook(path := os.path.join(os.path.dirname(chain[-1]), imported)):
                 follow(*chain, path)
             else:
@@ -75,7 +84,7 @@ def find_team_folders(playbooks: Sequence[str], loader: DataLoader) -> TeamFolde
     own = list(filter(_is_team_playbook, playbooks))
     for playbook in own:
         follow(os.path.abspath(playbook))
-    return TeamFolders(paths if own else [os.getcwd()], bool(plays))
+    return TeamFolders(paths if own else [os.getcwd()], plays)
 
 
 def _is_team_playbook(path: str) -> bool:
@@ -118,6 +127,30 @@ class UnreadVariables:
             lost |= users
         return {name: there.get(name) for name in lost if name in OPTION_NAMES or name.startswith("ansible_")}
 
+    def check_play(self, file: str, play: Mapping[str, Any]) -> None:
+        """Find the options in ``vars`` and ``vars_files`` of a team's ``play`` in ``file``, which end with that play.
+
+        The team may mean them only for that play, so none is refused. A play that runs one of the roles reads them.
+        """
+        if any(_OUR_ROLE.fullmatch(text) for text in iterate_nested_strings(play)):
+            return
+        loader, folder = SkippingLoader(self._origins.play.get_loader()), os.path.dirname(file)
+        files = [
+            loader.load_from_file(os.path.join(folder, name)) for name in iterate_nested_strings(play.get("vars_files"))
+        ]
+        names = {
+            name
+            for given in (play.get("vars"), *files)
+            if isinstance(given, Mapping)
+            for name in OPTION_NAMES.intersection(given)
+            if all(_differ(name, given, self._variables.raw_get(node.name)) for node in self._nodes)
+        }
+        if names:
+            self._warn(
+                f"The run does not use {', '.join(sorted(names))} from a play in {file}: a play's variables apply only"
+                " to that play. Set them in the inventory, or under vars of the import."
+            )
+
     def check_spelling(self) -> None:
         """Find the near misses of options, also in the folders that were checked before."""
         origins = [*self._origins.list_origins(*self._nodes), *self._unread_origins]
@@ -130,7 +163,7 @@ class UnreadVariables:
                     self.safeguards += self._refuse_near_miss(name, option, origin)
 
     def _refuse_near_miss(self, name: str, option: str, origin: VariableOrigin) -> Iterator[UnreadSafeguard]:
-        found = f"{key_name(name)} ({origin.where}) is no option, and {option} is not set."
+        found = f"{key_name(name)} ({origin.where}) is not a variable of this collection, and {option} is not set."
         empty = "{}" if option == FENCE_OPTION else '""'
         do = f"Rename it to {option}. If it is a variable of your own, set {option}: {empty} beside it."
         for node in self._nodes:
@@ -151,8 +184,8 @@ class UnreadVariables:
         )
         for name, entities in places.items():
             self._warn(
-                f"{name} of {abbreviate_names(entities)} is not read: the run takes that of {first.name}. Set it for"
-                " the group all."
+                f"{name} of {abbreviate_names(entities)} is ignored: the run uses the value of {first.name}. Set it"
+                " for the group all."
             )
 
     def check_unreadable_files(self, others: Sequence[Host]) -> None:
@@ -161,7 +194,7 @@ class UnreadVariables:
         if files := sorted({file for files in self._origins.unreadable.values() for file in files}):
             owners = abbreviate_names([entity.name for entity in self._origins.unreadable])
             self._warn(
-                f"{abbreviate_names(files)} cannot be decrypted or read, so the run goes without those variables of"
+                f"{abbreviate_names(files)} cannot be decrypted or read, so the run ignores those variables of"
                 f" {owners}. Not checked: whether they name a node, a file, a unit or a server of this run."
             )
 

@@ -40,7 +40,7 @@ def write(folder, files):
 def check(tmp_path):
     """The safeguards and the warnings of a run on orders and users, without theirs, by a playbook in ``folder``."""
 
-    def read(files, extra=None, folder="site", may_be_read_later=False):
+    def read(files, extra=None, folder="site", may_be_read_later=False, own_play=None):
         write(tmp_path, {"inventory/hosts": "[orders]\no1\n[users]\nu1\n[theirs]\nt1\n", **files})
         loader, sources = DataLoader(), [str(tmp_path / "inventory/hosts")]
         inventory = InventoryManager(loader, sources)
@@ -51,6 +51,7 @@ def check(tmp_path):
         origins = VariableOriginReader(play, loader, sources)
         unread = UnreadVariables(inventory.get_hosts("orders:users"), origins, read.variables)
         unread.check_folder(str(tmp_path / folder), may_be_read_later)
+        unread.check_play(str(tmp_path / "site/site.yml"), own_play or {})
         unread.check_spelling()
         unread.check_run_options()
         unread.check_unreadable_files(inventory.get_hosts())
@@ -83,11 +84,11 @@ def test_a_fence_or_hook_that_is_misplaced_or_misspelt_is_found_for_its_own_node
     [
         ({BESIDE: {"atlasdb_stop_timeout": 9, "ansible_user": "a", "motd": 1}}, "ansible_user, atlasdb_stop_timeout."),
         ({BESIDE: VAULT}, f"{BESIDE} cannot be decrypted"),
-        ({OURS: {"atlasdb_kvs_newlogin": LOGIN}, ALL: {FENCE: LOGIN}}, "is no option"),
-        ({OURS: {"atlasdb_kvs_newlogin": LOGIN, FENCE: {}}}, "is no option"),
-        ({OURS: {"atlasdb_kvs_login": "orders"}}, "is no option"),
-        ({"inventory/group_vars/users.yml": {"timelock_waves": [2]}}, "timelock_waves of users is not read"),
-        ({"inventory/host_vars/localhost.yml": {"timelock_ca_path": "/a"}}, "timelock_ca_path of localhost is not"),
+        ({OURS: {"atlasdb_kvs_newlogin": LOGIN}, ALL: {FENCE: LOGIN}}, "Did you mean"),
+        ({OURS: {"atlasdb_kvs_newlogin": LOGIN, FENCE: {}}}, "Did you mean"),
+        ({OURS: {"atlasdb_kvs_login": "orders"}}, "Did you mean"),
+        ({"inventory/group_vars/users.yml": {"timelock_waves": [2]}}, "timelock_waves of users is ignored"),
+        ({"inventory/host_vars/localhost.yml": {"timelock_ca_path": "/a"}}, "timelock_ca_path of localhost is"),
     ],
 )
 def test_any_other_unread_variable_is_only_warned_of(check, files, said):
@@ -109,6 +110,20 @@ def test_nothing_is_said_of_a_folder_that_would_change_nothing(check, files, cal
     assert check(files, **call) == ([], "")
 
 
+@pytest.mark.parametrize(
+    ("play", "files", "is_warned_of"),
+    [
+        ({"vars": {FENCE: LOGIN, "motd": 1}}, {}, True),
+        ({"vars_files": ["{{ gone }}.yml", "login.yml"]}, {"site/login.yml": {FENCE: LOGIN}}, True),
+        ({"vars": {FENCE: LOGIN}}, {OURS: {FENCE: LOGIN}}, False),
+        ({"vars": {FENCE: LOGIN}, "tasks": [{"import_role": {"name": "atlasdb.timelock.timelock"}}]}, {}, False),
+    ],
+)
+def test_an_option_of_another_play_is_warned_of_unless_it_is_used(check, play, files, is_warned_of):
+    safeguards, warnings = check(files, own_play=play)
+    assert not safeguards and (f"does not use {FENCE} from" in warnings) == is_warned_of
+
+
 def test_a_folder_that_a_later_play_of_the_team_reads_is_only_warned_of(check):
     safeguards, warnings = check({BESIDE: {HOOK: "/leave.yml"}}, may_be_read_later=True)
     assert not safeguards and HOOK in warnings
@@ -127,8 +142,9 @@ def test_the_teams_folders_are_those_on_the_way_to_the_import_or_else_the_workin
     ours = "atlasdb.timelock.migrate"
     write(tmp_path, {"site.yml": site, "web/all.yml": [{"hosts": "all"}], "db/move.yml": [{"import_playbook": ours}]})
     monkeypatch.chdir(tmp_path)
-    assert find_team_folders(["site.yml"], DataLoader()) == ([str(tmp_path), str(tmp_path / "db")], True)
-    assert find_team_folders([ours], DataLoader()) == ([str(tmp_path)], False)
+    plays = [(str(tmp_path / "web/all.yml"), {"hosts": "all"})]
+    assert find_team_folders(["site.yml"], DataLoader()) == ([str(tmp_path), str(tmp_path / "db")], plays)
+    assert find_team_folders([ours], DataLoader()) == ([str(tmp_path)], [])
 
 
 UNREAD = {"unread_safeguards": {HOOK: {"found": "It is misspelt.", "do": "Rename it."}}}
