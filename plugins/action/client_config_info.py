@@ -50,9 +50,9 @@ def _require_known_options(timelock: object) -> None:
     """Refuse misspelt SSL options, which argument validation would not report under the inventory's name."""
     given = timelock.get("ssl") if isinstance(timelock, dict) else None
     known = TIMELOCK_BLOCK["options"]["ssl"]["options"]
-    names = f"It may have {', '.join(known)}. Each needs a colon and a space before its value."
+    names = f"The allowed keys are {', '.join(known)}. Each needs a colon and a space before its value."
     if given is not None and not isinstance(given, dict):
-        raise Refusal("config-tls-missing", "timelock_client_ssl is no dictionary.", names)
+        raise Refusal("config-tls-missing", "timelock_client_ssl is not a dictionary.", names)
     unknown = [key_name(key) for key in given or {} if key not in known]
     if unknown:
         found = f"timelock_client_ssl has {', '.join(unknown)}, which AtlasDB does not know."
@@ -123,7 +123,9 @@ class ActionModule(Rendering, NodeAction):
         look["unseen_tasks"] = [finding.found for finding in hooks if finding.kind is UNCHECKED]
         hook_warnings = [finding.found for finding in warnings]
         if moved and self._would_stop(look, task_vars) and not self._is_resume_or_abort(task_vars):
-            found = f"{describe_missing_private_apis(moved)}. So a hook that fails could end the run with nodes down."
+            found = (
+                f"{describe_missing_private_apis(moved)}. A failing hook could then end the run while nodes are down."
+            )
             refusal = Refusal("controller-requirements", found, "Install an earlier release of ansible-core.")
             look["problems"] = [*look["problems"], refusal.as_data()]
         elif moved:

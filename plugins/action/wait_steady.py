@@ -26,6 +26,6 @@ class ActionModule(ActionBase):  # type: ignore[misc]
         result = super().run(tmp, task_vars)
         _validated, params = self.validate_argument_spec(ARGUMENT_SPEC)
         if uses_default_stdout_callback():
-            Display().display(f"The nodes are read again in {params['seconds']} s (timelock_steady_seconds).")
+            Display().display(f"The run checks the nodes again in {params['seconds']} s (timelock_steady_seconds).")
         time.sleep(params["seconds"])
         return {**result, "changed": False}

@@ -5,7 +5,7 @@
 DOCUMENTATION:
   name: call_refusal
   version_added: 0.3.0
-  short_description: For the roles only. Why a playbook makes no plan
+  short_description: For the roles only. The refusal of a wrong call of a playbook
   positional: localhost, tags
   options:
     _input:

@@ -24,8 +24,8 @@ _REFUSALS_BY_MISTAKE = {
     ),
     "no plan": Refusal(
         "plan-stale",
-        "This run has made no plan, as with --start-at-task. Nothing was done.",
-        "Leave that option out. A whole run goes on with an unfinished one by itself.",
+        "This run has skipped its plan, probably by --start-at-task. Nothing was done.",
+        "Run the whole playbook, without that option. It continues an unfinished run by itself.",
     ),
     "no awx.awx": Refusal(
         "controller-requirements",
@@ -70,19 +70,19 @@ def selection_refusal(
 
 def failed_before(hosts: Sequence[str]) -> dict[str, object]:
     """Return a failed task result that refuses the run, since ``hosts`` have failed in an earlier play."""
-    found = f"Ansible leaves out {abbreviate_names(hosts)}: it failed, or was not reached, in an earlier play."
-    do = "Fix what that play says above, or run this playbook without it."
+    found = f"Ansible has dropped {abbreviate_names(hosts)} from this run: failed or unreachable in an earlier play."
+    do = "Fix the error of that play, shown above, or run this playbook without that play."
     return Refusal("node-unreachable", found, do).result()
 
 
 def _require_valid_invocation(changes_services: bool, localhost: Mapping[str, object]) -> None:
     # An earlier playbook's results stay on its hosts until Ansible exits.
     if changes_services and localhost.get("timelock_has_applied"):
-        found = "Another playbook that changes services ran before this one, by the same call of ansible-playbook."
-        raise Refusal("plan-stale", f"{found} Nothing was done by this one.", "Run each by a call of its own.")
+        found = "This ansible-playbook call has already run a playbook that changes services."
+        raise Refusal("plan-stale", f"{found} The second one did nothing.", "Run it in a separate call.")
     if localhost["inventory_hostname"] != "localhost":
-        found = f"Ansible takes {localhost['inventory_hostname']}, a host of the inventory, for localhost."
-        do = "Name localhost there as well, with ansible_connection: local, or give that host another name."
+        found = f"Ansible uses the inventory's host {localhost['inventory_hostname']} as localhost."
+        do = "Add localhost to the inventory, with ansible_connection: local, or rename that host."
         raise Refusal("inventory-name-unusable", found, do)
 
 
@@ -93,7 +93,7 @@ def _require_plan_file(path: str) -> None:
     """
     expanded = os.path.expanduser(path)
     if not os.path.isfile(expanded):
-        do = "Make a plan with the same timelock_plan_file first, and read it."
+        do = "Run the playbook plan with the same timelock_plan_file first, and review the plan."
         raise Refusal("plan-stale", f"There is no file {path}.", do)
     require_readable_plan_file(expanded)
 

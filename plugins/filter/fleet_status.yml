@@ -5,7 +5,7 @@
 DOCUMENTATION:
   name: fleet_status
   version_added: 0.1.0
-  short_description: For the roles only. Where every service is now, and what to type next
+  short_description: For the roles only. The state of every service, and the next command
   description:
     - Turns a plan into a status.
   extends_documentation_fragment: [atlasdb.timelock.roles_only, atlasdb.timelock.roles_only.plan]

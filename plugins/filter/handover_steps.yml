@@ -5,10 +5,10 @@
 DOCUMENTATION:
   name: handover_steps
   version_added: 0.2.0
-  short_description: For the roles only. The steps of a service's handover
+  short_description: For the roles only. The steps of a procedure
   options:
     _input:
-      description: The direction of the handover, or V(automated) if the clients invalidate the store themselves.
+      description: The procedure, or V(automated) if the clients invalidate the store themselves.
         V(rolling) is a rehearsal of one node at a time. V(turn back) and V(rename back) follow a failed start.
       type: str
       choices: [migrate, automated, reverse, rename, new list, rehearse, rolling, turn back, rename back]

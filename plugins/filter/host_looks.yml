@@ -10,7 +10,7 @@ DOCUMENTATION:
   description:
     - Collects the registered results of M(atlasdb.timelock.kvs_sockets_info) for M(atlasdb.timelock.fleet_plan) and
       M(atlasdb.timelock.kvs_sessions_info). Each result comes from a task that loops over host names.
-    - A host that could not be looked at stays in the list, with the reason.
+    - A host that could not be checked stays in the list, with the reason.
   positional: hostvars
   options:
     _input:

@@ -5,7 +5,7 @@
 DOCUMENTATION:
   name: known_so_far
   version_added: 0.2.0
-  short_description: For the roles only. A service's settings, and what its preparation has found out
+  short_description: For the roles only. A service's settings, and the results of its preparation
   positional: hostvars
   options:
     _input:

@@ -7,7 +7,7 @@ DOCUMENTATION:
   version_added: 0.4.0
   short_description: For the roles only. Which nodes a run reads at its end, and when
   description:
-    - The run reads the services that it was to move, and those that the plan did not find wholly up.
+    - The run reads the services that it was to move, and those that the plan found partly down.
     - It first waits until the nodes that it has started have served for C(timelock_steady_seconds).
   positional: hostvars
   extends_documentation_fragment:

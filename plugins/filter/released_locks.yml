@@ -5,7 +5,7 @@
 DOCUMENTATION:
   name: released_locks
   version_added: 0.3.0
-  short_description: For the roles only. What became of the locks of a dead run
+  short_description: For the roles only. The result of releasing a dead run's locks
   positional: nodes
   options:
     _input:

@@ -21,5 +21,5 @@ EXAMPLES: |
   text: "{{ plan | atlasdb.timelock.run_document('status') | to_nice_json }}"
 RETURN:
   _value:
-    description: The document. It holds no secret.
+    description: The document. It contains no secret.
     type: dict

@@ -5,7 +5,7 @@
 DOCUMENTATION:
   name: selection_refusal
   version_added: 0.6.0
-  short_description: For the roles only. Why a playbook would run in part
+  short_description: For the roles only. The refusal if only a part of a playbook would run
   positional: hostvars, result, has_first_play
   options:
     _input:

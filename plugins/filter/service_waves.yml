@@ -12,7 +12,7 @@ DOCUMENTATION:
   positional: per_wave, side_by_side, forks
   options:
     per_wave:
-      description: How many services move at once, wave by wave. The last number holds for all later waves.
+      description: How many services move at once, wave by wave. The last number applies to all later waves.
       type: list
       elements: int
       required: true

@@ -269,4 +269,4 @@ def _flush_stdout() -> None:
 
 
 def _describe_lost_event(error: Exception) -> str:
-    return f"The run has missed an event of a service that moves side by side ({type(error).__name__}). It goes on."
+    return f"The run has missed an event of a service that runs side by side ({type(error).__name__}). It continues."

@@ -69,10 +69,9 @@ def pin_kubectl_context(name: str, runner: CommandRunner) -> KubeContext:
     inherited = _parse_pinned_contexts_env_var().get(name, KubeContext(name))
     found = _read_kube_context(inherited.name, _stat_kubeconfig_files(), runner)
     if inherited.cluster and found.cluster not in ("", inherited.cluster):
-        message = f"kubectl's context {found.name} leads to another cluster than the one that this command is for."
+        message = f"kubectl's context {found.name} points to a different cluster than this command was printed for."
         do = (
-            "Use the kubeconfig of the run that has printed it."
-            f" If only the address is new, leave out {CONTEXTS_VARIABLE}."
+            f"Use the kubeconfig of the run that printed it. If only the address has changed, omit {CONTEXTS_VARIABLE}."
         )
         raise Refusal("plan-stale", message, do)
     return KubeContext(

@@ -40,8 +40,8 @@ def refuse_partial_playbook_run(results: Mapping[str, Mapping[str, Any] | None],
         do = "Give the import a condition that is the same for all hosts. To choose services, use --limit."
         raise Refusal("inventory-vars-disagree", f"{found} for other hosts. Nothing was done.", do)
     if (start := context.CLIARGS.get("start_at_task")) and (None in results.values() or not has_first_play):
-        found = f"--start-at-task '{start}' leaves out the beginning of this playbook. Nothing was done."
-        raise Refusal("plan-stale", found, "Leave that option out. A whole run goes on with an unfinished one.")
+        found = f"--start-at-task '{start}' skips the beginning of this playbook. Nothing was done."
+        raise Refusal("plan-stale", found, "Run it without that option. It continues an unfinished run by itself.")
     if any(_VOLATILE_CONDITION.search(str(condition)) for condition in conditions):
         # Ansible would add a warning to the task's result, and shows none of an include.
         Display().display(_VOLATILE_CONDITION_WARNING, color=constants.COLOR_WARN, stderr=True)

@@ -85,7 +85,7 @@ def holder_of_worker(run_id: str) -> RunLockHolder:
     holder = holder_of(run_id, run)
     if forked_by and os.getppid() != run:
         raise Refusal(
-            "operator-lock-lost", f"The run {run_id} has ended: its process {run} is gone.", "Nothing is to be fixed."
+            "operator-lock-lost", f"The run {run_id} has ended: its process {run} is gone.", "Nothing needs fixing."
         )
     return holder
 
@@ -117,7 +117,7 @@ def refuse_suspended(holder: RunLockHolder, found: str) -> Refusal | None:
     return Refusal(
         "operator-locked",
         f"{found} That run is suspended, as by Ctrl-Z, and does not end by itself.",
-        f"Wake it: type fg in its terminal, or kill -CONT {holder['pid']} as {holder.get('user')}. It then goes on.",
+        f"Continue that run: type fg in its terminal, or kill -CONT {holder['pid']} as {holder.get('user')}.",
     )
 
 

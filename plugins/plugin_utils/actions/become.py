@@ -32,29 +32,30 @@ class BecomeFailure(NamedTuple):
 
 _HOW_TO_GIVE_PASSWORD = "with --ask-become-pass, or in ansible_become_password from a vault"
 _WRONG_PASSWORD = BecomeFailure("has not accepted the password", f"Give the right password, {_HOW_TO_GIVE_PASSWORD}.")
-_NO_PASSWORD = BecomeFailure("wants a password", f"Give it {_HOW_TO_GIVE_PASSWORD}, or let the login do without one.")
+_NO_PASSWORD = BecomeFailure(
+    "requires a password", f"Give the password {_HOW_TO_GIVE_PASSWORD}, or allow passwordless become."
+)
 _TAKES_NO_PASSWORD = BecomeFailure(
-    "wants a password, which Ansible cannot give to this method",
-    "Let the login do without one, as by a rule of polkit, or set another ansible_become_method.",
+    "requires a password, which Ansible cannot give to this method",
+    "Allow passwordless become, such as by a polkit rule, or set another ansible_become_method.",
 )
 _UNRECOGNIZED_PROMPT = BecomeFailure(
-    "asks in words that Ansible does not answer",
-    "Let the login do without that question, or set the method's prompt_l10n. For sudo-rs, upgrade ansible-core or name"
+    "shows a prompt that Ansible does not recognize",
+    "Disable that prompt for the login, or set the method's prompt_l10n. For sudo-rs, upgrade ansible-core or name"
     " the original sudo in ansible_become_exe.",
 )
 _UNKNOWN_FAILURE = BecomeFailure(
-    "has not run the command", "Try it by hand on that host, and correct ansible_become_method and what belongs to it."
+    "has not run the command", "Try it by hand on that host, and correct ansible_become_method and its options."
 )
 _FAILURES_BY_PATTERN = {
     r"account\b.*\b(locked|expired)|password\b.*\bexpired|required to change your password": BecomeFailure(
-        "finds the account locked, or its password expired", "Have the account unlocked, or its password renewed."
+        "reports a locked account or an expired password", "Have the account unlocked, or its password renewed."
     ),
     r"authentication fail|try again|incorrect password|password incorrect": _WRONG_PASSWORD,
     r"password is required|authentication is required|auth\w+ required|no password given": _NO_PASSWORD,
     r"must have a tty|no tty present|(terminal|tty) is required|from a terminal": BecomeFailure(
-        "wants a terminal",
-        "Set timelock_pipelining to false. For sudo, 'Defaults:LOGIN !requiretty' in sudoers does too, with Ansible's"
-        " login.",
+        "requires a terminal",
+        "Set timelock_pipelining to false. Or add 'Defaults:LOGIN !requiretty' to sudoers, for Ansible's login.",
     ),
     r"unknown (user|login)|user \S+ (does not exist|not found)": BecomeFailure(
         "does not know the user to become", "Correct ansible_become_user."
@@ -65,7 +66,8 @@ _FAILURES_BY_PATTERN = {
         "Allow that on the host, as docs/privileges.md shows for sudo, or correct ansible_user.",
     ),
     r"setuid|no new privileges": BecomeFailure(
-        "cannot become root itself", "Have the host's administrator repair it, or set another ansible_become_method."
+        "lacks the privilege to switch users",
+        "Have the host's administrator repair it, or set another ansible_become_method.",
     ),
     r"not found|no such file": BecomeFailure(
         "is not installed, or not on the login's PATH", "Correct ansible_become_method or ansible_become_exe."

@@ -29,7 +29,7 @@ from .node_action import run_on_controller
 
 _PORT_CHECK_SECONDS = 2.0
 _NOT_LISTENING_ADVICE = (
-    "See that the server runs at that port, and that it listens on 127.0.0.1 too, or on all addresses: a forwarded"
+    "Check that the server runs on that port, and that it listens on 127.0.0.1 too, or on all addresses: a forwarded"
     " connection arrives there."
 )
 
@@ -161,7 +161,7 @@ class KubernetesRoute(NetworkRoute):
         if forward.error:
             reason = brief(forward.error.strip().rpartition(": ")[2])
             raise ClusterRouteError(
-                f"Port {target.port} of {target.pod} takes no connection: {reason}.", _NOT_LISTENING_ADVICE
+                f"Port {target.port} of {target.pod} accepts no connection: {reason}.", _NOT_LISTENING_ADVICE
             )
 
 
@@ -172,4 +172,6 @@ def _read_default_namespace(*kubectl: str) -> str:
         answer = run_on_controller(command, "", API_TIMEOUT_SECONDS)
         if not answer.status:
             return answer.output.strip() or "default"
-    raise ClusterRouteError("kubectl does not tell its namespace.", "Set atlasdb_kubernetes_namespace.")
+    raise ClusterRouteError(
+        "The current namespace of kubectl cannot be determined.", "Set atlasdb_kubernetes_namespace."
+    )

@@ -195,9 +195,9 @@ class SshRoute(NetworkRoute):
         return self._run_ssh("there", shlex.join(command))
 
 
-_UNREACHABLE_ADVICE = "Make it reachable."
+_UNREACHABLE_ADVICE = "Make that host reachable by ssh."
 _FORWARDING_ADVICE = (
-    "Let it, for the login that Ansible has on {0}, with AllowTcpForwarding and PermitOpen in sshd_config. Then type"
+    "Allow forwarding for Ansible's login on {0}, with AllowTcpForwarding and PermitOpen in sshd_config. Then type"
     " there: systemctl reload ssh."
 )
-_NO_ROUTE_ADVICE = "Give {0} a route to it, or let it through the firewall. To try it, type: {1}"
+_NO_ROUTE_ADVICE = "Give {0} a route to that server, or open the firewall. To test it, type: {1}"

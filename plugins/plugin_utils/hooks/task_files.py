@@ -131,7 +131,7 @@ class _TaskFiles:
             return
         tasks = self._loader.load_from_file(path, trusted_as_template=True)
         if tasks is not None and not isinstance(tasks, list):
-            raise AnsibleError("it is no list of tasks")
+            raise AnsibleError("it is not a list of tasks")
         around = {"role": role, "variable_manager": self._manager, "loader": self._loader}
         # Ansible finds a file's imports beside it through the parent include.
         keywords = {"ansible.builtin.include_tasks": {"file": path}}

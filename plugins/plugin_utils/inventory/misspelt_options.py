@@ -51,7 +51,7 @@ def find_non_option_variables(origins: list[VariableOrigin]) -> dict[str, str]:
 def format_misspelling_warnings(misspelt: dict[str, tuple[str, str]]) -> list[str]:
     """Return a warning for each variable that looks like a misspelt option."""
     return [
-        printable(f"Warning: {key_name(name)} ({where}) is no option, and is not read. Is {option} meant?")
+        printable(f"Warning: {key_name(name)} ({where}) is unknown, and is ignored. Did you mean {option}?")
         if option
         else _RAW_PARAMS_WARNING
         for name, (option, where) in misspelt.items()

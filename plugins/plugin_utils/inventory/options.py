@@ -134,7 +134,7 @@ def version_warnings(places: list[VariableOrigin]) -> list[str]:
     given = [(place.where, place.variables.get("atlasdb_version")) for place in places]
     return [
         printable(
-            f"Warning: atlasdb_version ({where}) is read as {version}, and may have been written {version}0."
+            f"Warning: atlasdb_version ({where}) is read as {version}, but YAML may have dropped a 0."
             " Write all three parts of the version, such as 0.910.0."
         )
         for where, version in given
