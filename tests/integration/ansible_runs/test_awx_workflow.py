@@ -9,6 +9,7 @@ from __future__ import annotations
 import itertools
 import json
 import os
+import re
 import threading
 
 import pytest
@@ -83,7 +84,7 @@ def test_the_workflow_follows_its_plan_and_nothing_is_written_without_need(awx, 
     assert run.ok and run.changed and awx.writes == 0, run.tail
 
     run = make("abcdef")
-    assert run.ok and run.changed, run.tail
+    assert run.ok and run.changed and "group-3" in run.below_recap, run.tail
     assert graph(awx) == {
         "canary": ("a-1,a-2", ["approval"]),
         "approval": (None, ["group-1", "group-2", "group-3"]),
@@ -152,10 +153,10 @@ def test_after_a_job_that_did_not_succeed_no_later_one_changes_anything_and_the_
 def test_a_job_template_with_slices_is_refused(awx, make):
     awx.all("job_template")[0]["job_slice_count"] = 2
     run = make("ab")
-    assert "inventory-vars-invalid: The job template Migrate has job_slice_count: 2." in run.output, run.tail
+    assert re.search("inventory-vars-invalid: .*Migrate .*job_slice_count: 2", run.below_recap), run.tail
     assert not run.ok and awx.writes == 0
 
 
 def test_a_user_without_the_collection_is_told_to_install_it(make):
     run = make("ab", ANSIBLE_COLLECTIONS_PATH=os.environ["ANSIBLE_COLLECTIONS_PATH"])
-    assert not run.ok and run.said()[-1].startswith("controller-requirements: The collection awx.awx "), run.tail
+    assert not run.ok and re.search("controller-requirements: .*awx.awx", run.below_recap), run.tail

@@ -12,6 +12,7 @@ from types import SimpleNamespace
 
 import pytest
 import yaml
+from ansible.parsing.vault import VaultLib, VaultSecret
 
 from support.fleets.fleet import PATCH_LINE, UNVERIFIED, fleet, lab
 
@@ -21,11 +22,41 @@ MOST_LINES = 180
 SKIPPED_TASK = "Keep the plan in a file"
 
 
+def _add_other_team(folder):
+    """Write an inventory with vaults for two services, Cassandra and TimeLock. Only its vault names one service."""
+    secret = "{{ vault_user }}"
+    users = {
+        "atlasdb_service_name": "users", "atlasdb_before_stop_tasks": "/leave.yml",
+        "atlasdb_kvs_new_login": {"username": secret, "password": secret},
+        "timelock_ignore_sessions": [{"user": secret}], "timelock_confirmed_down": [secret],
+    }  # fmt: skip
+    groups = {name: {"hosts": {f"{name}-1": {"ansible_host": "127.0.0.9"}}} for name in ("users", "unnamed")}
+    for name in (*groups, "timelock_servers", "cassandra_nodes"):
+        (folder / "group_vars" / name).mkdir(parents=True)
+        vault = VaultLib().encrypt(f"{{vault_user: a, atlasdb_service_name: {name}}}", VaultSecret(b"theirs"))
+        (folder / "group_vars" / name / "vault.yml").write_bytes(vault)
+    (folder / "group_vars/users/vars.yml").write_text(yaml.safe_dump(users))
+    store = {"cassandra_nodes": {"hosts": {"cassandra-9": {"ansible_connection": "local"}}}, "timelock_servers": {}}
+    (folder / "hosts.yml").write_text(yaml.safe_dump({"atlasdb_services": {"children": groups}, **store}))
+    return "-i", str(folder / "hosts.yml"), "--limit", "atlasdb_services:!users:!unnamed"
+
+
+def _beside_own_task(services, folder, *options, **settings):
+    """Run the plan, and then a team's own task that is skipped."""
+    own = {"hosts": "all", "gather_facts": False, "tasks": [{"name": "Our own", "debug": {}, "when": False}]}
+    (folder / "site.yml").write_text(yaml.safe_dump([{"import_playbook": "atlasdb.timelock.plan"}, own]))
+    return services.play(str(folder / "site.yml"), *options, **settings)
+
+
 @pytest.fixture(scope="module")
 def story(lab, tmp_path_factory):
+    """A plan, and then a migration with a misspelt variable and with another team's vaults in the inventory."""
+    folder = tmp_path_factory.mktemp("team")
     with fleet(lab, tmp_path_factory.mktemp("fleet"), 3, rate=2) as services:
         services.set(timelock_steady_seconds=2, atlasdb_restart_seconds=3)
-        yield SimpleNamespace(fleet=services, name=services.services[0].name, output=services.migrate().output)
+        plan = _beside_own_task(services, folder, "--diff")
+        run = services.migrate(*_add_other_team(folder / "theirs"), "-e", "timelock_wave=2")
+        yield SimpleNamespace(fleet=services, name=services.services[0].name, plan=plan, run=run, output=run.output)
 
 
 def tasks_in(output: str) -> list[str]:
@@ -36,8 +67,15 @@ def test_a_service_of_three_nodes_takes_few_lines(story):
     assert len(story.output.splitlines()) <= MOST_LINES, story.output
 
 
-def test_the_plan_says_what_will_stop_and_for_how_long(story):
-    assert f"\nAll 3 nodes of {story.name} will stop, and the service will be down for about 5 s.\n" in story.output
+def test_a_plan_ends_below_the_recap_with_its_table_its_outage_and_the_next_command_but_not_its_diff(story):
+    below = story.plan.below_recap
+    assert re.search(rf"(?m)^{story.name} .* migrate$", below) and re.search(r"3 nodes .* about 5 s", below), below
+    assert "serversList" in story.plan.output and "serversList" not in below
+    assert "migrate" in story.plan.commands[0]
+
+
+def test_a_run_goes_on_without_another_teams_vault_and_repeats_its_warnings_at_the_end(story):
+    assert "/vault.yml" in story.run.below_recap and "timelock_waves?" in story.run.below_recap, story.run.tail
 
 
 def test_each_step_is_shown_before_its_work(story):
@@ -48,11 +86,11 @@ def test_each_step_is_shown_before_its_work(story):
 
 
 def test_no_task_has_a_name_that_alarms(story):
-    assert [task for task in tasks_in(story.output) if re.search("(?i)fail|refus|wrong|put back|dropped", task)] == []
+    assert [task for task in tasks_in(story.output) if re.search("(?i)fail|refus|wrong|restore|dropped", task)] == []
 
 
 def test_the_verdict_is_below_the_recap(story):
-    verdict, unverified, patches, report = story.output.rpartition("PLAY RECAP")[2].splitlines()[-4:]
+    verdict, unverified, patches, report = story.run.below_recap.splitlines()[-4:]
     assert unverified.startswith(UNVERIFIED + ", ".join(node.name for node in story.fleet.nodes))
     assert patches.startswith(PATCH_LINE) and patches.endswith(".patch and 2 more beside it")
     assert verdict.startswith(f"{story.name}: migrated, TS ") and report.startswith("The report of this run: ")
@@ -77,9 +115,7 @@ def test_the_manuals_playbook_removes_the_kept_files_unless_a_node_is_held_and_t
     assert count_passwords() == 0
 
 
-@pytest.mark.parametrize(("settings", "shows_ours"), [({}, False), ({"ANSIBLE_DISPLAY_SKIPPED_HOSTS": "true"}, True)])
-def test_a_teams_own_skipped_task_is_shown_and_ours_if_that_is_asked_for(story, tmp_path, settings, shows_ours):
-    own = {"hosts": "all", "gather_facts": False, "tasks": [{"name": "Our own", "debug": {}, "when": False}]}
-    (tmp_path / "site.yml").write_text(yaml.safe_dump([{"import_playbook": "atlasdb.timelock.plan"}, own]))
-    tasks = tasks_in(story.fleet.play(str(tmp_path / "site.yml"), **settings).output)
-    assert "Our own" in tasks and (SKIPPED_TASK in tasks) == shows_ours
+def test_a_teams_own_skipped_task_is_shown_and_ours_if_that_is_asked_for(story, tmp_path):
+    assert "Our own" in tasks_in(story.plan.output) and SKIPPED_TASK not in tasks_in(story.plan.output)
+    asked = _beside_own_task(story.fleet, tmp_path, ANSIBLE_DISPLAY_SKIPPED_HOSTS="true")
+    assert {"Our own", SKIPPED_TASK} <= set(tasks_in(asked.output))

@@ -21,7 +21,7 @@ __all__ = ["lab"]
 REFUSAL = "The balancer takes nobody"
 NOT_ALLOWED = "meta: end_host is not allowed in a hook"
 TOLD = "{{ told }}.yml"
-TABLE = "Show what would be done"
+TABLE = "Show the plan"
 MODULE = """\
 from ansible.module_utils.basic import AnsibleModule
 AnsibleModule({}).exit_json(ansible_facts={"pool": "web"})

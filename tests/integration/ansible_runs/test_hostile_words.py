@@ -18,7 +18,7 @@ from support.node_parts.host import Host
 __all__ = ["opened"]
 
 SAID = "\x1b[2J\x1b]0;owned\x07{{ 7 * 7 }}"
-FOLDERS = ["-x $(touch pwned) `touch pwned`;touch pwned&&'\" {{ 7 * 7 }}*[a]", "--help", "é ü %s%%n #a\\nb ~"]
+FOLDERS = ["-x $(touch pwned) `touch pwned`;touch pwned&&'\" {{ 7 * 7 }}*[a] é ü %s%%n #a\\nb ~", "--help"]
 
 
 @pytest.mark.parametrize("manager", ["sls", "command"])

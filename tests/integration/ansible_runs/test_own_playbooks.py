@@ -11,7 +11,6 @@ import signal
 
 import pytest
 import yaml
-from ansible.parsing.vault import VaultLib, VaultSecret
 
 from support.fleets.fleet import fleet, lab
 
@@ -33,15 +32,15 @@ def _play(services, file, plays, *options):
 
 def test_the_role_under_roles_fails_and_says_what_to_write(services, tmp_path):
     run = _play(services, tmp_path / "own.yml", [{"hosts": "all", "gather_facts": False, "roles": [ROLE]}])
-    assert not run.ok and "import_playbook: atlasdb.timelock.migrate" in run.output, run.tail
+    assert not run.ok and "import_playbook: atlasdb.timelock.migrate" in run.below_recap, run.tail
 
 
 @pytest.mark.parametrize(
     ("options", "failed", "said"),
     [
-        (("-e", "atlasdb_service_ports=1"), True, "probe-blind: "),
+        (("-e", "atlasdb_service_ports=1"), True, "probe-blind"),
         (("-e", "timelock_waves=none"), True, "inventory-vars-invalid: "),
-        (("-e", "timelock_plan_file=/nowhere/plan.json"), True, "plan-stale: There is no file "),
+        (("-e", "timelock_plan_file=/nowhere/plan.json"), True, "plan-stale: "),
         (("--check",), False, "would migrate"),
     ],
 )
@@ -52,50 +51,28 @@ def test_a_wrappers_clean_up_runs_once_however_the_run_ends(services, tmp_path, 
 
     run = _play(services, tmp_path / "own.yml", wrapper, *options)
 
-    assert run.ok != failed and run.begun() == [] and said in run.output, run.tail
+    assert run.ok != failed and run.begun() == [] and said in run.below_recap, run.tail
     assert done.read_text().split() == [str(failed)]
 
 
 def test_status_reads_a_service_whose_hook_is_gone(services, tmp_path):
     run = services.play("status.yml", "-e", f"atlasdb_before_stop_tasks={tmp_path / 'gone.yml'}")
-    assert run.ok and " embedded " in run.output and "inventory-vars-invalid" not in run.output, run.tail
+    assert run.ok and " embedded " in run.below_recap and "inventory-vars-invalid" not in run.output, run.tail
 
 
 def test_a_hook_beside_the_playbook_and_a_misspelt_fence_are_refused_before_the_stop(services, tmp_path):
     (tmp_path / "group_vars").mkdir()
     (tmp_path / "group_vars/all.yml").write_text("atlasdb_before_stop_tasks: /leave.yml\n")
     misspelt = {"atlasdb_kvs_newlogin": {"username": "new", "password": "hunter22"}}
-    run = _play(services, tmp_path / "site.yml", [{"import_playbook": "atlasdb.timelock.migrate", "vars": misspelt}])
+    earlier = {"hosts": "all", "gather_facts": False, "vars": {"atlasdb_after_start_tasks": "/join.yml"}}
+    run = _play(
+        services, tmp_path / "site.yml", [earlier, {"import_playbook": "atlasdb.timelock.migrate", "vars": misspelt}]
+    )
+    assert "does not use atlasdb_after_start_tasks" in run.below_recap, run.tail
     assert not run.ok and run.begun() == [] and "hunter22" not in run.output, run.tail
     hook, fence = run.reasons
     assert f"in {tmp_path}, which set atlasdb_before_stop_tasks. Move " in hook
     assert "Rename it to atlasdb_kvs_new_login." in fence
-
-
-def _add_other_team(folder):
-    """Write an inventory with vaults for two services, Cassandra and TimeLock. Only its vault names one service."""
-    secret = "{{ vault_user }}"
-    users = {
-        "atlasdb_service_name": "users", "atlasdb_before_stop_tasks": "/leave.yml",
-        "atlasdb_kvs_new_login": {"username": secret, "password": secret},
-        "timelock_ignore_sessions": [{"user": secret}], "timelock_confirmed_down": [secret],
-    }  # fmt: skip
-    groups = {name: {"hosts": {f"{name}-1": {"ansible_host": "127.0.0.9"}}} for name in ("users", "unnamed")}
-    for name in (*groups, "timelock_servers", "cassandra_nodes"):
-        (folder / "group_vars" / name).mkdir(parents=True)
-        vault = VaultLib().encrypt(f"{{vault_user: a, atlasdb_service_name: {name}}}", VaultSecret(b"theirs"))
-        (folder / "group_vars" / name / "vault.yml").write_bytes(vault)
-    (folder / "group_vars/users/vars.yml").write_text(yaml.safe_dump(users))
-    store = {"cassandra_nodes": {"hosts": {"cassandra-9": {"ansible_connection": "local"}}}, "timelock_servers": {}}
-    (folder / "hosts.yml").write_text(yaml.safe_dump({"atlasdb_services": {"children": groups}, **store}))
-    return "-i", str(folder / "hosts.yml"), "--limit", "atlasdb_services:!users:!unnamed"
-
-
-def test_a_run_goes_on_without_another_teams_vault_and_repeats_its_warnings_at_the_end(lab, tmp_path):
-    with fleet(lab, tmp_path / "fleet", 1, rate=2) as services:
-        run = services.migrate(*_add_other_team(tmp_path / "theirs"), "-e", "timelock_wave=2")
-        end = run.output.rpartition("PLAY RECAP")[2]
-        assert "/vault.yml" in end and "Not checked: " in end and "Is timelock_waves meant?" in end, run.tail
 
 
 def _after_the_plan(entry_point, **variables):

@@ -7,12 +7,13 @@ from __future__ import annotations
 
 import json
 import os
-import subprocess
+from pathlib import Path
 
 import pytest
 import yaml
 
 from lab import playbooks
+from support.fleets.fleet import Run
 from support.machine.awx_here import collections_path
 
 LINES = ['orders  "embedded", migrate', "", "users   \x1b[2J"]
@@ -24,11 +25,10 @@ def say(tmp_path):
     def output(*arguments: str, **settings: str) -> str:
         play = {"hosts": "all", "gather_facts": False, "tasks": [{"atlasdb.timelock.say": {"lines": LINES}}]}
         (tmp_path / "say.yml").write_text(yaml.safe_dump([play]))
-        return subprocess.run(
-            ["ansible-playbook", "-i", "node.invalid,", tmp_path / "say.yml", *arguments],
-            env=playbooks.environment(ANSIBLE_FORCE_COLOR="0", **settings),
-            stdin=subprocess.DEVNULL, capture_output=True, text=True, check=True,
-        ).stdout  # fmt: skip
+        command = playbooks.command(Path("node.invalid,"), str(tmp_path / "say.yml"), *arguments)
+        run = Run(tmp_path / "run", command, (), settings).wait()
+        assert run.ok, run.tail
+        return run.output
 
     return output
 

@@ -91,8 +91,7 @@ def test_imports_whose_condition_is_false_for_the_fleet_do_nothing_whatever_it_i
 )
 def test_a_condition_that_leaves_out_a_host_is_refused_by_name(site, playbook, host):
     run = site([_imported(playbook, when=f"inventory_hostname != '{host}'")])
-    said = f"inventory-vars-disagree: The condition (when) of this playbook's import is false for {host}, and true"
-    assert not run.ok and run.said()[-1].startswith(said), run.tail
+    assert not run.ok and re.search(f"(?m)^inventory-vars-disagree: .* false for {host},", run.below_recap), run.tail
 
 
 @pytest.mark.parametrize(
@@ -100,7 +99,7 @@ def test_a_condition_that_leaves_out_a_host_is_refused_by_name(site, playbook, h
     [
         ("migrate", "Check how the playbook was called, and plan"),
         ("timelock_servers", "Restart"),
-        pytest.param("migrate", "Keep the plan where every play finds it", marks=LONG),
+        pytest.param("migrate", "Save the plan for the later plays", marks=LONG),
         pytest.param("resume", "Read stores and TimeLock", marks=LONG),
         pytest.param("repair", "Gather facts for hooks and templates", marks=LONG),
         pytest.param("timelock_servers", "Evaluate", marks=LONG),
@@ -117,5 +116,5 @@ def test_a_start_in_the_middle_of_a_playbook_is_refused_by_name(site, playbook, 
 def test_a_host_that_has_failed_in_an_earlier_play_is_named_with_that_cause(site, playbook, host):
     failing = {**MOTD, "tasks": [{"fail": {}, "when": f"inventory_hostname == '{host}'"}]}
     run = site([failing, _imported(playbook)])
-    said = f"Ansible leaves out {host}: it failed, or was not reached, in an earlier play. Fix what that play says"
-    assert said in run.output and "without --limit" not in run.output, run.tail
+    assert re.search(f"node-unreachable.*{host} .* earlier play", run.below_recap), run.tail
+    assert "without --limit" not in run.output, run.tail

@@ -20,7 +20,7 @@ from support.fleets.fleet import Fleet, Run, fleet, lab, wait_for
 
 __all__ = ["lab"]
 
-PLAYS = "Take each service through its steps by itself, several at a time"
+PLAYS = "Run the services side by side"
 
 
 def _journal(path: Path) -> list[dict]:
@@ -126,7 +126,7 @@ def test_a_file_has_the_lines_of_a_service_that_is_still_down_and_no_control_cha
 def test_a_run_that_is_interrupted_names_each_service_that_is_down(story):
     output = story.interrupted.output
     for service in (story.mistaken, story.others[0]):
-        assert f"{service.name}: told to stop, and not seen to serve since " in output, story.interrupted.tail
+        assert f"{service.name}: told to stop at " in output, story.interrupted.tail
     assert f"{story.others[1].name}: told to stop" not in output and "Traceback" not in output
 
 

@@ -28,7 +28,7 @@ pytestmark = pytest.mark.long("faults")
 PLUGINS = Path(__file__).parent / "side_by_side"
 PATIENCE_SECONDS = 300
 SECRET = "what-no-log-hides"
-OF_THE_WAY = re.compile("Take each service through its steps by itself|^Hand over$")
+OF_THE_WAY = re.compile("Run the services side by side|^Migrate$")
 """The tasks that start the steps, which differ."""
 
 HOOK = f"""
