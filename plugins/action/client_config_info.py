@@ -123,9 +123,7 @@ class ActionModule(Rendering, NodeAction):
         look["unseen_tasks"] = [finding.found for finding in hooks if finding.kind is UNCHECKED]
         hook_warnings = [finding.found for finding in warnings]
         if moved and self._would_stop(look, task_vars) and not self._is_resume_or_abort(task_vars):
-            found = (
-                f"{describe_missing_private_apis(moved)}. A failing hook could then end the run while nodes are down."
-            )
+            found = f"{describe_missing_private_apis(moved)}. A failing hook could end the run with nodes down."
             refusal = Refusal("controller-requirements", found, "Install an earlier release of ansible-core.")
             look["problems"] = [*look["problems"], refusal.as_data()]
         elif moved:

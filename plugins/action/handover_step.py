@@ -30,9 +30,7 @@ class ActionModule(OperationAction):
             return handover_step(options, self.caller(task_vars), gather_readings(known, nodes) if nodes else None)
         if not isinstance(task_vars.get("timelock_settings"), dict):
             do = "Set the module's option 'known', or run one of the collection's playbooks."
-            return Refusal(
-                "inventory-vars-invalid", "handover_step was called outside a run of the collection.", do
-            ).result()
+            return Refusal("inventory-vars-invalid", "handover_step was called outside a run.", do).result()
         return handover_step(
             options, self.caller(task_vars), mask_secrets_in_result(_collect_registered_results(task_vars))
         )

@@ -32,9 +32,7 @@ class BecomeFailure(NamedTuple):
 
 _HOW_TO_GIVE_PASSWORD = "with --ask-become-pass, or in ansible_become_password from a vault"
 _WRONG_PASSWORD = BecomeFailure("has not accepted the password", f"Give the right password, {_HOW_TO_GIVE_PASSWORD}.")
-_NO_PASSWORD = BecomeFailure(
-    "requires a password", f"Give the password {_HOW_TO_GIVE_PASSWORD}, or allow passwordless become."
-)
+_NO_PASSWORD = BecomeFailure("requires a password", f"Give it {_HOW_TO_GIVE_PASSWORD}, or allow passwordless become.")
 _TAKES_NO_PASSWORD = BecomeFailure(
     "requires a password, which Ansible cannot give to this method",
     "Allow passwordless become, such as by a polkit rule, or set another ansible_become_method.",
@@ -66,8 +64,7 @@ _FAILURES_BY_PATTERN = {
         "Allow that on the host, as docs/privileges.md shows for sudo, or correct ansible_user.",
     ),
     r"setuid|no new privileges": BecomeFailure(
-        "lacks the privilege to switch users",
-        "Have the host's administrator repair it, or set another ansible_become_method.",
+        "cannot switch users", "Have the host's administrator repair it, or set another ansible_become_method."
     ),
     r"not found|no such file": BecomeFailure(
         "is not installed, or not on the login's PATH", "Correct ansible_become_method or ansible_become_exe."

@@ -53,9 +53,7 @@ _API_PATHS_BY_RESOURCE = {"endpointslices": "apis/discovery.k8s.io/v1"}
 _DATA_CHANNEL, _ERROR_CHANNEL = 0, 1
 """The channels of a forwarded port. A message begins with its channel, and the first of each has only the port."""
 _MAX_READ_BYTES = 1 << 15
-_UNREACHABLE_ADVICE = (
-    "Check that kubectl reaches the cluster from the controller, and check atlasdb_kubernetes_context."
-)
+_UNREACHABLE_ADVICE = "Check that kubectl reaches the cluster from here, and check atlasdb_kubernetes_context."
 _HTTP_PROXY_ADVICE = (
     "Use a controller that reaches the API directly, or a local tunnel to it as the kubeconfig's server. Or reach the"
     " stores and TimeLock through timelock_via."

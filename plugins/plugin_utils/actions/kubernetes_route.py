@@ -172,6 +172,4 @@ def _read_default_namespace(*kubectl: str) -> str:
         answer = run_on_controller(command, "", API_TIMEOUT_SECONDS)
         if not answer.status:
             return answer.output.strip() or "default"
-    raise ClusterRouteError(
-        "The current namespace of kubectl cannot be determined.", "Set atlasdb_kubernetes_namespace."
-    )
+    raise ClusterRouteError("The namespace of kubectl is unknown.", "Set atlasdb_kubernetes_namespace.")
