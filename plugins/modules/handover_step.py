@@ -168,7 +168,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Read TS
+- name: Read the final bound
   atlasdb.timelock.handover_step:
     step: read
   register: timelock_bound

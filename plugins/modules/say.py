@@ -23,6 +23,12 @@ options:
     type: bool
     default: false
     version_added: 0.6.0
+  verdict:
+    description: Lines to show below the recap. If they equal O(lines), a playbook called directly shows them once.
+    type: list
+    elements: str
+    default: []
+    version_added: 1.0.0
 extends_documentation_fragment:
   [atlasdb.timelock.attributes, atlasdb.timelock.roles_only, atlasdb.timelock.attributes.read_only]
 """

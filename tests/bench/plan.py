@@ -23,8 +23,8 @@ from lab.layout import DEFAULT_VERSION
 from lab.service import Service
 from support.fleets.fleet import Fleet, fleet, new_lab
 
-LOOK = "Look at the node and its configuration"
-TURN = "Hand over"
+LOOK = "Inspect the node and its configuration"
+TURN = "Migrate"
 VERDICT = "Evaluate how every service ended"
 MOVED = 5
 LARGE = 1000

@@ -415,7 +415,7 @@ The nodes and their proofs:
       this only for a service that is already on TimeLock;
     - `atlasdb_service_manager: command` without a working command or pid file. Commands run without a shell, so wrap
       `&&`, `>` or `$(...)` in `/bin/sh -c 'COMMAND'`;
-    - a pid file that names a [foreign process](procedures.md#hold-stop-prove-offline), such as a supervisor, or has
+    - a pid file that names a [foreign process](procedures.md#hold-and-stop-the-nodes), such as a supervisor, or has
       a pid from inside a container;
     - a systemd user unit or a rootless container without `atlasdb_manager_user`, or a container with `--rm`;
     - `/proc` mounted with `hidepid`, and a task that does not run as root;

@@ -30,7 +30,7 @@ SECRETS = {f"vault_{name}_password": "secret" for name in ("orders", "orders_2",
 def options(role):
     """What the role says of its variables, without their defaults, which are its own templates."""
     specs = yaml_load((ROOT / f"roles/{role}/meta/argument_specs.yml").read_text(encoding="utf-8"))
-    (entry,) = specs["argument_specs"].values()
+    *_procedures, entry = specs["argument_specs"].values()
     return {
         name: {key: value for key, value in spec.items() if key in {"type", "elements", "choices", "required"}}
         for name, spec in entry["options"].items()

@@ -84,7 +84,7 @@ def saying(method: str, words: str, found: str, do: str, **more) -> Case:
 
 
 NOT_ALLOWED = ("does not allow this login to run /bin/sh as that user", "docs/privileges.md")
-WANTS_PASSWORD = ("wants a password", "--ask-become-pass")
+WANTS_PASSWORD = ("requires a password", "--ask-become-pass")
 CASES = {
     **{f"{method}-ends": refusing(method, "exit 1") for method in METHODS},
     "sudo-not-listed": Case(
@@ -100,7 +100,7 @@ RARER_CASES = {
     "echoed": Case("pmrun", "ask 'Enter UPM user password:'; echo $ANSWER; exit 1", '"********"', "right password", 1),
     "sudo-rs-denies": saying("sudo", "sudo-rs: I'm sorry ops. I'm afraid I can't do that", *NOT_ALLOWED),
     "sudo-rs-local": saying("sudo", "interactive authentication is required", *WANTS_PASSWORD, connection="local"),
-    "sudo-rs-asks": Case("sudo", 'ask "[sudo: $PROMPT] Password: "', "asks in words", "ansible_become_exe"),
+    "sudo-rs-asks": Case("sudo", 'ask "[sudo: $PROMPT] Password: "', "shows a prompt", "ansible_become_exe"),
     "sudo-no-password": saying("sudo", "sudo: a password is required", *WANTS_PASSWORD),
     "sudo-no-terminal": saying("sudo", "sudo: sorry, you must have a tty to run sudo", "terminal", "requiretty"),
     "sudo-no-user": saying("sudo", "sudo: unknown user orders", "the user to become", "ansible_become_user"),

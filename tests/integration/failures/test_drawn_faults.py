@@ -64,7 +64,7 @@ def watch(services: Fleet, run: Run) -> dict[str, set[str]]:
         if has_ended:
             break
         time.sleep(0.3)
-    looks = [event["at"] for event in run.events if event.get("name") == "Look at the node and its configuration"]
+    looks = [event["at"] for event in run.events if event.get("name") == "Inspect the node and its configuration"]
     since = max([at for at, _states in samples if at < looks[-1]], default=0)
     return {node.name: {states[node.name] for at, states in samples if at >= since} for node in services.nodes}
 

@@ -96,7 +96,7 @@ def migrate_until_they_die(services: Fleet, nodes: list) -> Run:
         last_step = max(event["at"] for event in run.events if event.get("step") == STEPS[-1])
         for node in nodes:
             failed_starts.die(node)
-    looks = [event["at"] for event in run.events if event.get("name") == "Look at the node and its configuration"]
+    looks = [event["at"] for event in run.events if event.get("name") == "Inspect the node and its configuration"]
     assert looks[-1] - last_step >= STEADY["timelock_steady_seconds"], run.tail
     return run
 
@@ -153,6 +153,6 @@ def test_what_a_subscriber_needs_after_an_automatic_rollback_is_asked_for_and_on
         failed_starts.fail(services.nodes[0])
         run = services.play("migrate.yml")
         assert "a failed start triggers a rollback" in run.output
-        *_in_ansibles_error, need = re.findall(r"(?m)^  Also: (.*)", screen(run))
+        (need,) = re.findall(r"(?m)^  Also: (.*)", screen(run))
         publisher.follow(need)
         publisher.assert_subscribers_go_on()

@@ -99,8 +99,10 @@ def test_the_run_says_first_that_the_service_is_up_and_its_report_has_the_outage
         run = services.play("migrate.yml")
 
         assert not list(services.reports.glob("*.patch")) and PATCH_LINE not in run.output
-        first, *_more = run.said("Fail the hosts of every service that is not migrated")
+        first, *_more = run.said("Mark each unsuccessful service as failed")
         assert not run.ok and first.startswith(f"{service.name} is up. It is not migrated"), run.tail
+        assert failed_starts.CAUSE in run.below_recap and run.output.count(failed_starts.CAUSE) <= 4, run.output
+        assert all(len(line) <= 1000 for line in run.output.splitlines() if "ansible-playbook " not in line)
         assert done.read_text().split() == ["ran", "ran"]
         services.assert_as_before()
         # The rollback has closed the store, with a further column.

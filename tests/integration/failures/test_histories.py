@@ -117,7 +117,7 @@ def test_the_last_run_leaves_a_patch_for_each_node_whose_file_has_changed(
         assert file.read_bytes() == host.content
 
 
-@pytest.mark.kills_at("Have that file permitted")
+@pytest.mark.kills_at("Get a permit for the former list")
 @pytest.mark.parametrize("call", range(6))
 def test_a_run_that_is_killed_while_it_gives_a_node_its_former_list_is_gone_on_with(call):
     events = Event("break_start", ONE, "node_by_node"), Event("kill", None, "put_back", call)

@@ -20,7 +20,7 @@ from support.machine import mounts
 
 __all__ = ["lab"]
 
-LOOK = "Look at the node and its configuration"
+LOOK = "Inspect the node and its configuration"
 
 
 def ended_by(number: signal.Signals, run: Run) -> Run:
@@ -79,7 +79,7 @@ def test_a_run_that_is_interrupted_while_it_looks_at_the_nodes_says_that_it_has_
         run = services.begin("migrate.yml")
         wait_for(lambda: any(event.get("task") == LOOK for event in run.events), "the look's result")
         ended_by(signal.SIGTERM, run)
-        assert "The run was interrupted. It has stopped and started nothing." in run.last_screen, run.tail
+        assert "The run was interrupted. It has not stopped or started any node." in run.last_screen, run.tail
         assert run.commands[0].endswith("status.yml") and run.begun() == []
 
 

@@ -144,7 +144,7 @@ def test_ways_back_killed_past_each_effect_leave_what_the_next_one_finishes(lab,
             if moment.startswith(("after-reverse_configure", "after-reverse_restore")):
                 reasons = services.refused(asked=(service.name,)).reasons
                 assert any(": reverse-unfinished: " in reason for reason in reasons), reasons
-                rows = services.play("status.yml").said("Show where every service is")
+                rows = services.play("status.yml").said("Show the state of every service")
                 assert re.search(rf" rolling back\b.*/resume.yml --limit {service.name}$", rows[1]), rows
         run = services.play("reverse.yml")
         assert run.ok, run.tail
@@ -166,7 +166,7 @@ def test_runs_killed_past_each_effect_of_putting_back_leave_what_the_next_one_pu
         services.assert_as_before()
 
 
-@pytest.mark.kills_at("Choose what to do, and raise the bound where an invalidation may still be under way")
+@pytest.mark.kills_at("Choose the recovery, and cancel a pending invalidation")
 @pytest.mark.long("kills")
 def test_runs_killed_around_raising_the_bound_of_a_lost_invalidation_leave_what_the_next_one_finishes(lab, tmp_path):
     with fleet(lab, tmp_path, 2) as services, lost_invalidations(services) as lost:

@@ -52,7 +52,7 @@ def test_what_has_come_up_since_the_plan_is_refused_in_one_sentence_by_a_service
         (told,) = [line for line in refused.verdict if line.startswith(f"{first.service.name}: in step ")]
         assert "in step 'prepare': node-unhealthy-before: " in told and second.name in told
         failed = [(event["host"], event["task"]) for event in refused.events if event.get("outcome") == "failed"]
-        assert len([task for _host, task in failed if not task.startswith("Fail the hosts")]) == 1, failed
+        assert len([task for _host, task in failed if not task.startswith("Mark ")]) == 1, failed
         second.start()
         second.wait_healthy()
         services.assert_as_before()

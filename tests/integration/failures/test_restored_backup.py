@@ -40,7 +40,7 @@ def _empty_punch_table(services: Fleet, service: Service) -> None:
 def _says(services: Fleet, service: Service, *words: str) -> bool:
     """Whether status.yml ends well, having said of the service all of `words` in its row."""
     run = services.play("status.yml", *FRESH)
-    (row,) = [line for line in run.said("Show where every service is") if line.startswith(f"{service.name} ")]
+    (row,) = [line for line in run.said("Show the state of every service") if line.startswith(f"{service.name} ")]
     assert all(f" {word}" in row for word in words), run.tail
     return run.ok
 

@@ -193,7 +193,7 @@ def test_a_run_and_its_printed_command_stay_in_production_when_the_operator_turn
 
         refused = services.type(command)
 
-        assert not refused.ok and "leads to another cluster" in refused.output, refused.tail
+        assert not refused.ok and "points to a different cluster" in refused.output, refused.tail
 
         kubeconfig.write_text(turned)
         typed = services.type(command)

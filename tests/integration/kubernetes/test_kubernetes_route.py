@@ -115,7 +115,7 @@ def test_a_named_target_port_is_that_of_the_pod_and_what_does_not_listen_on_loop
                 assert received.read(len(sent)) == sent, "a connection outlives the reset of another"
             assert route.diagnose_unreachable("echo", 80) is None
             obstacle = route.diagnose_unreachable("echo", 81)
-    assert f"Port 7002 of the pod echo-0 in {inside.namespace} takes no connection" in obstacle.found
+    assert f"Port 7002 of the pod echo-0 in {inside.namespace} accepts no connection" in obstacle.found
     assert "127.0.0.1" in obstacle.do
 
 

@@ -140,7 +140,7 @@ def test_a_cluster_is_founded_and_services_move_there_and_back_with_the_listed_r
 
     run = fleet.play("timelock_servers.yml")
 
-    assert run.ok and run.said("Say what was proved"), run.tail
+    assert run.ok and run.said("Show the state of the cluster"), run.tail
     for host in fleet.lab.timelock.hosts:
         assert (host.root / "srv/timelock/sqlite/sqliteData.db").exists()
         assert not (host.root / "opt/timelock/var/data/paxos").exists()

@@ -21,7 +21,7 @@ from support.fleets.fleet import ACTIVE, fleet, lab
 
 __all__ = ["lab"]
 
-SHUT_OUT = "Shut out the old login, and end its sessions"
+SHUT_OUT = "Disable the old login, and end its sessions"
 
 
 class Logins:

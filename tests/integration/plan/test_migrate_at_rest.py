@@ -57,9 +57,9 @@ def test_a_run_that_starts_at_a_dangerous_task_does_nothing(services, task):
 
 
 def test_a_run_that_starts_after_the_plan_says_to_run_the_whole_playbook(one):
-    run = one.play("migrate.yml", "--start-at-task", "Hand over")
+    run = one.play("migrate.yml", "--start-at-task", "Migrate")
     assert not run.ok and run.begun() == []
-    assert "as with --start-at-task" in run.output and "undefined" not in run.output, run.tail
+    assert "by --start-at-task" in run.output and "undefined" not in run.output, run.tail
 
 
 def test_a_limit_lists_the_nodes_of_its_service_alone(services):

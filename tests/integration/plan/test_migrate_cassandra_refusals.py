@@ -151,7 +151,7 @@ def two(lab, tmp_path):
 
 
 def test_side_by_side_a_passing_connection_of_the_controller_refuses_no_service(two):
-    moment = "before-prepare-Look-at-who-is-connected-on-the-hosts-of-the-store"
+    moment = "before-prepare-List-the-connections-on-the-hosts-of-the-store"
     two.set(timelock_side_by_side=2, timelock_waves=[2], timelock_session_wait=PATIENCE_SECONDS)
     with two.paused(moment) as run:
         session = two.lab.cassandra[CASSANDRA].connect()

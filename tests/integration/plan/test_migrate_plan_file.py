@@ -185,7 +185,7 @@ def test_a_service_is_put_back_when_its_time_is_used_up(story):
 
 def test_a_service_that_is_refused_can_be_left_out_and_one_with_a_template_of_its_own_is_moved(story):
     assert f"{story.blind.name}: left out (probe-blind)" in story.applied.verdict, story.applied.tail
-    said = story.applied.said("Show what would be done")
+    said = story.applied.said("Show the plan")
     assert said[said.index(f"{story.blind.name} left out:") + 1].startswith(f"{story.blind.name}: probe-blind: ")
     assert list(story.modes.values()) == ["leader", "leader", "timelock", "embedded", "embedded"]
 
@@ -212,5 +212,5 @@ def test_a_report_is_no_condition_of_a_run(story):
 def test_of_two_playbooks_in_one_call_the_second_does_nothing(story):
     """What Ansible remembers of the first would stand for what the second finds."""
     assert not story.again.ok, story.again.tail
-    assert "plan-stale: Another playbook that changes services ran before this one" in story.again.output
+    assert "plan-stale: This ansible-playbook call has already run" in story.again.output
     story.fleet.assert_migrated()

@@ -130,7 +130,9 @@ def test_status_names_each_and_says_what_to_type_or_to_look_up_and_alarms_for_wh
     run, services, _before, _after = status
     service, code = mistakes.services[name].name, MISTAKES[name].code
     told = services[service]["status"]
-    assert any(line.startswith(f"{service}: {code}: ") for line in run.said("Show where every service is")), run.tail
+    assert any(line.startswith(f"{service}: {code}: ") for line in run.said("Show the state of every service")), (
+        run.tail
+    )
     assert code in told["codes"]
     assert told["do"] in [f"see {found}" for found in told["codes"]] + ["repair.yml"], told
     wrong = bool(set(told["codes"]) & set(MUST_NOT_BE)) and told["state"] != "by hand" or name in VANISHED

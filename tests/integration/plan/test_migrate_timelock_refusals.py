@@ -168,7 +168,7 @@ def test_a_namespace_that_was_fast_forwarded_too_far_is_refused_by_the_plan(lab,
 @pytest.mark.refuses("node-not-on-timelock")
 def test_a_node_that_serves_and_takes_no_timestamps_is_not_on_timelock(lab, tmp_path):
     """It is suspended once it serves, which leaves it its connections, and what it took until then is not told."""
-    asking = moment_of("before", "restart_first", "See whether it takes timestamps from TimeLock")
+    asking = moment_of("before", "restart_first", "Check that the node takes timestamps from TimeLock")
     suspended = threading.Event()
     still = _fresh_timestamps(lambda real, before: 1 if suspended.is_set() else real)
     with fleet(lab, tmp_path, 1) as services, proxies(lab.settings.timelock_urls, still) as urls:

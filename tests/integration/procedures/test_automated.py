@@ -18,7 +18,7 @@ NO_MIGRATION = "0.250.0"
 """A client on PostgreSQL that says so in its log, and leaves the store as it is."""
 
 CLIENT_LOG = "{{ atlasdb_config_path | dirname | dirname }}/log/{{ atlasdb_service_name }}.log"
-WAITING = "Wait until it has invalidated the store, and takes timestamps from TimeLock"
+WAITING = "Wait until the node has invalidated the bound and uses TimeLock"
 
 
 @pytest.mark.long("faults")

@@ -209,7 +209,7 @@ def test_check_mode_says_what_would_be_done_and_changes_not_one_byte(story):
 
 def test_a_plan_shows_how_the_configuration_files_would_change(story):
     """In plain lines, once for all nodes whose files change alike."""
-    lines = story.runs["check"].said("Show what would be done")
+    lines = story.runs["check"].said("Show the plan")
     lines = lines[[line[:3] for line in lines].index("---") - 1 :]
     heads = [line.removesuffix(":") for line in lines if line[:1] not in "+-@ "]
     assert sorted(node for head in heads for node in head.split(", ")) == [node.name for node in story.fleet.nodes]
@@ -318,7 +318,7 @@ def test_an_automation_controller_is_told_how_each_service_ended(story):
 def test_what_is_not_verified_is_said_in_the_plan_and_in_the_report(story):
     stores = [f"the store of {service.name}" for service in story.fleet.services]
     for name in ("check", "one", "all"):
-        warned = "".join(story.runs[name].said("Show what would be done"))
+        warned = "".join(story.runs[name].said("Show the plan"))
         named = stores[:1] if name == "one" else stores
         assert f"certificates are not verified of {', '.join(['TimeLock', *named])} (" in warned, name
     for service in story.fleet.services:
@@ -354,7 +354,7 @@ def test_no_secret_is_in_any_output_log_diff_journal_report_record_or_command_li
     said = [run.output for run in (*story.runs.values(), story.rehearsal.run)]
     said += [path.read_text() for path in story.fleet.reports.iterdir()]
     assert len(said) > len(story.runs) + 1
-    assert "Hold, stop, prove offline" in story.log.read_text()
+    assert "Hold and stop the nodes" in story.log.read_text()
     lab = story.fleet.lab
     folders = (lab.layout.services, lab.layout.timelock, *(cluster.folder for cluster in lab.cassandra.values()))
     logs = [path for folder in folders for path in folder.rglob("*") if path.suffix in (".log", ".jsonl")]
@@ -408,7 +408,7 @@ def test_clients_migrate_themselves_one_node_first_and_no_timestamp_ever_went_ba
     events = story.runs["forward"].events
     assert "own_migration" in [event["step"] for event in events if event["event"] == "task"]
     effects = [event["task"] for event in events if event["event"] == "result" and event["changed"]]
-    assert not any("Invalidate the store at TS" in task for task in effects), effects
+    assert not any("Invalidate the final bound in the store" in task for task in effects), effects
     assert story.page_forward.count("Its namespace moves") == len(story.fleet.services)
     assert "The old timestamp service was invalidated, on condition" not in story.page_forward
     story.fleet.assert_migrated()
@@ -458,7 +458,7 @@ def test_status_knows_what_was_done_by_hand_and_a_repair_brings_that_to_timelock
         Fleet(lab, tmp_path / "left alone", [begun]).assert_as_before()
 
         free = services.play("repair.yml", "-e", "timelock_release_lock=another", "--limit", invalidated.name)
-        assert free.ok and not free.changed and free.said("Say which locks are free"), free.tail
+        assert free.ok and not free.changed and free.said("Show the released locks"), free.tail
 
 
 def _spellings(secret: str) -> list[str]:

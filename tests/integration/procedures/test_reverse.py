@@ -58,7 +58,7 @@ def test_a_service_that_began_on_timelock_is_renamed_and_goes_to_embedded_timest
 @pytest.mark.long("kills")
 @pytest.mark.kills_at("Switch the configuration, start the node, and prove that it serves")
 def test_a_way_back_that_is_killed_when_it_has_seen_again_that_the_nodes_serve_is_finished_by_the_next(lab, tmp_path):
-    seen_again = moment_of("before", "reverse_start_others", "Check that every node serves still")
+    seen_again = moment_of("before", "reverse_start_others", "Check that every node still serves")
     with fleet(lab, tmp_path, 2) as services:
         services.set(timelock_max_proof_age=PROOF_SECONDS, timelock_quiet_seconds=1)
         services.migrate()
@@ -92,8 +92,8 @@ def test_a_node_that_has_its_old_file_and_does_not_stop_stays_held_and_the_other
 
 
 @pytest.mark.long("kills")
-@pytest.mark.kills_at("Read it back, and raise it where TimeLock has come near to it meanwhile")
-@pytest.mark.kills_at("Leave the store closed, or open it if that is wanted")
+@pytest.mark.kills_at("Verify the bound, and raise it if TimeLock has come close")
+@pytest.mark.kills_at("Open the store if timelock_reverse_opens_store is set")
 def test_a_bound_that_timelock_comes_past_under_nodes_that_serve_is_raised_once_they_are_stopped(lab, tmp_path):
     """By elections of TimeLock's leader, say; while the bound is guarded, and when it is open again already."""
     (opened,) = (effect.moment("after") for effect in rare_effects("reverse_report"))

@@ -38,7 +38,7 @@ def _invalidate(services: Fleet, service: Service) -> None:
 
 def _rows(run) -> dict[str, dict[str, str]]:
     """The table: for each service its cells, by their heads."""
-    heads, *lines = run.said("Show where every service is")
+    heads, *lines = run.said("Show the state of every service")
     starts = [found.start() for found in re.finditer(r"(?<!\S)\S+( \S+)*", heads)]
     ends = [*starts[1:], None]
     names = [heads[start:end].strip() for start, end in zip(starts, ends, strict=True)]

@@ -27,7 +27,7 @@ def test_two_services_move_to_timelock_whatever_happens_and_back(lab, tmp_path):
         plan = services.play("plan.yml")
         assert plan.ok, plan.tail
         command = f"ansible-playbook -i {services.inventory} playbooks/migrate.yml"
-        purpose, printed = plan.said("Show what would be done")[-2:]
+        purpose, printed = plan.said("Show the plan")[-2:]
         assert (purpose, without_variables(printed)) == ("To migrate, type:", command)
         assert services.look() == before
         services.load()

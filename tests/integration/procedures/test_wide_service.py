@@ -21,7 +21,7 @@ __all__ = ["lab"]
 ONE_FORK = ("--forks", "1")
 PATIENT = {"atlasdb_stop_timeout": 1200, "atlasdb_start_timeout": 600, "timelock_quiet_seconds": 1}
 TELL, AWAIT = (
-    "Tell the node to start, before any is waited for",
+    "Begin to start all nodes, without waiting",
     "Switch the configuration, start the node, and prove that it serves",
 )
 STOPPING = ("begin-stop", moment_of("before", "stop", "Hold and stop the node, and prove it offline"))

@@ -52,7 +52,7 @@ def test_a_cluster_is_founded_and_has_been_started_again_as_one_that_is_not_new(
 
 
 def test_the_run_ends_with_the_proof_that_they_are_one_cluster_whose_admin_port_is_on_loopback(cluster):
-    (said,) = cluster.runs[0].said("Say what was proved")
+    (said,) = cluster.runs[0].said("Show the state of the cluster")
     assert said.startswith("3 servers answer, https://10.77.0.") and "leads for all of them" in said
     assert [cluster.admin_listeners(name) for name in NAMES] == [{"0100007F"}] * 3
     assert "admin port" not in cluster.runs[0].output
@@ -162,7 +162,7 @@ def test_a_changed_setting_restarts_each_server_by_one_run_at_a_time_which_says_
     before = cluster.processes()
     with cluster.load("orders") as taken:
         run = cluster.begin(version, timelock_server_settings={"runtime": {"max-number-of-clients": 900}})
-        wait_for(lambda: any(event.get("name") == "Stop it" for event in run.events), "a server is stopped")
+        wait_for(lambda: any(event.get("name") == "Stop the server" for event in run.events), "a server is stopped")
         other = cluster.play(version)
         assert run.process.poll() is None and other.codes[:1] == ["operator-locked"], other.tail
         assert "is locked by run 20" in other.output and " since 20" in other.output and not other.changed
@@ -174,9 +174,9 @@ def test_a_changed_setting_restarts_each_server_by_one_run_at_a_time_which_says_
         assert cluster.process(name) not in ("0", before[name])
 
     run = cluster.begin(version)
-    wait_for(lambda: any(event.get("name") == "Configure it" for event in run.events), "a server is stopped")
+    wait_for(lambda: any(event.get("name") == "Configure the server" for event in run.events), "a server is stopped")
     run.process.send_signal(signal.SIGINT)
-    assert "A server of TimeLock may be stopped" in run.wait().tail
+    assert "A TimeLock server may be down" in run.wait().tail
     assert run.commands[0].endswith("/timelock_servers.yml"), run.tail
     again = cluster.play(version)
     assert again.ok and "type:" not in again.tail, again.tail
@@ -187,12 +187,14 @@ def test_a_changed_setting_restarts_each_server_by_one_run_at_a_time_which_says_
 def test_a_downgrade_is_told_by_check_mode_and_is_gone_on_with_after_a_kill_between_stop_and_start(cluster):
     cluster.bring_to(NEW)
     run = untouched(cluster, OLD, "--check")
-    assert run.ok and f"tl-1: serving, up: downgrade from {NEW} to {OLD}" in run.said("Say what would be done")
+    assert run.ok and f"tl-1: serving, up: downgrade from {NEW} to {OLD}" in run.said("Show the plan")
 
     before = cluster.fresh("orders")
     killed = cluster.begin(OLD)
     try:
-        wait_for(lambda: any(event.get("name") == "Configure it" for event in killed.events), "a server is stopped")
+        wait_for(
+            lambda: any(event.get("name") == "Configure the server" for event in killed.events), "a server is stopped"
+        )
     finally:
         killed.kill_with_workers()
     down = [name for name in NAMES if cluster.process(name) == "0"]

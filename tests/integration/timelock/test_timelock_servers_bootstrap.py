@@ -25,7 +25,7 @@ def test_a_bootstrap_that_fails_says_what_it_has_left_and_a_patient_run_finishes
         run = servers.play(VERSION, timelock_server_start_timeout=15, **OPEN)
 
         assert not run.ok and run.codes[-2:] == ["server-not-serving", "server-bootstrap-unfinished"], run.tail
-        (said,) = run.said("Say what the bootstrap has left")
+        (said,) = run.said("Show the state of the bootstrap")
         assert "tl-1 is up, with data and is-new-service: true; tl-2 is down, with no data" in said
         assert "the next run finishes the bootstrap" in said
         assert servers.lock()["holder"] is None
@@ -38,7 +38,7 @@ def test_a_bootstrap_that_fails_says_what_it_has_left_and_a_patient_run_finishes
 
         assert not run.ok and "aise timelock_server_start_timeout" in run.output, run.tail
         assert "Check addresses" not in run.output and run.codes[-1] == "server-bootstrap-unfinished", run.tail
-        (said,) = run.said("Say what the bootstrap has left")
+        (said,) = run.said("Show the state of the bootstrap")
         assert all(f"{name} is up, with data" in said for name in NAMES), said
 
         for host in servers.hosts.all.values():

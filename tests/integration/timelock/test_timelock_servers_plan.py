@@ -38,11 +38,11 @@ def look(folder, number=3, **variables) -> Run:
 def test_check_mode_says_what_would_be_done_and_that_nobody_verifies_the_servers(tmp_path):
     run = look(tmp_path, timelock_validate_certs=False)
     assert run.ok, run.tail
-    said = run.said("Say what would be done")
+    said = run.said("Show the plan")
     for name in NAMES:
         assert f"{name}: nothing, down: install TimeLock 0.1175.0, start as new" in said
-    assert any("a private authority that was made for a lab" in line for line in said)
-    assert any("Nobody verifies the certificates of the servers" in line for line in said)
+    assert any("a private certificate authority" in line for line in said)
+    assert any("timelock_validate_certs is false" in line for line in said)
 
 
 def test_servers_that_were_configured_and_have_lost_everything_else_are_not_founded_anew(tmp_path, tmp_path_factory):

@@ -196,18 +196,22 @@ class Run:
     @property
     def reasons(self) -> list[str]:
         """Why the plan was refused: SERVICE: CODE: SENTENCES."""
-        return self.said("Refuse what must not be done")
+        return self.said("Stop, since the plan is refused")
 
     @property
     def verdict(self) -> list[str]:
         """How every service ended."""
-        lines = self.said("Say how every service ended")
+        lines = self.said("Show the result of each service")
         return [line for line in lines if not line.startswith(("The report ", PATCH_LINE, UNVERIFIED))]
 
     @property
     def last_screen(self) -> list[str]:
         """What a terminal shows when the run has ended."""
         return self.output.splitlines()[-25:]
+
+    @property
+    def below_recap(self) -> str:
+        return "".join(self.output.split("PLAY RECAP")[1:][-1:])
 
     @property
     def commands(self) -> list[str]:
@@ -286,7 +290,7 @@ class Fleet:
         changed = [node for node in before if before[node] != now[node] and node.health() is None]
         patches = {node: self.reports / f"{run_id}.{node.name}.patch" for node in changed}
         assert set(self.reports.glob(f"{run_id}.*.patch")) == set(patches.values()), run.tail
-        lines = [line for line in run.said("Say how every service ended") if line.startswith(PATCH_LINE)]
+        lines = [line for line in run.said("Show the result of each service") if line.startswith(PATCH_LINE)]
         assert [any(path.name in line for path in patches.values()) for line in lines] == [True] * bool(patches)
         for node, patch in patches.items():
             with tempfile.TemporaryDirectory() as folder:
