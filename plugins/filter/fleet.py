@@ -39,6 +39,7 @@ from ..module_utils.planning.outputs import document, status, steadiness, time_e
 from ..module_utils.planning.outputs.plan_lines import format_plan_lines
 from ..module_utils.planning.service_plan import ExpectedDurations, FleetPlan, RunPlan, ServicePlan, parse_service_plans
 from ..module_utils.planning.waves import Waves
+from ..module_utils.playbook_command import PlaybookCommand
 from ..module_utils.procedures import arguments as step_arguments
 from ..module_utils.procedures.arguments import collect_socket_snapshots
 from ..module_utils.procedures.results import select_registered_results
@@ -256,7 +257,7 @@ def _look(variables, given):
     return look
 
 
-_SET_IT = "Set it for the service's group; variables in a file that Ansible does not read for this host do not count."
+_SET_IT = "Set it for the service's group, in a file of variables that Ansible reads for this host."
 
 
 def _service(variables):
@@ -338,8 +339,8 @@ def released_locks(results: list, nodes: list) -> dict:
     unread = sorted({node["service"] for node in nodes} - {*said})
     lost = Refusal(
         "node-unreachable",
-        "No node has said where the store is.",
-        "Make the service's nodes reachable. The status says what keeps Ansible from them.",
+        "No node could be read, so the store's address is unknown.",
+        "Make the service's nodes reachable. The status shows why Ansible cannot reach them.",
     )
     lines = [f"{service}: {msg}" for service, msg in {**said, **dict.fromkeys(unread, lost)}.items()]
     return {"lines": lines, "all_are_free": not unread and all("epoch" in result for result in results)}
@@ -416,10 +417,17 @@ def run_verdict(plan: RunPlan, hostvars, journal_path, check_mode, playbook="mig
     with contextlib.suppress(OSError):
         lines = journal.read(journal_path)
     times = ends_of(journal.by_service(lines), plan["services"], os.path.dirname(journal_path))
+    seen = add_task_variables(hostvars)
     terminal = verdict.Terminal(
-        append_plan_file_option(playbook), build_playbook_command, format_command_hint, describe_options_to_add()
-    )
+        append_plan_file_option(playbook), build_playbook_command, format_command_hint, describe_options_to_add(),
+        lambda service: _text(_Readable(seen[service.coordinator]), "timelock_rename_to"),
+    )  # fmt: skip
     return verdict.verdict(plan, voices, times, check_mode, _reading(plan, hostvars), terminal)
+
+
+def _format_command_of_plan(do: str, purpose: str) -> list[str]:
+    playbook, options = PlaybookCommand.parse(do)
+    return format_command_hint(append_plan_file_option(playbook) + options, purpose)
 
 
 def last_reading(plan: RunPlan, hostvars: Mapping) -> dict:
@@ -468,7 +476,7 @@ def server_configuration(cluster, member, is_new, keystore_password):
     # Ansible's dumper is needed, since its variables are not plain strings.
     text = yaml.dump(wanted, Dumper=AnsibleDumper, sort_keys=False)
     if yaml.safe_load(text) != wanted:
-        raise AnsibleFilterError("The configuration does not read back as it was written.")
+        raise AnsibleFilterError("The generated configuration changes when it is parsed as YAML.")
     return f"# Written by the role atlasdb.timelock.timelock_server.\n{text}"
 
 
@@ -495,9 +503,7 @@ class FilterModule:
             "service_ways": choose_service_procedures,
             "called_as": get_playbook_name,
             "get_procedure": get_procedure_attributes,
-            "plan_lines": partial(
-                format_plan_lines, to_type=lambda do, purpose: format_command_hint(append_plan_file_option(do), purpose)
-            ),
+            "plan_lines": partial(format_plan_lines, to_type=_format_command_of_plan),
             "run_verdict": run_verdict,
             "last_reading": last_reading,
             "fleet_status": fleet_status,

@@ -13,6 +13,11 @@ from typing import NamedTuple
 _COMMAND_PATTERN = re.compile(r"(\w+\.yml)\b(.*)", re.DOTALL)
 
 
+def format_option(variable: str, *values: str) -> str:
+    """Return the option -e that sets the ``variable``, to append to a command; nothing if there are no ``values``."""
+    return f" -e {shlex.quote(variable + '=' + ','.join(values))}" if values else ""
+
+
 class PlaybookCommand(NamedTuple):
     """A command line, split into the ``playbook``'s file name and the shell-quoted ``options`` that follow it."""
 

@@ -44,6 +44,18 @@ WAS_RESTORED = "put back"
 WAS_LEFT_HELD = "left held"
 """The outcomes of a failed or aborted run: it has given the nodes their previous files, or has not."""
 
+_SHOWN_OUTCOMES = {
+    WAS_RESTORED: "restored", ROLLED_BACK: "rolled back", "given the list": "given the new server list",
+    "would go back": "would roll back", "would be put back": "would be restored",
+    "would get the list": "would get the new server list",
+}  # fmt: skip
+
+
+def describe_outcome(stored: str) -> str:
+    """Return an outcome in the glossary's words. In the record and in JSON it may begin with an older one."""
+    old = next((word for word in _SHOWN_OUTCOMES if stored.startswith(word)), None)
+    return _SHOWN_OUTCOMES[old] + stored[len(old) :] if old else stored
+
 
 @dataclass(frozen=True)
 class ActionPlan:

@@ -27,7 +27,7 @@ _ADVICE_BY_FAILURE = (
     (r"resolving value|template", "Correct that variable in the inventory."),
     (
         r"become|\bsudo|privilege escalation",
-        "Correct ansible_become and what belongs to it; --ask-become-pass asks for the password.",
+        "Correct ansible_become and the related variables. If sudo needs a password, add --ask-become-pass.",
     ),
 )
 """Patterns in the message of a failed task, each with its advice. The first match counts."""
@@ -41,23 +41,23 @@ plugin_utils/actions/become.py has then named the cause in the result's message.
 _BECOME_TIMED_OUT = re.compile(r"(?:Timeout \((\d+)s\)|Timed out) waiting for (?:privilege escalation|become)")
 """Matches Ansible's message for a timeout of become. Ansible calls the host unreachable then."""
 _SLOW_BECOME_ADVICE = (
-    "See on that host why sudo is slow or asks something else: time sudo -k true. If it is only slow, raise"
+    "Check on that host why sudo is slow or shows another prompt: time sudo -k true. If it is only slow, raise"
     " ansible_ssh_timeout (ansible_local_become_success_timeout for a local host)."
 )
 
 _ADVICE_BY_LOGIN_ERROR = (
-    (r"temporary directory", "Make room on that host, or set ansible_remote_tmp to a folder that the login may write."),
+    (r"temporary directory", "Free disk space on that host, or set ansible_remote_tmp to a writable folder."),
     (r"host key|host identification", "Check the host's key, and correct its line in known_hosts."),
     (r"permission denied|incorrect password|authentication fail", "Correct ansible_user, or its key or password."),
 )
 """Patterns and advice for a host that Ansible calls unreachable, although it has answered."""
 
 _DEFAULT_UNREACHABLE_ADVICE = (
-    "Fix the connection: ansible HOST -m ansible.builtin.ping tries it. Only if the host is dead,"
+    "Fix the connection, and test it with ansible HOST -m ansible.builtin.ping. Only if the host is dead,"
     " name it in timelock_confirmed_down: see 'A node is gone for good' in the runbook."
 )
 _DEFAULT_FAILURE_ADVICE = (
-    "Fix what it says, on the host or in the inventory. Leave the node in its group: it may be running."
+    "Fix that error, on the host or in the inventory. Leave the node in its group: it may be running."
 )
 
 
@@ -68,7 +68,7 @@ def refuse_failed_or_unreachable_host(name: str, result: Mapping[str, Any]) -> R
     message = result.get("msg", "no reason given").rstrip(".")
     if become_error := message if result.get(BECOME_ADVICE_KEY) else describe_become_timeout(result):
         return Refusal("node-unreachable", f"{name}: {become_error}.", find_advice_for_error(result), NAMED_NODE)
-    problem = "cannot be reached" if result.get("unreachable") else "could not be looked at"
+    problem = "cannot be reached" if result.get("unreachable") else "could not be inspected"
     return Refusal("node-unreachable", f"{name} {problem}: {message}.", find_advice_for_error(result), NAMED_NODE)
 
 

@@ -37,7 +37,7 @@ def _find_obstacle(service: ServiceFacts, node: Node) -> str | None:
     if node.process.older_than_file or (replaced and (replaced["earlier"] or replaced["serving"])):
         return None  # nothing tells which file it has read
     if node.mode == TIMELOCK and node.switched.get("how") == REVERSED and is_closed_to_timelock_starts(service):
-        return "it has started with a file for TimeLock, and waits for the closed store to open"
+        return "it has started with a file for TimeLock, but a rollback has closed the store"
     if node.mode not in EMBEDDED_MODES:
         return None
     if service.is_bound_invalidated and _began_after_invalidation(service, node):

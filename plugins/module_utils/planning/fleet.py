@@ -98,9 +98,9 @@ def _plan_services(nodes: list[FleetNode], stores: StoreSnapshots, timelock: dic
     if binding is not None and binding.get("servers") != settings["servers"]:
         fleet.append(Refusal("plan-stale", "The plan that is being applied is one for other TimeLock servers."))
     playing = [name for name, members in services.items() if _plays(members, settings)]
-    if settings["direction"] == RENAME:
-        unclear = wrong_request(settings["rename_to"], playing)
-        fleet += [unclear] if unclear else []
+    if settings["direction"] == RENAME and (unclear := wrong_request(settings["rename_to"], playing)):
+        fleet.append(unclear)
+        settings = {**settings, "rename_to": None}
     identified = _identified(services, stores)
     bounds = {name: bound for name, (_namespace, bound) in identified.items()}
     edges = depends(services, settings["servers"], settings["resolve"])
@@ -235,8 +235,8 @@ def _as_way_out(service: ServiceFacts, plan: ServicePlan, settings: Settings) ->
     plan = plan._replace(choice=choice and choice._asdict())
     is_at_rest = service.store_state and not (service.is_locked_by_live_run or status_of(plan)["alarming"])
     if choice is None and (service.record.has_unfinished_run or not is_at_rest):
-        found = f"The store of {service.name} was invalidated, which its unfinished run was not to do."
-        overtaken = Refusal("plan-stale", found, "Find who has done that, and whether a node was started since.")
+        found = f"The store of {service.name} was invalidated, but not by its unfinished run."
+        overtaken = Refusal("plan-stale", found, "Find out who did that, and if a node has started since.")
         refusals = plan.refusals or plan.drifted or [overtaken.result()]
         return plan.copy_as_refused(refusals)
     if choice is None and service.request.starts_only and plan.todo == NOTHING:
@@ -245,7 +245,7 @@ def _as_way_out(service: ServiceFacts, plan: ServicePlan, settings: Settings) ->
         notes = note_on_choice(way_out, service, None)
         return plan._replace(todo=LEFT_ALONE, refusals=[], nodes_to_stop=[], diffs={}).copy_with_notes(notes)
     if plan.choice != settings["choices"].get(service.name):
-        stale = Refusal("plan-stale", f"{service.name} has changed while it was read.", "See that no run works on it.")
+        stale = Refusal("plan-stale", f"{service.name} changed during the plan.", "Check that no other run is active.")
         return plan.copy_as_refused([stale.result()])
     return plan.copy_with_notes([*note_on_choice(way_out, service, choice), *plan.notes_as_findings])
 

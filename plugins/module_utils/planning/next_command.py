@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from typing import Any, Callable, NamedTuple
 
 from ..bound import ACTIVE, LARGEST_BOUND
@@ -15,6 +16,7 @@ from ..findings import Finding
 from ..gate.sources import list_namespaces
 from ..gate.starts import SECOND_SERVICE_CODE, list_nodes_that_may_run
 from ..node.failed_start.kinds import PROCESS_EXITED
+from ..playbook_command import format_option
 from ..printable import limit_to
 from ..refusal import Refusal
 from .action_plan import NEW_SERVER_LIST, RENAME, ROLL_BACK, ROLLING, RUN_ACTIONS
@@ -23,6 +25,7 @@ from .checks.record_checks import refuse_locked_service
 from .confirmation import find_nodes_confirmed_down_earlier, list_nodes_to_confirm_down, mark_nodes_confirmed_down
 from .facts import ServiceFacts
 from .nodes import EMBEDDED_MODES, HELD, Node
+from .outputs.stops import describe_effect
 from .resume_abort import ABORT, RESUME, Choice, asking, choose, number_to_vouch_for
 from .service import plan_service
 from .service_plan import ServicePlan
@@ -54,6 +57,10 @@ class NextCommandAdvice(NamedTuple):
     """The nodes to start by hand: they have the right file, and no run would start them."""
     stay_held: Sequence[Mapping[str, Any]] = ()
     """The reasons why the command ``do`` would not start some of the nodes that it reaches."""
+    otherwise_effect: str = ""
+    """What the command ``otherwise`` does and which nodes it stops, as words that follow "to"."""
+    take_over: str | None = None
+    """The run whose lock each command must take over, if the operator finds that it has died."""
 
 
 class CandidateCommand(NamedTuple):
@@ -71,6 +78,7 @@ class _Prospect(NamedTuple):
 
     do: str | None = None
     serving: int = -1
+    effect: str = ""
 
 
 def choose_next_command(service: ServiceFacts, plan: ServicePlan, findings: Sequence[Finding]) -> NextCommandAdvice:
@@ -78,7 +86,20 @@ def choose_next_command(service: ServiceFacts, plan: ServicePlan, findings: Sequ
 
     ``plan`` is the one for the service's own request, and ``findings`` are those of the inventory's checks.
     """
+    if not (holder := service.blocking_lock_holder):
+        return _advise(service, plan, findings, may_start_by_hand=True)
+    locked = refuse_locked_service(service, holder).result()
+    if service.request.holder_lives(holder):
+        return NextCommandAdvice(refusals=[locked])
+    taken = replace(service, request=replace(service.request, take_over=holder["run_id"]))
+    advice = _advise(taken, plan_service(taken, findings), findings, may_start_by_hand=False)
+    refusals = [locked, *advice.refusals] if advice.do or advice.again else advice.refusals
+    return advice._replace(refusals=refusals, take_over=holder["run_id"])
 
+
+def _advise(
+    service: ServiceFacts, plan: ServicePlan, findings: Sequence[Finding], may_start_by_hand: bool
+) -> NextCommandAdvice:
     def build_plan(variant: ServiceFacts, choice: Choice) -> ServicePlan:
         asked = asking(variant, choice)
         return plan if variant is service and asked.request == service.request else plan_service(asked, findings)
@@ -87,8 +108,6 @@ def choose_next_command(service: ServiceFacts, plan: ServicePlan, findings: Sequ
         is_held = any(node.mode == HELD for node in service.nodes)
         resume = _format_command_for_service(service, f"{RESUME}.yml")
         return NextCommandAdvice(resume if is_held else None, plan.refusals)
-    if service.blocking_lock_holder and service.request.holder_lives(service.blocking_lock_holder):
-        return NextCommandAdvice(refusals=[refuse_locked_service(service, service.blocking_lock_holder).result()])
     preferred = _choose_preferred_command(service)
     if preferred is None:
         return NextCommandAdvice(again=_find_best_command(service, _list_retry_commands(service), build_plan).do)
@@ -108,9 +127,10 @@ def choose_next_command(service: ServiceFacts, plan: ServicePlan, findings: Sequ
     if (refusals and not other.do) or max(serving, other.serving) < len(_list_sound_nodes(service)):
         confirming = _find_command_if_nodes_are_down(service, build_plan)
         other = confirming if confirming.serving > max(-1 if refusals else serving, other.serving) else other
-    if by_hand and not service.split_of_embedded_nodes:
+    advice = NextCommandAdvice(otherwise=other.do, otherwise_effect=other.effect)
+    if by_hand and may_start_by_hand and not service.split_of_embedded_nodes:
         can_elect = len(_list_sound_nodes(service)) >= service.quorum or not service.is_bound_live
-        return NextCommandAdvice(start=by_hand, otherwise=None if can_elect or other.serving < 1 else other.do)
+        return advice._replace(start=by_hand, otherwise=None if can_elect or other.serving < 1 else other.do)
     if waits_for_node and not other.do:  # The operator is told what would block the command after a confirmation, too.
         later = build_plan(mark_nodes_confirmed_down(service, list_nodes_to_confirm_down(service)), preferred.choice)
         # A node that is only supposed to be down would pass for a second timestamp service.
@@ -118,9 +138,9 @@ def choose_next_command(service: ServiceFacts, plan: ServicePlan, findings: Sequ
         refusals = [*refusals, *(one for one in later.refusals if one["code"] not in ignored)]
     if not refusals and serving < 1 <= other.serving:
         found = f"Too few nodes of {service.name} can start to elect a leader."
-        refusals = [Refusal(UNHEALTHY_CODE, found, "Bring the other nodes into service.").result()]
+        refusals = [Refusal(UNHEALTHY_CODE, found, "Repair the other nodes, so that they can start.").result()]
     stay_held = [reason for name, reason in preferred_plan.nodes_left_out.items() if name not in preferred_plan.absent]
-    return NextCommandAdvice(preferred.do, refusals, other.do, stay_held=stay_held or ())
+    return advice._replace(do=preferred.do, refusals=refusals, stay_held=stay_held or ())
 
 
 def _list_sound_nodes(service: ServiceFacts) -> list[Node]:
@@ -164,7 +184,7 @@ def _find_best_command(
         may_be_behind = plan.repair and not (candidate.choice.repair or is_known or plan.highest_issued is not None)
         is_accepted = plan.todo in RUN_ACTIONS and not may_be_behind
         if is_accepted and (serving := _count_serving_after(service, candidate.choice, plan)) > best.serving:
-            best = _Prospect(candidate.do, serving)
+            best = _Prospect(candidate.do, serving, describe_effect(plan))
         if best.serving == len(_list_sound_nodes(service)):
             break
     return best
@@ -185,7 +205,9 @@ def _find_command_if_nodes_are_down(service: ServiceFacts, build_plan: _Planner)
         candidates = (_choose_preferred_command(confirmed), *_list_ordinary_commands(confirmed))
         return _find_best_command(confirmed, dict.fromkeys(candidates), build_plan)
 
-    names = [name for name in list_nodes_to_confirm_down(service) if name not in service.confirmed_down]
+    # Nothing suggests that a node is down which --limit has left out.
+    known = [*service.confirmed_down, *(node.name for node in service.nodes if not node.facts)]
+    names = [name for name in list_nodes_to_confirm_down(service) if name not in known]
     best = find_command(names) if names else _Prospect()
     # An absent node that the record accounts for still counts for a quorum, and a confirmed one does not.
     for name in list(names):
@@ -279,7 +301,7 @@ def _list_restartable_nodes(service: ServiceFacts) -> list[Node]:
     fence = service.store.get("fence")
     is_fenced = fence and (login := fence.get("state")) and not login["enabled"]
     is_shut_out = fence and is_fenced and any(node.config["login"] == fence["old"] for node in service.readable_nodes)
-    if is_shut_out or service.blocking_lock_holder or not service.record.has_unfinished_run:
+    if is_shut_out or not service.record.has_unfinished_run:
         return []
     if any(node.hold or recorded.get(node.name, origin) != origin for node in present):
         return []
@@ -326,11 +348,11 @@ def _build_rollback_command(service: ServiceFacts, lost_number: str | None = Non
 
 
 def _build_rename_command(service: ServiceFacts, namespace: str | None) -> CandidateCommand:
-    playbook = shlex.join(["rename_namespace.yml", "-e", f"timelock_rename_to={namespace}"])
+    playbook = "rename_namespace.yml" + format_option("timelock_rename_to", str(namespace))
     return CandidateCommand(_format_command_for_service(service, playbook), Choice(RENAME, rename_to=namespace))
 
 
 def _format_command_for_service(service: ServiceFacts, playbook: str) -> str:
     confirmed = [name for name in service.confirmed_down if name not in find_nodes_confirmed_down_earlier(service)]
-    option = f" -e {shlex.quote(CONFIRMED_DOWN_OPTION + '=' + ','.join(confirmed))}" if confirmed else ""
-    return f"{playbook} {limit_to([service.request.limit])}{option}{service.request.task_file_options}"
+    options = format_option(CONFIRMED_DOWN_OPTION, *confirmed) + service.request.task_file_options
+    return f"{playbook} {limit_to([service.request.limit])}{options}"

@@ -108,7 +108,7 @@ class NodeState(NamedTuple):
         if self.hold_undone:
             return f"configuration rewritten by somebody else, and {'down' if self.state == DOWN else 'started'}"
         if self.held:
-            return "down, and kept from starting" if self.state == DOWN else "running, and kept from starting again"
+            return "down, and held" if self.state == DOWN else "running, but held"
         if self.serves:
             pods = " with {} of {} pods".format(*self.pods) if self.pods and self.state == PARTLY_SERVING else ""
             pods += f" ({UNVERIFIED})" if self.is_unverified else ""

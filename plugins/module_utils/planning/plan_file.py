@@ -28,13 +28,13 @@ def require_readable_plan_file(path: str) -> None:
 
 
 def parse_plan(text: str, name: str) -> SavedPlan:
-    """Parse the JSON ``text`` of the plan file ``name``. Raises Refusal ``plan-stale`` if it holds no plan."""
+    """Parse the JSON ``text`` of the plan file ``name``. Raises Refusal ``plan-stale`` if it contains no plan."""
     try:
         plan = json.loads(text.lstrip("\ufeff"))
     except (ValueError, RecursionError) as error:
         raise Refusal("plan-stale", f"{name} is not JSON: {error}.") from None
     if not isinstance(plan, dict):
-        raise Refusal("plan-stale", f"{name} holds no plan.")
+        raise Refusal("plan-stale", f"{name} contains no plan.")
     return plan
 
 

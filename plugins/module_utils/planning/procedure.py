@@ -172,7 +172,7 @@ SERVER_LIST_CHANGE = Procedure(
     ends_on=TimestampSource.NAMESPACE,
     outcome="given the list",
     check_mode_outcome="would get the list",
-    participle="given the list",
+    participle="given the new server list",
 )
 NODE_START = replace(
     SERVER_LIST_CHANGE,
@@ -193,7 +193,7 @@ RESTORATION = Procedure(
     ends_on=None,
     outcome=action_plan.WAS_RESTORED,
     check_mode_outcome="would be put back",
-    participle="put back",
+    participle="restored",
 )
 """The procedure that undoes an unfinished run by starting the held nodes as they were.
 

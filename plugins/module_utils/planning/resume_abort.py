@@ -186,20 +186,20 @@ def note_on_choice(way_out: str, service: ServiceFacts, choice: Choice | None) -
 
 def _describe_choice(way_out: str, service: ServiceFacts, choice: Choice | None) -> list[str]:
     if choice is None and (begun := _list_begun(service)):
-        return [f"a run began to bring the list {', '.join(begun)}. With that in timelock_server_urls it is resumed"]
+        return [f"a server list change is unfinished. To resume, set timelock_server_urls to {', '.join(begun)}"]
     if choice is None:
-        said = f"no run of it is unfinished, so there is nothing to {way_out}"
+        said = f"it has no unfinished run, so there is nothing to {way_out}"
         may_roll_back = way_out == ABORT and service.is_fully_on_timelock
         return [f"{said}. It is on TimeLock: reverse.yml rolls it back" if may_roll_back else said]
     if service.request_abandons_blocked_undo:
-        return ["it cannot go back while an absent node may live on its namespace, so the other nodes join that one"]
+        return ["it cannot be undone: an unavailable node may use its namespace on TimeLock. The others move there too"]
     if choice.procedure.keeps_namespace and choice != Choice(NEW_SERVER_LIST) and _list_begun(service):
-        return ["nodes that have another list of servers keep it: server_list.yml brings the inventory's list to all"]
+        return ["each node keeps its current list of TimeLock servers. server_list.yml gives all the inventory's list"]
     finishes_rollback = choice.procedure.reactivates_bound and not choice.puts_back
     if way_out == ABORT and service.state is ServiceState.ROLLING_BACK and finishes_rollback:
-        return ["its rollback cannot be undone, and is finished: migrate.yml takes it to TimeLock afterwards"]
+        return ["its rollback cannot be undone, so this run finishes it. For TimeLock, run migrate.yml afterwards"]
     if way_out == ABORT and service.may_have_used_rename_target and not service.is_rename_target_fast_forwarded:
-        return ["nothing shows how far its rename had come, so that is finished. It can be renamed back afterwards"]
+        return ["it is unknown how far its rename got, so this run finishes it. You can rename it back afterwards"]
     if way_out == ABORT and service.state is ServiceState.JOINING:
-        return ["it was on TimeLock before its unfinished run, so that run is finished: reverse.yml rolls it back"]
+        return ["it was on TimeLock before its unfinished run, so this run finishes that. reverse.yml rolls it back"]
     return []

@@ -20,11 +20,11 @@ from .facts import Findings, ServiceFacts
 from .nodes import HELD, Node
 
 _UNLISTED_WORKLOAD_ADVICE = (
-    "If that is a part of the service, give it a host of the service in the inventory. If it never reads the file, have"
-    " its volume list only the items that it needs."
+    "If that workload is part of the service, add it to the service's group in the inventory. If it never reads the"
+    " file, list only the items that it needs in its volume."
 )
-_PARTLY_SHARED_FILES_ADVICE = "Give both the same install and runtime files, or each its own, and deploy that."
-_DIFFERING_NEW_FILES_ADVICE = "Set what makes the new file, such as timelock_client_ssl, once for the service's group."
+_PARTLY_SHARED_FILES_ADVICE = "Let the two share both files (install and runtime) or neither, and deploy that."
+_DIFFERING_NEW_FILES_ADVICE = "Set the variables for the new file, such as timelock_client_ssl, on the service's group."
 
 
 def plan_actions_for_shared_configs(
@@ -92,11 +92,11 @@ def _refuse_unsafe_file_sharing(service: ServiceFacts, node: Node) -> Iterator[R
         if _get_config_file_ids(other) != _get_config_file_ids(node) and {*_get_config_file_ids(other)} & {
             *_get_config_file_ids(node)
         } - {None}:
-            found = f"{_join_node_names([node, other])} have one of their two files in common, and not the other."
+            found = f"{_join_node_names([node, other])} share only one of their two configuration files."
             yield Refusal("config-shared", found, _PARTLY_SHARED_FILES_ADVICE)
     group = [node, *_find_workloads_with_same_files(service, node)]
     if len({other.config.get("own_digest") for other in group} - {None}) > 1 and not service.record.has_unfinished_run:
-        found = f"{_join_node_names(group)} have one file, and would get different ones."
+        found = f"{_join_node_names(group)} share one configuration file, but would get different new files."
         yield Refusal("inventory-vars-disagree", found, _DIFFERING_NEW_FILES_ADVICE)
 
 

@@ -48,12 +48,12 @@ def decide_nodes_to_start(nodes: Mapping[str, NodeStartFacts], canary_first: boo
     if in_doubt := [name for name, node in nodes.items() if node.is_in_doubt]:
         reason = f"{', '.join(in_doubt)} may take timestamps from another source."
     elif len(sound) < min(quorum, len(nodes)):
-        reason = f"Only {', '.join(sound)} could serve, and it takes {quorum} nodes to elect a leader."
+        reason = f"Only {', '.join(sound)} could serve, but a leader election needs {quorum} nodes."
     elif awaits_canary and len(set(symptoms)) < len(symptoms):
-        reason = "Two nodes have failed in the same way, so the cause is common to all."
+        reason = "Two nodes have failed in the same way, so this one was not started."
     elif awaits_canary and len(symptoms) < _MAX_CANARY_STARTS:
         now = sound[:1]
-        reason = f"No node serves with the new configuration yet, and {''.join(now)} is the one to try it."
+        reason = f"No node serves with the new configuration yet, and {''.join(now)} starts first to test it."
     else:
         now = [name for name in sound if not nodes[name].serves]
     waiting = {name: node.fault or reason for name, node in nodes.items() if not node.serves and name not in now}

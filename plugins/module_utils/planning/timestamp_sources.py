@@ -57,13 +57,13 @@ def check_way_back(service: ServiceFacts, procedure: Procedure, ignored: Collect
         if changed or service.may_have_used_rename_target:
             return Refusal(code, f"{', '.join(changed) or 'A node'} may have its new file.", _FINISH, LEFT_SOURCE)
         if not has_served_on_timelock(service):
-            found = f"No node of {service.name} is known to have served with the namespace that it is leaving."
+            found = f"No node of {service.name} is known to have served with its previous namespace."
             return Refusal(code, found, _FINISH, LEFT_SOURCE)
     held = [node.name for node in service.nodes if node.mode == HELD and not node.is_absent]
     return check_start(service.foresee_stop([*held, *ignored]), service.store_reading, service.readings, origin)
 
 
-_FINISH = "Finish the run that has begun."
+_FINISH = "Finish the unfinished run."
 
 
 def may_start_on_target_source(service: ServiceFacts) -> bool:

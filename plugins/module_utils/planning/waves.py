@@ -28,7 +28,7 @@ def sizes_of(said: list | int | str) -> list:
     parts = said.strip("[] ").split(",") if isinstance(said, str) else said if isinstance(said, list) else [said]
     sizes = [int(part) if str(part).strip().isdecimal() else 0 for part in parts]
     if not sizes or min(sizes) < 1:
-        raise ValueError(f"timelock_waves must be numbers of services from 1 up, not {said}.")
+        raise ValueError(f"timelock_waves must be numbers of services, each 1 or more, not {said}.")
     return sizes
 
 

@@ -85,7 +85,7 @@ def _numbers(lines: list[JournalLine]) -> list:
 
 
 def _witnesses(lines: list[JournalLine]) -> list:
-    """The store's other numbers when TS was read, which must be at or below TS."""
+    """The store's other numbers when the final bound was read, which must not exceed it."""
     reads = [line["corroboration"] for line in lines if line["step"] == "read" and "corroboration" in line]
     return [{**one, "number": str(one["number"])} for one in (reads[-1] if reads else [])]
 

@@ -12,7 +12,7 @@ from base64 import b64decode
 from collections.abc import Callable, Mapping, Sequence
 
 from ..client_config.patch import FileChange, build_patch, write_patch
-from ..planning.grouping import group_by_key
+from ..planning.grouping import abbreviate_names, group_by_key
 from ..planning.nodes import EMBEDDED_MODES
 from ..planning.service_plan import RunPlan, parse_service_plans
 from ..run.journal import patch_file
@@ -29,6 +29,7 @@ def leave_patches(folder: str, plan: RunPlan, get_snapshot: Callable[[str], Node
     of_hosts: list[str] = []
     of_workloads: list[str] = []
     undone: set[str] = set()
+    unread: list[str] = []
     for service in () if plan.get("refused") else parse_service_plans(plan["services"]).values():
         holder = (service.record or {}).get("holder")
         changes: dict[str, list[FileChange]] = {}
@@ -46,11 +47,18 @@ def leave_patches(folder: str, plan: RunPlan, get_snapshot: Callable[[str], Node
                     undone.add("the file for TimeLock" if is_embedded else "the old file")
             elif os.path.exists(path):
                 of_workloads.append(path)
+            elif service.diffs.get(node) and not (snapshot.get("config") or service.rehearsal):
+                unread.append(node)
         of_hosts += _write_shared_patches(folder, run_id, changes)
     danger = f"Configuration management would bring {' or '.join(sorted(undone))} back."
+    no_patch = (
+        f"No patch for {abbreviate_names(unread)}: its file could not be read at the end, and may have changed. Keep"
+        " configuration management paused. The next run that reads the node leaves the patch."
+    )
     return [
+        *([no_patch] if unread else []),
         *_name_patches(f"{danger} Keep it paused until it has", of_hosts),
-        *_name_patches("The next deployment brings the old file back, unless the chart gets", of_workloads),
+        *_name_patches("The next deployment would undo this run's change, unless the chart gets", of_workloads),
     ]
 
 

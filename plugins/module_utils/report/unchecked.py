@@ -15,12 +15,12 @@ from ..stores.clients.sessions import HOSTS, NODES
 from ..stores.opening import NONE, OFF, UNNAMED
 
 UNPROVABLE = (
-    "A client that nobody named, on a machine in no inventory, cut off from the database during both checks and "
-    "connected again afterwards, would go on with timestamps from its memory.",
-    "A pooler that the inventory does not name, or a container whose processes the login does not see, hides who is "
-    "there. The plan refuses it where it can be noticed. A fence (atlasdb_kvs_new_login) shuts out whoever is hidden.",
-    "That TimeLock issues only above a fast-forward, and survives its own crashes, is its promise, and was only seen.",
-    "A database that goes back afterwards: by a restored backup, or a failover to a server without the change.",
+    "That no unknown client was cut off from the database during both checks. If it reconnects, it issues timestamps "
+    "from its memory.",
+    "That no client hides behind an unlisted pooler, or in a container whose processes the login cannot see. The plan "
+    "refuses those that it notices. A fence (atlasdb_kvs_new_login) locks out all of them.",
+    "That TimeLock stays above a fast-forward, also after a crash. TimeLock promises that, and a run only samples it.",
+    "That the database keeps the change. A restored backup, or a failover to a server without the change, undoes it.",
 )
 
 
@@ -37,18 +37,18 @@ def unchecked(plan: ServicePlan, end: dict, servers: list, settings: dict) -> li
     return [*of_service, *_of_timelock(servers, settings), *_not_reached(plan.todo, end)]
 
 
-_NOT_WRITTEN = "Anything: the run's journal, from which this page is made, tells nothing of this service."
+_NOT_WRITTEN = "Unknown: this page is made from the run's journal, which has no entry for this service."
 
 
 def _of_clients(plan: ServicePlan) -> list:
     view = plan.view
     found = list(view.get("unseen") or [])
     if view.get("kind") == NODES:
-        found.append("Whether a client runs on a host that is no node's: only the nodes' own hosts were looked at.")
+        found.append("Whether a client runs on any other host: only the nodes' own hosts were checked.")
     if view.get("kind") == HOSTS:
         found.append("Whether a client of this service runs on a host of another service, or of a known client.")
     if view.get("pooler", {}).get("idle"):
-        found.append("Who is connected to the pooler: nobody has looked there.")
+        found.append("Which clients are connected to the pooler: the run has not queried it.")
     return found
 
 
@@ -56,7 +56,7 @@ def _of_numbers(end: dict) -> list:
     read = "read" in [step["step"] for step in end["steps"]]
     if not read or end["witnesses"]:
         return []
-    return ["Whether anything besides bears the bound out: the store holds no second number, such as a punch table."]
+    return ["Whether the bound is plausible: the store has no other timestamp to compare it with, as in _punch."]
 
 
 def _of_nodes(end: dict) -> list:
@@ -76,15 +76,15 @@ def _of_nodes(end: dict) -> list:
 
 
 _UNVERIFIED = {
-    UNNAMED: "its certificate is one of the named authority, and for which host nobody looked, as the service itself",
+    UNNAMED: "its certificate's issuer was verified, but not its host name. The service does the same",
     OFF: "validate_certs of its connection is off",
-    NONE: "no certificate of it was asked for",
+    NONE: "the connection requests no certificate",
 }
 
 
 def _of_store(plan: ServicePlan) -> list:
     why, unseen = _UNVERIFIED.get(plan.trust), plan.use_unseen
-    found = [f"Who the store is: {why}."] if why else []
+    found = [f"The store's identity: {why}."] if why else []
     return found + ([f"Whether the running service writes to the store that was read. {unseen}"] if unseen else [])
 
 
@@ -98,11 +98,11 @@ def _of_notes(plan: ServicePlan) -> list:
 def _of_timelock(servers: list, settings: dict) -> list:
     found = []
     if not settings["server_version"]:
-        found.append("TimeLock's version: the servers do not tell it, and timelock_server_version is not set.")
+        found.append("TimeLock's version: the servers do not report it, and timelock_server_version is not set.")
     if any(server.startswith("http:") for server in servers):
-        found.append("Who the TimeLock servers are: they are asked by http.")
+        found.append("The TimeLock servers' identity: the run uses plain http.")
     elif not settings["validate_certs"]:
-        found.append("Who the TimeLock servers are: timelock_validate_certs is off.")
+        found.append("The TimeLock servers' identity: timelock_validate_certs is off.")
     return found
 
 
@@ -110,4 +110,4 @@ def _not_reached(todo: str, end: dict) -> list:
     reached = [step["step"] for step in end["steps"]]
     way = infer_procedure(todo, reached)
     missing = [get_step_title(step, way) for step in list_procedure_steps(way) if step not in reached]
-    return [f"What belongs to steps that were not reached: {', '.join(missing)}."] if end["failure"] and missing else []
+    return [f"The steps that the run did not reach: {', '.join(missing)}."] if end["failure"] and missing else []

@@ -23,7 +23,7 @@ WIDTHS = {"wide": 860, "narrow": 340}
 
 _SVG = "{http://www.w3.org/2000/svg}"
 _LEFT_OUT = ("comment", "defs", "desc", "script", "style", "title")
-SERIES = {BOUND: "bound in the store", BACKUP: "bound kept at the invalidation", FRESH: "fresh from TimeLock"}
+SERIES = {BOUND: "bound in the store", BACKUP: "backup of the bound", FRESH: "fresh from TimeLock"}
 
 
 def charts(end: dict, titles: dict) -> list:
@@ -54,7 +54,7 @@ def _seconds(time: str, zero: datetime) -> float:
 def reference(end: dict) -> tuple | None:
     """The number that the others are shown relative to, and its name."""
     if end.get("ts"):
-        return int(end["ts"]), "TS"
+        return int(end["ts"]), "final bound"
     bounds = [int(one["number"]) for one in end["numbers"] if one["what"] == BOUND]
     return (bounds[-1], "bound") if bounds else None
 

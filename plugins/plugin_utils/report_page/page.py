@@ -13,6 +13,7 @@ from pathlib import Path
 from jinja2 import Environment, FileSystemLoader, StrictUndefined
 from markupsafe import Markup
 
+from ...module_utils.planning.action_plan import describe_outcome
 from ...module_utils.planning.outputs import verdict
 from ...module_utils.planning.outputs.downtime import format_duration
 from ...module_utils.planning.outputs.table import group_nodes_by_diff
@@ -37,6 +38,7 @@ def page(report: dict) -> str:
         loader=FileSystemLoader(Path(__file__).parent), autoescape=True, undefined=StrictUndefined, trim_blocks=True
     )
     environment.filters.update(moment=_moment, clock=_clock, grouped=words.grouped, seconds=_seconds)
+    environment.filters["outcome"] = describe_outcome
     way_back = report["playbook"] == ROLLBACK.playbook
     told = {
         name: Reported(ServicePlan.from_result(one), one["status"], one["end"])
@@ -46,7 +48,6 @@ def page(report: dict) -> str:
         _service(name, service, f"service-{number}", way_back or service.plan.procedure.reactivates_bound)
         for number, (name, service) in enumerate(told.items(), 1)
     ]
-    outcomes = [service["end"]["outcome"] for service in services]
     taken = [step for service in services for step in service["end"]["steps"]]
     interrupted = [service["end"].get("interrupted") for service in services if service["end"]["failure"]]
     return environment.get_template("page.html.j2").render(
@@ -54,7 +55,7 @@ def page(report: dict) -> str:
         services=services,
         began=min((step["began"] for step in taken), default=None),
         took=_took(taken, report["expected"]),
-        headline=_headline(outcomes, report["playbook"]),
+        headline=_headline([service["end"] for service in services], report["playbook"]),
         was_interrupted=any(interrupted),
         has_cause=not (interrupted and all(interrupted)),
         numbers=SERIES,
@@ -68,15 +69,15 @@ def _took(taken: list, expected: dict | None) -> str | None:
     return f"{format_duration(get_elapsed_seconds(taken))} (expected {format_duration(expected['run_seconds'])})"
 
 
-def _headline(outcomes: list, playbook: str) -> str:
+def _headline(ends: list, playbook: str) -> str:
+    counts = Counter("done in part" if end.get("in_part") else describe_outcome(end["outcome"]) for end in ends)
     if playbook in _WAYS_OUT:
-        return ", ".join(f"{count} {what}" for what, count in Counter(outcomes).items())
-    what = _OUTCOME_BY_PLAYBOOK.get(playbook, MIGRATION.outcome)
-    done = outcomes.count(what)
-    noun = "service" if len(outcomes) == 1 else "services"
-    if done == len(outcomes):
-        return f"{done} {noun} {what}"
-    return f"{done} of {len(outcomes)} {noun} {what}"
+        return ", ".join(f"{count} {what}" for what, count in counts.items())
+    what = describe_outcome(_OUTCOME_BY_PLAYBOOK.get(playbook, MIGRATION.outcome))
+    in_part, noun = counts["done in part"], "service" if len(ends) == 1 else "services"
+    count = counts[what] + in_part
+    share = f"{count} {noun}" if count == len(ends) else f"{count} of {len(ends)} {noun}"
+    return f"{share} {what}" + (f", {in_part} with nodes missing" if in_part else "")
 
 
 def _service(name: str, service: Reported, anchor: str, way_back: bool) -> dict:

@@ -13,6 +13,8 @@ from ...module_utils.identity import Identity
 from ...module_utils.planning.action_plan import RENAME, ROLL_BACK, RUN_ACTIONS
 from ...module_utils.planning.nodes import HELD
 from ...module_utils.planning.outputs import verdict
+from ...module_utils.planning.outputs.status import describe_state
+from ...module_utils.planning.outputs.table import count_modes
 from ...module_utils.planning.procedure import (
     MIGRATION,
     NAMESPACE_RENAME,
@@ -32,23 +34,23 @@ from ...module_utils.stores.record import JournalEntrySummary
 
 _SESSIONS = {
     STORE: "the database's own list of its sessions",
-    HOSTS: "the established connections on every host of the store, as its kernel knows them",
+    HOSTS: "the established connections on every host of the store, from its kernel's table",
     NODES: "the established connections on the nodes' own hosts",
 }
 _HOW = {
-    "hold": ("Held down", "the file in the configuration's place, and its marker, on the node"),
-    "process": ("Gone", "the service manager, /proc and the ports on the node"),
-    "kvs_sockets": ("Not connected to the store", "the connections of the node's host, as its kernel knows them"),
-    "sessions": ("Nobody else at the store", ""),
-    "timelock": ("TimeLock is above TS", "a fresh timestamp through the leader, after the fast-forward"),
+    "hold": ("Held", "the file in the configuration's place, and its marker, on the node"),
+    "process": ("Stopped", "the service manager, /proc and the ports on the node"),
+    "kvs_sockets": ("Not connected to the store", "the connections of the node's host, from its kernel's table"),
+    "sessions": ("No other client of the store", ""),
+    "timelock": ("TimeLock is above the final bound", "a fresh timestamp through the leader, after the fast-forward"),
     "serving": ("Serves on TimeLock", "its processes, their ports, its health, and their connections, on the node"),
     "configured": ("Has its embedded configuration", "the file in its place, and the service manager, on the node"),
 }
 _HOW_BACK = {
-    "timelock": ("What TimeLock gave out is below", "a fresh timestamp through the leader"),
+    "timelock": ("TimeLock's highest timestamp is known", "a fresh timestamp through the leader"),
     "serving": ("Serves on its embedded timestamps", "its processes, their ports, and its health, on the node"),
 }
-_HOW_LEFT = ("What the old namespace gave out is below", "a fresh timestamp of it, through the leader")
+_HOW_LEFT = ("The old namespace's highest timestamp is known", "a fresh timestamp of it, through the leader")
 _HOW_PUT_BACK = ("Serves as before the run", "its processes, their ports, and its health, on the node")
 
 _CONFIGURED_BEFORE = {"hold": "the node's own configuration", "configured": "held, with its configuration for TimeLock"}
@@ -79,14 +81,14 @@ def key_numbers(service: Reported, way_back: bool) -> list:
         said = None if service.plan.highest_proved else service.plan.highest_issued
         # The operator's input may not be a number, in which case it was refused.
         given_out = end["fresh_before_start"] or (said if said and said.isdecimal() else None)
-        return [("Bound made live", grouped(end["restored_to"])), ("Last from TimeLock", grouped(given_out))]
-    return [("TS", grouped(end["ts"])), ("Fresh timestamp after", grouped(_first_after(end)))]
+        return [("New bound", grouped(end["restored_to"])), ("Last from TimeLock", grouped(given_out))]
+    return [("Final bound", grouped(end["ts"])), ("Fresh timestamp", grouped(_first_after(end)))]
 
 
 def _first_after(end: dict) -> str | None:
-    """The timestamp with which this run first proved TimeLock to be above TS."""
+    """The timestamp that shows TimeLock above the final bound: that of the verdict, if the run came so far."""
     given = [proof["fresh_timestamp"] for proof in end["proofs"] if _forwarded(proof)]
-    return given[0] if given else end["fresh_before_start"]
+    return end["fresh_before_start"] or next(iter(given), None)
 
 
 def _forwarded(proof: dict) -> bool:
@@ -97,7 +99,7 @@ def in_short(service: Reported) -> str:
     """A few sentences, each of which the journal of the run bears out."""
     end = service.end
     if end["already"]:
-        where = "back on its embedded timestamps" if end["outcome"] == ROLLBACK.outcome else "on TimeLock"
+        where = "rolled back to embedded timestamps" if end["outcome"] == ROLLBACK.outcome else "on TimeLock"
         return f"It was {where} before this run, which changed nothing."
     if end["outcome"] == verdict.NOT_BEGUN:
         return "The run ended before it came to this service. Nothing was touched."
@@ -115,8 +117,8 @@ def _of_offline(service: Reported) -> list:
         which = f"{', '.join(nodes)}, not yet on TimeLock, {'were' if len(nodes) > 1 else 'was'}"
     else:
         which = f"All {len(nodes)} nodes were" if len(nodes) > 1 else "Its only node was"
-    alone = ", and nobody else had a session at its store" if _proved(end, "sessions") else ""
-    return [f"{which} proved held down and gone{alone}."]
+    alone = ", and no other client had a database session" if _proved(end, "sessions") else ""
+    return [f"{which} proved held and stopped{alone}."]
 
 
 def _proved(end: dict, kind: str) -> set:
@@ -129,21 +131,21 @@ def _of_numbers(service: Reported) -> list:
     if service.plan.procedure.keeps_namespace or service.plan.procedure is RESTORATION:
         return []
     if service.plan.procedure.reactivates_bound:
-        return [f"The bound was made live at {grouped(end['restored_to'])}."] if end["restored_to"] else []
+        return [f"The store was reactivated at {grouped(end['restored_to'])}."] if end["restored_to"] else []
     if end["ts"] and service.plan.procedure.enters_new_namespace:
-        said.append(f"The last timestamp of the namespace {service.plan.renamed_from}, TS, was {grouped(end['ts'])}.")
+        said.append(f"The last timestamp of the namespace {service.plan.renamed_from} was {grouped(end['ts'])}.")
     elif end["ts"]:
-        said.append(f"The bound, TS, was {grouped(end['ts'])}: no timestamp above it had ever been issued.")
+        said.append(f"The final bound was {grouped(end['ts'])}: no timestamp above it had ever been issued.")
     given = _first_after(end)
     if given and end["ts"]:
-        above = "above TS" if int(given) > int(end["ts"]) else "not above TS"
-        said.append(f"TimeLock gave {grouped(given)} after it was fast-forwarded, {above}.")
+        above = "which is higher" if int(given) > int(end["ts"]) else "which is not higher"
+        said.append(f"After the fast-forward TimeLock issued {grouped(given)}, {above}.")
     effects: list[JournalEntrySummary] = end["effects"]
     came = [one["came"] for one in effects if one["effect"] == journal.EFFECTS["timestamp_invalidate"]]
     if journal.CHANGED in came:
-        said.append("The old timestamp service was invalidated, on condition that its bound was still TS.")
+        said.append("The run invalidated the bound, on condition that it had not changed.")
     elif journal.UNCHANGED in came:
-        said.append("An earlier run had invalidated the old timestamp service.")
+        said.append("An earlier run had invalidated the bound.")
     return said
 
 
@@ -159,12 +161,12 @@ def _of_the_end(service: Reported) -> list:
         NODE_START.outcome: "on TimeLock",
     }
     if end.get("turned_back"):
-        back = f"The bound was made live at {grouped(end['restored_to'])}."
-        return ["No node came to serve where it was to go.", back if end["restored_to"] else "It was renamed back."]
+        back = f"The store was reactivated at {grouped(end['restored_to'])}."
+        return ["No node served with the new configuration.", back if end["restored_to"] else "It was renamed back."]
     if end.get("in_part"):
         return [f"{end['in_part']}."]
     if (end["failure"] or {}).get("step") in verdict.AFTER_THE_STEPS:
-        return ["All its steps were done, but the last reading does not show the service as they left it."]
+        return ["All its steps were done, but the service then failed the check at the end of the run."]
     if end["outcome"] not in where:
         return [f"The service is not {service.plan.procedure.participle}."]
     started = sorted(_proved(end, "serving") - _found_serving(end))
@@ -186,13 +188,13 @@ def caption(service: Reported) -> str:
     """The caption of the timestamp chart, about the old and new source; empty if the run did not get that far."""
     end = service.end
     if service.plan.procedure.reactivates_bound:
-        above = "All that TimeLock gave out is below the bound that was made live; all that is taken now is above."
+        above = "Every timestamp from TimeLock is below the new bound, and every later one is above it."
         return above if end["restored_to"] else ""
     if not end["ts"] or (service.plan.todo in RUN_ACTIONS and not service.plan.procedure.changes_timestamp_source):
         return ""
     is_rename = service.plan.procedure.enters_new_namespace
-    old, new = ("old namespace", "the new one") if is_rename else ("old timestamp service", "TimeLock")
-    return f"All that the {old} can have issued is at or below TS; all that {new} gives the service is above."
+    old, new = ("old namespace", "the new one") if is_rename else ("embedded service", "TimeLock")
+    return f"No timestamp from the {old} exceeds the final bound, and every one from {new} does."
 
 
 def accepted(service: Reported) -> list:
@@ -203,7 +205,7 @@ def accepted(service: Reported) -> list:
     return [*at_the_plan, *([f"At the {where}: {reason}"] if reason else [])]
 
 
-_ACCEPTED_AT = {ROLL_BACK: "restoring of the bound", RENAME: "start on the new namespace"}
+_ACCEPTED_AT = {ROLL_BACK: "reactivation of the bound", RENAME: "start on the new namespace"}
 
 
 def noted(service: Reported) -> list:
@@ -216,14 +218,14 @@ def facts(service: Reported, way_back: bool) -> list:
     kept = service.end["ts"] if way_back else None
     found = [
         *((name, number, "num") for name, number in key_numbers(service, way_back)),
-        ("TS, kept until now", grouped(kept) if kept else "", ""),
-        ("Corroborated by", _witnesses(service), ""),
+        ("Final bound of the migration", grouped(kept) if kept else "", ""),
+        ("Other timestamps in the store", _witnesses(service), ""),
         ("Namespace", service.plan.namespace or "–", ""),
         ("Nodes", ", ".join(service.plan.nodes), ""),
         ("AtlasDB client", service.plan.version or "not known", ""),
         ("Store", _store(service.plan.identity), ""),
         ("Standbys", "; ".join(map(_standby, service.end.get("standbys") or [])), ""),
-        ("Before the run", f"{service.status['state']}; nodes' files: {_modes(service.plan.modes)}", ""),
+        ("Before the run", f"{describe_state(service.status)}; configuration: {count_modes(service.plan.modes)}", ""),
     ]
     return [fact for fact in found if fact[1] != ""]
 
@@ -239,17 +241,12 @@ def _witnesses(service: Reported) -> str:
     found = [f"{one['source']} {grouped(one['number'])}" for one in service.end["witnesses"]]
     earlier = ((service.plan.record or {}).get("numbers") or {}).get("bound")
     found += [f"an earlier run's record {grouped(str(earlier))}"] if earlier else []
-    return ", ".join(found) or "nothing besides"
+    return ", ".join(found) or "none"
 
 
 def _store(identity: Identity) -> str:
     names = [f"{label} {identity[key]}" for key, label in _STORE_NAMES.items() if key in identity]
     return ", ".join([_STORE_TYPES.get(identity["type"], identity["type"]), *names]) if identity else "not read"
-
-
-def _modes(modes: dict) -> str:
-    counted = list(modes.values())
-    return ", ".join(f"{counted.count(mode)} {mode or 'unreadable'}" for mode in dict.fromkeys(counted))
 
 
 def proofs(service: Reported) -> list:
@@ -283,7 +280,7 @@ def _moving(service: Reported) -> list:
     return [{**shown, **seen, "node": None, "time": moved[0]["time"]}]
 
 
-_MOVES = {BOUND: ("Its bound moves", "the bound in the store"), FRESH: ("Its namespace moves", "a fresh timestamp")}
+_MOVES = {BOUND: ("Its bound rises", "the bound in the store"), FRESH: ("Its counter rises", "a fresh timestamp")}
 _STEPS_BEFORE = {
     "restart_first": ("read_back", "rename_read_back"),
     "own_migration": ("own_migration",),
@@ -296,7 +293,7 @@ def _proof(service: Reported, proof: dict) -> dict:
     kind = proof["kind"]
     claim, how = _how(service.plan.procedure, proof)
     before, after = {
-        "sessions": lambda: (_seen(service), "no session but our own, and those named as no client"),
+        "sessions": lambda: (_seen(service), "only the run's own sessions, and the ignored ones"),
         "timelock": lambda: _timelock(service.end, proof),
         "serving": lambda: (_before_start(service, proof), _serving(proof)),
     }.get(kind, lambda: (_present(service, proof), proof.get("detail", "–")))()
@@ -334,7 +331,7 @@ def _present(service: Reported, proof: dict) -> str:
     parts = [f"process {', '.join(map(str, before['pids']))}"] if before.get("pids") else []
     parts += [f"listening on {', '.join(map(str, before['listening']))}"] if before.get("listening") else []
     parts += [f"connected to {', '.join(before['connected'])}"] if before.get("connected") else []
-    return "; ".join(parts) or ("seen" if proof.get("seen_before") else "not seen: it counts for nothing")
+    return "; ".join(parts) or ("seen" if proof.get("seen_before") else "not seen, so this proves nothing")
 
 
 def _before_start(service: Reported, proof: dict) -> str:

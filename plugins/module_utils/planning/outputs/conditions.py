@@ -31,7 +31,7 @@ STARTING, RESTARTED, RESTARTING = "starting", "restarted", "restarting"
 WAITING, HUNG, UNHEALTHY, DEAD = "waiting", "hung", "unhealthy", "dead"
 
 _MAX_CAUSES = 2
-_MAX_CAUSE_LENGTH = 240
+_MAX_CAUSE_LENGTH = 600
 
 
 class NodeCondition(NamedTuple):
@@ -83,9 +83,9 @@ def _classify_node(node: NodeState, was_waited_for: bool, has_prerequisites: boo
     restarted = f"has been restarted {'once' if node.restarts == 1 else f'{node.restarts} times'}"
     if node.state == DOWN:
         if node.coming and node.restarts:
-            return NodeCondition(RESTARTING, f"is in a crash loop: it {restarted}, and its manager will start it again")
+            return NodeCondition(RESTARTING, f"is in a crash loop: it {restarted}, and its service manager restarts it")
         if node.coming:
-            return NodeCondition(STARTING, "has no process yet, and its manager is about to start it")
+            return NodeCondition(STARTING, "has no process yet, and its service manager is about to start it")
         return NodeCondition(DEAD)
     if node.suspended:
         return NodeCondition(HUNG, "is hung: its process is suspended")
@@ -94,20 +94,20 @@ def _classify_node(node: NodeState, was_waited_for: bool, has_prerequisites: boo
     age, timeout = format_duration(node.seconds_since_start), format_duration(node.start_timeout)
     is_recent = node.seconds_since_start <= node.start_timeout and not was_waited_for
     if is_recent and node.restarts > 1:
-        return NodeCondition(RESTARTING, f"is in a crash loop: its process is young ({age}), and it {restarted}")
+        return NodeCondition(RESTARTING, f"is in a crash loop: its process is {age} old, and it {restarted}")
     # One restart may have been by hand, so a node that starts after it gets its time.
     if node.state == SERVING:
-        once = NodeCondition(RESTARTED, f"serves, but its process is young ({age}), and it {restarted}")
+        once = NodeCondition(RESTARTED, f"serves, but its process is {age} old, and it {restarted}")
         return once if is_recent and node.restarts else None
     if is_recent and has_prerequisites:
-        return NodeCondition(STARTING, f"may take {timeout} to start (atlasdb_start_timeout), and has had {age}")
+        return NodeCondition(STARTING, f"may take {timeout} to start (atlasdb_start_timeout), and began {age} ago")
     if node.obstacle:
         return NodeCondition(WAITING, f"waits, and does not serve: {node.obstacle}")
     if node.state == NOT_SERVING and not (node.answers or node.pods or is_recent):
         if node.health_timeout:
             limit = f"{node.health_timeout:g} s (atlasdb_health_timeout)"
             return NodeCondition(HUNG, f"is slow or hung: its process is {age} old, and does not answer within {limit}")
-        return NodeCondition(HUNG, f"is hung: its process is {age} old, is past its start, and does not answer")
+        return NodeCondition(HUNG, f"is hung: its process is {age} old, has had time to start, and does not answer")
     return NodeCondition(UNHEALTHY)
 
 
@@ -152,16 +152,14 @@ def format_log_causes(states: Mapping[str, NodeState]) -> dict[str, str]:
 
 
 def summarize_failure(failure: Mapping[str, str]) -> str:
-    """Return a short text for a step's ``failure``: the cause of a failed start, or the start of its message."""
+    """Return a short text for a step's ``failure``: the cause of a failed start, or what it has found."""
     return failure.get("cause") or shorten_message(failure["found"])
 
 
 def shorten_message(message: str) -> str:
-    """Return ``message`` cut to a length for the screen, at the end of a sentence where that is possible.
+    """Return ``message`` without its middle if it is too long for the screen. Its point is at one of its ends.
 
     The report has all of it.
     """
-    if len(message) <= _MAX_CAUSE_LENGTH:
-        return message
-    sentences = message[: _MAX_CAUSE_LENGTH + 1].rpartition(". ")[0]
-    return f"{sentences}." if len(sentences) > _MAX_CAUSE_LENGTH // 2 else f"{message[:_MAX_CAUSE_LENGTH]}..."
+    half = _MAX_CAUSE_LENGTH // 2
+    return message if len(message) <= _MAX_CAUSE_LENGTH else f"{message[:half]} [...] {message[-half:]}"

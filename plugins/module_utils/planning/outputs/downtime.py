@@ -27,7 +27,7 @@ def describe_downtime(before: ServicePlan, end: Mapping[str, Any], now: ServiceP
     if end["outage_seconds"] is not None:
         text = f"outage {end['outage_seconds']:.1f} s"
         text += "" if end["expected_seconds"] is None else f" (expected {end['expected_seconds']} s)"
-        text += " on top of its time down before this run" if before.down and not before.resuming else ""
+        text += " plus the downtime before this run" if before.down and not before.resuming else ""
         return text if end["window_seconds"] is None else f"{text}, window {end['window_seconds']:.1f} s"
     if not times:
         return None

@@ -9,15 +9,15 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Callable, List, NamedTuple
 
-from ...playbook_command import PlaybookCommand
+from ...playbook_command import PlaybookCommand, format_option
 from ...printable import limit_to, printable
 from ..grouping import abbreviate_names, group_by_key, group_by_text
-from ..next_command import format_lost_timelock_options
+from ..next_command import CONFIRMED_DOWN_OPTION, format_lost_timelock_options
 from ..node_state import SERVING, UNKNOWN, describe_availability, get_node_states
 from ..resume_abort import ABORT, RESUME
 from ..service_plan import ServicePlan
 from .conditions import describe_service_nodes, format_log_causes, shorten_message, summarize_failure
-from .status import STATUS, TO_GIVE_UP, CommandFor, Instruction, instructions, status_of
+from .status import STATUS, CommandFor, Instruction, add_take_over, instructions, status_of
 
 CommandHintFormatter = Callable[[str, str], List[str]]
 """A function that formats a playbook call and its purpose as two lines: the purpose, and the command to type."""
@@ -29,6 +29,7 @@ _MAX_REASONS = 2
 _FINISH_PURPOSE = "To finish the run after all"
 _FINISH_AFTER_FIX_PURPOSE = "Or, when that is fixed, to finish the run after all"
 
+_UNDO_PURPOSE = "Or, to undo the run (past the point of no return, that stops all nodes and rolls back)"
 _MAX_COMMANDS = 6
 """The most commands that are shown for one failed service.
 
@@ -81,7 +82,7 @@ class FailedService(NamedTuple):
             DetailLine.from_text(f"Cause ({failure['code']})", summarize_failure(failure)) for failure in failures
         ]
         if now is None:
-            unread = [Instruction("To see where it is", STATUS)]
+            unread = [Instruction("To see its state", STATUS)]
             return cls(name, f"{name} could not be read at the end. {result}", details, unread, 2, is_unread=True)
         states, status = get_node_states(now), status_of(now)
         state, blocker = describe_availability(states), status["first"]
@@ -108,31 +109,37 @@ class FailedService(NamedTuple):
         logs = [(nodes, line) for nodes, line in format_log_causes(unexplained).items() if nodes not in failure_text]
         details += [DetailLine.from_text("Not serving", text) for text in others[:_MAX_REASONS]]
         details += [DetailLine(f"Log of {nodes}", f"Log of {line}") for nodes, line in logs[:1]]
+        again = Instruction(
+            "When that is fixed", f"{own_playbook}{format_option(CONFIRMED_DOWN_OPTION, *now.confirmed_down)}"
+        )
         if own_playbook and is_up and not (now.resuming or status["alarming"]):
-            blocker, commands = None, [Instruction("When that is fixed", own_playbook)]
+            blocker, commands = None, [again]
         else:
             commands = instructions(now, status, after_failure=bool(failures))
         # The record does not know of an abort that has not begun, and would have the run finished.
         called, advised = (PlaybookCommand.parse(command).playbook for command in (own_playbook, commands[0].do))
         if own_playbook and (called, advised) == (f"{ABORT}.yml", f"{RESUME}.yml"):
             to_finish = commands[0]._replace(purpose=_FINISH_AFTER_FIX_PURPOSE if blocker else _FINISH_PURPOSE)
-            instead = [instruction for instruction in commands[1:] if instruction.do != own_playbook] or [to_finish]
-            blocker, commands = None, [Instruction("When that is fixed", own_playbook), *instead]
+            instead = [one for one in commands[1:] if one.do not in (own_playbook, again.do)] or [to_finish]
+            blocker, commands = None, [again, *instead]
         blocker = None if status["start"] else blocker
         if (
             blocker
             and blocker["code"] not in [failure["code"] for failure in failures]
             and blocker["found"] not in failure_text
         ):
-            details.append(DetailLine.from_text(f"In the way ({blocker['code']})", shorten_message(blocker["found"])))
+            details.append(DetailLine.from_text(f"Blocked by ({blocker['code']})", shorten_message(blocker["found"])))
         advice = blocker["do"] if blocker else failures[0]["do"] if failures else ""
+        offered = add_take_over(now, commands, [failure["code"] for failure in failures])
+        if offered != commands and (blocker or next(iter(failures), {})).get("code") == "operator-locked":
+            advice = "Check on that machine whether ansible-playbook still runs. If it does, wait for it to end."
         details += [
             *([DetailLine.from_text("To do", advice)] if advice else []),
             *(DetailLine.from_text("Also", need) for need in needs),
         ]
         headline = f"{name} is {state}." if state else f"It is not known whether {name} is up."
         is_unread = not is_up and all(node_state.state in (SERVING, UNKNOWN) for node_state in states.values())
-        return cls(name, f"{headline} {result}", details, commands, 2 if not is_up else 1 if failures else 0, is_unread)
+        return cls(name, f"{headline} {result}", details, offered, 2 if not is_up else 1 if failures else 0, is_unread)
 
 
 def list_commands_after_interruption(services: Iterable[ServicePlan], playbook: str) -> list[Instruction]:
@@ -154,9 +161,11 @@ def list_commands_after_interruption(services: Iterable[ServicePlan], playbook: 
     )
     for (number, files), alike in by_options.items():
         options = limit_to(service.limit or ",".join(service.nodes) for service in alike) + files
-        commands.append(Instruction("To go on", f"{next_playbook}.yml {options}{format_lost_timelock_options(number)}"))
+        commands.append(
+            Instruction("To continue", f"{next_playbook}.yml {options}{format_lost_timelock_options(number)}")
+        )
         if next_playbook == RESUME and number is None:
-            commands.append(Instruction(TO_GIVE_UP, f"{ABORT}.yml {options}"))
+            commands.append(Instruction(_UNDO_PURPOSE, f"{ABORT}.yml {options}"))
     return commands
 
 
@@ -212,7 +221,7 @@ def format_failure_summary(failed: Sequence[FailedService], to_type: CommandHint
         down = sum(summary.urgency == 2 for summary in ranked) - unread
         unknown = f" The state of {unread} is not known." if unread else ""
         counts.append(
-            f"{len(ranked)} services have failed, and {down} of them are not wholly up.{unknown} Read on in the report,"
-            f" or in {STATUS}, for {abbreviate_names([summary.service for summary in ranked[shown:]])}."
+            f"{len(ranked)} services have failed, and {down} of them are not fully up.{unknown} See the report"
+            f" or {STATUS} for {abbreviate_names([summary.service for summary in ranked[shown:]])}."
         )
     return [*map(printable, counts), *lines]

@@ -8,13 +8,15 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 
+from ...playbook_command import format_option
 from ...printable import printable
 from ..action_plan import MIGRATE, REFUSED, RUN_ACTIONS
 from ..grouping import group_by_key
+from ..next_command import CONFIRMED_DOWN_OPTION
 from ..nodes import FleetNode
 from ..service_plan import FleetPlan, PlanResult, RunPlan, parse_service_plans
 from .stops import describe_stops
-from .table import format_plan_table
+from .table import format_plan_table, list_services_with_other_clients
 
 
 def format_fleet_plan_table(plan: FleetPlan, is_resume_or_abort: bool = False) -> list[str]:
@@ -60,25 +62,28 @@ def format_plan_lines(
     """
     lines, services = list(plan["table"]), parse_service_plans(plan["services"])
     if at_once > 1:
-        lines.append(f"Each service goes through its steps by itself, {at_once} at a time.")
+        lines.append(f"The services move independently of each other, {at_once} at a time.")
     if not plan["refused"]:
         lines += describe_stops(services, plan["expected"]["outage_seconds"])
     lines += [*plan["expected"]["lines"], *plan["rehearsal_lines"]]
     if widest > forks:
         lines.append(
-            f"The largest wave has {widest} nodes, and Ansible has {forks} forks. So all nodes are told to stop or"
-            f" start before any is waited for. Hooks run on {forks} nodes at a time."
+            f"The largest wave has {widest} nodes, and Ansible has {forks} forks. The nodes still stop and start"
+            f" together, but hooks run on only {forks} nodes at a time."
         )
     unverified = [] if validate_certs else ["TimeLock"]
     unverified += [f"the store of {name}" for name, service in services.items() if service.trust == "off"]
     if unverified:
         lines.append(
-            f"Warning: certificates are not verified of {', '.join(unverified)} (timelock_validate_certs, and"
-            " validate_certs of a store): whoever answers there is believed."
+            f"Warning: certificates are not verified of {', '.join(unverified)} (timelock_validate_certs, or"
+            " a store's validate_certs, is off). The run trusts any server that answers at that address."
         )
-    task_files = {service.task_file_options for service in services.values() if service.todo == MIGRATE}
-    if not (is_applied or plan["refused"]) and task_files:
-        lines += to_type(f"migrate.yml{task_files.pop() if len(task_files) == 1 else ''}", "To migrate")
+    if not (is_applied or plan["refused"]) and (moving := [one for one in services.values() if one.todo == MIGRATE]):
+        task_files = {service.task_file_options for service in moving}
+        options = format_option(CONFIRMED_DOWN_OPTION, *(node for service in moving for node in service.confirmed_down))
+        options += task_files.pop() if len(task_files) == 1 else ""
+        purpose = "When the other clients have left" if list_services_with_other_clients(services) else "To migrate"
+        lines += to_type(("repair.yml" if any(one.repairing for one in moving) else "migrate.yml") + options, purpose)
     if with_diff:
         lines += plan["diff_lines"]
     if plan["left_out"]:

@@ -6,15 +6,17 @@
 
 from __future__ import annotations
 
-from typing import Any, Callable, Mapping, NamedTuple, Optional
+import re
+from typing import Any, Callable, Mapping, NamedTuple, Optional, Sequence
 
 from ...bound import ACTIVE, INVALIDATED
-from ...playbook_command import PlaybookCommand
+from ...playbook_command import PlaybookCommand, format_option
 from ...printable import printable
 from ...stores.record import FlatHandoverRecord
-from ..action_plan import NEW
+from ..action_plan import NEW, describe_outcome
 from ..checks.node_checks import UNHEALTHY_CODE
 from ..grouping import abbreviate_names, group_by_text
+from ..internal_errors import INTERNAL_ERROR
 from ..next_command import CONFIRMED_DOWN_OPTION, NUMBER_PLACEHOLDER, NextCommandAdvice
 from ..node_state import (
     DOWN as IS_DOWN,
@@ -25,7 +27,6 @@ from ..node_state import (
     get_node_states,
 )
 from ..nodes import EMBEDDED_MODES
-from ..resume_abort import ABORT
 from ..service_plan import FleetPlan, ServicePlan, parse_service_plans
 from ..service_state import ServiceState
 from .conditions import (
@@ -37,7 +38,7 @@ from .conditions import (
     format_condition_lines,
     format_log_causes,
 )
-from .table import align_columns, format_note_lines
+from .table import align_columns, count_modes, format_note_lines
 
 MUST_NOT_BE = (
     "timestamps-went-back", "second-timestamp-service", "store-copied",
@@ -71,13 +72,13 @@ WAIT, SEE_THE_LOG = "wait", "see the log"
 BY_OTHERS = "none: its own migration, or by hand"
 
 _COLUMNS = {
-    "STATE": "state", "CONFIGURATION": "configuration", "STORE": "store", "TIMELOCK": "timelock", "AGREE": "agree",
-    "UP": "up", "LOCK": "lock", "LAST RUN": "last_run", "DO": "do",
+    "STATE": "state", "CONFIGURATION": "configuration", "STORE": "store", "TIMELOCK": "timelock",
+    "CONSISTENT": "agree", "UP": "up", "LOCK": "lock", "LAST RUN": "last_run", "DO": "do",
 }  # fmt: skip
 
 
 STATUS = "status.yml"
-TO_GIVE_UP = "To give up, and go back to where it was"
+LOCK_CODES = ("operator-locked", "operator-lock-lost")
 
 CommandFor = Callable[[str], Optional[str]]
 """Gives the command to type for a ``do`` that names a playbook, and None for any other."""
@@ -107,7 +108,7 @@ class ShownCommands:
 
 
 def fleet_status(plan: FleetPlan, command_for: CommandFor = no_command, lacking_options: str = "") -> dict:
-    """The status: ``lines`` of text, ``services`` by name, and ``alarming`` (service names, and codes from UNSEEN).
+    """The status: ``lines`` of text, ``services`` by name, and ``alarming`` (service names, and codes).
 
     The lines show the ``command`` to type, if ``command_for`` gives one, and the ``lacking_options`` to add to it.
 
@@ -130,6 +131,7 @@ def fleet_status(plan: FleetPlan, command_for: CommandFor = no_command, lacking_
     lines += describe_unverified(services) + format_note_lines(plans) + commands.remind_of_options()
     unseen = UNSEEN if not services else UNSEEN[:1]
     alarming = [code for code in unseen if code in [refusal["code"] for refusal in plan["refusals"]]]
+    alarming += [INTERNAL_ERROR] if any(INTERNAL_ERROR in now["codes"] for now in services.values()) else []
     alarming += [name for name in services if services[name]["alarming"]]
     return {"lines": [printable(line) for line in lines], "services": services, "alarming": alarming}
 
@@ -137,19 +139,25 @@ def fleet_status(plan: FleetPlan, command_for: CommandFor = no_command, lacking_
 def describe_unverified(statuses: Mapping[str, Mapping[str, Any]]) -> list[str]:
     """Return one line on all nodes that count as serving without a health check, from each service's status."""
     nodes = [node for status in statuses.values() for node in status["unverified"]]
-    reason = "Only atlasdb_health_url, or a readinessProbe that asks the service, can show that."
-    return [f"It is {UNVERIFIED} that these running nodes serve: {abbreviate_names(nodes)}. {reason}"] if nodes else []
+    advice = "To verify it, set atlasdb_health_url, or give a pod a readinessProbe that calls the service."
+    return [f"It is {UNVERIFIED} that these running nodes serve: {abbreviate_names(nodes)}. {advice}"] if nodes else []
+
+
+def describe_state(status: Mapping[str, Any]) -> str:
+    """Return the state in a service's ``status`` in the glossary's words."""
+    return "rolling back" if status["state"] == _ROLLING_BACK else str(status["state"])
 
 
 def _shown(service: ServicePlan, now: dict) -> dict:
     """A service's row. The JSON keeps the value that scripts know."""
-    state = "rolling back" if now["state"] == _ROLLING_BACK else now["state"]
-    nodes, conditions = get_node_states(service), now["conditions"].values()
+    state, nodes, conditions = describe_state(now), get_node_states(service), now["conditions"].values()
     state += f", {IS_DOWN}" if service.down and describe_availability(nodes) == IS_DOWN else ""
     state += "".join(f", {one}" for one in (STARTING, RESTARTING) if one in conditions)
     pods = ["{}/{} pods".format(*one.pods) for one in nodes.values() if one.pods and one.state == PARTLY_SERVING]
     up = (", ".join(pods) or now["up"]) + (f" {UNVERIFIED}" if now["unverified"] else "")
-    return {**now, "state": state, "up": up, "do": now["command"] or now["do"]}
+    last_run = re.sub(r"(?<= \().*", lambda outcome: describe_outcome(outcome[0]), now["last_run"], count=1)
+    shown = {"state": state, "configuration": count_modes(service.modes), "up": up, "last_run": last_run}
+    return {**now, **shown, "do": now["command"] or now["do"]}
 
 
 _ROLLING_BACK = "on the way back"
@@ -180,8 +188,8 @@ def trouble(service: ServicePlan, now: dict, command_for: CommandFor) -> list:
         return []
     conditions = format_condition_lines(classify_nodes(service))
     if service.in_place and (do := _next(service).do):
-        when = "When the refusals are fixed, put" if _next(service).refusals else "Put"
-        return [f"Stop no pod. {when} the file for TimeLock back. That costs no outage. Type: {command_for(do) or do}"]
+        when = "When the refusals are fixed, restore" if _next(service).refusals else "Restore"
+        return [f"Stop no pod. {when} the file for TimeLock. That costs no outage. Type: {command_for(do) or do}"]
     if now["do"] == WAIT:
         return [f"{describe_service_nodes(service)}.", *conditions]
     if not (is_amiss or now["again"]):
@@ -192,8 +200,8 @@ def trouble(service: ServicePlan, now: dict, command_for: CommandFor) -> list:
         else conditions
     )
     lines += [f"down since {min(held.values())}."] if held and service.down else []
-    typed = [(one.purpose, command_for(one.do) or one.do) for one in instructions(service, now, after_failure=False)]
-    return lines + [f"{purpose}, type: {command}" for purpose, command in typed]
+    commands = add_take_over(service, instructions(service, now, after_failure=False))
+    return lines + [f"{purpose}, type: {command_for(do) or do}" for purpose, do in commands]
 
 
 class Instruction(NamedTuple):
@@ -204,40 +212,54 @@ class Instruction(NamedTuple):
 
 
 _TO_CONFIRM = (
-    "Or see that the nodes in timelock_confirmed_down are stopped, stay so until the run is finished, and never start"
-    " with an outdated file. Nothing can check that, and one that runs corrupts the data. Then"
+    "Or make sure that {} is stopped, stays stopped until the run has finished, and never starts with an outdated"
+    " file. Nothing can check that, and a running node corrupts the data. Then, to {}"
 )
 
 
 def instructions(service: ServicePlan, status: Mapping[str, Any], after_failure: bool) -> list[Instruction]:
     """What to type for a ``service`` with this ``status``. The first is the one to try first."""
-    otherwise = [Instruction(_purpose_of(status["otherwise"]), status["otherwise"])] if status["otherwise"] else []
+    other = status["otherwise"]
+    otherwise = [Instruction(_purpose_of(other, _next(service).otherwise_effect), other)] if other else []
     if status["start"]:
         of_workloads = {command for node, command in status["start"].items() if get_node_states(service)[node].pods}
         return [
             Instruction(f"To start {nodes}" if command in of_workloads else f"On the host of {nodes}", command)
             for command, nodes in group_by_text(status["start"])
         ] + otherwise
-    purpose = "When that is fixed" if status["first"] or after_failure else "To go on"
+    purpose = "When that is fixed" if status["first"] or after_failure else "To continue"
     if status["again"] and not status["first"]:
         return [Instruction(purpose if after_failure else "Its last run has failed. To try again", status["again"])]
     return [Instruction(purpose, status["then"] or STATUS), *otherwise]
 
 
-def _purpose_of(fallback: str) -> str:
+def add_take_over(service: ServicePlan, commands: list[Instruction], codes: Sequence[str] = ()) -> list[Instruction]:
+    """Return the ``commands`` so that they work if the run that has the service's lock has died.
+
+    ``codes`` are those with which the caller's own run has failed.
+    """
+    advice, runs = _next(service), [one for one in commands if one.do != STATUS]
+    if not (advice.take_over and runs):
+        return commands
+    to_fix = [code for code in (*codes, *(one["code"] for one in advice.refusals)) if code not in LOCK_CODES]
+    rest = f", and {to_fix[0]} is fixed" if to_fix else ""
+    first = runs[0]._replace(purpose=f"Only if run {advice.take_over} has died{rest}")
+    others = [one._replace(purpose=f"{one.purpose}, if that run has died") for one in runs[1:]]
+    option = format_option("timelock_take_over_run", advice.take_over)
+    return [one._replace(do=one.do + option) for one in (first, *others)]
+
+
+def _purpose_of(fallback: str, effect: str) -> str:
     command = PlaybookCommand.parse(fallback)
     if command.extra_vars.get("timelock_highest_issued") == NUMBER_PLACEHOLDER:
         return (
             f"If TimeLock is lost for good, find a {NUMBER_PLACEHOLDER} above every timestamp that it has issued (see"
-            " 'TimeLock is lost' in the runbook). Nothing can check it, and one that is too low corrupts the data. Then"
+            " 'TimeLock is lost' in the runbook). Nothing can check it, and one that is too low corrupts the data."
+            f" Then, to {effect}"
         )
     if CONFIRMED_DOWN_OPTION in command.extra_vars:
-        return _TO_CONFIRM
-    if command.playbook == f"{ABORT}.yml":
-        return TO_GIVE_UP
-    if command.playbook != "reverse.yml":
-        return "If the cause cannot be fixed, this brings up the nodes that can serve. For that"
-    return "If the cause cannot be fixed, go back to the old configuration. For that"
+        return _TO_CONFIRM.format(command.extra_vars[CONFIRMED_DOWN_OPTION], effect)
+    return f"Or, to {effect}"
 
 
 def status_of(service: ServicePlan) -> dict:

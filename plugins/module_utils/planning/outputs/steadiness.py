@@ -85,6 +85,6 @@ def check_nodes_serve_steadily(states: Mapping[str, NodeState], seconds: float) 
         return Refusal("node-unhealthy", " ".join(format_log_causes(down).values()) or f"{describe_nodes(down)}.")
     if restarted := [node for node, state in states.items() if state.has_restarted_within(seconds)]:
         names = abbreviate_names(restarted)
-        found = f"The process of {names} has ended after it began to serve, and something has restarted it."
-        return Refusal("node-unhealthy", found, "See in its log why it ends.")
+        found = f"The process of {names} exited after it began to serve, and something has restarted it."
+        return Refusal("node-unhealthy", found, "Check in its log why it exits.")
     return None

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from ...printable import printable
-from ..action_plan import RUN_ACTIONS
+from ..action_plan import MIGRATE, RENAME, RESTORE_NODES, ROLL_BACK, RUN_ACTIONS
 from ..grouping import abbreviate_names, group_by_key
 from ..service_plan import ServicePlan
 from .downtime import format_duration
@@ -26,6 +26,20 @@ def describe_stops(services: Mapping[str, ServicePlan], outage_seconds: Mapping[
     return [printable(_describe_stop(sentence, plans)) for sentence, plans in alike.items()]
 
 
+def describe_effect(plan: ServicePlan) -> str:
+    """Return what the run of a ``plan`` does and which serving nodes it stops, as words that follow "to"."""
+    goals = {
+        MIGRATE: "migrate the service",
+        ROLL_BACK: "roll back to embedded timestamps",
+        RENAME: f"move the service to the namespace {plan.namespace}",
+        RESTORE_NODES: "undo the run and restore the nodes' previous files",
+    }
+    goal, stopping = goals.get(plan.todo, "start the nodes that can serve"), _list_serving_nodes_to_stop(plan)
+    # A restore stops no node.
+    has_cost = stopping and plan.todo != RESTORE_NODES and not plan.only_back
+    return f"{goal} (this first stops {abbreviate_names(stopping)})" if has_cost else goal
+
+
 def _list_serving_nodes_to_stop(plan: ServicePlan) -> list[str]:
     """Return the nodes that serve now, and that the run stops."""
     nodes = [node for turn in plan.turns for node in turn] or plan.nodes_to_stop
@@ -36,13 +50,13 @@ def _choose_sentence(plan: ServicePlan, seconds: float | None) -> str:
     """Return the template of the sentence on which nodes a run stops: all, some, one at a time, or none."""
     stopping = _list_serving_nodes_to_stop(plan)
     if not stopping:
-        return "No node of {names} that serves will stop."
+        return "No serving node of {names} will stop."
     if plan.turns and len(plan.nodes) > 1:
         return "Nodes of {names} will restart one at a time."
     if any(is_up and node not in stopping for node, is_up in plan.up.items()):
-        return "Of the nodes of {names} that serve, only {nodes} will stop."
-    duration = "a time that is not known yet" if seconds is None else f"about {format_duration(seconds)}"
-    return "{all} of {names} will stop, and {each} service will be down for " + f"{duration}."
+        return "Only {nodes} will stop. The other nodes of {names} keep serving."
+    duration = ". There is no estimate for how long" if seconds is None else f" for about {format_duration(seconds)}"
+    return "{all} of {names} will stop, and {each} service will be down" + f"{duration}."
 
 
 def _describe_stop(sentence: str, plans: Sequence[ServicePlan]) -> str:

@@ -6,14 +6,18 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Mapping, Sequence
 
-from ...findings import WHOLE_FLEET
+from ...findings import UNCHECKED, WHOLE_FLEET
 from ...printable import printable
 from ...stores.record import RehearsalTimings
-from ..action_plan import MIGRATE, REFUSED, RESTORE_NODES
+from ..action_plan import MIGRATE, NEW_SERVER_LIST, REFUSED, RESTORE_NODES, ROLL_BACK, RUN_ACTIONS
 from ..grouping import group_by_key
 from ..service_plan import ServicePlan
+
+_SHOWN_ACTIONS = {ROLL_BACK: "roll back", RESTORE_NODES: "restore", NEW_SERVER_LIST: "change the server list"}
+_SHOWN_MODES = {"leader": "embedded (leader block)", None: "?"}
 
 
 def format_plan_table(plans: Mapping[str, ServicePlan], is_resume_or_abort: bool = False) -> list[str]:
@@ -21,11 +25,13 @@ def format_plan_table(plans: Mapping[str, ServicePlan], is_resume_or_abort: bool
 
     For resume.yml and abort.yml a row is not marked "(resume)", since the service's note says so.
     """
-    rows = [("SERVICE", "NAMESPACE", "BACKEND", "STORE", "BOUND", "TIMELOCK", "PROOFS", "WOULD")]
+    rows = [("SERVICE", "NAMESPACE", "BACKEND", "STORE", "BOUND", "TIMELOCK", "DETECTED", "ACTION")]
+    blocked = list_services_with_other_clients(plans)
     for name, plan in plans.items():
         seen = [proof for proof in plan.proofs.values() if proof["process"] and proof["sessions"]]
         number = plan.bound if plan.bound is not None else plan.backup
         goes_on = plan.resuming and plan.todo != REFUSED and not is_resume_or_abort
+        action = _SHOWN_ACTIONS.get(plan.todo, plan.todo) + (" (resume)" if goes_on else "")
         rows.append(
             (
                 name,
@@ -35,10 +41,30 @@ def format_plan_table(plans: Mapping[str, ServicePlan], is_resume_or_abort: bool
                 "?" if number is None else str(number),
                 _format_timelock_cell(plan),
                 f"{len(seen)}/{len(plan.nodes)} nodes",
-                plan.todo + (" (resume)" if goes_on else ""),
+                f"refuse to {action} while other clients are connected" if name in blocked else action,
             )
         )
     return [*align_columns(rows), *format_note_lines(plans)]
+
+
+def list_services_with_other_clients(plans: Mapping[str, ServicePlan]) -> list[str]:
+    """Return the services that a run refuses at their turn, unless other clients of their store have left by then.
+
+    The nodes of another service that the run moves may stop in the same wave.
+    """
+    moving = {name: plan for name, plan in plans.items() if plan.todo in RUN_ACTIONS}
+    logins = {(login["user"], name) for name, plan in moving.items() for login in plan.view.get("names", ())}
+    return [
+        name
+        for name, plan in moving.items()
+        if {session["user"] for sessions in plan.in_the_way.values() for session in sessions}
+        - {user for user, owner in logins if owner != name}
+    ]
+
+
+def count_modes(modes: Mapping[str, str | None]) -> str:
+    """Return how many nodes have each kind of configuration file, such as "2 timelock, 1 held"."""
+    return ", ".join(f"{count} {_SHOWN_MODES.get(mode, mode)}" for mode, count in Counter(modes.values()).items())
 
 
 def align_columns(rows: Sequence[Sequence[str]]) -> list[str]:
@@ -61,15 +87,18 @@ def _format_timelock_cell(plan: ServicePlan) -> str:
     """
     if not plan.namespace and plan.timelock == "free":
         return "?"
-    asked = plan.fresh_timestamp is not None or plan.timelock == "unusable"
-    return plan.timelock if asked else f"{plan.timelock}, not asked"
+    listed = "has namespace" + (", counter not read" if plan.fresh_timestamp is None else "")
+    return {"free": "no namespace", "listed": listed}.get(plan.timelock, plan.timelock)
 
 
 def format_note_lines(services: Mapping[str, ServicePlan]) -> list[str]:
-    """Return the plan's notes on each service as lines of text. A note on the whole fleet appears only once."""
+    """Return the plan's notes on each service as lines of text. A note on the whole fleet appears only once.
+
+    What no plan can check for any service stands only in the report and in JSON.
+    """
     notes = [(name, note) for name, service in services.items() for note in service.notes_as_findings]
-    fleet_notes = dict.fromkeys(note.found for _name, note in notes if note.concerns == WHOLE_FLEET)
-    return [f"{name}: note: {note.found}" for name, note in notes if note.concerns != WHOLE_FLEET] + list(fleet_notes)
+    of_all = {note.found: None for _name, note in notes if note.concerns == WHOLE_FLEET and note.kind is not UNCHECKED}
+    return [f"{name}: note: {note.found}" for name, note in notes if note.concerns != WHOLE_FLEET] + list(of_all)
 
 
 def group_nodes_by_diff(diffs: Mapping[str, str]) -> list[tuple[list[str], str]]:
@@ -94,7 +123,7 @@ def format_rehearsal_lines(plans: Mapping[str, ServicePlan]) -> list[str]:
         if rehearsal
     ]
     never = [name for name, rehearsal in last.items() if not rehearsal]
-    return lines + ([f"Not rehearsed: {', '.join(never)}. rehearse.yml does that."] if never else [])
+    return lines + ([f"Not rehearsed: {', '.join(never)}. rehearse.yml measures the outage."] if never else [])
 
 
 def _describe_rehearsal_outage(rehearsed: RehearsalTimings) -> str:

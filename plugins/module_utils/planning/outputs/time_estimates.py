@@ -168,11 +168,11 @@ def _add_pod_stop_and_start_times(times: _OutageAndTotalSeconds, pods: PodTiming
 
 
 def _describe_assumptions(name: str, pods: PodTiming, knows_start: bool) -> str:
-    sentences = [f"Its pods may take {format_duration(pods.stop_seconds)} to end, and the estimate has all of that."]
+    sentences = [f"Its pods may take {format_duration(pods.stop_seconds)} to stop, which the estimate includes."]
     sentences = sentences if pods.stop_seconds else []
     if not knows_start:
-        sentences.append("The estimate lacks the time of a pod's start: rehearse.yml measures it.")
-    return " ".join([f"{name} was never timed.", *sentences])
+        sentences.append("The estimate lacks the time that a pod needs to start: rehearse.yml measures it.")
+    return " ".join([f"No earlier run has timed {name}.", *sentences])
 
 
 def get_elapsed_seconds(steps: Iterable[Mapping[str, Any]]) -> float:

@@ -6,18 +6,29 @@
 
 from __future__ import annotations
 
-from typing import Mapping, NamedTuple, Optional
+from typing import Callable, Mapping, NamedTuple, Optional
 
 from ...bound import ACTIVE
 from ...findings import CLOSED_STORE
-from ...playbook_command import PlaybookCommand
+from ...playbook_command import PlaybookCommand, format_option
 from ...printable import limit_to, printable
 from ...refusal import Refusal
-from ..action_plan import LEFT_ALONE, MIGRATE, MIGRATED, NEW, NOTHING, REFUSED, RESTORE_NODES, ROLLED_BACK, RUN_ACTIONS
+from ..action_plan import (
+    LEFT_ALONE,
+    MIGRATE,
+    MIGRATED,
+    NEW,
+    NOTHING,
+    REFUSED,
+    RESTORE_NODES,
+    ROLLED_BACK,
+    RUN_ACTIONS,
+    describe_outcome,
+)
 from ..confirmation import describe_confirmed_down
 from ..next_command import MIGRATE_FLEET_COMMAND
 from ..node_state import UNKNOWN, describe_availability, get_node_states
-from ..procedure import CHECK_MODE_OUTCOMES, OUTCOMES, ROLLBACK
+from ..procedure import CHECK_MODE_OUTCOMES, OUTCOMES
 from ..resume_abort import ABORT
 from ..service_plan import PlanResult, RunPlan, ServicePlan, parse_service_plans
 from ..service_state import ServiceState
@@ -25,6 +36,7 @@ from .conditions import describe_service_nodes, summarize_failure
 from .downtime import describe_downtime
 from .failed_services import (
     CommandHintFormatter,
+    DetailLine,
     FailedService,
     build_report_commands,
     format_failed_service,
@@ -33,8 +45,19 @@ from .failed_services import (
     list_commands_after_interruption,
 )
 from .partial_outcome import describe_partial_success, explain_nodes_not_serving
-from .status import STATUS, CommandFor, ShownCommands, describe_unverified, no_command, status_of, trouble
+from .status import (
+    LOCK_CODES,
+    STATUS,
+    CommandFor,
+    Instruction,
+    ShownCommands,
+    describe_unverified,
+    no_command,
+    status_of,
+    trouble,
+)
 from .steadiness import check_stayed_up, get_uptime_if_too_short
+from .table import count_modes
 
 NOT_BEGUN = "not begun"
 FAILED = "failed"
@@ -87,6 +110,7 @@ class Terminal(NamedTuple):
     command_for: CommandFor = no_command
     to_type: CommandHintFormatter = format_plain_command_hint
     lacking_options: str = ""
+    get_rename_target: Callable[[ServicePlan], str] = lambda _service: ""
 
 
 def to_read_again(plan: RunPlan) -> list[str]:
@@ -126,7 +150,8 @@ def verdict(
         now = now and _without_unasked_migration(service, now, terminal.playbook)
         lines += _lines(service, ends[name], now, commands.command_for)
         if end["outcome"] not in _GOOD:
-            failed.append(_failed(plan, service, ends[name], voices[name], now, terminal.playbook))
+            summary = _failed(plan, service, ends[name], voices[name], now, terminal.playbook)
+            failed.append(_correct_selection(summary, plan, service, terminal))
     lines += describe_unverified({name: end["now"] for name, end in ends.items() if end["now"]})
     # These come last, so that all that a chart must get stands beside the name of its patch.
     lines += [warning for end in ends.values() for warning in end["warnings"]]
@@ -165,7 +190,7 @@ def _confirmed(service: ServicePlan, voice: dict, end: dict, now: ServicePlan | 
     """What the last reading, ``now``, changes of the ``end`` that the steps have come to."""
     was_moved = end["outcome"] in _done(service)
     if now is None:
-        wrong: Refusal | None = Refusal("node-lost", "The last reading has failed.", "See Ansible's error above.")
+        wrong: Refusal | None = Refusal("node-lost", "The final check has failed.", "See Ansible's error above.")
     else:
         wrong = _elsewhere(service, now, was_moved) or check_stayed_up(now, voice)
     if was_moved and wrong:
@@ -176,7 +201,7 @@ def _confirmed(service: ServicePlan, voice: dict, end: dict, now: ServicePlan | 
         return {"left": f"{end['left']}: the service serves as before"}
     if_serving = (voice.get("timelock_recovery") or {}).get("words_if_serving")
     if not wrong and if_serving and "timelock_first_attempt" not in voice:
-        return {"left": if_serving}
+        return {"left": describe_outcome(if_serving)}
     return {}
 
 
@@ -192,8 +217,8 @@ def _elsewhere(service: ServicePlan, now: ServicePlan, was_moved: bool) -> Refus
         is_there = now.state in (ServiceState.EMBEDDED, ServiceState.LEFT_HELD)
     if is_there or not was_moved or None in now.modes.values():
         return None
-    found = f"The store is {now.store}, and the nodes' configurations are: {status['configuration']}."
-    return Refusal("config-drifted", found, "Find who has changed the service since its last step.")
+    found = f"The store is {now.store}, and the nodes' configurations are: {count_modes(now.modes)}."
+    return Refusal("config-drifted", found, "Find out who has changed the service since the run's last step.")
 
 
 def _namespace(service: ServicePlan) -> str | None:
@@ -244,18 +269,20 @@ def _failed(
     has_arrived = (end["failure"] or {}).get("step") in AFTER_THE_STEPS
     if end["outcome"] == REFUSED:
         more = f" All {len(refusals)} reasons are in the report." if len(refusals) > 1 else ""
-        result = f"The plan has refused it, and nothing was touched.{more}"
+        result = _REFUSED + more
     elif end["outcome"] == NOT_BEGUN:
-        result = "The run has not begun with it."
+        result = "The run ended before its turn."
     elif end["in_part"]:
         result = f"{end['in_part']}."
     elif has_arrived:
-        result = f"It was {goal}, but the last reading does not show it as the run left it."
+        result = f"It was {goal}, but then failed the check at the end of the run."
     else:
         result = f"It is not {goal}{': the run has rolled it back' if end['turned_back'] else ''}."
     if down := describe_downtime(service, end, now):
         result += f" {down[0].upper()}{down[1:]}."
-    causes = [end["failure"]] if end["failure"] else [_told(one) for one in refusals[:1]]
+    # The printed command takes over the lock of a dead run, and would then meet the next refusal.
+    shown = refusals[: 2 if refusals and refusals[0]["code"] in LOCK_CODES else 1]
+    causes = [end["failure"]] if end["failure"] else [_told(one) for one in shown]
     if "timelock_first_attempt" in voice and "timelock_failure" in voice:
         second = _told(voice["timelock_failure"])
         is_the_same = summarize_failure(second) == summarize_failure(causes[0])
@@ -274,10 +301,30 @@ def _failed(
     )
 
 
+def _correct_selection(failed: FailedService, plan: RunPlan, service: ServicePlan, terminal: Terminal) -> FailedService:
+    """Return the summary of a ``failed`` service, with a command that selects just its nodes if the call did not."""
+    reasons = {one["code"]: one for one in (*service.refusals, *plan["refusals"])}
+    playbook, limit = PlaybookCommand.parse(terminal.playbook).playbook, limit_to([service.limit])
+    if (split := reasons.get("inventory-service-split")) and None in service.modes.values():
+        return failed._replace(
+            headline=f"--limit selects only a part of {service.service}. {_REFUSED}",
+            details=[DetailLine.from_text(f"Cause ({split['code']})", f"{split['found']} {split['do']}")],
+            instructions=[Instruction("To select all its nodes", f"{terminal.playbook} {limit}")],
+        )
+    if "rename-unclear" in reasons:
+        others = [one for name, one in parse_service_plans(plan["services"]).items() if name != service.service]
+        target = terminal.get_rename_target(service)
+        is_own = target and target not in map(terminal.get_rename_target, others)
+        do = f"{playbook} {limit}{format_option('timelock_rename_to', target if is_own else 'NAME')}"
+        return failed._replace(instructions=[Instruction("To rename it" + ("" if is_own else " to NAME"), do)])
+    return failed
+
+
+_REFUSED = "The plan has refused it, and nothing was touched."
 _LOST = (
-    "{} was lost in a task of atlasdb_before_stop_tasks or atlasdb_after_start_tasks, so that nobody went on with the"
-    " others, or put them back. Those that had left a load balancer are out of it. Ansible drops a node at"
-    " an include that it cannot load: see its output above"
+    "Ansible dropped {} in a task of atlasdb_before_stop_tasks or atlasdb_after_start_tasks, so the run has neither"
+    " moved nor restored the other nodes. Nodes that had left a load balancer are still out of it. The usual cause is"
+    " an include that Ansible cannot load: see its output above"
 )
 
 
@@ -295,14 +342,15 @@ def _end(service: ServicePlan, voice: dict, times: dict) -> dict:
         "renamed_from": None if service.todo == RESTORE_NODES else service.renamed_from,
         "ts": (voice.get("timelock_bound") or {}).get("ts") or as_text(service.backup),
         "restored_to": raised.get("bound"),
-        "fresh_before_start": as_text((voice.get("timelock_read_back") or raised).get("fresh_timestamp")),
+        "fresh_before_start": times.get("fresh_before_start")
+        or as_text((voice.get("timelock_read_back") or raised).get("fresh_timestamp")),
         "outage_seconds": times.get("outage_seconds"),
         "window_seconds": times.get("window_seconds"),
         "down_since": times.get("down_since"),
         "node_times": times.get("node_times", {}),
         "warnings": times.get("warnings", []),
         "failure": failure and {"step": failure["step"], **_told(failure)},
-        "left": left.get("words") or lost,
+        "left": describe_outcome(left.get("words") or "") or lost,
         "watched_seconds": None,
         "command": None,
         "other_command": None,
@@ -345,7 +393,7 @@ def _accepted(service: ServicePlan, voice: dict) -> str | None:
         reasons.append(describe_confirmed_down(service.confirmed_down, service.nodes))
     named = service.highest_issued is not None and not service.highest_proved
     if named and restored and not restored.get("failed"):
-        reasons.append(f"timelock_lost: TimeLock never gave out more than {service.highest_issued}")
+        reasons.append(f"timelock_lost: TimeLock never issued a timestamp above {service.highest_issued}")
     return "; ".join(reason for reason in reasons if reason) or None
 
 
@@ -366,7 +414,7 @@ _NOT_OPENED = "timelock_reverse_opens_store does not open it afterwards: see 'A 
 def _lines(service: ServicePlan, end: dict, now: ServicePlan | None, command_for: CommandFor) -> list:
     name, lines = service.service, []
     state = describe_availability(get_node_states(now)) if now and service.todo != NEW else None
-    words = [f"{name}: {'would roll back' if end['outcome'] == ROLLBACK.check_mode_outcome else end['outcome']}"]
+    words = [f"{name}: {describe_outcome(end['outcome'])}"]
     if end["outcome"] == LEFT_OUT:
         words[0] += f" ({', '.join(end['refused_for'])})"
     broken = service.broken_nodes if end["outcome"] in _done(service) else []
@@ -375,15 +423,15 @@ def _lines(service: ServicePlan, end: dict, now: ServicePlan | None, command_for
     elif state and (end["outcome"] == FAILED or state != "up"):
         words[0] += f", and is {state}"
     if end["outcome"] == NEW:
-        words.append("nothing to hand over")
+        words.append("nothing to migrate")
     if end["already"]:
         words.append("before this run")
     if end["renamed_from"]:
         words.append(f"{end['renamed_from']} -> {end['namespace']}")
     if end["ts"]:
-        words.append(f"TS {end['ts']}")
+        words.append(f"final bound {end['ts']}")
     if end["restored_to"]:
-        words.append(f"bound {end['restored_to']}")
+        words.append(f"new bound {end['restored_to']}")
     if end["fresh_before_start"]:
         words.append(f"TimeLock's fresh timestamp {end['fresh_before_start']}")
     if down := describe_downtime(service, end, now):
@@ -399,9 +447,7 @@ def _lines(service: ServicePlan, end: dict, now: ServicePlan | None, command_for
     if end["in_part"]:
         lines.append(f"{name}: {end['in_part']}. Nodes: {end['nodes']}.")
     if end["watched_seconds"] is not None:
-        lines.append(
-            f"{name}: its nodes were watched for only {end['watched_seconds']} s. status.yml reads them again."
-        )
+        lines.append(f"{name}: its nodes were watched for only {end['watched_seconds']} s. Check them with status.yml.")
     if now and end["outcome"] in _GOOD and state != "up":
         lines += [f"{name}: {line}" for line in trouble(now, status_of(now), command_for)]
     if end["accepted_unproven"]:

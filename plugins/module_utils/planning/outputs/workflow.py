@@ -55,7 +55,7 @@ def read_plan_file(path: str) -> SavedPlan:
     except (OSError, ValueError) as error:
         raise Refusal("plan-stale", f"The file {path} cannot be read: {error}.", do) from None
     if (plan.get("format"), plan.get("kind")) != (FORMAT, PLAN):
-        raise Refusal("plan-stale", f"The file {path} holds no plan.", do)
+        raise Refusal("plan-stale", f"The file {path} contains no plan.", do)
     if plan["refused"]:
         raise Refusal("plan-stale", f"The plan in {path} is refused.", do)
     return plan
@@ -120,7 +120,7 @@ def _choose_canary_services(option: object, moving: list[str]) -> list[str]:
 def _read_positive_int(settings: WorkflowSettings, name: str) -> int:
     text = str(settings[name])
     if not text.isdecimal() or int(text) < 1:
-        raise Refusal("inventory-vars-invalid", f"timelock_workflow_{name} is {text}, and not a number from 1 up.")
+        raise Refusal("inventory-vars-invalid", f"timelock_workflow_{name} is {text}, but must be 1 or more.")
     return int(text)
 
 

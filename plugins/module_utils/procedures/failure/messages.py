@@ -18,20 +18,20 @@ from . import decision
 
 _WHY_HELD = {
     decision.FORWARD_ONLY: "the store is invalidated",
-    decision.MAY_MIGRATE_ITSELF: "one was started to migrate itself, and may still do so",
-    decision.NEEDS_REPAIR: "the backup stands where AtlasDB does not look",
+    decision.MAY_MIGRATE_ITSELF: "a node was started to migrate the store itself, and may still do so",
+    decision.NEEDS_REPAIR: "the backup of the bound is not where AtlasDB expects it",
     decision.STORE_IS_OLDER: "the store is older than it was when this run read it",
     decision.STORE_ACTIVE_AGAIN: "the store is active again, and a node may run on TimeLock",
-    decision.OLD_LOGIN_DISABLED: "the old login could not be let in again",
+    decision.OLD_LOGIN_DISABLED: "the old database login could not be enabled again",
     decision.HALF_ROLLED_BACK: "the rollback has begun",
     decision.HALF_RENAMED: "nodes may have the new namespace",
     decision.NODE_MAY_USE_OTHER_SOURCE: "a node that is not proved stopped may take timestamps from another source",
-    decision.RECORD_NOT_WRITTEN: "the record says that they are held, and could not be written",
+    decision.RECORD_NOT_WRITTEN: "the handover record, which lists them as held, could not be updated",
     decision.HAS_SECOND_SERVICE: "another timestamp service uses the store, and the two would corrupt its data",
-    decision.UNKNOWN: "nobody knows what the store holds",
+    decision.UNKNOWN: "the state of the store is unknown",
 }
 
-_LOST = {"after_start": "it was lost to the run in atlasdb_before_stop_tasks"}
+_LOST = {"after_start": "Ansible dropped the node in atlasdb_before_stop_tasks"}
 """The result for a node that Ansible has dropped. Before the stop, that happens only in atlasdb_before_stop_tasks."""
 
 
@@ -42,7 +42,7 @@ def describe_left(
     if state == decision.UNTOUCHED:
         return RecoveryOutcome(way=state, as_it_was=True, words="nothing was touched")
     if state != decision.RESTORE:
-        return RecoveryOutcome(way=state, words=f"no node was put back, since {_WHY_HELD[state]}")
+        return RecoveryOutcome(way=state, words=f"no node was restored, since {_WHY_HELD[state]}")
     returns: Iterable[tuple] = zip_longest(nodes, results, stops, fillvalue={})
     failed = [f"{node}: {why}" for node, result, stop in returns if (why := _not_put_back(result, stop))]
     undone = [one for one in map(describe_failed_start_hook, nodes, (result or _LOST for result in results)) if one]
@@ -62,4 +62,4 @@ def _not_put_back(result: Result, stop: Result) -> str | None:
         # A node that still runs is held, and goes down later.
         return f"{why}. {result['do'].rstrip('.')}" if result.get("code") == "node-still-running" else why
     left_out = result.get("skipped") and stop and not stop.get("skipped")
-    return "the file that it had is not for TimeLock, so that it stays held" if left_out else None
+    return "its previous file is not for TimeLock, so it stays held" if left_out else None

@@ -192,7 +192,7 @@ def test_where_the_first_node_of_a_service_is_lost_the_verdict_has_what_another_
     plan = {"run_id": "r", "services": {"orders": service}, "left_out": [], "refusals": []}
     hostvars = {"localhost": {}, "one": {"timelock_lock": {"epoch": 1}}, "two": {"timelock_failure": failure}}
     _failed, why, how = fleet.run_verdict(plan, hostvars, "/nowhere", False)["lines"]
-    assert "one was left out" in why and "one was lost in a task of" in how
+    assert "one was left out" in why and "dropped one in a task of" in how
 
 
 def test_a_wave_of_no_service_is_an_error_in_words():

@@ -37,7 +37,7 @@ def test_the_printed_command_selects_the_whole_service_and_confirms_only_the_dea
     command = "migrate.yml --limit orders-1,orders-2,orders-3 -e timelock_confirmed_down=orders-3"
     assert orders["todo"] == "refused"
     assert orders["next"]["do"] == ("migrate.yml" if look else command.partition(" -e")[0])
-    assert orders["next"]["otherwise"] == command
+    assert orders["next"]["otherwise"] == (command if look else None), "a node that --limit leaves out may serve"
 
 
 @pytest.mark.parametrize("look", [DEAD, {}])

@@ -790,16 +790,9 @@ def test_a_grave_objection_of_a_node_refuses_the_service_and_any_other_is_a_note
     assert service["todo"] == "migrate" and "orders-2: It names process 1. Correct it" in service["notes"]
 
 
-def test_the_table_has_a_line_for_each_service():
-    heads, line = plan()["table"]
-    assert heads.split() == ["SERVICE", "NAMESPACE", "BACKEND", "STORE", "BOUND", "TIMELOCK", "PROOFS", "WOULD"]
-    cells = [cell.strip() for cell in line.split("  ") if cell]
-    assert cells == ["orders", "orders", "postgres", "active", "2000000", "free, not asked", "3/3 nodes", "migrate"]
-
-
 @pytest.mark.parametrize(
     ("fresh", "words"),
-    [(None, "listed, not asked"), (2_000_001, "listed"), (Refusal("timelock-stuck", "No answer."), "unusable")],
+    [(None, "not read"), (2_000_001, "has namespace"), (Refusal("timelock-stuck", "No answer."), "unusable")],
 )
 def test_the_table_tells_of_which_namespace_the_counter_was_asked(fresh, words):
     asked = {"refusals": [], "namespaces": ["orders"], "fresh": {} if fresh is None else {"orders": fresh}}

@@ -125,7 +125,8 @@ def test_a_plan_is_one_whatever_nodes_stores_and_timelock_say(data):
     timelock = {"refusals": refusals, "namespaces": data.draw(st.lists(TEXTS)), "fresh": {}}
     playing = [node["name"] for node in nodes]
     nodes = fleets.telling(nodes, {"accept_unproven": data.draw(TEXTS)})
-    check(plan_fleet(nodes, stores, timelock, fleets.settings(playing=playing, holder_gone=lambda holder: False)))
+    settings = fleets.settings(playing=playing, holder_gone=lambda holder: False, resolve=lambda host: [])
+    check(plan_fleet(nodes, stores, timelock, settings))
 
 
 @pytest.mark.parametrize(

@@ -63,4 +63,5 @@ def test_the_refusal_says_where_the_error_is_and_quotes_nothing(monkeypatch):
     monkeypatch.setattr(fleet, "choose_next_command", next_command)
     plan = fleet.plan_fleet(*two_services(), fleets.TIMELOCK, fleets.settings(playing=PLAYING))
     assert plan["refused"] and "hunter22" not in str(plan)
+    assert fleet_status(plan)["alarming"] == ["internal-error"]
     assert "users has failed with ValueError in test_internal_errors.py:" in plan["reasons"][-1]

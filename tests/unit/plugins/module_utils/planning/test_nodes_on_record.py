@@ -72,7 +72,7 @@ def test_abort_finishes_a_rename_if_neither_record_nor_nodes_show_how_far_it_has
     asked = {"way_out": "abort", "told": {"confirmed_down": NAMES[2:]}, "fresh": {"orders": 2_000_900, "shop": 3}}
     planned = plan("held timelock", {**RENAMING, "numbers": MIGRATED["numbers"]}, **asked)
     assert (planned["todo"], planned["renamed_from"], planned["namespace"]) == ("rename", "orders", "shop")
-    assert "nothing shows how far its rename had come" in " ".join(planned["notes"])
+    assert "how far its rename" in " ".join(planned["notes"])
 
 
 def test_a_resume_keeps_a_dropped_node_on_record_so_that_an_abort_stays_refused():

@@ -201,9 +201,9 @@ def ending(way_out, planned):
 def test_an_abort_that_is_refused_is_not_told_to_finish_the_run(store):
     planned = plan(HELD, store, {}, way_out="abort", holder_gone=lambda holder: False)
     screen = ending("abort", planned)["last_screen"]
-    typed = [line.strip() for line in screen if line.startswith("    ")]
-    assert (codes(planned), typed) == (["operator-locked"], [ABORT, RESUME])
-    assert sum("hen that is fixed" in line for line in screen) == 2, screen
+    typed, option = [line.strip() for line in screen if line.startswith("    ")], " -e timelock_take_over_run=earlier"
+    assert (codes(planned), typed) == (["operator-locked"], [one + option for one in (ABORT, RESUME)])
+    assert sum(line.endswith("has died, type:") for line in screen) == 2, screen
 
 
 @pytest.mark.parametrize("way_out", ["resume", "abort"])

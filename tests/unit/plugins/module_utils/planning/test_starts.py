@@ -21,17 +21,17 @@ IN_DOUBT = NodeStartFacts(fault="It is lost.", is_in_doubt=True)
 @pytest.mark.parametrize(
     ("nodes", "one_first", "quorum", "now", "why_the_last_waits"),
     [
-        ((HELD, HELD, HELD), True, 1, "a", "a is the one to try it"),
+        ((HELD, HELD, HELD), True, 1, "a", "a starts first"),
         ((HELD, HELD, FULL), False, 2, "ab", "disk is full"),
         ((SERVES, HELD, HELD), True, 1, "bc", None),
-        ((FULL, HELD, HELD), True, 1, "b", "b is the one to try it"),
-        ((FULL, FULL, HANGS, HELD, HELD), True, 1, "d", "d is the one to try it"),
-        ((HANGS, HANGS, HELD), True, 1, "", "common to all"),
+        ((FULL, HELD, HELD), True, 1, "b", "b starts first"),
+        ((FULL, FULL, HANGS, HELD, HELD), True, 1, "d", "d starts first"),
+        ((HANGS, HANGS, HELD), True, 1, "", "in the same way"),
         ((HANGS, DIES, HELD, HELD), True, 1, "cd", None),
         ((SERVES, HANGS, HANGS, HELD), True, 1, "d", None),
         ((IN_DOUBT, HELD, HELD), False, 1, "", "a may take timestamps from another source"),
         ((IN_DOUBT, SERVES, HELD), False, 1, "", "a may take timestamps"),
-        ((FULL, HELD), False, 2, "", "it takes 2 nodes"),
+        ((FULL, HELD), False, 2, "", "needs 2 nodes"),
         ((HELD,), False, 2, "a", None),  # a workload, whose pods elect the leader
     ],
 )

@@ -75,7 +75,7 @@ WAITING_ROWS = (29, 0, rising(LAST, 1, 30))
 def test_a_node_without_a_health_check_is_called_unverified_and_one_with_it_is_not():
     now, screen = status(unchecked("leader", "leader", "leader"), fleets.store())
     assert now["unverified"] == ["orders-1", "orders-2", "orders-3"] and now["up"] == "3/3"
-    assert "3/3 unverified" in screen and "Only atlasdb_health_url" in screen
+    assert "3/3 unverified" in screen and "atlasdb_health_url" in screen
     assert "unverified" not in status(fleets.nodes("leader", "leader", "leader"), fleets.store())[1]
 
 

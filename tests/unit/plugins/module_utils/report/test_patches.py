@@ -26,12 +26,12 @@ def test_one_line_names_the_patches_of_all_hosts_and_another_those_of_workloads(
     assert workloads.endswith(f"unless the chart gets this patch: {tmp_path}/r1.workload.patch")
 
 
-def leave_own(folder, new_files, mode="timelock"):
+def leave_own(folder, new_files):
     """The lines of a run that has given each node its text in ``new_files``, in a folder of its own."""
 
     def get_snapshot(node):
         file = {**FILE, "path": f"/{node}/install.yml", "after_b64": b64encode(new_files[node].encode())}
-        return {"config": {"mode": mode}, "content": {"last_change": {"run_id": "r1", "files": [file]}}}
+        return {"config": {"mode": "timelock"}, "content": {"last_change": {"run_id": "r1", "files": [file]}}}
 
     return leave_patches(str(folder), {"run_id": "r1", "services": {"orders": {"nodes": [*new_files]}}}, get_snapshot)
 
@@ -43,9 +43,10 @@ def test_nodes_with_the_same_change_share_one_patch_which_names_them(tmp_path):
     assert "# Only for a, c: " in a.read_text() and "# Only for b: " in b.read_text()
 
 
-def test_after_a_rollback_the_danger_is_the_file_for_timelock(tmp_path):
-    (line,) = leave_own(tmp_path, {"a": "a: 2\n"}, "leader")
-    assert "would bring the file for TimeLock back. Keep it paused" in line
+def test_a_node_that_was_to_change_and_is_unread_at_the_end_is_said_to_lack_its_patch(tmp_path):
+    plan = {"run_id": "r1", "services": {"orders": {"nodes": ["a", "b"], "diffs": {"a": "+x", "b": ""}}}}
+    (line,) = leave_patches(str(tmp_path), plan, lambda _node: {"unreachable": True})
+    assert line.startswith("No patch for a:")
 
 
 def test_the_next_run_leaves_the_patch_of_a_killed_one_and_a_third_leaves_none(tmp_path):

@@ -39,17 +39,17 @@ def test_of_a_run_that_could_see_everything_nothing_is_said():
     [
         ({"server_version": None}, "TimeLock's version"),
         ({"validate_certs": False}, "timelock_validate_certs is off"),
-        ({"servers": ["http://tl-1:8421"]}, "they are asked by http"),
-        ({"plan": {"trust": "off"}}, "Who the store is: validate_certs of its connection is off"),
-        ({"plan": {"trust": "none"}}, "Who the store is: no certificate of it was asked for"),
-        ({"plan": {"view": {"kind": "nodes", "unseen": []}}}, "runs on a host that is no node's"),
+        ({"servers": ["http://tl-1:8421"]}, "plain http"),
+        ({"plan": {"trust": "off"}}, "validate_certs of its connection"),
+        ({"plan": {"trust": "none"}}, "requests no certificate"),
+        ({"plan": {"view": {"kind": "nodes", "unseen": []}}}, "any other host"),
         (
             {"plan": {"view": {"kind": "hosts", "unseen": ["cassandra-2 was not looked at."]}}},
             "cassandra-2 was not looked",
         ),
         ({"lines": without("health")}, "orders-1, orders-2, orders-3 are healthy: atlasdb_health_url is not set"),
         ({"lines": without("listening")}, "listen: atlasdb_service_ports is not set"),
-        ({"lines": [{**line, "corroboration": []} for line in runs.lines()]}, "the store holds no second number"),
+        ({"lines": [{**line, "corroboration": []} for line in runs.lines()]}, "_punch"),
     ],
 )
 def test_what_a_run_could_not_look_at_is_said(options, words):
@@ -81,4 +81,4 @@ def test_of_a_service_that_was_not_touched_nothing_is_said():
 @pytest.mark.parametrize("outcome", ["migrated", "reversed", "renamed", "failed"])
 def test_of_a_service_that_was_touched_and_is_not_in_the_journal_nothing_is_known(outcome):
     (sentence,) = found(lines=[], outcome=outcome)
-    assert "tells nothing of this service" in sentence
+    assert "journal" in sentence

@@ -65,20 +65,19 @@ def test_a_page_says_why_it_was_safe(tmp_path):
     text = Page(page(report(tmp_path))).text
     for said in (
         "1 service migrated",
-        "All 3 nodes were proved held down and gone, and nobody else had a session at its store.",
-        "The bound, TS, was 2,000,000: no timestamp above it had ever been issued.",
-        "TimeLock gave 2,000,002 after it was fast-forwarded, above TS.",
-        "invalidated, on condition that its bound was still TS",
+        "All 3 nodes were proved held and stopped, and no other client",
+        "Final bound 2,000,000 Fresh timestamp 2,000,003",
+        "TimeLock issued 2,000,003, which is higher",
+        "The run invalidated the bound",
         "Only then did orders-1, orders-2, orders-3 start",
         "punch table 1,999,996",
         "process 7; listening on 8080; connected to 10.0.9.9:5432",
         "alice@ops-1",
         "atlasdb.timelock 0.1.0, ansible-core 2.19.0, Python 3.11.0",
-        "What no run can prove",
         "Playbook migrate.yml Began 2026-11-22 18:04:59 UTC Ended 2026-11-22 18:06:00 UTC",
         "TimeLock 0.905.1 TimeLock servers",
         "AtlasDB client 0.905.0",
-        "Its namespace moves orders, 18:05:20.500 How a fresh timestamp before the first node was started, and after"
+        "Its counter rises orders, 18:05:20.500 How a fresh timestamp before the first node was started, and after"
         " Before 2,000,003 After 2,000,050",
     ):
         assert said in text, said
@@ -108,20 +107,20 @@ def test_of_a_way_back_the_page_speaks_of_a_bound_made_live_and_not_of_a_migrati
     end = runs.end(outcome="reversed", restored_to="12000001")
     text = Page(page(report(tmp_path, lines, end, _plan_of("reverse"), "reverse.yml"))).text
     for said in (
-        "1 service reversed",
-        "The bound was made live at 12,000,001.",
+        "1 service rolled back",
+        "reactivated at 12,000,001.",
         "serve on their embedded timestamps.",
-        "Service Outcome Bound made live Last from TimeLock Outage",
-        "orders reversed 12,000,001 2,000,003 15.0 s 15.0 s",
-        "All that TimeLock gave out is below the bound that was made live",
+        "Service Outcome New bound Last from TimeLock Outage",
+        "orders rolled back 12,000,001 2,000,003 15.0 s 15.0 s",
+        "is below the new bound",
         "Before held, with its configuration for TimeLock",
-        "Its bound moves orders, 18:05:20.500 How the bound in the store before the first node was started, and after"
+        "Its bound rises orders, 18:05:20.500 How the bound in the store before the first node was started, and after"
         " Before 2,000,000 After 13,000,001",
     ):
         assert said in text, said
     for untrue in (
-        "not migrated", "serve on TimeLock", "Serves on TimeLock", "TimeLock is above TS", "had ever been",
-        "at or below TS", "Fresh timestamp after", "it counts for nothing",
+        "not migrated", "serve on TimeLock", "Serves on TimeLock", "TimeLock is above the", "had ever been",
+        "exceeds the final bound", "Fresh timestamp", "proves nothing",
     ):  # fmt: skip
         assert untrue not in text, untrue
 
@@ -131,7 +130,7 @@ def test_of_a_way_back_the_page_speaks_of_a_bound_made_live_and_not_of_a_migrati
     [
         ("migrate.yml", "0 of 1 service migrated"),
         ("repair.yml", "0 of 1 service migrated"),
-        ("reverse.yml", "0 of 1 service reversed"),
+        ("reverse.yml", "0 of 1 service rolled back"),
         ("rename_namespace.yml", "0 of 1 service renamed"),
     ],
 )
@@ -139,6 +138,11 @@ def test_a_run_in_which_nothing_was_done_is_headed_with_what_it_was_to_do(tmp_pa
     plan = _plan_of("refused")
     text = Page(page(report(tmp_path, [], runs.end(outcome="refused", ts=None), plan, playbook))).text
     assert said in text and f"Playbook {playbook} Ended" in text
+
+
+def test_the_heading_counts_a_service_of_which_only_some_nodes_serve(tmp_path):
+    end = runs.end(outcome="failed", in_part="Its store is migrated, and one node is missing")
+    assert "<h1>1 service migrated, 1 with nodes missing</h1>" in page(report(tmp_path, end=end))
 
 
 def test_a_run_without_a_service_has_a_page(tmp_path):
@@ -199,13 +203,13 @@ def test_a_clients_own_migration_has_the_proof_that_its_namespace_moves(tmp_path
     last = next(line for line in lines if line.get("fresh_timestamp") == runs.TS + 50)
     verified = {**last, "time": "2026-11-22T18:05:20.900+00:00", "fresh_timestamp": runs.TS + 90}
     text = Page(page(report(tmp_path, [*lines, verified]))).text
-    assert "Its namespace moves" in text and "Before 2,000,003 After 2,000,050" in text
+    assert "Its counter rises" in text and "Before 2,000,003 After 2,000,050" in text
 
 
 def test_a_namespace_that_did_not_move_is_no_proof(tmp_path):
     failure = {"step": "restart_first", "code": "node-not-on-timelock", "msg": "node-not-on-timelock: It rests."}
     text = Page(page(report(tmp_path, runs.lines()[:-6], runs.end(outcome="failed", failure=failure)))).text
-    assert "Its namespace moves" not in text
+    assert "Its counter rises" not in text
 
 
 def test_of_a_rename_the_page_names_both_namespaces_and_takes_the_old_one_for_no_proof_of_the_new(tmp_path):
@@ -220,15 +224,15 @@ def test_of_a_rename_the_page_names_both_namespaces_and_takes_the_old_one_for_no
     text = Page(page(report(tmp_path, lines, end, plan, "rename_namespace.yml"))).text
     for said in (
         "1 service renamed",
-        "The last timestamp of the namespace sales, TS, was 2,000,000.",
-        "TimeLock gave 2,000,002 after it was fast-forwarded, above TS.",
+        "The last timestamp of the namespace sales was 2,000,000.",
+        "TimeLock issued 2,000,003, which is higher",
         "serve on TimeLock with the namespace orders.",
-        "What the old namespace gave out is below",
-        "All that the old namespace can have issued is at or below TS; all that the new one gives",
+        "The old namespace's highest timestamp",
+        "No timestamp from the old namespace exceeds",
         "Before 2,000,003 After 2,000,050",
     ):
         assert said in text, said
-    assert "not above TS" not in text and "not migrated" not in text
+    assert "not higher" not in text and "not migrated" not in text
 
 
 def test_nodes_whose_files_change_alike_share_one_diff(tmp_path):
@@ -270,16 +274,16 @@ def _spoilt(value, key=None):
 def test_of_a_run_that_failed_the_page_says_where_and_how_the_service_was_left(tmp_path):
     failure = {"step": "stop", "code": "node-still-running", "msg": "node-still-running: Process 7 is alive."}
     end = runs.end(
-        outcome="failed", failure=failure, left="put back: the service runs as before", ts=None, fresh_before_start=None
+        outcome="failed", failure=failure, left="restored: the service runs as before", ts=None, fresh_before_start=None
     )
     text = Page(page(report(tmp_path, runs.lines()[:7], end))).text
     for said in (
         "0 of 1 service migrated",
         f"Failed in step {get_step_title('stop')}",
         "node-still-running: Process 7 is alive.",
-        "How it was left: put back: the service runs as before.",
+        "restored: the service runs as before.",
         "The service is not migrated.",
-        f"What belongs to steps that were not reached: {get_step_title('read')}",
+        f"did not reach: {get_step_title('read')}",
     ):
         assert said in text, said
     assert "nodes were proved" not in text, "two of three are not all"
@@ -291,21 +295,21 @@ def test_a_proof_of_a_probe_that_never_saw_its_node_is_no_proof_on_the_page(tmp_
         for line in runs.lines()
     ]
     text = Page(page(report(tmp_path, blind))).text
-    assert "proved held down and gone" not in text and "had a session" not in text
+    assert "proved held and stopped" not in text and "had a database session" not in text
 
 
 def test_of_a_service_that_is_half_on_timelock_the_page_says_which_nodes_were_stopped(tmp_path):
     plan = runs.plan()
     plan["services"]["orders"]["nodes_to_stop"] = ["orders-3"]
     text = Page(page(report(tmp_path, plan=plan))).text
-    assert "orders-3, not yet on TimeLock, was proved held down and gone" in text
+    assert "orders-3, not yet on TimeLock, was proved held and stopped" in text
 
 
 @pytest.mark.parametrize(
     ("outcome", "already", "said"),
     [
         ("migrated", True, "It was on TimeLock before this run, which changed nothing."),
-        ("reversed", True, "It was back on its embedded timestamps before this run, which changed nothing."),
+        ("reversed", True, "It was rolled back"),
         ("not begun", False, "The run ended before it came to this service. Nothing was touched."),
         ("refused", False, "Nothing was touched."),
         ("migrated", False, "What was done is not known."),
@@ -318,7 +322,7 @@ def test_a_service_on_which_nothing_was_done_has_its_place_on_the_page(tmp_path,
 
 @pytest.mark.parametrize(
     ("todo", "where"),
-    [("migrate", "invalidation"), ("reverse", "restoring of the bound"), ("rename", "start on the new namespace")],
+    [("migrate", "invalidation"), ("reverse", "reactivation of the bound"), ("rename", "start on the new namespace")],
 )
 def test_what_was_accepted_without_a_proof_stands_with_its_place_and_its_reason(tmp_path, todo, where):
     plan = runs.plan()

@@ -30,7 +30,7 @@ def test_status_and_verdict_name_the_playbook_that_starts_a_migrated_service():
     assert "migrated, down" in status["lines"][1] and status["services"]["orders"]["do"] == START
     first, nodes, to_type = verdict(plan("timelock"), {"orders": {}}, {}, False)["lines"][:3]
     assert first.startswith("orders: migrated, and is down") and nodes == "orders: orders-1, orders-2: down."
-    assert to_type == f"orders: To go on, type: {START}" and to_type in status["lines"]
+    assert to_type == f"orders: To continue, type: {START}" and to_type in status["lines"]
 
 
 def test_status_names_the_start_command_of_an_embedded_service():

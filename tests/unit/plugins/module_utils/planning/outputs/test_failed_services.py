@@ -28,7 +28,6 @@ def test_a_cause_that_services_share_is_spelt_out_once():
     ]
 
 
-def test_a_long_cause_is_cut_after_a_sentence_if_it_has_one():
-    sentence = f"{'x' * 150}."
-    assert shorten_message(sentence) == shorten_message(f"{sentence} {sentence}") == sentence
-    assert shorten_message("x" * 999) == f"{'x' * 240}..."
+def test_a_long_cause_keeps_both_its_ends():
+    short = shorten_message(f"orders-1 cannot start. {'It says more. ' * 999}permission denied")
+    assert short.startswith("orders-1 cannot start.") and short.endswith("permission denied") and len(short) < 700

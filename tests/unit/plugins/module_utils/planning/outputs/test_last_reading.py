@@ -84,9 +84,9 @@ def started(seconds_ago):
         ("timelock down", probe(), "down"),
         ("timelock down", probe(health={"ok": True}), "could not be read"),
         ("timelock", dict.clear, "could not be read"),
-        ("held", probe(), "down, and kept from starting"),
-        ("held", lambda look: look.pop("config"), "down, and kept from starting"),
-        ("held", lambda look: look["probe"]["process"].update(running=True), "running, and kept from starting again"),
+        ("held", probe(), "down, and held"),
+        ("held", lambda look: look.pop("config"), "down, and held"),
+        ("held", lambda look: look["probe"]["process"].update(running=True), "running, but held"),
         ("held", probe(hold_intact=False), "configuration rewritten by somebody else, and down"),
     ],
 )
@@ -163,7 +163,7 @@ def test_a_service_whose_steps_have_all_passed_has_failed_if_it_is_read_otherwis
 
 
 @pytest.mark.parametrize(
-    ("second", "left"), [("leader", "put back: the service runs as before"), ("leader down", "put back")]
+    ("second", "left"), [("leader", "restored: the service runs as before"), ("leader down", "restored")]
 )
 def test_a_service_that_was_put_back_runs_as_before_only_if_it_is_read_so(second, left):
     assert ended(PUT_BACK, read(("leader", second, "leader"), EMBEDDED))["services"]["orders"]["left"] == left
@@ -194,9 +194,9 @@ def test_of_forty_failed_services_the_screen_has_those_that_are_down_the_count_a
     waiting, count, first, *_more = screen = told["last_screen"]
     assert len(screen) <= 23 and len(told["failures"]) == 41
     assert waiting == "Not begun: later." and first.startswith("s30 is down.")
-    assert count.startswith("40 services have failed, and 10 of them are not wholly up. Read on in the report")
+    assert count.startswith("40 services have failed, and 10 of them are not fully up.")
     told = verdict(plan, voices, {}, False, {**now, "s0": None, "s1": read(LEADERS, EMBEDDED, spoil=dict.clear)})
-    assert "10 of them are not wholly up. The state of 2 is not known." in told["last_screen"][1]
+    assert "10 of them are not fully up. The state of 2 is not known." in told["last_screen"][1]
 
 
 WHY = "orders-2: /opt/orders/install.yml cannot be written: No space left on device."
@@ -205,6 +205,8 @@ LEFT_OUT = {
     "timelock_recovery": {"way": "forward", "as_it_was": False, "words": "left", "nodes_down": {"orders-2": WHY}},
 }
 UNFINISHED = fleets.invalidated(record=fleets.record())
+
+
 @pytest.mark.parametrize("todo", ["rehearse", "reverse"])
 def test_a_run_that_has_left_a_service_embedded_and_then_lost_a_node_does_not_say_to_migrate(todo):
     plan = run_of({"orders": {**read(LEADERS, EMBEDDED), "todo": todo}})

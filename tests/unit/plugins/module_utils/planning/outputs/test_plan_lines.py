@@ -6,17 +6,43 @@
 
 from __future__ import annotations
 
+import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.plan_lines import (
     format_fleet_plan_table,
     format_hook_warnings,
 )
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.verdict import Terminal, verdict
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
 
-def plan(nodes, playing=None):
-    settings = fleets.settings(playing=playing or [node["name"] for node in nodes])
-    return plan_fleet(nodes, {"orders": fleets.store()}, fleets.TIMELOCK, settings)
+def plan(nodes, playing=None, **more):
+    settings = fleets.settings(playing=playing or [node["name"] for node in nodes], **more)
+    return plan_fleet(nodes, {node["service"]: fleets.store() for node in nodes}, fleets.TIMELOCK, settings)
+
+
+def last_screen(planned, terminal=None):
+    voices = dict.fromkeys(planned["services"], {})
+    return [
+        line.strip() for line in verdict({**planned, "run_id": "r"}, voices, {}, False, None, terminal)["last_screen"]
+    ]
+
+
+def test_a_limit_that_splits_a_service_is_named_and_no_node_is_called_down():
+    screen = last_screen(plan([fleets.node(1), fleets.node(2, look=None)], playing=["orders-1"]))
+    assert screen[0].startswith("--limit ") and screen[-1] == "migrate.yml --limit orders-1,orders-2"
+    assert "timelock_confirmed_down" not in " ".join(screen)
+
+
+@pytest.mark.parametrize(("targets", "printed"), [("ab", "ab"), ("aa", ["NAME"] * 2)])
+def test_a_rename_of_two_services_prints_a_command_for_each_with_its_own_target(targets, printed):
+    planned = plan([fleets.node(1), fleets.node(2, "users")], direction="rename", rename_to="a")
+    terminal = Terminal("rename_namespace.yml", get_rename_target=lambda service: targets[service.number])
+    assert [line for line in last_screen(planned, terminal) if line.startswith("rename_namespace.yml")] == [
+        f"rename_namespace.yml --limit {node} -e timelock_rename_to={target}"
+        for node, target in zip(("orders-1", "users-2"), printed, strict=True)
+    ]
+    assert "-> a" not in " ".join(planned["table"])
 
 
 def test_no_service_would_move_if_a_host_is_refused_for_its_name():

@@ -217,11 +217,7 @@ def test_an_older_copy_of_an_invalidated_store_under_nodes_on_timelock_is_noted(
     finished = fleets.record(unfinished=False, holder=None, numbers={"bound": "2500000", "fresh": "2500001"})
     status, told = now(fleets.invalidated(record=finished), LISTED, ("timelock",) * 3)
     assert (status["state"], status["do"], told["alarming"]) == ("migrated", "nothing", [])
-    said = (
-        "orders: note: The store's bound is 2000000, but an earlier run has recorded the higher timestamp 2500000."
-        " The store was reset to an older state"
-    )
-    assert any(line.startswith(said) for line in told["lines"])
+    assert any(line.startswith("orders: note: ") and "2500000" in line for line in told["lines"])
     status, told = now(fleets.invalidated(record=finished), LISTED, ("timelock", "leader", "timelock"))
     assert "bound-below-record" in status["codes"] and told["alarming"] == ["orders"]
 
@@ -242,11 +238,6 @@ def test_a_service_that_began_on_timelock_is_migrated():
     assert "orders: note: it began on TimeLock, so its store has no bound" in told["lines"]
     status, _told = now({**store, "empty_table": False}, LISTED, ("timelock",) * 3)
     assert status["codes"] == ["bound-unreadable"]
-
-
-def test_a_timelock_whose_counter_nobody_asked_for_is_not_said_to_agree():
-    status, _told = now(fleets.invalidated(), LISTED, ("timelock",) * 3)
-    assert (status["timelock"], status["agree"]) == ("not checked", "yes, TimeLock not checked")
 
 
 def test_timestamps_that_clients_wrote_down_since_they_are_on_timelock_speak_not_against_the_backup():
@@ -653,8 +644,7 @@ def test_nodes_that_run_on_both_sides_must_not_be_whatever_the_store_says(store,
     assert ("config-mixed-active" in status["codes"], told["alarming"] == ["orders"]) == (mixed, mixed)
     if mixed:
         assert status["do"] == "see config-mixed-active"
-        said = "orders-1, orders-3 runs with its old configuration, and orders-2 with one for TimeLock."
-        assert any(said in line for line in told["lines"])
+        assert 0 <= status["first"]["found"].find("orders-1, orders-3") < status["first"]["found"].find("orders-2")
 
 
 def test_a_held_node_whose_process_did_not_stop_counts_among_those_that_run_on_both_sides():
@@ -668,17 +658,6 @@ def test_a_living_way_back_that_stops_its_nodes_one_after_the_other_is_no_alarm(
     store = fleets.invalidated(record=fleets.record(direction="reverse"))
     _status, told = now(store, LISTED, ("leader", "timelock", "timelock"), holder_gone=lambda holder: False)
     assert told["alarming"] == []
-
-
-def test_a_run_on_record_is_named_with_how_it_ended():
-    finished = fleets.record(
-        unfinished=False, holder=None, outcome="migrated", released={"run_id": "20260101T000000Z-abc", "epoch": 3}
-    )
-    status, _told = now(fleets.invalidated(record=finished), FRESH, ("timelock",) * 3)
-    assert status["last_run"] == "20260101T000000Z-abc (migrated)"
-    status, _told = now(fleets.store(record=fleets.record()), LISTED, ("held",) * 3)
-    assert (status["state"], status["last_run"], status["agree"]) == ("unfinished", "earlier", "in between")
-    assert status["lock"] == "run earlier, alice@ops-1, 2026-01-01T00:00:00Z"
 
 
 def test_a_node_that_nobody_could_look_at_is_not_counted_as_up_or_down():

@@ -132,7 +132,7 @@ def test_a_workload_that_was_never_timed_may_take_its_grace_period_and_one_start
     pods = {"orders": PodTiming(3, 45, True)}
     alone = told(pods=pods)
     assert alone["outage_seconds"] == {"orders": 47}
-    assert all(words in alone["lines"][-1] for words in ("45 s to end", "lacks the time"))
+    assert all(words in alone["lines"][-1] for words in ("45 s to stop", "lacks the time"))
     plain, slow = told(orders=15), told(pods=pods, orders=15)
     assert slow["outage_seconds"] == {**plain["outage_seconds"], "orders": 17 + 45}
     assert slow["run_seconds"] == plain["run_seconds"] + 45 + 2 * 15

@@ -69,7 +69,7 @@ def test_a_refused_service_that_is_left_out_is_no_failure_and_named():
 def test_that_a_bound_rests_on_an_operators_number_is_told_where_it_was_restored_by_it():
     for restored, told in (({"accepted_unproven": "looked"}, True), ({"failed": True}, False)):
         lines = end({**MIGRATED, "timelock_restored": restored}, "reverse", highest_issued="50")["lines"]
-        words = "orders: accepted unproven: looked; timelock_lost: TimeLock never gave out more than 50"
+        words = "orders: accepted unproven: looked; timelock_lost: TimeLock never issued a timestamp above 50"
         assert (words in lines) == told
     proved = end({**MIGRATED, "timelock_restored": {}}, "reverse", highest_issued="50", proved=True)
     assert "accepted unproven" not in " ".join(proved["lines"])
@@ -89,7 +89,7 @@ def test_what_a_migration_went_without_is_still_said_after_its_rollback():
 
 
 def test_of_a_rename_both_names_are_told():
-    assert end(MIGRATED, "rename")["lines"][0].startswith("orders: renamed, sales -> orders, TS 10,")
+    assert end(MIGRATED, "rename")["lines"][0].startswith("orders: renamed, sales -> orders,")
 
 
 def test_in_check_mode_a_service_that_would_migrate_is_no_failure():
@@ -98,10 +98,10 @@ def test_in_check_mode_a_service_that_would_migrate_is_no_failure():
 
 def test_the_verdict_says_what_failed_and_how_the_service_was_left():
     lines = end({**MIGRATED, "timelock_failure": FAILURE, "timelock_recovery": {"words": "put back"}})["lines"]
-    assert lines[1:] == ["orders: in step 'read': bound-moved: it moved.", "orders: put back."]
+    assert lines[1:] == ["orders: in step 'read': bound-moved: it moved.", "orders: restored."]
 
 
 @pytest.mark.parametrize("others", [{}, {"timelock_failure": FAILURE, "timelock_told_by_another": True}])
 def test_of_a_service_whose_first_node_was_lost_in_a_hook_it_says_that_nobody_went_on_with_the_others(others):
     lines = end({"timelock_lock": {"epoch": 1}, **others})["lines"]
-    assert lines[-1].startswith("orders: orders-1 was lost in a task of atlasdb_before_stop_tasks or ")
+    assert lines[-1].startswith("orders: Ansible dropped orders-1 in a task of atlasdb_before_stop_tasks or ")
