@@ -167,14 +167,14 @@ def _judge(lab: Lab) -> None:
 
 
 def _bounds(lab: Lab) -> dict[str, int]:
-    """TS of each service, by the reports of the runs."""
+    """The final bound of each service, by the reports of the runs."""
     reports = [json.loads(path.read_text(encoding="utf-8")) for path in sorted(lab.layout.reports.glob("*.json"))]
     ends = [(name, service["end"]) for report in reports for name, service in report["services"].items()]
     return {name: int(end["ts"]) for name, end in ends if end["ts"]}
 
 
 def _control(lab: Lab) -> None:
-    """The same history with one timestamp put back must not pass: a checker that cannot fail proves nothing."""
+    """The same history with one timestamp lowered must not pass: a checker that cannot fail proves nothing."""
     with tempfile.TemporaryDirectory() as place:
         copy = Path(place) / "journal"
         shutil.copytree(lab.layout.journal, copy)

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import copy
 import subprocess
 
 import pytest
@@ -18,9 +19,11 @@ from histories.known import CASES, MIGRATE, ONE, RENAME, RESUME, THREE, TWO, kil
 from histories.mutants import edited
 from histories.search import Draw, replay, shrink
 from histories.simulation import VOUCHING, Simulation
-from histories.world import CONFIG, FENCE, OPENS_STORE, OPTIONS, OWN_MIGRATION, Client, Host, parse
+from histories.world import ACCEPTS_FAILOVER, CONFIG, FENCE, OPENS_STORE, OPTIONS, OWN_MIGRATION, Client, Host, parse
 
 REVERSE = Command("reverse.yml")
+MIGRATED = {}
+"""The first migration of many histories. A test that changes the product does without it."""
 
 
 @pytest.fixture(autouse=True)
@@ -29,9 +32,9 @@ def _in_the_simulator():
         yield
 
 
-def after(*entries):
+def after(*entries, migrated=MIGRATED):
     simulation = Simulation(History(()))
-    simulation.replay(entries)
+    simulation.begin(entries, migrated)
     return simulation
 
 
@@ -43,15 +46,19 @@ def serving(simulation):
 @pytest.mark.parametrize("name", CASES)
 def test_a_history_goes_wrong_only_without_its_mend(name):
     history, without_mend = CASES[name]
-    finding = replay(history)
+    finding = replay(history, MIGRATED)
     assert not finding, finding.story
     with edited(without_mend):
         assert replay(history)
 
 
-@pytest.mark.parametrize("option", OPTIONS)
+# The operator takes the acceptance of a failover out of the inventory before a first run.
+_FROM_THE_START = [option for option in OPTIONS if option != ACCEPTS_FAILOVER]
+
+
+@pytest.mark.parametrize("option", _FROM_THE_START)
 def test_the_known_histories_end_well_with_each_option(option):
-    findings = [replay(case.history._replace(options=(option,))) for case in CASES.values()]
+    findings = [replay(case.history._replace(options=(option,)), MIGRATED) for case in CASES.values()]
     assert [finding.story for finding in findings if finding] == []
 
 
@@ -105,7 +112,7 @@ def test_the_last_run_leaves_a_patch_for_each_node_whose_file_has_changed(
 
     monkeypatch.setattr(Run, "_handover_step", journal_and_step)
     monkeypatch.setattr(Run, "_handover_report", leave_patches_and_report)
-    simulation = after(*earlier)
+    simulation = after(*earlier, migrated={})
     before = {host.name: host.content for host in simulation.world.hosts}
     simulation.replay(commands)
     assert len(patches) == count, simulation.story
@@ -144,7 +151,7 @@ def test_a_rollback_whose_first_step_fails_keeps_every_node_in_the_run_and_can_b
 def test_the_sessions_of_a_node_that_an_earlier_hold_let_go_stop_a_rename():
     history, without_mend = CASES["a held file allows nothing that is unsafe"]
     with edited([edit for edit in without_mend if edit.file.endswith("hold.py")]):
-        simulation = after(*history.entries)
+        simulation = after(*history.entries, migrated={})
     assert "kvs-session-open" in simulation.screen.text or "timelock-not-quiet" in simulation.screen.text
     assert serving(simulation) == {THREE: "orders"}
 
@@ -168,13 +175,24 @@ def test_a_node_that_was_held_and_is_started_by_resume_is_missed_by_a_rename():
     assert simulation.screen.refused == ("inventory-changed",)
 
 
-def test_printed_commands_migrate_without_a_dead_host_and_take_it_along_later():
-    simulation = after(Event("die", THREE), MIGRATE)
+@pytest.mark.parametrize("first", ["migrate.yml", f"plan.yml -e timelock_confirmed_down={THREE}"])
+def test_printed_commands_migrate_without_a_dead_host_and_take_it_along_later(first):
+    simulation = after(Event("die", THREE), Command(first))
     simulation.type(simulation.screen.offers[-1].command)
     assert serving(simulation) == {ONE: "orders", TWO: "orders"}
     simulation.replay([Event("come_back", THREE), Command("status.yml")])
     simulation.type(simulation.screen.offers[0].command)
     assert serving(simulation) == dict.fromkeys((ONE, TWO, THREE), "orders")
+
+
+def test_the_plan_says_that_a_run_would_refuse_beside_a_client_that_is_not_in_the_inventory():
+    simulation = Simulation(History((), nodes=1))
+    world = simulation.world
+    world.stray.client = Client(parse(world.hosts[0].content), 99, world.now - 3600, True, world.now + 600)
+    simulation.type("plan.yml")
+    assert " refuse to migrate " in simulation.screen.text.splitlines()[1]
+    simulation.type("migrate.yml")
+    assert "Cause (kvs-session-open)" in simulation.screen.text
 
 
 def test_the_third_node_is_tried_after_two_have_died_of_unrelated_causes():
@@ -218,8 +236,9 @@ def test_after_a_kill_at_any_step_resume_reaches_the_goal_and_abort_the_origin(
     before, command, procedure, origin, goal
 ):
     for step in list_procedure_steps(procedure)[1:]:
-        for way_out, source in (("resume.yml", goal), ("abort.yml", origin)):
-            simulation = after(*before, Command(command, (Event("kill", None, step),)), Command(way_out))
+        first = after(*before, killed(command, step))
+        for way_out, source, simulation in (("resume.yml", goal, copy.deepcopy(first)), ("abort.yml", origin, first)):
+            simulation.type(way_out)
             assert serving(simulation) == dict.fromkeys((ONE, TWO, THREE), source), simulation.story
 
 
@@ -257,8 +276,7 @@ def test_a_single_node_that_has_got_a_second_one_on_timelock_is_rolled_back_alon
 def test_a_copy_of_a_node_that_serves_unread_is_not_started_under_its_name(loss, was_left_out):
     entries = MIGRATE, killed("reverse.yml", "reverse_configure"), Event("add_embedded")
     simulation = as_told(History(entries, options=(FENCE,)))
-    copy = simulation.world.hosts[-1].name
-    resume = f"resume.yml -e timelock_confirmed_down={copy}"
+    resume = f"resume.yml -e timelock_confirmed_down={simulation.world.hosts[-1].name}"
     simulation.replay([Command(resume) if was_left_out else killed(resume, "reverse_start_others"), Event(loss, ONE)])
     simulation.replay([RESUME, Event("wait")])
     assert serving(simulation) == dict.fromkeys((ONE, TWO, THREE)), simulation.story
@@ -268,10 +286,10 @@ def _beside_an_idle_copy():
     """Return a service of one node that leads itself, and of an idle second one with the same file."""
     simulation = Simulation(History((), nodes=1, names_itself=True))
     world = simulation.world
-    copy = Host(TWO, 2)
-    world.hosts.append(copy)
-    world.write(copy, CONFIG, world.hosts[0].content)
-    copy.client = Client(parse(copy.content), 99, world.now - 3600, is_idle=True, punched=world.now + 60)
+    twin = Host(TWO, 2)
+    world.hosts.append(twin)
+    world.write(twin, CONFIG, world.hosts[0].content)
+    twin.client = Client(parse(twin.content), 99, world.now - 3600, is_idle=True, punched=world.now + 60)
     return simulation
 
 
@@ -530,7 +548,7 @@ LEFT_NODES_DOWN = {
 
 @pytest.mark.parametrize("name", LEFT_NODES_DOWN)
 def test_printed_commands_bring_the_nodes_up_after(name):
-    finding = replay(LEFT_NODES_DOWN[name])
+    finding = replay(LEFT_NODES_DOWN[name], MIGRATED)
     assert not finding, finding.story
 
 
@@ -542,7 +560,7 @@ def meeting(text, step, *faults):
 def as_told(history):
     """Return the simulation of a ``history``, each entry of which must be possible."""
     simulation = Simulation(history)
-    simulation.replay(history.entries)
+    simulation.begin(history.entries, MIGRATED)
     assert simulation.history == history
     return simulation
 
@@ -582,9 +600,7 @@ ENDINGS = {
     "orders is up. It is not migrated.\n  Cause (timelock-unreachable)": (
         meeting("migrate.yml", "fast_forward", "lose_timelock"),
     ),
-    "orders-3: down, and kept from starting.\n  Cause (kvs-unreachable)": (
-        meeting("migrate.yml", "invalidate", "lose_store"),
-    ),
+    "orders-3: down, and held.\n  Cause (kvs-unreachable)": (meeting("migrate.yml", "invalidate", "lose_store"),),
     f"{TWO}: configuration rewritten by somebody else, and started": (
         meeting("migrate.yml", "read_back", f"deploy_embedded {TWO}"),
     ),
@@ -620,6 +636,14 @@ def test_once_a_node_may_have_been_on_a_timelock_that_is_gone_run_and_status_nam
     assert serving(simulation) == dict.fromkeys((ONE, TWO, THREE))
 
 
+@pytest.mark.parametrize("offer", [0, 1])
+@pytest.mark.parametrize("first", ["resume.yml", "abort.yml", "status.yml"])
+def test_a_colleague_ends_a_dead_run_with_either_printed_command(first, offer):
+    simulation = after(killed("migrate.yml", "read_back"), Event("change_operator"), Command(first))
+    simulation.type(simulation.screen.offers[offer].command)
+    assert len(serving(simulation)) == 3, simulation.story
+
+
 def test_a_seed_always_gives_the_same_history_and_that_can_be_replayed():
     for seed in range(5):
         first, second = Draw(seed, {}), Draw(seed, {})
@@ -644,7 +668,7 @@ def test_a_failing_history_is_shrunk_and_told():
     assert "Wrong: a timestamp went back." in finding.story
 
 
-@pytest.mark.parametrize("option", [(), *((option,) for option in OPTIONS)], ids=str)
+@pytest.mark.parametrize("option", [(), *((option,) for option in _FROM_THE_START)], ids=str)
 @pytest.mark.parametrize("name", [ONE, THREE])
 def test_a_node_that_is_broken_before_the_first_run_stays_held_and_the_others_move(name, option):
     confirmed = f"--limit orders -e timelock_confirmed_down={name}"

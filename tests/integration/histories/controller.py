@@ -64,7 +64,7 @@ _ONLY_OUTPUT = ("say", "node_facts")
 _INVENTORY = {
     "atlasdb_service_name": SERVICE, "atlasdb_config_path": CONFIG, "atlasdb_version": "0.905.0",
     "atlasdb_service_ports": [PORT], "timelock_client_ssl": {"trustStorePath": "/srv/orders/trust.jks"},
-    "timelock_report_dir": "/reports", "timelock_store_timeout": 4, "timelock_session_wait": 2,
+    "timelock_report_dir": "timelock-reports", "timelock_store_timeout": 4, "timelock_session_wait": 2,
     "ansible_forks": 5,
 }  # fmt: skip
 _RULES_OF_GATE = (
@@ -75,7 +75,7 @@ ENVIRONMENT.filters.update(
     (f"atlasdb.timelock.{name}", function)
     for name, function in {**fleet.FilterModule().filters(), **calls.FilterModule().filters()}.items()
 )
-ENVIRONMENT.filters["atlasdb.timelock.expected_times"] = lambda *_: {}
+ENVIRONMENT.filters["atlasdb.timelock.expected_times"] = lambda *_: {"outage_seconds": {}, "lines": []}
 
 
 class Killed(BaseException):
@@ -86,7 +86,7 @@ class _Clock:
     """Stands in for the module time. A sleep takes at least two seconds, which keeps loops that poll short."""
 
     run = None
-    strftime = staticmethod(time.strftime)
+    strftime, strptime = staticmethod(time.strftime), staticmethod(time.strptime)
 
     def time(self):
         return MACHINE.world.now
@@ -167,6 +167,11 @@ def _advise_if_shown(service, plan, findings):
     return next_command.choose_next_command(service, plan, findings) if is_shown else next_command.NextCommandAdvice()
 
 
+def _is_on_this_controller(holder):
+    """No two runs overlap, so the holder of a lock is dead. Only its own machine can see that."""
+    return holder["host"] == MACHINE.world.controller
+
+
 def replace_in(modules, functions, wrap):
     """Return the replacements that give the ``modules`` each of these ``functions`` as ``wrap`` makes it."""
     return [
@@ -195,11 +200,11 @@ def simulating():
         (command_line, "find_ansible_environment", lambda _folders: []),
         *((module, "time", CLOCK) for module in (*product, fleet) if getattr(module, "time", None) is time),
         *((module, "boot_id", lambda: "boot") for module in (proofs, fleet_plan)),
-        *((module, "holder_gone", lambda _holder: True) for module in (task_caller, fleet_plan)),
+        *((module, "holder_gone", _is_on_this_controller) for module in (task_caller, fleet_plan)),
         (
             task_caller,
             "holder_of_worker",
-            lambda _run: {"user": "operator", "host": "controller", "since": f"{CLOCK.date():%FT%TZ}"},
+            lambda _run: {"user": "operator", "host": MACHINE.world.controller, "since": f"{CLOCK.date():%FT%TZ}"},
         ),
         (internal_errors, "refuse_for_exception", _report_crash),
         (journal, "read", lambda _path: []),
@@ -321,6 +326,7 @@ class Run(Interpreter):
         return self._without_crash(handover_step(arguments, self._caller(host), registered))
 
     def _fleet_plan(self, host, arguments):
+        arguments = {**arguments, "nodes": [{**node, "group": SERVICE} for node in arguments["nodes"]]}
         return self._without_crash(operation.attempt(fleet_plan.fleet_plan, arguments, self._caller(host)))
 
     def _handover_check(self, host, arguments):

@@ -494,6 +494,11 @@ def stop_stray(world, _host, _run):
     world.stray.client = None
 
 
+@fault("a colleague goes on, from another machine", 0, BETWEEN)
+def change_operator(world, _host, _run):
+    world.controller = "controller-2" if world.controller == "controller-1" else "controller-1"
+
+
 # What the operator does on advice. None of it is drawn.
 
 

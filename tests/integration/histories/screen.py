@@ -13,7 +13,9 @@ from ansible_collections.atlasdb.timelock.plugins.filter import fleet
 
 from .world import CLOSED, INVALIDATED, SERVICE, Violation, parse
 
-_COMMAND = re.compile(r"^(?:orders: |  )(.*), type:\s+(.*)$", re.MULTILINE)
+_COMMAND = re.compile(r"^(?:orders: |  )?(.*), type:\s+(.*)$", re.MULTILINE)
+
+_OF_A_PLAN = {"at_once": 1, "widest": 0, "forks": 5, "validate_certs": True, "is_applied": False, "with_diff": False}
 
 
 class Offer(NamedTuple):
@@ -27,8 +29,13 @@ class Offer(NamedTuple):
         return ".yml" in self.command and self.command != "status.yml"
 
     @property
+    def stops_no_node(self):
+        """Whether it is an alternative that names no serving node to stop."""
+        return bool(re.search("(Or|Then), to (?!finish)", self.purpose)) and "this first stops" not in self.purpose
+
+    @property
     def needs_a_fix(self):
-        return "that is fixed" in self.purpose
+        return " is fixed" in self.purpose
 
 
 class Screen(NamedTuple):
@@ -49,9 +56,12 @@ class Screen(NamedTuple):
         plan = run.hostvars["localhost"]["timelock_plan"]
         if playbook == "status.yml":
             return cls("\n".join(fleet.fleet_status(plan)["lines"]), (), plan["services"][SERVICE]["nodes"])
-        verdict = run.hostvars[run.nodes[0]].get("timelock_verdict") or run.reported_verdict
         own = plan["services"][SERVICE]
         refused = tuple(refusal["code"] for refusal in own["refusals"])
+        if playbook == "plan.yml":
+            lines = fleet.FilterModule().filters()["plan_lines"](plan, **_OF_A_PLAN)
+            return cls("\n".join([*lines, *plan["reasons"]]), refused, own["nodes"])
+        verdict = run.hostvars[run.nodes[0]].get("timelock_verdict") or run.reported_verdict
         foreseen = tuple(reason["code"] for reason in own["nodes_left_out"].values())
         return cls("\n".join(verdict["last_screen"] or verdict["lines"]), refused, own["nodes"], foreseen=foreseen)
 
@@ -72,8 +82,8 @@ def _is_true_of_node(words, world, host):
         "serving": serves and not _namespace_of(host),
         "serving on TimeLock": serves and _namespace_of(host),
         "down": not host.client,
-        "down, and kept from starting": is_held and not host.client,
-        "running, and kept from starting again": is_held and host.client,
+        "down, and held": is_held and not host.client,
+        "running, but held": is_held and host.client,
         "running, but not serving": host.client and not serves,
         "starting": host.client and not serves,
         "configuration rewritten by somebody else, and down": not is_held and not host.client,
@@ -102,9 +112,9 @@ def check_words(screen, world, was_touched):
         r"^orders is up\.": are_up,
         r"is down\. (It|The plan)": not any(map(world.serves, nodes)),
         rf"is up on (?!{len(serving)} of)": False,
-        r"^orders: (migrated|renamed|started|given the list)": is_migrated,
-        r"^orders: (reversed|rehearsed)": is_embedded,
-        r"^orders: (migrated|renamed|started|given the list|reversed|rehearsed|put back)(?!, and is|, before)": are_up,
+        r"^orders: (migrated|renamed|started|given the)": is_migrated,
+        r"^orders: (rolled back|rehearsed)": is_embedded,
+        r"^orders: (migrated|renamed|started|given the|rolled back|rehearsed|restored)(?!, and is|, before)": are_up,
         rf"^orders: renamed.* -> (?!{world.source}\b)": False,
         r"Its store is migrated|Its namespace is renamed": is_migrated,
         r"Its store is rolled back|not migrated: the run has rolled it back": is_embedded,

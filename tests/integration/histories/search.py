@@ -5,13 +5,12 @@
 
 from __future__ import annotations
 
-import pickle
 import random
 from typing import NamedTuple
 
 from . import faults
 from .faults import FAULTS
-from .history import Event, History
+from .history import Command, Event, History
 from .simulation import VOUCHING, Simulation
 from .world import ACCEPTS_FAILOVER, FENCE, INVALIDATED, OPTIONS, Violation
 
@@ -44,10 +43,10 @@ def _judge(simulation, act):
     return None
 
 
-def replay(history):
-    """Return the Finding of a given ``history``; None if nothing goes wrong."""
+def replay(history, migrated=None):
+    """Return the Finding of a given ``history``; None if nothing goes wrong. ``migrated`` is as in a Draw."""
     simulation = Simulation(history)
-    return _judge(simulation, lambda: simulation.replay(history.entries))
+    return _judge(simulation, lambda: simulation.begin(history.entries, {} if migrated is None else migrated))
 
 
 def shrink(finding):
@@ -68,6 +67,7 @@ class Draw:
     def __init__(self, seed, migrated, is_hostile=False):
         self._migrated = migrated
         self._random = chance = random.Random(seed)
+        self._habits = random.Random(f"operator {seed}")
         self._faults = [name for name in FAULTS if FAULTS[name].weight and (chance.random() < 0.6 or name == "kill")]
         options = tuple(option for option in OPTIONS if chance.random() < _CHANCES.get(option, 0.15))
         nodes = chance.choices((1, 2, 3, 5), (15, 15, 62, 8))[0]
@@ -82,17 +82,28 @@ class Draw:
         chance, simulation, runs = self._random, self.simulation, self._random.choice(RUNS)
         is_migrated = runs < max(RUNS) and chance.random() < 0.5
         if is_migrated:
-            self._migrate()
+            simulation.begin([Command("migrate.yml")], self._migrated)
         self._between(chance.choice((0, 0, 1, 2) if is_migrated else (0, 0, 0, 1)) + simulation.history.is_hostile)
         for _run in range(runs):
             command, is_sabotaged = self._command(), simulation.history.is_hostile and chance.random() < 0.8
+            command = command if simulation.history.is_hostile else self._plan_first(command)
             simulation.type(command, self._inside(), chance.randrange(1, 10**9) if is_sabotaged else 0)
+            if not (simulation.screen.text or simulation.history.is_hostile) and self._habits.random() < 0.3:
+                simulation.happen(Event("change_operator"))
             if simulation.screen.refused and chance.random() < 0.1:
                 simulation.type(command)
             if simulation.screen.refused and chance.random() < 0.8:
                 self._remove_obstacle()
             else:
                 self._between(chance.choice((0, 0, 1, 1, 2)))
+
+    def _plan_first(self, command):
+        """Return the ``command``, or for some migrations what a plan with the same options prints."""
+        is_migration = command.startswith("migrate.yml") and self.simulation.is_honest(command)
+        if not is_migration or self._habits.random() > 0.3:
+            return command
+        self.simulation.type(command.replace("migrate.yml", "plan.yml"))
+        return next((offer.command for offer in self.simulation.screen.offers), command)
 
     def _remove_obstacle(self):
         """Do what lets the next run act, unless a command is printed that does."""
@@ -103,14 +114,6 @@ class Draw:
         ):
             simulation.follow_advice()
             simulation.repair_hosts()
-
-    def _migrate(self):
-        """Begin with a migration without faults. It is the same for many seeds, and so is run once."""
-        simulation, shape = self.simulation, self.simulation.history
-        if shape not in self._migrated:
-            simulation.type("migrate.yml")
-            self._migrated[shape] = pickle.dumps(vars(simulation))
-        vars(simulation).update(pickle.loads(self._migrated[shape]))
 
     def _command(self):
         chance, world = self._random, self.simulation.world

@@ -33,6 +33,7 @@ from .world import (
 
 PRINTED_COMMANDS = 2
 VOUCHING = " -e timelock_accept_unproven=checked"
+_READ_ONLY = ("plan.yml", "status.yml")
 _FOURTH_SERVER = "https://127.0.9.4:8421"
 
 
@@ -70,8 +71,18 @@ class Simulation:
             f"The service has {', and '.join([shape, *['initializeAsync'] * history.waits, *history.options])}."
         ]
         self.counts = collections.Counter()
-        """How many of its "runs" were not of the status, and how many of those have "acted": they took the lock."""
+        """How many of its "runs" were not of plan or status, and how many of those have "acted": they took the lock."""
         self.screen, self._typed, self._is_as_shown, self.wants_advice = Screen(), None, False, not history.is_hostile
+
+    def begin(self, entries, migrated):
+        """Replay the first ``entries``. A migration without faults is run once, and kept in the cache ``migrated``."""
+        if tuple(entries[:1]) == (Command("migrate.yml"),):
+            if (shape := self.history) not in migrated:
+                self.replay(entries[:1])
+                migrated[shape] = pickle.dumps(vars(self))
+            vars(self).update(pickle.loads(migrated[shape]))
+            entries = entries[1:]
+        self.replay(entries)
 
     def replay(self, entries):
         """Let the ``entries`` of a history happen. One that is not possible any more is left out."""
@@ -138,11 +149,11 @@ class Simulation:
         finally:
             self._is_as_shown = world.store_answers and world.timelock_answers
             world.store_answers, world.timelock_answers, world.works_only_on = True, True, ()
-            self.counts.update(runs=text != "status.yml", acted=world.last_to_lock != last_to_lock)
+            self.counts.update(runs=not text.startswith(_READ_ONLY), acted=world.last_to_lock != last_to_lock)
         self._check_record_forgets_none(on_record)
         if self.history.is_hostile:
             return
-        only_looks = self.screen.refused or text.startswith(("status.yml", "rehearse.yml"))
+        only_looks = self.screen.refused or text.startswith((*_READ_ONLY, "rehearse.yml"))
         if only_looks and set(world.namespaces) != namespaces and not self.history.entries[-1].events:
             raise Violation("a run that only looks at TimeLock has made a namespace")
         if self.screen.text and text != "status.yml":
@@ -154,14 +165,12 @@ class Simulation:
         is_unforeseen = cause and not (self.screen.refused or cause[1] in self.screen.foreseen)
         if is_unforeseen and is_sound and not self.history.entries[-1].events:
             raise Violation(f"a run that its plan has accepted fails without any fault: {cause[1]}")
-        ended = re.match(r"orders: (started|put back)\b", self.screen.text)
-        if (
-            ended
-            and serving
-            and not self.history.entries[-1].events
-            and any(host.client is not client for host, client in serving)
-        ):
-            raise Violation(f"a node that served was restarted, though the service was only {ended[1]}")
+        ended = re.match(r"orders: (started|restored)\b", self.screen.text)
+        if not self.history.entries[-1].events and any(host.client is not client for host, client in serving):
+            if ended:
+                raise Violation(f"a node that served was restarted, though the service was only {ended[1]}")
+            if any(offer.command == text and offer.stops_no_node for offer in shown.offers):
+                raise Violation("a printed command stops a node that served, and did not say so")
         if was_typed and shown.refused and not self.screen.refused:
             raise Violation(f"a refusal is cured by repeating the command: {shown.refused[0]}")
 
@@ -220,7 +229,7 @@ class Simulation:
         refusals = [refusal for step, refusal in run.refused_by_gate if step != "put_back"]
         if refusals and not (self.history.entries[-1].events or self.history.is_hostile):
             raise Violation(f"the gate refuses what the plan has accepted: {refusals[0].code}", refusals[0].found)
-        if re.search("^orders: reversed, TS|not migrated: the run has rolled it back", screen.text):
+        if re.search("^orders: rolled back, final bound|not migrated: the run has rolled it back", screen.text):
             world.is_rolled_back = OPENS_STORE not in world.options
         return screen
 
@@ -307,7 +316,10 @@ class Simulation:
         commands += [f"rename_namespace.yml -e timelock_rename_to={name}" for name in names]
         dead = [*world.destroyed, *(name for host in world.hosts if not host.is_on for name in host.names)]
         dead = [name for name in dead if name in self._names_on_record() or world.host(name)]
-        return commands + [f"{command} -e timelock_confirmed_down={','.join(dead)}" for command in commands if dead]
+        commands += [f"{command} -e timelock_confirmed_down={','.join(dead)}" for command in commands if dead]
+        holder = document.get("holder")
+        is_foreign = holder and holder["host"] != world.controller
+        return [f"{one} -e timelock_take_over_run={holder['run_id']}" if is_foreign else one for one in commands]
 
     def _check_no_command_is_better(self, before, typed):
         """Try every command on a copy of the world as it was ``before`` the operator ``typed`` the printed ones."""

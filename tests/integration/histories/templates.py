@@ -33,7 +33,7 @@ ENVIRONMENT.tests.update(
 )  # fmt: skip
 GLOBALS = {
     "omit": OMIT, "dict": dict, "range": range, "undef": lambda hint: Undefined(hint=hint),
-    "now": lambda utc, fmt: datetime.fromtimestamp(0, UTC).strftime(fmt),
+    "now": lambda utc, fmt: datetime.fromtimestamp(1_800_003_600, UTC).strftime(fmt),
 }  # fmt: skip
 ASSIGNED = {"hostvars", "ansible_play_hosts", "ansible_play_hosts_all", "ansible_play_batch", "item"}
 """The variables that change during a run. What depends on none of them is worked out once for each host."""

@@ -183,6 +183,7 @@ class World:
         self.namespaces, self.timelock_leader, self.servers = {}, 0, SERVERS
         self.highest, self.issuer, self.source, self.last_for_timelock = 0, "nobody", None, None
         self.options, self.late, self.destroyed = list(options), [], []
+        self.controller = "controller-1"
         self.failed_starts = set()
         """The number of the host and the cause, for each start that has failed since the last run began."""
         self.has_true_record = True
