@@ -41,13 +41,13 @@ class Offer(NamedTuple):
 class Screen(NamedTuple):
     """``refused`` has the codes with which the plan has refused the run. ``nodes`` are those of the plan.
 
-    ``repeated`` are the options of the call that each printed command has too.
+    ``repeated`` are the call's options and their values, which a printed command has too unless it sets them itself.
     """
 
     text: str = ""
     refused: tuple[str, ...] = ()
     nodes: Sequence[str] = ()
-    repeated: str = ""
+    repeated: Sequence[tuple[str, str]] = ()
     foreseen: tuple[str, ...] = ()
     """The codes with which the plan has said that it would leave nodes down."""
 
@@ -68,7 +68,10 @@ class Screen(NamedTuple):
     @property
     def offers(self):
         offers = [Offer(*found) for found in _COMMAND.findall(self.text)]
-        return [offer._replace(command=offer.command + self.repeated) if offer.is_a_run else offer for offer in offers]
+        return [offer._replace(command=self._complete(offer.command)) if offer.is_a_run else offer for offer in offers]
+
+    def _complete(self, command):
+        return command + "".join(option + value for option, value in self.repeated if option not in command)
 
 
 def _namespace_of(host):

@@ -33,6 +33,7 @@ from .world import (
 
 PRINTED_COMMANDS = 2
 VOUCHING = " -e timelock_accept_unproven=checked"
+_REPEATED = re.compile(r"( -e timelock_(?:accept_unproven|take_over_run)=)(\S+)")
 _READ_ONLY = ("plan.yml", "status.yml")
 _FOURTH_SERVER = "https://127.0.9.4:8421"
 
@@ -220,7 +221,7 @@ class Simulation:
         run.wants_advice = self.wants_advice
         try:
             run.play(playbook)
-            screen = Screen.of(run, playbook)._replace(repeated=VOUCHING if VOUCHING in text else "")
+            screen = Screen.of(run, playbook)._replace(repeated=_REPEATED.findall(text))
         except Exception as error:
             if not world.has_true_record:
                 return Screen()

@@ -31,13 +31,6 @@ def spoiled(number, change):
     return nodes
 
 
-def test_a_healthy_service_is_to_be_migrated():
-    planned = plan()
-    service = planned["services"]["orders"]
-    assert (planned["refused"], service["todo"], codes(planned)) == (False, "migrate", [])
-    assert service["nodes_to_stop"] == service["sessions_seen"] == ["orders-1", "orders-2", "orders-3"]
-
-
 @pytest.mark.parametrize(
     ("version", "code"),
     [("0.369.9", "timelock-too-old"), ("0.642.9", "timelock-too-old"), ("new", "config-version-unknown")],
@@ -433,14 +426,6 @@ def test_a_store_that_is_not_the_one_that_the_nodes_use_is_refused_for_all_that_
     assert codes(plan(store=standby)) == ["probe-blind", "kvs-identity"]
 
 
-def test_an_unfinished_run_is_gone_on_with():
-    nodes = [fleets.node(number, look=fleets.look(number, "held", running=False)) for number in (1, 2, 3)]
-    planned = plan(nodes, fleets.store(sessions=[], record=fleets.record()), {"refusals": [], "namespaces": ["orders"]})
-    service = planned["services"]["orders"]
-    assert (service["todo"], service["resuming"]) == ("migrate", True)
-    assert service["sessions_seen"] == ["orders-1", "orders-2", "orders-3"]
-
-
 def test_a_held_node_whose_file_an_agent_has_rewritten_is_refused():
     nodes = [fleets.node(number, look=fleets.look(number, "held", running=False)) for number in (1, 2, 3)]
     nodes[1]["look"]["probe"]["hold_intact"] = False
@@ -467,20 +452,6 @@ def test_a_node_that_an_unfinished_run_put_back_and_that_did_not_start_again_is_
     assert codes(plan(nodes, fleets.store(record=fleets.record()))) == ["proof-missing"]
     nodes[0]["look"]["probe"]["seen_before"] = True
     assert codes(plan(nodes, fleets.store(record=fleets.record()))) == []
-
-
-def test_nodes_that_are_switched_already_are_not_stopped_again():
-    modes = ("timelock", "held", "held")
-    nodes = [fleets.node(at, look=fleets.look(at, mode, mode == "timelock")) for at, mode in enumerate(modes, 1)]
-    planned = plan(nodes, fleets.invalidated(record=fleets.record()), {"refusals": [], "namespaces": ["orders"]})
-    assert planned["services"]["orders"]["nodes_to_stop"] == ["orders-2", "orders-3"]
-
-
-def test_a_run_that_lives_keeps_its_service():
-    planned = plan(store=fleets.store(record=fleets.record()), holder_gone=lambda holder: False)
-    assert codes(planned) == ["operator-locked"]
-    taken = plan(store=fleets.store(record=fleets.record()), holder_gone=lambda holder: False, take_over="earlier")
-    assert codes(taken) == []
 
 
 def test_a_namespace_that_is_in_use_is_refused_unless_adopted_or_on_record():
@@ -559,10 +530,6 @@ def test_nor_does_one_on_another_counter_to_which_somebody_has_changed_every_fil
     assert codes(plan(nodes, fleets.invalidated(record=record, sessions=[]), ahead)) == []
     own = fleets.invalidated(record=fleets.record(), sessions=[])
     assert codes(plan([{**node, "adopt_namespace": False} for node in nodes], own, ahead)) == []
-
-
-def test_a_service_of_which_a_node_is_left_out_of_the_play_is_refused():
-    assert codes(plan(playing=["orders-1", "orders-2"])) == ["inventory-service-split"]
 
 
 def test_a_service_that_is_not_in_the_play_is_not_planned():

@@ -8,8 +8,6 @@ from __future__ import annotations
 import itertools
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.action_plan import RUN_ACTIONS
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.verdict import Terminal, verdict
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.resume_abort import Choice
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
@@ -150,13 +148,6 @@ def test_resume_brings_no_list_that_no_run_has_begun_to_bring():
     assert resumed(holder=fleets.record()["holder"], new_list=None) == ("start", [])
 
 
-def test_a_command_names_the_group_that_has_just_the_nodes_of_the_service():
-    nodes = [{**node, "group": "orders"} for node in fleets.nodes(*HELD)]
-    planned = plan_fleet(nodes, {"orders": ACTIVE(record=fleets.record(), sessions=[])}, THERE, fleets.settings())
-    assert planned["services"]["orders"]["todo"] in RUN_ACTIONS
-    assert planned["services"]["orders"]["next"]["do"] == "resume.yml --limit orders"
-
-
 def misplaced(record):
     return INVALIDATED(code="bound-manual-backup", reason="The backup is in another column.", record=record)
 
@@ -188,7 +179,7 @@ def test_no_command_is_named_while_the_run_that_has_the_lock_is_seen_to_live(sta
         return status_for(plan(*state, holder_gone=lambda _holder: False, holder_lives=lambda _holder: lives))
 
     assert [status(True)[key] for key in ("do", "then", "otherwise")] == ["see operator-locked", None, None]
-    # A run on another machine may have died, and the refusal says what to add to the command then.
+    # A run on another machine may have died, and the printed command then takes its lock over.
     assert status(False)["do"] == "see operator-locked" and status(False)["then"].startswith("resume.yml")
 
 

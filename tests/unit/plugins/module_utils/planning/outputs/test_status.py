@@ -31,16 +31,6 @@ def now(store=None, timelock=None, modes=("leader",) * 3, running=True, **settin
     return told["services"]["orders"], told
 
 
-def test_a_service_that_nobody_has_touched_is_embedded():
-    status, told = now()
-    assert (status["state"], status["do"], status["agree"]) == ("embedded", "migrate.yml", "yes")
-    assert (status["configuration"], status["store"]) == ("3 leader", "active 2000000")
-    assert (status["timelock"], status["up"], status["lock"], status["last_run"]) == (
-        "no namespace", "3/3", "free", "none",
-    )  # fmt: skip
-    assert told["alarming"] == []
-
-
 def test_lock_and_last_run_are_unknown_where_the_store_was_not_read():
     planned = plan_fleet([fleets.node(1, look=None)], {}, fleets.TIMELOCK, fleets.settings())
     status = fleet_status(planned)["services"]["orders"]

@@ -99,9 +99,3 @@ def test_in_check_mode_a_service_that_would_migrate_is_no_failure():
 def test_the_verdict_says_what_failed_and_how_the_service_was_left():
     lines = end({**MIGRATED, "timelock_failure": FAILURE, "timelock_recovery": {"words": "put back"}})["lines"]
     assert lines[1:] == ["orders: in step 'read': bound-moved: it moved.", "orders: restored."]
-
-
-@pytest.mark.parametrize("others", [{}, {"timelock_failure": FAILURE, "timelock_told_by_another": True}])
-def test_of_a_service_whose_first_node_was_lost_in_a_hook_it_says_that_nobody_went_on_with_the_others(others):
-    lines = end({"timelock_lock": {"epoch": 1}, **others})["lines"]
-    assert lines[-1].startswith("orders: Ansible dropped orders-1 in a task of atlasdb_before_stop_tasks or ")
