@@ -139,8 +139,8 @@ CODES = {
         " backup' in the runbook."
     ),
     "timestamps-went-back": (
-        "Stop every node of the service now, and start none: each new timestamp may have been issued before. See 'TS"
-        " was too small' in the runbook."
+        "Stop every node of the service now, and start none: each new timestamp may have been issued before. See"
+        " 'Timestamps went back' in the runbook."
     ),
     "new-but-not-empty": "Remove atlasdb_service_is_new: this service has data.",
     "bound-absent": (
@@ -197,7 +197,7 @@ CODES = {
     "timelock-behind-backup": (
         "Start nothing. If the inventory names another cluster than the service's, correct it. If the store was filled"
         " from another installation, see 'The store is a copy' in the runbook. If TimeLock once had these timestamps,"
-        " restore it first. If no client ever ran on it, see step 4 of 'TS was too small' in the runbook."
+        " restore it first. If no client ever ran on it, see step 4 of 'Timestamps went back' in the runbook."
     ),
     "timelock-too-old": "Upgrade TimeLock to 0.643.0 or later first.",
     "timelock-client-limit": "Raise max-number-of-clients, or allow new clients, on every TimeLock server.",
@@ -208,7 +208,7 @@ CODES = {
     "timelock-not-quiet": "Find the client that still takes timestamps from this namespace, and stop it.",
     "timelock-went-backwards": (
         "Start nothing. This TimeLock issues timestamps out of order. Check that the server list names one cluster. If"
-        " it does, stop every service that uses it, and see 'TS was too small' in the runbook."
+        " it does, stop every service that uses it, and see 'Timestamps went back' in the runbook."
     ),
     "node-unreachable": (
         "Fix the cause, so that Ansible can check the node. Leave the node in its group: it may be running."

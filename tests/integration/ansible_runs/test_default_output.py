@@ -93,7 +93,7 @@ def test_the_verdict_is_below_the_recap(story):
     verdict, unverified, patches, report = story.run.below_recap.splitlines()[-4:]
     assert unverified.startswith(UNVERIFIED + ", ".join(node.name for node in story.fleet.nodes))
     assert patches.startswith(PATCH_LINE) and patches.endswith(".patch and 2 more beside it")
-    assert verdict.startswith(f"{story.name}: migrated, TS ") and report.startswith("The report of this run: ")
+    assert verdict.startswith(f"{story.name}: migrated, final bound ") and report.startswith("The report of this run: ")
 
 
 def test_the_manuals_playbook_removes_the_kept_files_unless_a_node_is_held_and_the_status_still_works(story, tmp_path):

@@ -181,7 +181,7 @@ def test_no_node_is_held_once_the_first_would_end_its_play_on_the_way_out_of_its
     """Ansible would drop the node, and with it who puts the others back."""
     said = f"{story.lost.name}: in step 'stop': hook-failed: {story.lost.nodes[0].name}: atlasdb_before_stop_tasks"
     assert any(line.startswith(f"{said} failed: {NOT_ALLOWED}") for line in story.first.verdict), story.first.verdict
-    assert f"{story.lost.name}: put back: the service runs as before." in story.first.verdict
+    assert f"{story.lost.name}: restored: the service runs as before." in story.first.verdict
     assert _modes(story.lost, "leader").items() <= story.modes.items() and story.lost_ran_on
     assert story.joined[story.lost] == {node.name for node in story.lost.nodes}
 
@@ -218,5 +218,5 @@ def test_a_node_that_is_put_back_joins_its_load_balancer_or_is_named(lab, tmp_pa
         assert undone.codes == ["window-too-long"], undone.tail
         assert balancer.heard() == {"leave": both, "join": {second.name}}
         said = f"but atlasdb_after_start_tasks failed on {first.name}: {REFUSAL}: do by hand what they do."
-        assert f"{service.name}: put back: the service runs as before, {said}" in undone.verdict, undone.verdict
+        assert f"{service.name}: restored: the service runs as before, {said}" in undone.verdict, undone.verdict
         services.assert_as_before()

@@ -101,7 +101,7 @@ def test_no_service_begins_while_one_that_has_failed_is_put_back(story):
     lines = story.failed.verdict
     assert lines[0].startswith(f"{first}: migrated, "), story.failed.tail
     assert any(line.startswith(f"{second}: failed, and is up, outage ") for line in lines), story.failed.tail
-    assert f"{second}: put back: the service runs as before." in lines
+    assert f"{second}: restored: the service runs as before." in lines
     assert [f"{name}: not begun" for name in others] == lines[-2:]
     assert list(story.modes.values()) == ["timelock", "embedded", "embedded", "embedded"]
 

@@ -47,7 +47,7 @@ def truth(node: Node) -> str:
     """The state of a node as the lab knows it, in the words of a run."""
     runs = node.process() is not None
     if is_hold(node.config_path.read_bytes()):
-        return "running, and kept from starting again" if runs else "down, and kept from starting"
+        return "running, but held" if runs else "down, and held"
     if not runs:
         return "down"
     if node.health() is not None:

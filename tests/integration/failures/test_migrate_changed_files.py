@@ -24,7 +24,7 @@ def test_a_file_that_changed_since_it_was_staged_is_refused_and_the_service_put_
             before, processes = services.look_at(service), {node: node.process() for node in service.nodes}
         said = f"{service.name}: in step 'stop': config-changed: {edited.name}: "
         assert any(line.startswith(said) and str(edited.runtime_path) in line for line in run.verdict), run.tail
-        assert any(line.startswith(f"{service.name}: put back: ") for line in run.verdict), run.tail
+        assert any(line.startswith(f"{service.name}: restored: ") for line in run.verdict), run.tail
         assert other.process() != processes[other], "the node whose file nobody edited was stopped, and started again"
         assert edited.process() == processes[edited], "the other one was never stopped"
         unstaged = {name: about for name, about in before["files"].items() if "timelock-staged" not in name}

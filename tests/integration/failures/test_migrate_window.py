@@ -107,14 +107,14 @@ def test_a_service_that_fails_before_the_invalidation_is_put_back(story, name):
     service = story.faults.service(name)
     said = [line for line in story.first.verdict if line.startswith(f"{service.name}: in step ")]
     assert any(f": {PUT_BACK[name]}: " in line for line in said), said or story.first.tail
-    assert any(line.startswith(f"{service.name}: put back") for line in story.first.verdict), story.first.tail
+    assert any(line.startswith(f"{service.name}: restored") for line in story.first.verdict), story.first.tail
     assert story.stores[name] == ACTIVE
     assert not {node.name for node in service.nodes} & set(story.held)
     mode = "leader" if service.settings.leader else "embedded"
     assert {story.modes[node.name] for node in service.nodes} == {mode}
     # A node that did not come back while the fault lasted leaves the service unfinished, its lock with the run, and
     # what was staged and kept for its start. The lock in a database that has been replaced is one of the other.
-    finished = f"{service.name}: put back: the service runs as before." in story.first.verdict
+    finished = f"{service.name}: restored: the service runs as before." in story.first.verdict
     after = dict(story.after[name])
     if not finished:
         after["files"] = _but(_but(after["files"], ".timelock-staged"), ".timelock-heritage")
@@ -134,7 +134,7 @@ def test_a_node_that_does_not_stop_is_held_and_nothing_changes_but_the_file_that
     (node,) = service.nodes
     said = f"{service.name}: in step 'stop': node-still-running: {node.name}: "
     assert any(line.startswith(said) for line in story.first.verdict), story.first.tail
-    assert any(f"{service.name}: put back, except {node.name}" in line for line in story.first.verdict)
+    assert any(f"{service.name}: restored, except {node.name}" in line for line in story.first.verdict)
     assert story.stores[name] == ACTIVE
     assert node.name in story.held
     assert story.modes[node.name] == "embedded"
@@ -153,7 +153,7 @@ def test_a_service_that_fails_after_the_invalidation_is_held_and_nothing_more_is
     service = story.faults.service(name)
     said = "{}: in step '{}': {}: ".format(service.name, *LEFT_HELD[name])
     assert any(line.startswith(said) for line in story.first.verdict), story.first.tail
-    assert f"{service.name}: no node was put back, since the store is invalidated." in story.first.verdict
+    assert f"{service.name}: no node was restored, since the store is invalidated." in story.first.verdict
     assert story.stores[name] == INVALIDATED
     assert story.modes[service.nodes[1].name] is None, "a node was started after the first one had failed"
     assert any(line.startswith(f"{service.name} ") and "unfinished" in line for line in story.status.said())
@@ -190,11 +190,11 @@ def test_the_report_of_such_a_run_says_of_each_service_why_it_failed_and_how_it_
     failed = {name: end for name, end in ends.items() if end["outcome"] == "failed"}
     assert 0 < len(failed) < len(ends)
     for end in failed.values():
-        assert end["failure"]["msg"] in page and f"How it was left: {end['left']}." in page
+        assert end["failure"]["msg"] in page and f"What the run did then: {end['left']}." in page
     down = {name for name, end in ends.items() if end["down_since"]}
     served = {name for name, end in ends.items() if end["outage_seconds"]}
     assert not down & served
-    assert any(end["left"].startswith("put back") and name in served for name, end in failed.items())
+    assert any(end["left"].startswith("restored") and name in served for name, end in failed.items())
     assert any(story.faults.service(name).name in down for name in LEFT_HELD)
     assert page.count("down since ") == len(down)
 

@@ -153,7 +153,7 @@ def test_a_store_at_an_earlier_position_is_refused_and_no_node_comes_up_until_th
             original = _replace(lab.postgres, copy)
         said = run.verdict
         assert any("in step 'invalidate': kvs-identity: " in line and "log position" in line for line in said), said
-        assert any("no node was put back, since the record says that they are held" in line for line in said), said
+        assert any("no node was restored, since the handover record" in line for line in said), said
         assert (node.mode(), services.store(service)) == (None, (ACTIVE, ts))
         assert services.look_at(service) == held | {"holders": []}, "the copy knows of no lock"
 

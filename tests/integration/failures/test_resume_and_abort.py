@@ -10,6 +10,7 @@ import os
 import re
 
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.action_plan import describe_outcome
 
 from lab.callback.breakpoints import moment_of
 from lab.service import Service
@@ -34,7 +35,7 @@ def namespaces(service: Service) -> set[str]:
 
 
 WOULD = {
-    "abort.yml": ["would be put back", "would roll back", "would be put back", "left alone", "left alone"],
+    "abort.yml": ["would be restored", "would roll back", "would be restored", "left alone", "left alone"],
     "resume.yml": ["would migrate", "would migrate", "would be renamed", "would be started", "left alone"],
 }
 DID = {
@@ -63,11 +64,11 @@ def test_one_run_takes_each_service_its_own_way_and_begins_nothing(lab, tmp_path
         checked = services.play(playbook, "--check")
         assert checked.ok and checked.changed == {} and outcomes(services, checked) == would, checked.tail
         run = services.play(playbook, "-e", f"timelock_side_by_side={at_once}")
-        assert run.ok and outcomes(services, run) == did, run.tail
+        assert run.ok and outcomes(services, run) == list(map(describe_outcome, did)), run.tail
         report, page = services.report()
         assert report["playbook"] == playbook and "left alone" in page
         assert [report["services"][one.name]["end"]["outcome"] for one in services.services] == did
-        assert f"{untouched.name}: note: no run of it is unfinished" in run.output
+        assert f"{untouched.name}: note: it has no unfinished run" in run.output
         assert untouched.nodes[0].process() == process
 
         if playbook == "abort.yml":
@@ -112,7 +113,7 @@ def test_an_abort_that_is_killed_too_lets_a_login_in_undoes_a_rollback_and_a_lis
 
         kill_at(services, "abort.yml", "begin-go_back", "--limit", fenced.name)
         run = services.play("abort.yml")
-        assert run.ok and outcomes(services, run) == ["put back", "put back", "renamed", "put back"], run.tail
+        assert run.ok and outcomes(services, run) == ["restored", "restored", "renamed", "restored"], run.tail
         assert {path: path.read_bytes() for path in paths} == files and not namespaces(renaming)
         assert fence_logins.old_may_log_in(lab, fenced) and listing.nodes[1].process() == serving
         Fleet(lab, tmp_path / "embedded", [fenced]).assert_as_before()

@@ -120,7 +120,7 @@ def test_nodes_stay_held_while_their_login_cannot_be_let_in_again(lab, tmp_path)
             stranger.enter_context(lab.postgres.connect(service.name))
             logins.superuser(f"ALTER ROLE {logins.dba} NOCREATEROLE")
         assert "kvs-session-open" in run.codes, run.tail
-        assert any("put back, since the old login could not be let in" in line for line in run.verdict), run.tail
+        assert any("restored, since the old database login" in line for line in run.verdict), run.tail
         assert services.store(service)[0] == ACTIVE and not logins.old_may_log_in()
         assert node.config_path.read_text().startswith("# held by") and node.process() is None
         logins.superuser(f"ALTER ROLE {logins.dba} CREATEROLE")
@@ -144,7 +144,7 @@ def test_a_service_of_whose_old_login_a_session_does_not_end_is_put_back(lab, tm
                 os.kill(backend, signal.SIGSTOP)
                 ending.callback(os.kill, backend, signal.SIGCONT)
         assert not run.ok and "fence-open" in run.codes, run.tail
-        assert any("put back: the service runs as before" in line for line in run.verdict), run.tail
+        assert any("restored: the service runs as before" in line for line in run.verdict), run.tail
         assert logins.old_may_log_in()
         assert services.look_at(service) == before
         services.assert_as_before()

@@ -176,7 +176,7 @@ def test_a_forgotten_node_refuses_the_run_before_any_node_stops(story, name):
 def test_an_idle_client_that_comes_to_the_pooler_after_the_plan_is_found_before_the_invalidation(story, name):
     """In transaction mode it has no session in the database."""
     said = story.world.said(story.came_late.verdict, name)
-    assert "kvs-session-open: " in said and "put back: the service runs as before" in said, story.came_late.tail
+    assert "kvs-session-open: " in said and "restored: the service runs as before" in said, story.came_late.tail
     assert story.modes[story.world.named[name].nodes[0].name] == "embedded"
 
 

@@ -73,8 +73,8 @@ def test_idle_clients_of_poolers_that_no_node_uses_are_found_before_the_invalida
 def test_without_them_the_service_is_migrated_and_plan_and_report_say_what_was_not_seen(story):
     story.fleet.assert_migrated()
     ((_name, service),) = story.fleet.report()[0]["services"].items()
+    assert any("timelock_kvs_poolers" in sentence for sentence in service["end"]["unchecked"])
     for text in (" ".join(story.migrated.said()), " ".join(service["end"]["unchecked"])):
-        assert "clients behind a connection pooler. If this database has one" in text
         assert "server's timeline and position, since the database withholds" in text
 
 

@@ -179,7 +179,7 @@ def test_a_service_that_changed_since_the_run_showed_its_plan_is_not_begun(story
 def test_a_service_is_put_back_when_its_time_is_used_up(story):
     verdict, name = story.applied.verdict, story.plain.name
     assert any(line.startswith(f"{name}: in step 'read': window-too-long: ") for line in verdict), story.applied.tail
-    assert any(line.startswith(f"{name}: ") and "runs as before" in line for line in verdict), verdict
+    assert f"{name}: restored: the service runs as before." in verdict
     assert story.after[story.plain] == story.before[story.plain]
 
 

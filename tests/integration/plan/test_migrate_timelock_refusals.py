@@ -127,7 +127,7 @@ def _put_back_in_the_window(services: Fleet, alter) -> list[str]:
         run = services.play("migrate.yml", *_servers(urls))
     assert not run.ok
     assert run.begun()[-1] == "fast_forward", run.tail
-    assert any("runs as before" in line for line in run.verdict), run.tail
+    assert any("restored: the service runs as before" in line for line in run.verdict), run.tail
     assert services.look_at(service) == before
     services.assert_as_before()
     return run.codes

@@ -262,7 +262,7 @@ def test_a_record_that_no_run_would_write_costs_only_its_own_service(lab, tmp_pa
         run = services.play("abort.yml")
 
         assert not run.ok and "Traceback" not in run.output, run.tail
-        assert any(line.startswith(f"{sound.name}: put back") for line in run.verdict), run.tail
+        assert any(line.startswith(f"{sound.name}: restored") for line in run.verdict), run.tail
         assert "internal-error" in " ".join(run.last_screen), run.tail
 
         run = services.refused(playbook="resume.yml", asked=(damaged.name, sound.name))

@@ -39,7 +39,7 @@ def test_a_client_that_does_nothing_is_noticed_and_the_collection_does_the_steps
         assert services.look_at(service) == before
         assert services.store(service)[0] == ACTIVE
         assert (first.mode(), other.mode()) == ("timelock", None)
-        assert any("was started to migrate itself, and may still do so" in line for line in run.verdict), run.tail
+        assert any("was started to migrate the store itself" in line for line in run.verdict), run.tail
 
         by_hand.store(lab, service.name).punch(by_hand.fresh_timestamp(lab, service.name))
         status = services.play("status.yml")

@@ -304,7 +304,7 @@ def test_a_report_shows_every_step_number_and_proof_and_is_a_page_too(story):
             assert {proof["node"] for proof in end["proofs"] if proof["kind"] == kind} == names
         page = path.with_suffix(".html").read_text()
         assert f"{int(end['ts']):,}" in page and f"{above[0]:,}" in page and page.count("<svg") == 4
-        assert "proved held down and gone" in page and "Its namespace moves" in page and end["unchecked"]
+        assert "proved held and stopped" in page and "Its counter rises" in page and end["unchecked"]
 
 
 def test_an_automation_controller_is_told_how_each_service_ended(story):
@@ -323,7 +323,7 @@ def test_what_is_not_verified_is_said_in_the_plan_and_in_the_report(story):
         assert f"certificates are not verified of {', '.join(['TimeLock', *named])} (" in warned, name
     for service in story.fleet.services:
         (path,) = [path for path in story.reports.glob("*.json") if _effects(path, service.name)]
-        sentence = "Who the store is: validate_certs of its connection is off."
+        sentence = "The store's identity: validate_certs of its connection is off."
         told = json.loads(path.read_text())["services"][service.name]
         assert told["trust"] == "off" and sentence in told["end"]["unchecked"]
         assert sentence in path.with_suffix(".html").read_text()
@@ -385,10 +385,10 @@ def test_a_report_of_the_way_back_says_what_was_done_and_nothing_of_a_migration(
         live, last = int(end["restored_to"]), int(end["fresh_before_start"])
         assert end["outcome"] == "reversed" and last < live < story.stores_back[service][1]
         assert f" {live:,} {last:,} " in page
-    for said in (f"{len(story.fleet.services)} services reversed", "Bound made live", "Its bound moves"):
+    for said in (f"{len(story.fleet.services)} services rolled back", "New bound", "Its bound rises"):
         assert said in page, said
     assert page.count("Before held, with its configuration for TimeLock After ") == len(story.fleet.nodes)
-    for untrue in ("Fresh timestamp after", "at or below TS", "not migrated", "counts for nothing", "on TimeLock,"):
+    for untrue in ("Fresh timestamp", "exceeds the final bound", "not migrated", "proves nothing", "on TimeLock,"):
         assert untrue not in page, untrue
 
 
@@ -409,8 +409,8 @@ def test_clients_migrate_themselves_one_node_first_and_no_timestamp_ever_went_ba
     assert "own_migration" in [event["step"] for event in events if event["event"] == "task"]
     effects = [event["task"] for event in events if event["event"] == "result" and event["changed"]]
     assert not any("Invalidate the final bound in the store" in task for task in effects), effects
-    assert story.page_forward.count("Its namespace moves") == len(story.fleet.services)
-    assert "The old timestamp service was invalidated, on condition" not in story.page_forward
+    assert story.page_forward.count("Its counter rises") == len(story.fleet.services)
+    assert "The run invalidated the bound, on condition" not in story.page_forward
     story.fleet.assert_migrated()
 
 
@@ -452,7 +452,7 @@ def test_status_knows_what_was_done_by_hand_and_a_repair_brings_that_to_timelock
         assert run.ok and f"{begun.name}: left alone" in run.verdict, run.tail
         report, page = services.report()
         assert (report["playbook"], report["refused"]) == ("repair.yml", False)
-        assert "2 of 3 services migrated" in page and page.count("Its namespace moves") == 2
+        assert "2 of 3 services migrated" in page and page.count("Its counter rises") == 2
         assert store.cells()[b"ts"] == b"\x00" and store.cells()[b"oldTs"] == store.cells()[b"tr"]
         Fleet(lab, tmp_path / "repaired", [documented, invalidated]).assert_migrated()
         Fleet(lab, tmp_path / "left alone", [begun]).assert_as_before()

@@ -63,7 +63,7 @@ def test_two_nodes_killed_before_the_invalidation_stop_the_run_without_harm_and_
             cluster.kill(node)
     assert not run.ok
     assert "kvs-unreachable" in run.codes, run.tail
-    assert any("no node was put back" in line for line in run.verdict), run.tail
+    assert any("no node was restored" in line for line in run.verdict), run.tail
     for node in services.nodes:
         assert node.process() is None
         assert node.config_path.read_text().startswith("# held by atlasdb.timelock")

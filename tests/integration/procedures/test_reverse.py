@@ -83,7 +83,7 @@ def test_a_node_that_has_its_old_file_and_does_not_stop_stays_held_and_the_other
             drifted.pause()
         assert not run.ok and "node-still-running" in run.codes, run.tail
         assert first.mode() == "timelock", run.tail
-        assert any(f"put back, except {drifted.name}: " in line for line in run.verdict), run.verdict
+        assert any(f"restored, except {drifted.name}: " in line for line in run.verdict), run.verdict
         assert "Never release it by hand" in drifted.config_path.read_text()
         services.set(timelock_quiet_seconds=1)
         run = services.play("reverse.yml")

@@ -106,12 +106,12 @@ def test_a_service_moves_to_a_timelock_with_a_wrong_clock_and_gets_another_list_
         new, files = f"{service.name}_shop", services.read_configurations()
         services.set(timelock_quiet_seconds=1)
         run = services.play("rename_namespace.yml", "-e", f"timelock_rename_to={new}")
-        assert run.ok and run.verdict[0].startswith(f"{service.name}: renamed, {service.name} -> {new}, TS "), run.tail
+        assert run.ok and run.verdict[0].startswith(f"{service.name}: renamed, {service.name} -> {new}, "), run.tail
         services.assert_patches_lead_from(files, run)
         report, page = services.report()
         end = report["services"][service.name]["end"]
         assert (report["playbook"], end["outcome"]) == ("rename_namespace.yml", "renamed")
-        for said in (f"{int(end['ts']):,}", "1 service renamed", "that the old namespace can", "Its namespace moves"):
+        for said in (f"{int(end['ts']):,}", "1 service renamed", "that the old namespace can", "Its counter rises"):
             assert said in page, said
         assert "had ever been issued" not in page and "not migrated" not in page
         services.assert_migrated()
@@ -164,7 +164,7 @@ def test_no_node_is_stopped_while_another_is_down_and_the_run_fails_until_all_se
     run = migrated.play("server_list.yml")
     assert run.ok and _named(migrated, urls) == [urls[:-1]] * 2, run.tail
     migrated.assert_migrated()
-    assert "1 service given the list" in migrated.report()[1]
+    assert "1 service given the new server list" in migrated.report()[1]
 
     service.stop()
     failed_starts.fail(first)

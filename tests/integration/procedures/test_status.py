@@ -74,7 +74,7 @@ def test_status_knows_what_others_have_migrated_alarms_of_nodes_that_they_forgot
             assert row["STATE"] == "migrated" and row["CONFIGURATION"] == "1 timelock" and row["DO"] == "nothing"
             assert row["STORE"] == f"invalidated {services.store(service)[1]}"
             assert row["LAST RUN"] == "none: its own migration, or by hand"
-            assert (row["TIMELOCK"], row["AGREE"]) == ("not checked", "yes, TimeLock not checked")
+            assert (row["TIMELOCK"], row["CONSISTENT"]) == ("not checked", "yes, TimeLock not checked")
 
         fresh = services.play("status.yml", *settings)
         assert fresh.ok and fresh.changed == {}, fresh.tail
@@ -84,7 +84,7 @@ def test_status_knows_what_others_have_migrated_alarms_of_nodes_that_they_forgot
         told = json.loads(file.read_text())
         for service in migrated:
             row, found = _rows(fresh)[service.name], told["services"][service.name]
-            assert (row["AGREE"], row["UP"], found["status"]["state"]) == ("yes", "1/1 unverified", "migrated")
+            assert (row["CONSISTENT"], row["UP"], found["status"]["state"]) == ("yes", "1/1 unverified", "migrated")
             assert row["TIMELOCK"] == found["status"]["timelock"] == found["fresh_timestamp"]
             assert told["kind"] == "status" and int(found["fresh_timestamp"]) > int(found["backup"])
 

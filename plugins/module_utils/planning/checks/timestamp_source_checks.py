@@ -270,13 +270,13 @@ _CHECK_IF_SERVED_ADVICE = (
     "its previous file, and start them. If one has, see 'Files for TimeLock, and an active store' in the runbook."
 )
 _STOP_ALL_ADVICE = (
-    "Stop every node now, and start none: TimeLock may repeat timestamps that embedded nodes have issued. See 'TS was "
-    "too small' in the runbook."
+    "Stop every node now, and start none: TimeLock may repeat timestamps that embedded nodes have issued. See "
+    "'Timestamps went back' in the runbook."
 )
 _CHECK_FIRST_TIMESTAMPS_ADVICE = (
     "TimeLock is above the store's bound now, but may not have been when the first node started on it. Find each "
-    "node's first timestamp in its log. If one was not above the bound, stop every node, and see 'TS was too small' in "
-    "the runbook. Otherwise see 'Files for TimeLock, and an active store' there."
+    "node's first timestamp in its log. If one was not above the bound, stop every node, and see 'Timestamps went "
+    "back' in the runbook. Otherwise see 'Files for TimeLock, and an active store' there."
 )
 
 

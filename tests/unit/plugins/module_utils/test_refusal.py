@@ -38,11 +38,11 @@ NAMES_A_RUN = re.compile(
 )
 NO_ADVICE = (
     "goes on or puts everything back", "status.yml says that the store", "status.yml says how to go on",
-    "status.yml reads them again",
+    "Check them with status.yml",
     "run server_list.yml when this run has ended", "repair.yml moves it", "repair.yml finishes the migration",
     "run migrate.yml before it starts", "resume.yml finishes the migration",
-    "rehearse.yml measures it", "rehearse.yml does that", "skipped: another run is unfinished",
-    "server_list.yml brings the inventory", "migrate.yml takes it to TimeLock afterwards", "reverse.yml rolls it back",
+    "rehearse.yml measures it", "rehearse.yml measures the", "another run has begun with it",
+    "server_list.yml gives all the", "For TimeLock, run migrate.yml afterwards", "reverse.yml rolls it back",
 )  # fmt: skip
 """The sentences that name a playbook, and belong to no refusal: notes, results, and the text of a hold."""
 

@@ -328,7 +328,7 @@ def test_a_service_counts_as_put_back_only_when_every_node_is():
     assert not left["as_it_was"] and "b: no" in left["words"]
     stops = [{"changed": True}, {"failed": True, "held": True}]
     left = check("left", way="back", nodes=["a", "b"], results=[{"changed": True}, {"skipped": True}], stops=stops)
-    assert not left["as_it_was"] and "except b: the file that it had is not for TimeLock" in left["words"]
+    assert not left["as_it_was"] and "except b: its previous file is not for TimeLock" in left["words"]
     ending = {
         "failed": True,
         "code": "node-still-running",
@@ -338,7 +338,7 @@ def test_a_service_counts_as_put_back_only_when_every_node_is():
     words = check("left", way="back", playbook="repair.yml", nodes=["a"], results=[ending])["words"]
     assert words == "put back, except a: Process 7 of a is alive. Wait"
     shut_out = check("left", way="shut_out")
-    assert not shut_out["as_it_was"] and "no node was put back, since the old login" in shut_out["words"]
+    assert not shut_out["as_it_was"] and "no node was restored, since the old database login" in shut_out["words"]
 
 
 def test_a_service_that_is_put_back_and_not_where_its_clients_look_for_it_is_told_so():
@@ -350,7 +350,9 @@ def test_a_service_that_is_put_back_and_not_where_its_clients_look_for_it_is_tol
     assert not left["as_it_was"]
     assert "except a: no." in left["words"] and "failed on b: The balancer says no: do by hand" in left["words"]
     lost = check("left", way="back", nodes=["a", "b"], results=[{"after_start": None}, {}])
-    assert lost["as_it_was"] and "but atlasdb_after_start_tasks failed on b: it was lost to the run in" in lost["words"]
+    assert (
+        lost["as_it_was"] and "but atlasdb_after_start_tasks failed on b: Ansible dropped the node in" in lost["words"]
+    )
 
 
 def test_a_node_whose_tasks_after_the_start_failed_fails_the_step_behind_one_that_does_not_serve():
@@ -369,7 +371,7 @@ def test_the_steps_say_why_a_service_is_not_put_back_and_name_no_command_and_no_
     """Those come from the last reading."""
     done = [{"changed": True}]
     left = check("left", way=way, playbook="repair.yml", nodes=["orders-1"], stops=done, starts=done, results=done)
-    assert not left["as_it_was"] and left["words"].startswith("no node was put back, since ")
+    assert not left["as_it_was"] and left["words"].startswith("no node was restored, since ")
     assert not any(word in left["words"] for word in (".yml", "orders-1", "held", "down"))
 
 

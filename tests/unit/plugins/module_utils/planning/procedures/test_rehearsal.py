@@ -71,7 +71,7 @@ def test_a_store_without_a_known_bound_gets_the_refusals_of_a_migration_and_no_w
 
 @pytest.mark.parametrize(("outage", "how", "estimate"), [(12.5, "with an outage of 12.5 s", 12.5), (None, "one", 11.0)])
 def test_the_plan_says_when_a_service_was_rehearsed_and_expects_what_was_measured(outage, how, estimate):
-    assert plan()["rehearsal_lines"] == ["Not rehearsed: orders. rehearse.yml does that."]
+    assert plan()["rehearsal_lines"] == ["Not rehearsed: orders. rehearse.yml measures the outage."]
     last = {"at": "2026-12-01T10:00:00Z", "run_id": "r", "restart_seconds": 9.0, "outage_seconds": outage}
     planned = plan(store=fleets.store(record={"epoch": 1, "outcome": "rehearsed", "rehearsed": last}))
     (line,) = planned["rehearsal_lines"]
