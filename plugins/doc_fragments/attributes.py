@@ -14,9 +14,7 @@ author:
   - the atlasdb.timelock authors (!UNKNOWN)
 attributes:
   action:
-    description:
-      - Runs in the controller's own process when the task runs on the controller, which saves a process.
-        Delegated to another host, or with C(become), it runs there as a module.
+    description: Runs in Ansible's own process on the controller. On another host or with C(become), runs as a module.
     support: full
   platform:
     description: The supported platforms.

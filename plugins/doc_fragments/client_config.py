@@ -25,7 +25,7 @@ options:
   config_root:
     description:
       - The location of the AtlasDB block in O(path), such as V(/atlasdb) or V(install.atlas).
-      - By default the module searches for the block, and takes two candidates as a reason to refuse.
+      - By default the module searches for the block, and refuses if it finds two.
     type: str
   runtime_config_root:
     description:
@@ -77,9 +77,8 @@ options:
         address that differs for the controller. Also C(namespace), if the files have a placeholder for it.
     type: dict
   harmless_keys:
-    description:
-      - The configuration keys to accept although their names would be refused. They must change neither the store nor
-        the namespace.
+    description: Configuration keys to accept although the plan would refuse their names. They must not change the store
+      or the namespace.
     type: list
     elements: str
     default: []
@@ -89,8 +88,7 @@ options:
         used instead of an edited file. It must meet the same rules, or it is refused with C(config-template).
     type: path
   new_login:
-    description:
-      - The login to write into the configuration for TimeLock. It replaces the file's current login.
+    description: The login that replaces the current one in the configuration for TimeLock.
     type: dict
     suboptions:
       username:

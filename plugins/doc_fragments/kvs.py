@@ -15,8 +15,7 @@ _KVS = r"""
     required: true
     suboptions:
       type:
-        description:
-          - The type of the store. V(oracle) is not supported yet, and is refused with C(config-store-unsupported).
+        description: The type of the store. V(oracle) is refused with C(config-store-unsupported).
         type: str
         choices: [postgres, oracle, cassandra]
         required: true
@@ -31,17 +30,14 @@ _KVS = r"""
         description: The port. By default 5432 for PostgreSQL, and for Cassandra 9042, the port of CQL.
         type: int
       user:
-        description:
-          - The login. Use the service's own, since it owns the timestamp table, and its search path decides which
-            table is meant.
+        description: The login. Use the service's own, which owns the timestamp table and has its search path.
         type: str
       password:
         description: The login's password.
         type: str
       service_login:
-        description:
-          - The login that the service itself has on Cassandra, if O(kvs.user) is another one. Only
-            M(atlasdb.timelock.kvs_login) and M(atlasdb.timelock.fleet_plan) use it, to see whether it is shut out.
+        description: The service's own login on Cassandra, if O(kvs.user) is another one. Only
+          M(atlasdb.timelock.kvs_login) and M(atlasdb.timelock.fleet_plan) use it, to check whether it is locked out.
         type: dict
         suboptions:
           username:
@@ -53,8 +49,7 @@ _KVS = r"""
             type: str
             required: true
       service_user:
-        description:
-          - The login with which the service itself connects to PostgreSQL, if O(kvs.user) is another one.
+        description: The service's own login on PostgreSQL, if O(kvs.user) is another one.
         type: str
       database:
         description: The database, for PostgreSQL and Oracle.
@@ -72,9 +67,8 @@ _KVS = r"""
             second timestamp table in the database is then refused.
         type: str
       service_settings:
-        description:
-          - Settings of PostgreSQL that the service sets for its own sessions (the driver's C(options)), by name. Of
-            these, C(default_transaction_read_only) and C(idle_session_timeout) count in place of the server's.
+        description: The PostgreSQL settings of the service's own sessions (the driver's C(options)), by name.
+          C(default_transaction_read_only) and C(idle_session_timeout) override the server's values.
         type: dict
         version_added: 0.5.0
       table_prefix:
@@ -89,9 +83,9 @@ _KVS = r"""
         default: false
       ca_path:
         description:
-          - A PEM file with the authorities that may issue the server's certificate.
+          - A PEM file with the CAs that may issue the server's certificate.
           - Without this file, the connection to PostgreSQL is encrypted if the server offers that, but the server is
-            not verified. An encrypted connection to Cassandra is verified by the system's own authorities.
+            not verified. An encrypted connection to Cassandra is verified with the system's CAs.
         type: path
       client_cert:
         description: A PEM file with the certificate to show to the server.
@@ -108,9 +102,8 @@ _KVS = r"""
         type: str
         choices: [disable, allow, prefer, require, verify-ca, verify-full]
       verify_names:
-        description:
-          - Whether the certificate of a host of Cassandra must name the host, by its address or as O(kvs.hosts) does.
-            By default it must.
+        description: Whether a Cassandra host's certificate must have its address, or its name in O(kvs.hosts). By
+          default it must.
         type: bool
       validate_certs:
         description:
@@ -168,8 +161,7 @@ notes:
     STORES: str = rf"""
 options:
   stores:
-    description:
-      - The store of each service, as the filter P(atlasdb.timelock.fleet_stores#filter) gives them.
+    description: The store of each service, from the filter P(atlasdb.timelock.fleet_stores#filter).
     type: list
     elements: dict
     required: true
@@ -179,7 +171,7 @@ options:
         type: str
         required: true
       new_login:
-        description: The login that replaces the service's own login. The old login is then shut out.
+        description: The login that replaces the service's own login. The old login is then disabled.
         type: dict
         suboptions:
           username:
@@ -191,7 +183,7 @@ options:
             type: str
             required: true
       logins:
-        description: The logins in the files of nodes that cannot try them. The plan tries each once.
+        description: The logins of nodes that cannot test their own login. The plan tests each once.
         type: list
         elements: dict
         default: []
@@ -209,7 +201,7 @@ options:
             description: The node whose files have it.
             type: str
           files:
-            description: Whether those are its V(present) or its V(planned) files.
+            description: Whether the login is in the node's V(present) or V(planned) files.
             type: str
       known_clients:
         description: The addresses and networks of this store's clients that belong to no service.
@@ -217,8 +209,7 @@ options:
         elements: str
         default: []
       poolers:
-        description: The poolers that lead to this PostgreSQL database, each as C(host:port). Each is asked for its
-          clients, also if no node uses it.
+        description: This database's poolers, as C(host:port). Each is checked, even if no node uses it.
         type: list
         elements: str
         default: []

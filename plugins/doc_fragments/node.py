@@ -46,12 +46,10 @@ options:
         type: str
         required: true
       start_command:
-        description: Command that starts the service, without a shell. Only for O(service.manager=command), and
-          needed there.
+        description: The start command for O(service.manager=command), which requires it. No shell is used.
         type: str
       stop_command:
-        description: Command that stops the service, without a shell. Only for O(service.manager=command), and needed
-          there.
+        description: The stop command for O(service.manager=command), which requires it. No shell is used.
         type: str
       pid_file:
         description:
@@ -60,12 +58,12 @@ options:
             O(service.manager=sysvinit). The other managers do not use it.
         type: path
       manager_user:
-        description: The user whose systemd has the unit, whose rootless engine has the container, or who may ask
+        description: The user whose systemd has the unit, whose rootless engine has the container, or who may control
           supervisord. By default it is the system's manager.
         type: str
       manager_command:
-        description: What stands for C(systemctl), C(supervisorctl), C(podman) or C(docker), with its options, such as
-          C(supervisorctl -c /opt/supervisord.conf).
+        description: The command to use for C(systemctl), C(supervisorctl), C(podman) or C(docker), with its options,
+          such as C(supervisorctl -c /opt/supervisord.conf).
         type: str
       ports:
         description: TCP ports on which the service listens. For a container, its own ports or the published ones.
@@ -79,7 +77,7 @@ options:
         type: str
         default: ""
       health_ca_path:
-        description: A PEM file on the node, against which the URL's certificate is verified. Without it, it is not.
+        description: A PEM file on the node with the CAs for the URL. If omitted, the certificate is not verified.
         type: path
         version_added: 0.5.0
       health_timeout:
@@ -94,8 +92,7 @@ options:
         type: str
         version_added: 0.5.0
       stop_timeout:
-        description:
-          - Seconds to wait until the service has ended. After half of this time, its processes get a SIGTERM.
+        description: Seconds to wait for the service to stop. After half of them, it gets a SIGTERM.
         type: int
         default: 120
       start_timeout:
@@ -103,21 +100,18 @@ options:
         type: int
         default: 300
       atlasdb_version:
-        description:
-          - The version of the service's AtlasDB client. Only 0.64.0 to 0.75.0 with C(initializeAsync) need it, because
-            their threads look as if they still waited when they serve.
+        description: The version of the service's AtlasDB client. Only 0.64.0 to 0.75.0 with C(initializeAsync) need it,
+          because their threads seem to be waiting even when they serve.
         type: str
         version_added: 1.0.0
       stop_kill:
-        description:
-          - Whether to kill what is left after O(service.stop_timeout). Otherwise the module fails, and names the
-            processes.
+        description: Whether to kill the remaining processes after O(service.stop_timeout), instead of failing.
         type: bool
         default: false
 author:
   - the atlasdb.timelock authors (!UNKNOWN)
 notes:
-  - For a workload of Kubernetes, which the roles describe in O(service), the controller does this module's work.
+  - For a Kubernetes workload, which the roles describe in O(service), the controller does this module's work.
   - If the module refuses, its result has a C(code), what was C(found), and what to C(do).
   - Needs Linux, and a login that may see the service's processes and write beside its configuration. That is usually
     root.
@@ -132,7 +126,7 @@ options:
     type: int
     required: true
   run_id:
-    description: The ID of the run that holds the service's lock.
+    description: The ID of the run that has the service's lock.
     type: str
     required: true
   operator:
@@ -143,8 +137,7 @@ options:
 
     _OF_EFFECTS: str = r"""
   lock_timeout:
-    description: Seconds to wait for another module that works on the same node. After that, this module refuses with
-      C(operator-locked).
+    description: Seconds to wait for another module on the same node, before refusing with C(operator-locked).
     type: int
     default: 60
 attributes:
@@ -158,9 +151,9 @@ options:
   wait:
     description:
       - With V(false) the module returns at once, with C(under_way=true) and no proof, and the node does the work in the
-        background. So more nodes can be on their way than Ansible has forks.
+        background. So more nodes can work at once than Ansible has forks.
       - Then call the module again with the same options, and with V(true). That call waits for the work, reports its
-        changes or its refusal, and takes the proofs. If the work was cut short, it does the rest.
+        changes or its refusal, and takes the proofs. If the work was interrupted, it does the rest.
     type: bool
     default: true
     version_added: 0.4.0

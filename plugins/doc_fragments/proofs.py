@@ -12,23 +12,22 @@ class ModuleDocFragment:
     DOCUMENTATION = r"""
 attributes:
   check_mode:
-    description: Looks, checks the proofs, and changes nothing.
+    description: Reads the store, checks the proofs, and changes nothing.
     support: full
   diff_mode:
     description: Shows state, bound and backup before and after.
     support: full
 options:
   nodes:
-    description:
-      - The names of all nodes of the service. Each needs the proofs C(hold) and C(process).
+    description: All nodes of the service, by name. Each needs the proofs C(hold) and C(process).
     type: list
     elements: str
     default: []
   offline_proofs:
     description:
       - The proofs that the nodes are offline. They come from M(atlasdb.timelock.node_offline) for each node, and then
-        from M(atlasdb.timelock.kvs_sessions_info) for the service. The run that holds the service's lock must have
-        taken all of them.
+        from M(atlasdb.timelock.kvs_sessions_info) for the service. The run that has the service's lock must have taken
+        all of them.
       - The sessions must have been checked after the last node was held. A C(kvs_sockets) proof for each node can
         replace that check. M(atlasdb.timelock.node_offline) returns this proof for a store that does not list its
         clients.
@@ -36,14 +35,13 @@ options:
     elements: dict
     default: []
   timelock_proof:
-    description:
-      - The proof of M(atlasdb.timelock.timelock_fast_forward) that TimeLock is above the bound.
+    description: The proof from M(atlasdb.timelock.timelock_fast_forward) that TimeLock is above the bound.
     type: dict
   accept_unproven:
     description:
       - The reason for continuing although proofs are missing. The result includes it.
-      - A proof that is given is still checked, and so is the lock of its run. If no proof is given at all, nobody else
-        may hold the service's lock.
+      - A proof that is given is still checked, and so is the lock of its run. If no proof is given at all, no other run
+        may have the service's lock.
     type: str
   max_proof_age:
     description:

@@ -22,20 +22,16 @@ options:
     elements: str
     required: true
   ca_path:
-    description:
-      - A PEM file with the certificate authorities to trust, and no others. By default, those of the system.
+    description: A PEM file with the only CAs to trust. By default the system's CAs are trusted.
     type: path
   client_cert:
-    description:
-      - A PEM file with the certificate to show to TimeLock, and with its key unless O(client_key) is given.
+    description: A PEM file with the client certificate for TimeLock, and with its key unless O(client_key) is given.
     type: path
   client_key:
-    description:
-      - A PEM file with the key of O(client_cert). It must not have a passphrase.
+    description: A PEM file with the key of O(client_cert), without a passphrase.
     type: path
   validate_certs:
-    description:
-      - Whether the servers' certificates are checked.
+    description: Whether to verify the servers' certificates.
     type: bool
     default: true
   timeout:

@@ -11,9 +11,9 @@ version_added: 0.1.0
 description:
   - With O(state=timelock) and O(stage), computes the node's configuration for TimeLock on the controller, and writes it
     beside the one in use. The running service does not notice.
-  - With O(state=timelock) and without O(stage), puts the staged file in place. The node must be held and proved gone,
-    and O(handover) must come from this run.
-  - With O(state=embedded), puts back the file that was kept when the node was held.
+  - With O(state=timelock) and without O(stage), puts the staged file in place. The node must be held and proved
+    stopped, and O(handover) must come from this run.
+  - With O(state=embedded), restores the file that was kept when the node was held.
   - Neither starts nor stops the service.
   - Changes only the blocks of the migration. Every other line stays as it was, byte for byte, with comments and
     encrypted values. The file keeps its mode and owner. The old file is kept beside the new one, named after its hash,
@@ -22,9 +22,9 @@ options:
   state:
     description:
       - V(timelock) stages, or switches in, the configuration for TimeLock.
-      - V(embedded) puts the kept configuration back. With O(stage), it stages the configuration for a rollback.
-        That configuration is built from the current file and the file that the node had before its switch to
-        TimeLock. Switch it in with O(state=timelock), like any staged file.
+      - V(embedded) restores the kept configuration. With O(stage), it stages the configuration for a rollback. That
+        configuration is built from the current file and the file that the node had before its switch to TimeLock.
+        Switch it in with O(state=timelock), like any staged file.
       - V(held) replaces the configuration with the hold, a file that AtlasDB refuses. A running service keeps running,
         but cannot start again.
     type: str
@@ -42,9 +42,9 @@ options:
     type: bool
     default: false
   anew:
-    description:
-      - If a run has given the node its file for TimeLock, stages one that is made once more from the file of before.
-        Use it only for a node that has not served with it, since a later change of its namespace would be lost.
+    description: If a run has given the node its file for TimeLock, computes that file again from the pre-migration
+      file, and stages it. Use it only if the node has not served on TimeLock, because a later change of its namespace
+      would be lost.
     type: bool
     default: false
     version_added: 0.3.0
@@ -83,7 +83,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Lay the new configuration beside the old one
+- name: Stage the new configuration beside the old one
   atlasdb.timelock.client_config:
     state: timelock
     stage: true
@@ -101,7 +101,7 @@ EXAMPLES = r"""
     run_id: "{{ run_id }}"
     operator: alice@ops-1
 
-- name: Put the old configuration back, without a start
+- name: Restore the old configuration, without a start
   atlasdb.timelock.client_config:
     state: embedded
     path: /opt/orders/var/conf/install.yml
@@ -134,7 +134,7 @@ sha256:
   version_added: 1.0.0
 switched:
   description: Whether the configuration file was changed, or would be in check mode.
-  returned: when switched in or put back
+  returned: when switched in or restored
   type: bool
 code:
   description: The refusal code.
@@ -142,11 +142,11 @@ code:
   type: str
   sample: config-changed
 found:
-  description: What was found, in a sentence with its values.
+  description: What was found, with its values.
   returned: when refused
   type: str
 do:
-  description: What to do next, in a sentence.
+  description: What to do next.
   returned: when refused
   type: str
 """

@@ -6,11 +6,11 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: client_config_info
-short_description: Read the AtlasDB configuration of a node, and look at the node
+short_description: Read the AtlasDB configuration of a node, and inspect the node
 version_added: 0.1.0
 description:
-  - Reads a node's configuration files, and returns the namespace, the address of the store, and where the
-    node takes its timestamps from. If the node is held, the kept file is read.
+  - Reads a node's configuration files, and returns the namespace, the address of the store, and the node's timestamp
+    source. If the node is held, the kept file is read.
   - Also inspects the node. Returns the service's running processes, their ports, the node's health, and what earlier
     runs left.
   - With O(timelock), computes the configuration for TimeLock, and returns it as a diff without secrets.
@@ -29,9 +29,7 @@ options:
     elements: path
     default: []
   reverse:
-    description:
-      - Whether to compute RV(planned) for a rollback, from O(timelock) back to the node's former embedded
-        timestamps.
+    description: Whether to compute RV(planned) for a rollback from O(timelock) to embedded timestamps.
     type: bool
     default: false
   rename_to:
@@ -43,23 +41,23 @@ options:
     default: false
     version_added: 0.3.0
   ask_leader:
-    description: Whether a node with a leader block is asked if it leads. The answer is C(leads) in RV(probe).
+    description: Whether to query a node with a leader block for its leadership. The answer is C(leads) in RV(probe).
     type: bool
     default: false
     version_added: 0.4.0
   reach:
     description:
-      - Whether the node tries TimeLock with the settings that it would start with. See RV(reach).
+      - Whether the node tests its connection to TimeLock with the settings that it would start with. See RV(reach).
       - It has no effect with O(reverse) or O(rename_to), or without O(timelock).
     type: bool
     default: false
     version_added: 0.3.0
   looked:
-    description: An earlier result of this module for the node. What O(template) gave then is used again.
+    description: An earlier result of this module for the node. Its rendering of O(template) is reused.
     type: dict
     version_added: 0.4.0
   reach_unchecked:
-    description: Why the node cannot try TimeLock now. With a reason, O(reach) only reads the stores.
+    description: Why the node cannot test TimeLock now. O(reach) then only reads its trust store and key store.
     type: str
     version_added: 0.3.0
 extends_documentation_fragment:
@@ -82,7 +80,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Look at a node
+- name: Inspect a node
   atlasdb.timelock.client_config_info:
     path: /opt/orders/var/conf/install.yml
     service_name: orders
@@ -99,7 +97,7 @@ EXAMPLES = r"""
   register: look
   no_log: true
 
-- name: Say what it is
+- name: Show the result
   ansible.builtin.debug:
     msg: "{{ look.config.mode }}, namespace {{ look.config.namespace }}"
 """
@@ -160,7 +158,7 @@ config:
       description: The value of C(punchIntervalMillis), as written in the file. Null if it is not set.
       type: str
     remarks:
-      description: Sentences on keys that the collection does not follow, and that cannot lead to another store.
+      description: Notes on keys that the collection ignores, because they cannot select another store.
       type: list
       elements: str
     harmless_keys:
@@ -192,8 +190,7 @@ problems:
   type: list
   elements: dict
 unseen_tasks:
-  description: Messages about includes in the task files of the role atlasdb that could not be checked, because their
-    names are known only at run time.
+  description: Messages about includes in the hooks that were not checked, because their names are dynamic.
   returned: success
   type: list
   elements: str
@@ -204,13 +201,14 @@ hook_warnings:
   elements: str
   version_added: 0.4.0
 anew:
-  description: If a run has given the node its file for TimeLock, what it would get now. Contains a C(diff) without
-    secrets, C(changed), and C(problems). Else null.
+  description: The file that a run would compute now, for a node that already has its file for TimeLock. Contains a
+    C(diff) without secrets, C(changed), and C(problems). Else null.
   returned: success
   type: dict
   version_added: 0.3.0
 hook_faults:
-  description: Messages about tasks in the node's hooks that will fail, also if the node is down and so not refused.
+  description: Messages about tasks in the node's hooks that will fail, even if the node is down and therefore not
+    refused.
   returned: success
   type: list
   elements: str
@@ -227,7 +225,7 @@ login_tried:
   type: dict
   version_added: 0.3.0
 start_trials:
-  description: What a start would meet with the C(present) and the C(planned) files, for the plan to judge.
+  description: The results of the start checks with the C(present) and the C(planned) files, for the plan.
   returned: when a playbook of the collection first reads a node that it would stop
   type: dict
   version_added: 1.0.0
@@ -288,7 +286,7 @@ found:
   returned: when refused
   type: str
 do:
-  description: What to do next, in a sentence.
+  description: What to do next.
   returned: when refused
   type: str
 """

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: fleet_plan
-short_description: Plan the handover of a whole fleet, or say why not
+short_description: Plan the migration of all services, and list the refusals
 version_added: 0.1.0
 description:
   - Decides what would be done with each service. Uses the result of M(atlasdb.timelock.client_config_info) for every
@@ -23,14 +23,12 @@ extends_documentation_fragment:
   - atlasdb.timelock.attributes.read_only
 options:
   nodes:
-    description:
-      - All nodes of the group, in its order, as the filter P(atlasdb.timelock.fleet_nodes#filter) gives them.
+    description: All nodes, in inventory order, from P(atlasdb.timelock.fleet_nodes#filter).
     type: list
     elements: dict
     required: true
   playing:
-    description: The names of the hosts that take part in this run. A service is refused if only some of its nodes take
-      part.
+    description: The hosts in this run. A service is refused if only some of its nodes are among them.
     type: list
     elements: str
     required: true
@@ -40,14 +38,14 @@ options:
     elements: dict
     default: []
   known_clients:
-    description:
-      - The addresses or networks of clients that use any of O(stores) but do not belong to that store's service. If a
-        store cannot tell its sessions apart, a session from an unknown client is refused with C(kvs-session-open).
+    description: The addresses or networks of clients that use any of O(stores) but do not belong to that store's
+      service. If a store cannot distinguish its sessions, a session from an unknown client is refused with
+      C(kvs-session-open).
     type: list
     elements: str
     default: []
   take_over:
-    description: The run whose lock this run takes over. Without it a service that another run holds is refused.
+    description: The run whose lock this run takes over. Without it a service that another run has locked is refused.
     type: str
   kept:
     description:
@@ -62,8 +60,7 @@ options:
     description: The version of the TimeLock servers. The servers do not report it. An unsafe version is refused.
     type: str
   repair:
-    description:
-      - Whether to plan only the repair of migrations that were done by hand. See RV(services).
+    description: Whether to plan only the repair of manual migrations. See RV(services).
     type: bool
     default: false
   fresh_timestamps:
@@ -72,7 +69,7 @@ options:
         The service's record, its configuration, its invalidated store or C(timelock_adopt_namespace) shows that it owns
         the namespace.
       - This consumes the timestamp, because the counter cannot be read in any other way.
-      - No timestamp is taken in check mode, or for a service that another run holds.
+      - No timestamp is taken in check mode, or for a service that another run has locked.
     type: bool
     default: false
   direction:
@@ -101,17 +98,17 @@ options:
       - An empty string gives no number. It is accepted only if no node was ever on TimeLock.
     type: str
   automatic:
-    description:
-      - Whether a failed run is rolling back by itself. The rollback then does without a TimeLock that is away, if no
-        node can have been on it.
+    description: Whether a failed run is rolling back by itself. The rollback then continues while TimeLock is
+      unavailable, if no node can have used it.
     type: bool
     default: false
     version_added: 0.4.0
   way_out:
     description:
       - Lets each service's record choose its procedure, in the place of O(direction), O(repair), O(rehearsal) and
-        O(rename_to). V(resume) finishes what a run began, and V(abort) takes it back.
-      - A service is refused unless O(choices) has what its record chooses, since its nodes must be looked at for that.
+        O(rename_to). V(resume) finishes what a run began, and V(abort) undoes it.
+      - A service is refused unless O(choices) has what its record chooses, because its nodes must be inspected for that
+        procedure.
     type: str
     choices: [resume, abort]
     version_added: 0.5.0
@@ -126,14 +123,13 @@ options:
     default: 0
     version_added: 0.4.0
   own_run:
-    description: The run that asks, at its end. A lock that it still holds is in the way of no next command.
+    description: The run that calls the module at its end. Its own lock is ignored when the next command is chosen.
     type: str
     version_added: 0.4.0
   history_hours:
-    description:
-      - The number of past hours in which to check that the services' timestamps only increased. The check reads the
-        timestamps that clients recorded by wall clock, and reports in RV(services). With V(0), it looks only for a
-        problem that is still going on.
+    description: The number of past hours in which to check that the services' timestamps only increased. The check
+      reads the timestamps that clients have recorded in the table C(_punch), and reports in RV(services). With V(0), it
+      checks only for an ongoing problem.
     type: int
     default: 0
 attributes:
@@ -166,12 +162,11 @@ EXAMPLES = r"""
 
 RETURN = r"""
 boot_id:
-  description: The unique ID of the machine and boot on which the plan was made. Empty if the system does not report
-    one.
+  description: The boot ID of the machine that made the plan. Empty if the system reports none.
   returned: success
   type: str
 in_waves:
-  description: True if the services cannot move side by side, since this ansible-core lacks a private name.
+  description: True if the services cannot move independently, because this ansible-core lacks an internal API.
   returned: in the collection's playbooks, if that is so
   type: bool
   version_added: 0.6.0
@@ -181,17 +176,17 @@ services:
   type: dict
   contains:
     todo:
-      description:
-        - The planned action. One of V(migrate), V(reverse), V(rename), V(new list), V(rehearse), V(nothing) (already
-          done), V(new) (the service has never run, so there is nothing to hand over), V(refused), or with O(repair) or
-          O(rehearsal) V(left alone). With O(way_out) also V(put back), V(start) and V(left alone).
+      description: The planned action. One of V(migrate), V(reverse), V(rename), V(new list), V(rehearse), V(nothing)
+        (already done), V(new) (the service has never run, so there is nothing to hand over), V(refused), or with
+        O(repair) or O(rehearsal) V(left alone). With O(way_out) also V(put back) (restore), V(start) and V(left alone).
       type: str
     choice:
       description: With O(way_out), the procedure that the service's record chooses; null if there is nothing to do.
       type: dict
       version_added: 0.5.0
     limit:
-      description: A pattern for C(--limit) that selects the service's nodes. It is their group, if one has no others.
+      description: A pattern for C(--limit) that selects the service's nodes. It is a group's name, if that group has
+        exactly these nodes.
       type: str
       version_added: 0.5.0
     turns:
@@ -212,11 +207,11 @@ services:
       description: The playbook to C(do) next, the C(refusals) to fix before that, and what to run C(otherwise).
       type: dict
     rollback_needs:
-      description: What an administrator must do so that the store's replication bears a rollback.
+      description: What an administrator must do so that the store's replication survives a rollback.
       type: list
       elements: str
     down:
-      description: Whether every node was looked at, and none serves.
+      description: Whether every node was inspected, and none serves.
       type: bool
     rehearsed:
       description: The last rehearsal, with C(at), C(run_id), C(restart_seconds) and C(outage_seconds); else null.
@@ -249,7 +244,7 @@ services:
       description: Whether an unfinished migration has started a node that may invalidate the store at any time.
       type: bool
     fence:
-      description: The login that is shut out, C(old), and the one in its place, C(new); null without a fence.
+      description: The login that is disabled, C(old), and its replacement, C(new); null without a fence.
       type: dict
     repair:
       description:
@@ -271,11 +266,11 @@ services:
       description: The node that acts for the whole service in a play.
       type: str
     in_the_way:
-      description: The C(sessions) and C(locks) of others at PostgreSQL that must go before the nodes are stopped.
+      description: The C(sessions) and C(locks) of other PostgreSQL clients that must end before the nodes are stopped.
       type: dict
     sides:
-      description: For each node, where it may take timestamps. That is V(embedded), V(timelock:NAMESPACE),
-        V(unknown), or V(held) for a node that is held and proved gone.
+      description: Each node's timestamp source. That is V(embedded), V(timelock:NAMESPACE), V(unknown), or V(held) for
+        a node that is held and proved stopped.
       type: dict
       version_added: 0.5.0
     absent:
@@ -292,7 +287,7 @@ services:
       type: list
       elements: str
     modes:
-      description: Where each node takes its timestamps from, as its configuration says.
+      description: Each node's timestamp source, according to its configuration.
       type: dict
     namespace:
       description: The namespace. For a rename, this is the new namespace.
@@ -323,9 +318,7 @@ services:
         - V(none) - no certificate is required.
       type: str
     use_unseen:
-      description:
-        - Why the plan could not confirm that the running service writes to this store, in a sentence. Null
-          if the plan confirmed it.
+      description: Why the plan could not confirm that the running service writes to this store; else null.
       type: str
     timelock:
       description:

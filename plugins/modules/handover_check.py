@@ -26,9 +26,9 @@ options:
       - V(bound) - checks that O(store) has a usable bound, and that no other known timestamp is above it. If a node was
         started to migrate itself, the timestamps that it recorded must be below O(fresh_timestamp), if given. Returns
         RV(ts).
-      - V(young) - reports whether O(proofs) will still be valid in a moment. Never refuses. Returns RV(young).
+      - V(young) - reports  whether O(proofs) will still be valid in a moment. Never refuses. Returns RV(young).
       - V(handed_over) - checks that O(store) is invalidated at the bound in O(expected), that O(fresh_timestamp) is
-        above that bound, and that the same run still holds the lock. Returns RV(handover).
+        above that bound, and that the same run still has the lock. Returns RV(handover).
       - V(may_migrate_itself) - checks that O(store) still has the bound in O(expected), and that O(timelock_proof)
         shows TimeLock above that bound. O(proofs) must show all nodes of O(plan) offline, unless the store is already
         invalidated. All of this must be under the lock of O(run_id) and O(epoch). Returns RV(handover).
@@ -37,14 +37,14 @@ options:
       - V(way) - decides how to recover a service after a failed step. Compares the current O(store) with the earlier
         readings in O(plan) and O(expected). Uses O(plan) and O(starts) to see whether a node was already started.
         Returns RV(way).
-      - V(left) - describes the state in which a failed service was left. Uses O(way) and the O(results) of putting
-        O(nodes) back. Uses O(stops) too. Returns RV(words).
+      - V(left) - describes the state in which a failed service was left. Uses O(way), O(stops) and the O(results) of
+        restoring O(nodes). Returns RV(words).
       - V(one_way) - checks that the record in O(lock) shows no unfinished run in a direction other than O(direction).
       - V(retreat) - decides how to recover a service whose rollback or rename (see O(direction)) failed in
         O(step). Returns RV(way).
       - V(reverse_to) - checks that O(fresh_timestamp) is above every timestamp in O(plan). Returns RV(at_least).
-      - V(given_back) - checks that the bound of O(store) is live, guarded and not below O(expected), and that O(run_id)
-        holds the lock in O(epoch). Returns RV(bound). If the bound is less than half of O(margin) above
+      - V(given_back) - checks that the bound of O(store) is live, closed and not below O(expected), and that O(run_id)
+        has the lock in O(epoch). Returns RV(bound). If the bound is less than half of O(margin) above
         O(fresh_timestamp), returns RV(raise_to), or refuses if the bound was already O(raised).
       - V(uses_bound) - makes the check V(nodes). If O(store) is given, its bound must also have increased since
         O(expected).
@@ -84,11 +84,10 @@ options:
     description: A service of RV(atlasdb.timelock.fleet_plan#module:services).
     type: dict
   store:
-    description:
-      - A result of M(atlasdb.timelock.timestamp_info).
+    description: The store, as M(atlasdb.timelock.timestamp_info) returns it.
     type: dict
   expected:
-    description: The result of M(atlasdb.timelock.timestamp_info) from which TS was read.
+    description: The result of M(atlasdb.timelock.timestamp_info) from which the final bound was read.
     type: dict
   fresh_timestamp:
     description: A timestamp that TimeLock has just issued, in decimal digits.
@@ -100,7 +99,7 @@ options:
     default: []
   results:
     description: The result of the step on each of O(nodes), in the same order. Empty for a node that was left out. For
-      V(left), this is the result of putting the node back, or of configuring it before its start.
+      V(left), this is the result of restoring the node, or of configuring it before its start.
     type: list
     elements: dict
     default: []
@@ -180,8 +179,7 @@ options:
     type: list
     elements: str
   log_before:
-    description:
-      - The lines of O(log) from before the client's start. They are ignored.
+    description: The lines of O(log) from before the client's start, which are ignored.
     type: list
     elements: str
     default: []
@@ -218,7 +216,7 @@ EXAMPLES = r"""
     store: "{{ store }}"
   register: bound
 
-- name: Check that every node is held, and gone
+- name: Check that every node is held and stopped
   atlasdb.timelock.handover_check:
     that: nodes
     nodes: [orders-1, orders-2, orders-3]
@@ -239,7 +237,7 @@ proofs:
   type: list
   elements: dict
 ts:
-  description: TS, the number that no issued timestamp exceeds, in decimal digits.
+  description: The final bound, which no issued timestamp exceeds, in decimal digits.
   returned: for O(that=bound) and O(that=rename_at)
   type: str
   sample: "5000000"
@@ -284,7 +282,7 @@ way:
     - V(older) - the store is active, and its bound is below an earlier reading.
     - V(reactivated) - the store is active, and a node may already run on TimeLock.
     - V(itself) - the store is active, and a node may invalidate it at any moment.
-    - V(repair) - the backup is still where no client looks for it.
+    - V(repair) - the backup is still in a column that no client reads.
     - V(shut_out) - the old login of the nodes could not be enabled again.
     - V(unknown) - the store cannot be read, or its bound could not be raised.
     - For a rollback or a rename, V(back) means that the nodes run as before. V(as_left) and V(half_renamed)
@@ -299,18 +297,18 @@ words:
   description: A message that describes the state in which the service was left.
   returned: for O(that=left)
   type: str
-  sample: "put back: the service runs as before"
+  sample: "restored: the service runs as before"
 code:
   description: The refusal code.
   returned: when refused
   type: str
   sample: node-lost
 found:
-  description: What was found, in a sentence with its values.
+  description: What was found, with its values.
   returned: when refused
   type: str
 do:
-  description: What to do next, in a sentence.
+  description: What to do next.
   returned: when refused
   type: str
 other_servers:

@@ -21,10 +21,10 @@ options:
   state:
     description:
       - V(taken) takes the lock with the next epoch, or keeps it where O(run_id) has it already.
-      - V(noted) writes O(changes) if O(run_id) still holds the lock in O(epoch).
+      - V(noted) writes O(changes) if O(run_id) still has the lock in O(epoch).
       - V(released) works like V(noted), and also releases the lock. The record stays.
       - V(freed) releases the lock of the run O(run_id), which has died. It refuses with C(operator-locked) if another
-        run holds the lock, or if that run is seen to be alive. An unfinished run stays unfinished. Added in 0.3.0.
+        run has the lock, or if that run is still alive. An unfinished run stays unfinished. Added in 0.3.0.
     type: str
     choices: [taken, noted, released, freed]
     required: true
@@ -43,7 +43,7 @@ options:
     type: dict
   take_over:
     description:
-      - The run to take the lock away from. Make sure that it has ended, since its effects so far stay.
+      - The run whose lock to take over. Make sure that it has ended. Its changes so far are not undone.
       - A run's lock is taken over without this option if its process no longer exists, and it had the same user,
         machine and boot.
     type: str
@@ -57,17 +57,15 @@ options:
     description:
       - The epoch in the record when the service was planned, or V(0) if there was no record. If another run has taken
         the lock since, the plan may be out of date, and V(taken) refuses with C(plan-stale).
-      - By default the lock is taken even if another run held it in between.
+      - By default the lock is taken even if another run had it in between.
     type: int
   sides:
-    description:
-      - Where each node may take timestamps. V(taken) writes it into the document together with the lock.
+    description: Each node's timestamp source. V(taken) writes it into the document together with the lock.
     type: dict
     version_added: 0.6.0
   planned_sides:
-    description:
-      - The C(sides) in the document when O(sides) was worked out; left out if there were none. If they have changed
-        since, V(taken) refuses with C(plan-stale).
+    description: The C(sides) in the document when O(sides) was computed; omitted if there were none. If they have
+      changed since, V(taken) refuses with C(plan-stale).
     type: dict
     version_added: 0.6.0
   changes:
@@ -82,7 +80,7 @@ options:
         different one, or at an earlier position, the module refuses with C(kvs-identity) and writes nothing.
     type: dict
   observations:
-    description: For the roles only. What the run has read and proved. The gate works out C(sides) from it.
+    description: For the roles only. What the run has read and proved. The gate computes C(sides) from it.
     type: dict
     version_added: 1.0.0
   start:
@@ -94,7 +92,7 @@ extends_documentation_fragment:
   - atlasdb.timelock.attributes
 attributes:
   check_mode:
-    description: Says what would be on record, and writes nothing.
+    description: Reports what would be recorded, and writes nothing.
     support: full
   diff_mode:
     description: Shows no diff, because the record is not user configuration. The module returns the record instead.
@@ -112,7 +110,7 @@ EXAMPLES = r"""
     run_id: "{{ run_id }}"
   register: lock
 
-- name: Write down what is intended
+- name: Record the intent
   atlasdb.timelock.handover_record:
     kvs: "{{ orders_kvs }}"
     service: orders
@@ -124,7 +122,7 @@ EXAMPLES = r"""
       numbers:
         bound: "{{ store.bound }}"
 
-- name: Give the lock back
+- name: Release the lock
   atlasdb.timelock.handover_record:
     kvs: "{{ orders_kvs }}"
     service: orders
@@ -142,7 +140,7 @@ epoch:
 holder:
   description:
     - Who has the lock, or null.
-    - The run that holds the lock, if the module refuses with C(operator-locked).
+    - The run that has the lock, if the module refuses with C(operator-locked).
   returned: success, or when refused for it
   type: dict
   sample:
@@ -165,7 +163,8 @@ permits:
   type: dict
   version_added: 1.0.0
 left_out:
-  description: For the roles only. The nodes of O(start) that are outside the election of the others, each with why.
+  description: For the roles only. The nodes of O(start) that are outside the election of the others, each with the
+    reason.
   returned: with RV(permits)
   type: dict
   version_added: 1.0.0
@@ -173,19 +172,19 @@ msg:
   description: What was done with the lock, in a few sentences.
   returned: for O(state=freed)
   type: str
-  sample: No run holds the lock.
+  sample: No run has the lock.
 code:
   description: The refusal code.
   returned: when refused
   type: str
   sample: operator-locked
 found:
-  description: What was found, in a sentence with its values.
+  description: What was found, with its values.
   returned: when refused
   type: str
-  sample: "orders is held by run 17 of alice on controller-1 (process 4711) since 2026-11-22T16:00:00Z."
+  sample: "orders is locked by run 17 of alice on controller-1 (process 4711) since 2026-11-22T16:00:00Z."
 do:
-  description: What to do next, in a sentence.
+  description: What to do next.
   returned: when refused
   type: str
   sample: "Wait for that run to end."

@@ -60,7 +60,7 @@ EXAMPLES = r"""
     playbook: migrate.yml
     verdict: "{{ plan | atlasdb.timelock.run_verdict(hostvars, journal, ansible_check_mode) }}"
 
-- name: Write any report that an earlier run still owes
+- name: Write the missing reports of killed runs
   atlasdb.timelock.handover_report:
     directory: /var/log/timelock-reports
 """

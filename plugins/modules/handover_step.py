@@ -23,14 +23,14 @@ options:
       prepare: Writes the intent into the record, and then asks TimeLock for the namespace. Returns RV(document) and
         RV(parts).
       staged: Checks that every node has its new configuration staged. Returns RV(at).
-      gone: Checks that every node is held and gone. Returns RV(proofs) and RV(young).
-      shut_out: Shuts out the old login, and ends its sessions (M(atlasdb.timelock.kvs_login)).
+      gone: Checks that every node is held and stopped. Returns RV(proofs) and RV(young).
+      shut_out: Disables the old login, and ends its sessions (M(atlasdb.timelock.kvs_login)).
       let_in: Enables the old login again.
-      read: Proves that nobody uses the store, and reads TS (M(atlasdb.timelock.timestamp_info)). Returns RV(ts),
-        RV(store) and RV(proofs).
-      fast_forward: Brings TimeLock above TS (M(atlasdb.timelock.timelock_fast_forward)). Returns RV(fresh_timestamp),
-        RV(timelock_proof) and RV(young).
-      invalidate: Proves again that nobody uses the store, and invalidates it at TS
+      read: Proves that nobody uses the store, and reads the final bound (M(atlasdb.timelock.timestamp_info)). Returns
+        RV(ts), RV(store) and RV(proofs).
+      fast_forward: Fast-forwards TimeLock above the final bound (M(atlasdb.timelock.timelock_fast_forward)). Returns
+        RV(fresh_timestamp), RV(timelock_proof) and RV(young).
+      invalidate: Proves again that nobody uses the store, and invalidates it at the final bound
         (M(atlasdb.timelock.timestamp_invalidate)). Returns RV(proofs).
       read_back: Reads store and TimeLock, and records that nodes may start. Returns RV(handover) and RV(nodes).
       restart_first: Waits until the first node takes timestamps from TimeLock. Returns RV(fresh_timestamp),
@@ -51,12 +51,13 @@ options:
       reverse_start_others: Checks that every node serves. Returns RV(proofs) and RV(young).
       reverse_open: Opens the store to the client's own migration, if C(timelock_reverse_opens_store) is set.
       reverse_report: Records the outcome, and releases the lock. Returns RV(epoch).
-      rename_read: Takes the last timestamp of the old namespace, and writes it down. Returns RV(ts) and RV(left).
+      rename_read: Takes the last timestamp of the old namespace, and records it. Returns RV(ts) and RV(left).
       rename_read_back: Reads the store and both namespaces, and returns RV(handover).
       turn: Lets the next node restart, unless it serves while another one does not. Returns RV(turn).
       permit_former_list: Renews RV(permits) for a node that has staged its former list of servers again.
       list_report: Checks that every node serves, records the list, and releases the lock. Returns RV(epoch).
-      as_before: Checks in a rehearsal that the holds have held, and that the store is as it was. Returns RV(nodes).
+      as_before: Checks in a rehearsal that no held node could start, and that the store is unchanged. Returns
+        RV(nodes).
       rehearsal_report: Checks that every node serves, records the times, and releases the lock. Returns RV(epoch).
       check_restorable: Checks that a service which is aborted can be restored. Returns RV(nodes).
       abort_report: Checks that every node is restored, records that, and releases the lock. Returns RV(epoch).
@@ -65,10 +66,10 @@ options:
       allow_restore: Records that the nodes may start as before. Returns RV(way) and RV(nodes), as V(decide) does.
       record_recovery: Describes and records the state in which the failed service was left. Returns RV(words),
         RV(as_it_was) and RV(turns_back).
-      invalidate_instead: Invalidates the store in the place of a client that was to do so, and is held again.
+      invalidate_instead: Invalidates the store if the client that was to do so has been held again.
       unlock: Releases the lock of a run that rolls back. Returns RV(epoch).
       watch: Waits until the nodes should have served for long enough.
-      steady: Checks that every node serves still, and has not been restarted.
+      steady: Checks that every node still serves, and has not been restarted.
       go_back: The former name of V(check_restorable).
       back_report: The former name of V(abort_report).
       put_back: The former name of V(decide).
@@ -101,11 +102,11 @@ options:
     type: list
     elements: dict
   put_back:
-    description: The results of M(atlasdb.timelock.node_online) from putting each node back.
+    description: The results of M(atlasdb.timelock.node_online) from restoring each node.
     type: list
     elements: dict
   tried:
-    description: The results of M(atlasdb.timelock.node_offline) from trying each node's hold.
+    description: The results of M(atlasdb.timelock.node_offline) from testing each node's hold.
     type: list
     elements: dict
     version_added: 0.3.0
@@ -205,12 +206,12 @@ steady_seconds:
   returned: always
   type: float
 hooks_undone:
-  description: The first nodes whose tasks after the start have failed, each with the reason.
+  description: The canary nodes whose after-start hook has failed, each with the reason.
   returned: for O(step=restart_first) and O(step=migrated)
   type: list
   elements: str
 untried:
-  description: The results of the first nodes that have failed. The others start all the same.
+  description: The results of the canary nodes that have failed. The other nodes still start.
   returned: for O(step=restart_first) and O(step=migrated)
   type: list
   elements: dict
@@ -226,7 +227,7 @@ next:
   elements: str
   version_added: 0.5.0
 nodes_down:
-  description: For each node that the run has not brought to serve, its own failure, or why it had to wait.
+  description: For each node that does not serve, its own failure, or why it had to wait.
   returned: for O(step=record_recovery)
   type: dict
   version_added: 0.5.0
@@ -236,7 +237,7 @@ set_to:
   type: str
 epoch:
   description: The epoch of the lock.
-  returned: where the lock is taken or given back
+  returned: where the lock is taken or released
   type: int
   sample: 3
 holder:
@@ -248,7 +249,7 @@ document:
   returned: for O(step=lock) and O(step=prepare)
   type: dict
 ts:
-  description: TS, the number that no issued timestamp exceeds, in decimal digits.
+  description: The final bound, which no issued timestamp exceeds, in decimal digits.
   returned: for O(step=read) and O(step=rename_read)
   type: str
   sample: "5000000"
@@ -259,17 +260,16 @@ ts_above:
   sample: "5000001"
 store:
   description: The store as it was last read, as M(atlasdb.timelock.timestamp_info) returns it.
-  returned: where it was read, also when a later judgement refuses
+  returned: where it was read, even if a later check refuses
   type: dict
 proofs:
-  description: The proofs that the step requires. They show that each node is gone or serves, and that nobody else has a
-    session.
+  description: The step's proofs that each node is stopped or serves, and that no other client has a session.
   returned: where there are any
   type: list
   elements: dict
 fresh_timestamp:
   description: A timestamp that TimeLock has just issued.
-  returned: where it was asked
+  returned: where it was requested
   type: int
   sample: 5000002
 leader:
@@ -277,7 +277,7 @@ leader:
   returned: for O(step=read_back), O(step=rename_read_back) and O(step=let_migrate)
   type: str
 timelock_proof:
-  description: The proof that TimeLock is above TS.
+  description: The proof that TimeLock is above the final bound.
   returned: for O(step=fast_forward) and O(step=let_migrate)
   type: dict
 young:
@@ -286,7 +286,7 @@ young:
   type: bool
 accepted_unproven:
   description: The reason that was given for going without proofs, or null.
-  returned: for steps that want proofs
+  returned: for steps that require proofs
   type: str
 handover:
   description: The proof that M(atlasdb.timelock.node_online) requires to start a node on TimeLock.
@@ -319,19 +319,19 @@ configured:
   type: list
   elements: dict
 given_out:
-  description: The highest timestamp that TimeLock gave out, in decimal digits.
+  description: The highest timestamp that TimeLock issued, in decimal digits.
   returned: for O(step=reverse_raise)
   type: str
   sample: "5000002"
 way:
   description: How the service is, or was, recovered after a failed step. See
-    RV(atlasdb.timelock.handover_check#module:way). With V(elsewhere) the nodes stay held since one that cannot be
-    reached may take timestamps from another source, and with V(not_on_record) since the record could not be written.
+    RV(atlasdb.timelock.handover_check#module:way). The nodes stay held with V(elsewhere) (an unreachable node may use
+    another timestamp source) and with V(not_on_record) (the record could not be written).
   returned: for O(step=decide) and O(step=record_recovery)
   type: str
   sample: back
 nodes:
-  description: The nodes that may be started next, or put back to their previous state.
+  description: The nodes that may be started next or restored.
   returned: for each step after which nodes get a file or start
   type: list
   elements: str
@@ -367,11 +367,11 @@ code:
   type: str
   sample: bound-contradicted
 found:
-  description: What was found, in a sentence with its values.
+  description: What was found, with its values.
   returned: when refused
   type: str
 do:
-  description: What to do next, in a sentence.
+  description: What to do next.
   returned: when refused
   type: str
 """

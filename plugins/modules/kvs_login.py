@@ -6,11 +6,11 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: kvs_login
-short_description: Shut a login out of a store, or let it in again
+short_description: Disable a login of a store, or enable it again
 version_added: 0.1.0
 description:
-  - This is the fence of a handover. An unknown client with the old configuration uses the old login. Once that login
-    may not log in any more, and its sessions are ended, nothing that such a client does reaches the data.
+  - This is the fence of a handover. An unknown client with the old configuration uses the old login. Once that login is
+    disabled and its sessions have ended, such a client cannot reach the data.
   - On PostgreSQL V(disabled) sets C(NOLOGIN), and then ends the login's sessions in this database.
   - Cassandra cannot end a session. There, V(disabled) saves the login's roles and keyspace permissions in the record,
     and revokes them. It waits until every node refuses a session of the login, and then sets C(LOGIN = false).
@@ -23,8 +23,8 @@ options:
     required: true
   state:
     description:
-      - V(disabled) shuts out the login and its open sessions.
-      - V(enabled) lets the login in again, but only if the bound is live.
+      - V(disabled) disables the login, and locks out its open sessions.
+      - V(enabled) enables the login again, but only if the bound is live.
     type: str
     choices: [disabled, enabled]
     required: true
@@ -37,7 +37,7 @@ options:
     type: int
     required: true
   nodes:
-    description: The nodes that used the login. V(disabled) requires proof that each node is held and gone.
+    description: The nodes that used the login. V(disabled) requires proof that each node is held and stopped.
     type: list
     elements: str
     default: []
@@ -55,7 +55,7 @@ extends_documentation_fragment:
   - atlasdb.timelock.attributes
 attributes:
   check_mode:
-    description: Says what would become of the login and which sessions would be ended, and changes nothing.
+    description: Reports what would become of the login and which sessions would be ended, and changes nothing.
     support: full
   diff_mode:
     description: Shows the login, and whether it may log in.
@@ -66,7 +66,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Shut the old login out
+- name: Disable the old login
   atlasdb.timelock.kvs_login:
     kvs: "{{ orders_kvs }}"
     login: orders
@@ -111,12 +111,12 @@ code:
   type: str
   sample: fence-denied
 found:
-  description: What was found, in a sentence with its values.
+  description: What was found, with its values.
   returned: when refused
   type: str
-  sample: orders is the login that would have to do it.
+  sample: The collection uses the login orders itself, and so cannot disable it.
 do:
-  description: What to do next, in a sentence.
+  description: What to do next.
   returned: when refused
   type: str
   sample: "Give the collection another login with atlasdb_kvs_overrides."

@@ -7,11 +7,11 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: kvs_login_info
-short_description: For the roles only. Try a login at PostgreSQL from a node
+short_description: For the roles only. Test a PostgreSQL login from a node
 version_added: 0.3.0
 description:
-  - Logs in to PostgreSQL from the host on which it runs, and tells where the login arrives, and as whom. A pooler or a
-    line of C(pg_hba.conf) may treat a node otherwise than the controller.
+  - Logs in to PostgreSQL from the host on which it runs, and reports which database and user the session gets. A pooler
+    or a line of C(pg_hba.conf) may treat a node differently from the controller.
   - M(atlasdb.timelock.client_config_info) runs it for the login in a node's file, and for the new login of a fence.
   - Writes nothing. Uses nothing but Python's standard library, and needs no rights.
 options:
@@ -39,7 +39,7 @@ options:
     choices: [disable, allow, prefer, require, verify-ca, verify-full]
     default: prefer
   ca_path:
-    description: A PEM file on the host with the authorities that O(sslmode) verifies by. By default the system's own.
+    description: A PEM file on the host with the CAs for O(sslmode). By default the system's own.
     type: path
   pid:
     description: A process of the service. Root tries the login as its user and in its folder. If it runs in a
@@ -58,13 +58,13 @@ attributes:
     platforms: posix
     support: full
 notes:
-  - Knows logins by password, in the clear, by MD5 and by SCRAM. It shows no client certificate.
+  - Supports cleartext, MD5 and SCRAM passwords. It sends no client certificate.
 seealso:
   - module: atlasdb.timelock.kvs_login
 """
 
 EXAMPLES = r"""
-- name: See whether the node's pooler knows the new login
+- name: Check that the node's pooler accepts the new login
   atlasdb.timelock.kvs_login_info:
     servers: ["127.0.0.1:6432"]
     database: orders
@@ -76,26 +76,26 @@ EXAMPLES = r"""
 RETURN = r"""
 sessions:
   description:
-    - The addresses that let the login in, in C(at). C(system_identifier) and C(database_oid) say where it arrived.
+    - The addresses that accepted the login, in C(at). C(system_identifier) and C(database_oid) identify the database.
     - C(as_itself) is false if a pooler logs in to the database as somebody else.
   returned: success
   type: list
   elements: dict
   sample: [{at: "127.0.0.1:6432", as_itself: true, system_identifier: "7310482215538712345", database_oid: 16384}]
 denied:
-  description: The addresses that turned the login down, each with its own words.
+  description: The addresses that rejected the login, each with its error message.
   returned: success
   type: list
   elements: str
   sample: ["127.0.0.1:6432 says: SASL authentication failed"]
 untried:
-  description: The addresses at which nothing was learnt about the login, each with the reason.
+  description: The addresses at which the login could not be tested, each with the reason.
   returned: success
   type: list
   elements: str
   sample: ["10.0.2.2:6432: Connection refused"]
 unreached:
-  description: Those of RV(untried) that the service would not reach either, or not with its O(sslmode).
+  description: The addresses in RV(untried) that the service could not reach either with its O(sslmode).
   returned: success
   type: list
   elements: str

@@ -33,8 +33,7 @@ options:
     elements: str
     default: []
   wait:
-    description:
-      - Seconds to wait for sessions to close. The sessions of a process may stay for a moment after it ends.
+    description: Seconds to wait for sessions to close. They may briefly outlive their process.
     type: float
     default: 0.0
   seen_before:
@@ -53,17 +52,15 @@ options:
     description: The epoch of the run's lock, for the proof.
     type: int
   refuse:
-    description:
-      - Whether to fail if there is a session, or if a host of the store was not inspected.
+    description: Whether to fail if a session is open, or a host of the store was not inspected.
     type: bool
     default: false
   accept_unproven:
     description: The reason for accepting hosts that were not inspected. O(refuse) then does not fail for them.
     type: str
   view:
-    description:
-      - The C(view) of the service in a result of M(atlasdb.timelock.fleet_plan). It says whether a pooler stands before
-        PostgreSQL. Then the pooler's clients count, and its own idle connections do not.
+    description: The C(view) of the service in a result of M(atlasdb.timelock.fleet_plan). It says whether a pooler is
+      in front of PostgreSQL. Then the pooler's clients count, and its own idle connections do not.
     type: dict
     version_added: 0.3.0
   in_the_way:
@@ -83,12 +80,12 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: See the nodes while they run
+- name: List the nodes' sessions while they run
   atlasdb.timelock.kvs_sessions_info:
     kvs: "{{ orders_kvs }}"
   register: running
 
-- name: Prove that they have gone
+- name: Prove that the sessions have ended
   atlasdb.timelock.kvs_sessions_info:
     kvs: "{{ orders_kvs }}"
     wait: 10
@@ -148,8 +145,7 @@ complete:
   returned: success
   type: bool
 unseen:
-  description: The hosts of the store that were not inspected, in sentences. Empty if O(host_looks) covers none of the
-    store's hosts.
+  description: The store's hosts that were not inspected, as text. Empty if O(host_looks) covers none of them.
   returned: success
   type: list
   elements: str
@@ -159,7 +155,7 @@ proof:
   returned: success
   type: dict
 identity:
-  description: Which store was looked at, as M(atlasdb.timelock.timestamp_info) returns it.
+  description: The identity of the store, as M(atlasdb.timelock.timestamp_info) returns it.
   returned: success
   type: dict
 code:
@@ -168,12 +164,12 @@ code:
   type: str
   sample: kvs-unreachable
 found:
-  description: What was found, in a sentence with its values.
+  description: What was found, with its values.
   returned: when refused
   type: str
   sample: "No connection to db.example.com:5432/orders: connection refused."
 do:
-  description: What to do next, in a sentence.
+  description: What to do next.
   returned: when refused
   type: str
   sample: "Check host, port and TLS of the store, and that it runs."

@@ -19,8 +19,7 @@ author:
   - the atlasdb.timelock authors (!UNKNOWN)
 options:
   ports:
-    description:
-      - The ports of the store on this host. By default every port on which anything listens.
+    description: The store's ports on this host. By default all listening ports.
     type: list
     elements: int
     default: []
@@ -31,7 +30,7 @@ options:
     type: float
     default: 0.0
   known:
-    description: Clients whose connections are not waited for, as addresses or networks. They are listed all the same.
+    description: Clients whose connections are not waited for, as addresses or networks. They are still listed.
     type: list
     elements: str
     default: []
@@ -66,7 +65,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: See who is connected to Cassandra
+- name: List the connections to Cassandra
   atlasdb.timelock.kvs_sockets_info:
     ports: [9042, 9160]
   register: connected
@@ -109,11 +108,11 @@ code:
   type: str
   sample: probe-blind
 found:
-  description: What was found, in a sentence.
+  description: What was found.
   returned: when refused
   type: str
 do:
-  description: What to do next, in a sentence.
+  description: What to do next.
   returned: when refused
   type: str
 """

@@ -38,7 +38,7 @@ attributes:
 """
 
 EXAMPLES = r"""
-- name: Look at a node
+- name: Inspect a node
   atlasdb.timelock.node_call:
     module: node_info
     path: /etc/orders/install.yml

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: node_info
-short_description: Look at one node of an AtlasDB service
+short_description: Inspect one node of an AtlasDB service
 version_added: 0.1.0
 description:
   - Reads a node's configuration files, the running processes of its service, and what earlier runs of this collection
@@ -39,10 +39,10 @@ options:
     version_added: 0.4.0
   timelock:
     description:
-      - Try TimeLock as the service would, as its user and from its working directory. See RV(reach).
+      - Test the connection to TimeLock as the service would, as its user and from its working directory. See RV(reach).
       - Each server is asked only whether it leads, which creates no namespace.
-      - For a workload of Kubernetes only mounted objects are read. In step 1 of the roles, and not in check mode, a pod
-        tries the rest.
+      - For a Kubernetes workload only mounted objects are read. In step 1 of the roles, and not in check mode, a pod
+        tests the rest.
     type: dict
     version_added: 0.3.0
     suboptions:
@@ -58,7 +58,7 @@ options:
         type: str
         required: true
       connect:
-        description: Whether to connect to the servers. If not, only the stores are read.
+        description: Whether to connect to the servers. If not, only the trust store and key store are read.
         type: bool
         default: true
 extends_documentation_fragment:
@@ -69,7 +69,7 @@ notes:
 """
 
 EXAMPLES = r"""
-- name: Look at the node
+- name: Inspect the node
   atlasdb.timelock.node_info:
     path: /opt/orders/var/conf/install.yml
     runtime_path: /opt/orders/var/conf/runtime.yml
@@ -114,7 +114,7 @@ last_change:
   type: dict
   version_added: 0.6.0
 hold:
-  description: The marker of a node that is held, with what was seen before its stop; else null.
+  description: The marker of a held node, with the processes seen before its stop; else null.
   returned: success
   type: dict
 same_file:
@@ -124,7 +124,7 @@ same_file:
   returned: success
   type: str
 same_runtime_file:
-  description: The same of the file at O(runtime_path).
+  description: The same identifier for the file at O(runtime_path).
   returned: success
   type: str
 hold_intact:
@@ -139,7 +139,7 @@ hold_undone:
   type: bool
 restarted_while_held:
   description: Whether the node is held and runs, with none of the processes that it had at the hold. With
-    RV(hold_undone), somebody has put its old file back and started it.
+    RV(hold_undone), something has restored its old file and started it.
   returned: success
   type: bool
   version_added: 0.4.0
@@ -169,8 +169,8 @@ cause:
       type: str
       version_added: 0.6.0
     line:
-      description: The most telling part, in at most 160 characters, such as a full disk or the last error. Without
-        one it ends with C(no cause in the log).
+      description: The most relevant part, in at most 160 characters, such as a full disk or the last error. Without one
+        it ends with C(no cause in the log).
       type: str
     evidence:
       description: What is wrong, and the last lines of each log.
@@ -182,9 +182,9 @@ staged:
   type: dict
 switched:
   description:
-    - The last switch or put-back of a file by this collection, or null.
-    - C(how) is C(switched) (to TimeLock), C(reversed) (from TimeLock) or C(put back). C(sha256) is the hash of the file
-      put in place.
+    - The last switch or restore of a file by this collection, or null.
+    - C(how) is C(switched) (to TimeLock), C(reversed) (rolled back) or C(put back) (restored). C(sha256) is the hash of
+      the file put in place.
     - C(was_running) and C(seen) describe the service before the hold that this switch ended.
     - C(embedded) has the hashes of the files before the last switch to TimeLock.
     - The other keys are C(epoch), C(run_id), C(boot_id), C(ticks) and C(held_ticks).
@@ -207,8 +207,8 @@ process:
     - C(listening) lists the O(service.ports) on which any process listens, and C(listening_own) those on which the
       service listens. C(listening_anywhere) says whether the service listens on any port.
     - C(port_holders) lists the other processes that have a port of the service, each with C(port), C(pid), C(command)
-      (without secrets) and C(is_stranger), which is true if it is proved to be no copy of the service. C(lost_ports)
-      lists the ports on which only such strangers listen.
+      (without secrets) and C(is_stranger), which is true if it is proved not to be an instance of the service.
+      C(lost_ports) lists the ports on which only such processes listen.
     - C(sockets) lists the service's established TCP connections, each with C(local) and C(remote) as C(ip:port).
     - C(connected) lists the remote ends of the service's connections, as C(ip:port). C(connected_others) lists those of
       other processes. Both cover the host's own network namespace.
@@ -219,7 +219,7 @@ process:
   returned: success
   type: dict
 start_timeout:
-  description: O(service.start_timeout), to judge the age of the process by.
+  description: O(service.start_timeout), for comparison with the age of the process.
   returned: success, on a host
   type: int
   version_added: 0.5.0
@@ -230,14 +230,14 @@ coming:
   version_added: 0.5.0
 restarts:
   description:
-    - How often the service has been restarted at least; null if that is not known.
+    - The minimum number of restarts of the service; null if that is not known.
     - That is the manager's count. Without one, it is what the last O(service.start_timeout) seconds show in the log, or
       the age of a wrapper.
   returned: success, on a host
   type: int
   version_added: 0.5.0
 restarted_at:
-  description: When the process began that RV(restarts) has led to, by RV(clock); null without restarts or a process.
+  description: When the last of RV(restarts) happened, by RV(clock); null without restarts or a process.
   returned: success, on a host
   type: float
   version_added: 0.5.0
@@ -254,7 +254,7 @@ obstacle:
   type: str
   version_added: 1.0.0
 clock:
-  description: The node's time when it was looked at, in seconds since 1970.
+  description: The node's time at the inspection, in seconds since 1970.
   returned: success
   type: float
 java_options:
@@ -268,7 +268,7 @@ java_options:
   type: list
   elements: str
 start_command:
-  description: What starts the service, to be typed on the node. A command of the inventory is only named.
+  description: The command that starts the service on the node. A command of the inventory is only named.
   returned: success
   type: str
   version_added: 0.3.0
@@ -285,8 +285,8 @@ named_instead:
   elements: dict
 objections:
   description: >-
-    What speaks against a stop and a start of the service, such as a pid file that names another process. Each entry has
-    C(code), C(found), C(do) and C(is_grave). The plan refuses for a grave one, and notes any other.
+    The reasons not to stop and start the service, such as a pid file that names another process. Each entry has
+    C(code), C(found), C(do) and C(is_grave). The plan refuses if C(is_grave) is true, and else warns.
   returned: success
   type: list
   elements: dict
@@ -296,13 +296,13 @@ why_not_startable:
   returned: success
   type: dict
 not_carried:
-  description: What the running service has, and a start by M(atlasdb.timelock.node_online) would not give it, in words.
+  description: The settings of the running service that a start by M(atlasdb.timelock.node_online) would lose, as text.
   returned: success
   type: list
   elements: str
   version_added: 0.3.0
 start_obstacles:
-  description: What the last start of the service has used, and is gone. Each has C(found), C(do) and C(is_grave).
+  description: What the service's last start used that no longer exists. Each has C(found), C(do) and C(is_grave).
   returned: success, on a host
   type: list
   elements: dict
@@ -340,12 +340,13 @@ unreadable_files:
   elements: str
 reach:
   description:
-    - What the service would meet on its route to O(timelock); null without that option.
-    - C(findings) lists what is wrong with the stores, or could not be checked. C(servers) maps each URL that was tried
-      to a finding, or to null if there is none.
+    - The result of the connection test to O(timelock); null without that option.
+    - C(findings) lists what is wrong with the trust store and key store, or could not be checked. C(servers) maps each
+      URL that was tried to a finding, or to null if there is none.
     - A finding has the C(code), C(found) and C(do) of a refusal, and a C(weight), which is C(fails), C(may fail) or
-      C(unchecked). What may fail is sure to fail from the AtlasDB version C(sure_since) on, if that is not empty.
-    - C(detours) lists the service's Java options that may lead it by another route, such as C(https.proxyHost).
+      C(unchecked). A finding that may fail is sure to fail from the AtlasDB version C(sure_since) on, if that is not
+      empty.
+    - C(detours) lists the service's Java options that may change its route, such as C(https.proxyHost).
   returned: success
   type: dict
   version_added: 0.3.0

@@ -29,16 +29,16 @@ options:
       - V(proved) only proves, and refuses a node that is not held, or not down.
       - V(held) only holds, and proves nothing. A running service keeps running, but cannot start again once it has
         ended.
-      - V(tried) starts a held node, sees that it does not come up, stops what is left, and proves. It refuses a node
-        that comes up (C(hold-impossible)), or whose start writes over the hold (C(config-rewritten)). Use it only
-        while the store is active.
+      - V(tried) starts a held node, checks that the start fails, stops any remaining process, and proves that. It
+        refuses a node that comes up (C(hold-impossible)), or whose start writes over the hold (C(config-rewritten)).
+        Use it only while the store is active.
     type: str
     choices: [offline, proved, held, tried]
     default: offline
   kvs_ports:
     description:
-      - The ports of the store. Where they are given, the module waits until nobody on the host is
-        connected to them, and proves it, for the host's own network namespace.
+      - The store's ports. The module then waits until no process is connected to them, and proves that for the host's
+        own network namespace.
       - Use this option if the store does not list its clients, like Cassandra, and you may not inspect its hosts.
     type: list
     elements: int
@@ -52,8 +52,8 @@ options:
     description:
       - The processes that the plan has seen, as C(process.pids) of M(atlasdb.timelock.node_info).
       - A process that a pid file names gets a signal only if it listens on one of O(service.ports), holds the file at
-        O(path), or wraps such a process. One that is only connected to something, or works where that file lies, must
-        be among these.
+        O(path), or wraps such a process. A process that only has connections, or runs in that file's folder, must be in
+        this list.
     type: list
     elements: dict
     default: []
@@ -74,7 +74,7 @@ extends_documentation_fragment:
 attributes:
   check_mode:
     support: full
-    description: Looks, says whether the node would be held or stopped, and writes nothing. There are no proofs then.
+    description: Reports whether the node would be held or stopped, and writes nothing. There are no proofs then.
 """
 
 EXAMPLES = r"""
@@ -95,7 +95,7 @@ EXAMPLES = r"""
 RETURN = r"""
 held:
   description: Whether the node is held now; true also where it was held and then did not stop. Absent in check mode.
-  returned: when the hold was looked at
+  returned: when the hold was checked
   type: bool
 seen:
   description: What was seen of the service before it was held, as RV(atlasdb.timelock.node_info#module:process)

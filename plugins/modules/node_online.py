@@ -7,7 +7,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: node_online
-short_description: Give a node its new configuration, or its old one back, and start it
+short_description: Switch or restore a node's configuration, and start the node
 version_added: 0.1.0
 description:
   - Ends the hold of M(atlasdb.timelock.node_offline), starts the service, and waits until it serves.
@@ -16,10 +16,10 @@ description:
   - A process that something has started while the node was held gets SIGTERM, and the module warns. One that began
     after the change counts as the new one.
   - Leaves a finished node unchanged, and completes the work on a node that was interrupted.
-  - If the service does not come to serve, the refusal (C(node-unhealthy) or C(node-not-on-timelock)) has the last lines
-    that the start command printed and that the service has logged since, with secrets masked. It begins with
+  - If the service does not begin to serve, the refusal (C(node-unhealthy) or C(node-not-on-timelock)) has the last
+    lines that the start command printed and that the service has logged since, with secrets masked. It begins with
     RV(cause). A start command that still hangs then without a process of the service is killed.
-  - If the start writes a configuration file anew, RV(rewritten) says so, with every O(state). If that undoes what the
+  - If the start rewrites a configuration file, RV(rewritten) says so, with every O(state). If that undoes what the
     module put there, it stops the service, even one that serves, puts the file there again, and refuses with
     C(config-rewritten). Otherwise it only warns.
 options:
@@ -27,8 +27,8 @@ options:
     description:
       - V(timelock) switches in the configuration that M(atlasdb.timelock.node_stage) staged. A rollback also
         uses this state, with an embedded configuration staged. Needs O(handover).
-      - V(embedded) puts back the configuration that was kept, and removes what was staged. If the node is not held, it
-        only removes what was staged. Refuses with C(config-mixed-active) where the staged configuration was switched in
+      - V(embedded) restores the kept configuration, and removes what was staged. If the node is not held, it only
+        removes what was staged. Refuses with C(config-mixed-active) where the staged configuration was switched in
         already.
       - V(kept) works like V(embedded), for an abandoned rollback. The kept configuration is then for TimeLock.
     type: str
@@ -65,14 +65,12 @@ options:
         description: SHA-256 of the runtime configuration. Null where the node has none.
         type: str
   start:
-    description:
-      - Whether to start the service and wait for it. With O(state=embedded) it is started only if it ran before the
-        node was held.
+    description: Whether to start the service and wait for it. O(state=embedded) starts it only if it ran before.
     type: bool
     default: true
   log_path:
     description:
-      - The service's log, which tells why a start has failed. A file, a folder, or a pattern with C(*).
+      - The service's log, which shows why a start has failed. A file, a folder, or a pattern with C(*).
       - The journal of a unit and C(var/log) of an SLS service are read without it.
     type: path
     version_added: 0.3.0
@@ -117,7 +115,7 @@ EXAMPLES = r"""
     handover: "{{ handover }}"
     timelock_endpoints: [tl-1:8421, tl-2:8421, tl-3:8421]
 
-- name: Put the node back as it was
+- name: Restore the node
   atlasdb.timelock.node_online:
     path: /opt/orders/var/conf/install.yml
     service_name: orders
@@ -161,9 +159,9 @@ started:
   type: bool
 rewritten:
   description:
-    - The configuration files that the start has written anew; empty if there are none.
-    - A template that renders the very file that was put back gives V(same), and no refusal. Its inode or the time of
-      its last writing tells. The same start would undo a configuration for TimeLock, unless the template changes too.
+    - The configuration files that the start has rewritten; empty if there are none.
+    - A template that renders exactly the restored file gives V(same), and no refusal. The inode or the modification
+      time shows the write. The same start would undo a configuration for TimeLock, unless the template changes too.
   returned: when the service was waited for, also with a refusal
   type: list
   elements: dict
@@ -190,7 +188,7 @@ proofs:
     - A list with RV(proof), of C(kind=serving).
     - With O(state=timelock) and O(start=false), the list has a proof of C(kind=configured) instead. It proves that the
       new file is in place, and that no process from before the switch is running. Its C(how) is V(switched) (to
-      TimeLock) or V(reversed) (from TimeLock).
+      TimeLock) or V(reversed) (rolled back).
   returned: success, not in check mode
   type: list
   elements: dict

@@ -22,8 +22,7 @@ options:
     type: str
     required: true
   source_sha256:
-    description: SHA-256, in hexadecimal, of the configuration that O(content_b64) was made from. For a held node, that
-      is the kept configuration.
+    description: The hexadecimal SHA-256 of the source of O(content_b64). For a held node, that is the kept file.
     type: str
     required: true
   runtime_content_b64:
@@ -37,8 +36,7 @@ options:
     type: bool
     default: false
   from_timelock:
-    description: Whether the source configuration is already for TimeLock. If so, the files kept from before the
-      migration stay the same.
+    description: Whether the source configuration is for TimeLock. If so, the saved pre-migration files stay.
     type: bool
     default: false
   validate:

@@ -6,11 +6,11 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: release_pods
-short_description: For the roles only. Let the pods of a deleted workload leave the cluster
+short_description: For the roles only. Remove the finalizers from the pods of a deleted workload
 version_added: 0.5.0
 description:
-  - A run gives the pods of a workload of Kubernetes a finalizer, until it has seen their end. This removes it, if the
-    workload is not there any more. A workload that is there is left alone.
+  - A run gives the pods of a Kubernetes workload a finalizer, until it has seen their end. This module removes it, but
+    only if the workload has been deleted.
 options:
   path:
     description: The install configuration, as in M(atlasdb.timelock.node_info).
@@ -28,7 +28,7 @@ extends_documentation_fragment:
   [atlasdb.timelock.attributes, atlasdb.timelock.roles_only, atlasdb.timelock.attributes.no_diff]
 attributes:
   check_mode:
-    description: Says whether a pod has such a finalizer.
+    description: Reports whether a pod has such a finalizer.
     support: full
 """
 

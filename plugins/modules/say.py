@@ -10,7 +10,7 @@ short_description: For the roles only. Show lines to the operator
 version_added: 0.4.0
 description:
   - With Ansible's default callback, and those derived from it, prints the lines as they are, once, whatever
-    C(display_ok_hosts) says. Characters that a terminal would obey are shown as codes.
+    C(display_ok_hosts) says. Terminal control characters are shown as codes.
   - Any other callback gets the lines as the message of M(ansible.builtin.debug).
 options:
   lines:

@@ -22,8 +22,7 @@ options:
     type: dict
     required: true
   max_failed:
-    description: The maximum number of failed services in this run. If more have failed, this service's handover does
-      not begin.
+    description: How many services may fail in this run. If more have failed, this service is not begun.
     type: int
     default: 0
 extends_documentation_fragment: [atlasdb.timelock.attributes, atlasdb.timelock.roles_only]

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: timelock_fast_forward
-short_description: Bring a TimeLock namespace above a timestamp
+short_description: Fast-forward a TimeLock namespace above a timestamp
 version_added: 0.1.0
 description:
   - Asks for the namespace through every server until exactly one leads, and takes a timestamp. Where that is not above
@@ -19,8 +19,7 @@ extends_documentation_fragment:
   [atlasdb.timelock.timelock, atlasdb.timelock.attributes, atlasdb.timelock.timelock.proof]
 options:
   namespace:
-    description:
-      - The namespace.
+    description: The namespace to fast-forward.
     type: str
     required: true
   timestamp:
@@ -33,9 +32,8 @@ options:
     required: true
 attributes:
   check_mode:
-    description:
-      - Sends no request that creates a namespace. The module then cannot tell whether the namespace is already above
-        O(timestamp), so RV(changed) means that it may change.
+    description: Sends no request that creates a namespace. The module then cannot determine whether the namespace is
+      already above O(timestamp), so RV(changed) means that it may change.
     support: full
   diff_mode:
     description: There is no difference to show beside RV(before) and RV(fresh_timestamp).
@@ -46,7 +44,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Bring the namespace above the bound
+- name: Fast-forward the namespace above the bound
   atlasdb.timelock.timelock_fast_forward:
     servers:
       - https://tl-1.example.com:8421/timelock/api
@@ -125,8 +123,7 @@ timelock_proof:
       description: As RV(fresh_timestamp).
       type: int
     taken:
-      description: The time at which the module began to take the final timestamps, by the clocks of the host that ran
-        it.
+      description: When the module began to take the final timestamps, by its host's clocks.
       type: dict
 code:
   description:
@@ -136,11 +133,11 @@ code:
   type: str
   sample: timelock-behind
 found:
-  description: What was found, in a sentence.
+  description: What was found.
   returned: failure
   type: str
 do:
-  description: What to do next, in a sentence.
+  description: What to do next.
   returned: failure
   type: str
 """

@@ -6,10 +6,10 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: timelock_info
-short_description: Look at a TimeLock cluster
+short_description: Inspect a TimeLock cluster
 version_added: 0.1.0
 description:
-  - Says which servers of the list answer as TimeLock, which of them leads, and which namespaces exist.
+  - Reports which servers of the list answer as TimeLock, which of them leads, and which namespaces exist.
   - TimeLock creates a namespace on the first request for it. This module sends such a request only with
     O(fresh_timestamp).
   - Fails with RV(ignore:code) if the servers are not one working TimeLock cluster. The code says why.
@@ -20,15 +20,14 @@ extends_documentation_fragment:
   [atlasdb.timelock.timelock, atlasdb.timelock.attributes, atlasdb.timelock.timelock.proof]
 options:
   namespace:
-    description:
-      - The namespace of O(fresh_timestamp). Without that option only its name is checked.
+    description: The namespace for O(fresh_timestamp). Without that option only its name is checked.
     type: str
   fresh_timestamp:
     description:
       - Whether to ask for O(namespace) through every server until exactly one leads, and then to take its next
         timestamp.
-      - This creates the namespace where it does not exist, wakes the election of a cluster that has just been started,
-        and consumes one timestamp.
+      - This creates the namespace where it does not exist, starts the leader election of a cluster that has just been
+        started, and consumes one timestamp.
       - In check mode these requests are not sent.
     type: bool
     default: false
@@ -70,7 +69,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Look at TimeLock
+- name: Inspect TimeLock
   atlasdb.timelock.timelock_info:
     servers:
       - https://tl-1.example.com:8421
@@ -89,7 +88,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 nodes:
-  description: What each server says of itself, in the order of the list.
+  description: The state that each server reports, in the order of the list.
   returned: success
   type: list
   elements: dict
@@ -111,8 +110,8 @@ nodes:
       type: str
       sample: c30124be-d44f-48ba-9573-bf4f0464d315
     clock_ahead:
-      description: The seconds by which the server's clock is ahead of that of the machine that asked, by the date of
-        its answer. Negative if it is behind, and null if the answer had no date.
+      description: The seconds by which the server's clock is ahead of that of the querying machine, by the date in its
+        answer. Negative if it is behind, and null if the answer had no date.
       type: int
       sample: 0
       version_added: 0.3.0
@@ -201,11 +200,11 @@ code:
   type: str
   sample: timelock-no-leader
 found:
-  description: What was found, in a sentence.
+  description: What was found.
   returned: failure
   type: str
 do:
-  description: What to do next, in a sentence.
+  description: What to do next.
   returned: failure
   type: str
 """

@@ -78,7 +78,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Refuse to stop a server that the others cannot do without
+- name: Refuse to stop a server that the quorum needs
   atlasdb.timelock.timelock_server_check:
     that: may_stop
     name: tl-1
@@ -103,11 +103,11 @@ code:
   type: str
   sample: server-quorum
 found:
-  description: What was found, in a sentence with its values.
+  description: What was found, with its values.
   returned: when refused
   type: str
 do:
-  description: What to do next, in a sentence.
+  description: What to do next.
   returned: when refused
   type: str
 """

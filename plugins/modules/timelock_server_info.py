@@ -6,7 +6,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: timelock_server_info
-short_description: For the roles only. Look at the installation on a TimeLock server
+short_description: For the roles only. Inspect the installation on a TimeLock server
 version_added: 0.1.0
 description:
   - Reads which versions are installed, what this collection has recorded there, whether the data directories hold
@@ -52,7 +52,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Look at the server
+- name: Inspect the server
   atlasdb.timelock.timelock_server_info:
     root: /opt/timelock
     data_directory: /opt/timelock/var/data/paxos
@@ -73,8 +73,7 @@ versions:
   returned: success
   type: dict
 record:
-  description: The last record that M(atlasdb.timelock.timelock_server_record) wrote, without the hashes. Null if there
-    is none.
+  description: The last record of M(atlasdb.timelock.timelock_server_record), without the hashes, or null.
   returned: success
   type: dict
 lock:
@@ -127,7 +126,7 @@ java:
   returned: success
   type: dict
 java_looked:
-  description: Where Java was looked for.
+  description: The folders that were searched for Java.
   returned: success
   type: list
   elements: str

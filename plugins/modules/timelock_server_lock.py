@@ -13,13 +13,12 @@ description:
   - Takes over the lock of a dead run of the same user and machine. Any other run's lock needs O(take_over).
 options:
   root:
-    description: The folder that the role timelock_server installs into. Made where it is missing.
+    description: The folder that the role timelock_server installs into. It is created if it is missing.
     type: path
     required: true
   state:
-    description:
-      - V(taken) takes the lock for O(run_id). V(held) refuses unless that run still holds the lock. V(released)
-        releases the lock.
+    description: V(taken) takes the lock for O(run_id). V(held) refuses unless that run still has the lock. V(released)
+      releases the lock.
     type: str
     choices: [taken, held, released]
     required: true
@@ -31,9 +30,8 @@ options:
     description: The run whose lock this run may take over.
     type: str
   planned_epoch:
-    description:
-      - The epoch in RV(atlasdb.timelock.timelock_server_info#module:lock) when this run inspected the server. If
-        another run has held the lock since, that inspection is out of date, and O(state=taken) refuses.
+    description: The epoch in RV(atlasdb.timelock.timelock_server_info#module:lock) when this run inspected the server.
+      If another run has taken the lock since, that inspection is out of date, and O(state=taken) refuses.
     type: int
   holder:
     description: The owner of this run, in the format of RV(holder). By default it is detected automatically.
@@ -41,7 +39,7 @@ options:
 extends_documentation_fragment: [atlasdb.timelock.roles_only, atlasdb.timelock.attributes.no_diff]
 attributes:
   check_mode:
-    description: Says whether it would change who has the lock.
+    description: Reports whether it would change who has the lock.
     support: full
 seealso:
   - module: atlasdb.timelock.handover_record
@@ -57,7 +55,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 holder:
-  description: The run that holds the lock, if the module refuses with C(operator-locked).
+  description: The run that has the lock, if the module refuses with C(operator-locked).
   returned: when refused for it
   type: dict
   sample:
@@ -67,17 +65,16 @@ holder:
     pid: 4711
     since: "2026-11-22T16:00:00Z"
 code:
-  description:
-    - The refusal code, one of V(operator-locked), V(operator-lock-lost) and V(plan-stale).
+  description: The refusal code, which is V(operator-locked), V(operator-lock-lost) and V(plan-stale).
   returned: when refused
   type: str
   sample: operator-locked
 found:
-  description: What was found, in a sentence with its values.
+  description: What was found, with its values.
   returned: when refused
   type: str
 do:
-  description: What to do next, in a sentence.
+  description: What to do next.
   returned: when refused
   type: str
 """

@@ -48,8 +48,7 @@ options:
         type: str
         required: true
       temporary_directory:
-        description: Java's directory for temporary files. The Paxos and SQLite directories must not contain it, or be
-          inside it.
+        description: Java's temporary directory. It must not overlap the Paxos and SQLite directories.
         type: str
       admin_port:
         description: The admin port of the server.
@@ -179,11 +178,11 @@ code:
   type: str
   sample: server-data-lost
 found:
-  description: What was found, in a sentence with its values.
+  description: What was found, with its values.
   returned: when refused
   type: str
 do:
-  description: What to do next, in a sentence.
+  description: What to do next.
   returned: when refused
   type: str
 """

@@ -51,12 +51,12 @@ options:
 extends_documentation_fragment: [atlasdb.timelock.roles_only, atlasdb.timelock.attributes.no_diff]
 attributes:
   check_mode:
-    description: Says whether it would write.
+    description: Reports whether it would write.
     support: full
 """
 
 EXAMPLES = r"""
-- name: Write down that the server is about to start as new
+- name: Record that the server is about to start as new
   atlasdb.timelock.timelock_server_record:
     root: /opt/timelock
     state: founding

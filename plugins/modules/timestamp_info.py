@@ -6,7 +6,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: timestamp_info
-short_description: Look at the timestamp bound of a store
+short_description: Read the timestamp bound of a store
 version_added: 0.1.0
 description:
   - Returns the timestamp bound in the store of an AtlasDB service, the identity of that database, and the
@@ -29,9 +29,8 @@ options:
     type: dict
     version_added: 0.2.0
   clocks_ahead:
-    description:
-      - With O(written), the seconds by which the clock of each TimeLock server is ahead, as
-        M(atlasdb.timelock.timelock_info) returns them. TimeLock's clock dates the entries of its clients.
+    description: With O(written), the seconds by which the clock of each TimeLock server is ahead, as
+      M(atlasdb.timelock.timelock_info) returns them. The entries of TimeLock's clients carry TimeLock's time.
     type: list
     elements: int
     default: []
@@ -53,7 +52,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Look at the bound
+- name: Read the bound
   atlasdb.timelock.timestamp_info:
     kvs:
       type: postgres
@@ -63,7 +62,7 @@ EXAMPLES = r"""
       password: "{{ vault_orders_password }}"
   register: store
 
-- name: Say what it is
+- name: Show the result
   ansible.builtin.debug:
     msg: "{{ store.state }} at {{ store.bound or store.backup }}: {{ store.reason or 'nothing to object to' }}"
 """
@@ -86,8 +85,7 @@ backup:
   returned: success
   type: int
 code:
-  description: The code with which the collection would refuse this store, or null. If the module failed, the code says
-    why it could not read the store.
+  description: The refusal code for this store, or null. After a failure, why the store could not be read.
   returned: always
   type: str
   sample: bound-ambiguous
@@ -166,7 +164,7 @@ record_at_risk:
 standbys:
   description:
     - The standbys of a PostgreSQL server, each with its C(name), whether it is C(synchronous), and whether it
-      C(has_it). That is null if the login is not shown how far the standby is.
+      C(has_it). That is null if the login may not see the standby's position.
     - The module fails with C(kvs-standby-away) unless the synchronous ones have the state.
   returned: with O(await_standbys)
   type: list
@@ -176,8 +174,9 @@ standbys:
 replication:
   description:
     - What the standbys and publications of a PostgreSQL server mean for a run. Each finding has C(found), C(do), and
-      what it C(concerns), which is V(any run), V(way back) or V(the store). With a C(code) it is a reason to refuse.
-    - One that says what could not be checked has the C(kind) V(unchecked).
+      what it C(concerns), which is V(any run), V(way back) (a rollback) or V(the store). With a C(code) it is a reason
+      to refuse.
+    - A finding about a skipped check has the C(kind) V(unchecked).
   returned: success
   type: list
   elements: dict
@@ -192,7 +191,7 @@ found:
   type: str
   sample: No connection to db.example.com:5432/orders
 do:
-  description: What to do next, in a sentence.
+  description: What to do next.
   returned: when refused
   type: str
 """

@@ -9,19 +9,18 @@ module: timestamp_invalidate
 short_description: Invalidate the timestamp bound of a store
 version_added: 0.1.0
 description:
-  - Puts the bound out of use, so that no embedded timestamp service can start on it. Keeps its value, in the same bytes
-    that AtlasDB's own migration leaves. This is the point of no return of a handover.
+  - Marks the bound as unusable, so that no embedded timestamp service can start on it. Keeps its value, in the same
+    bytes that AtlasDB's own migration leaves. This is the point of no return of a handover.
   - The change is one transaction, or one conditional batch on Cassandra. It applies only if the bound is still
-    O(expected_bound), and the run that took the proofs still holds the service's lock. Every node must be proved
-    offline, and TimeLock must be proved above the bound.
-  - A store that a rollback has left guarded is invalidated in that same one change, and is never open in between.
+    O(expected_bound), and the run that took the proofs still has the service's lock. Every node must be proved offline,
+    and TimeLock must be proved above the bound.
+  - A store that a rollback has closed is invalidated in that same change, and is never open in between.
   - If the bound is already invalidated at O(expected_bound), the module succeeds, requires no proof, and changes
     nothing.
   - If the database's answer is lost, the module reads the store again before it reports a result.
 options:
   expected_bound:
-    description:
-      - The expected value of the bound, in decimal digits.
+    description: The expected bound, in decimal digits.
     type: str
     required: true
   repair:
@@ -34,11 +33,11 @@ options:
     default: false
   fresh_timestamp:
     description:
-      - A timestamp that TimeLock has just given out in the service's namespace, in decimal digits. Use it only if all
+      - A timestamp that TimeLock has just issued in the service's namespace, in decimal digits. Use it only if all
         nodes are on TimeLock while the bound is live, as after a backup of the store was restored. It must be above
         O(expected_bound).
-      - The timestamps that clients record by wall clock (C(_punch)) are then above O(expected_bound), and must be below
-        this value. Otherwise the module refuses with C(bound-contradicted), because the bound may be too small.
+      - The timestamps that clients have recorded in the table C(_punch) are then above O(expected_bound), and must be
+        below this value. Otherwise the module refuses with C(bound-contradicted), because the bound may be too small.
       - This option is for manual use, and requires O(accept_unproven). A run takes the timestamp from O(timelock_proof)
         instead, but only if the record shows that a node was started to migrate itself and has not done so.
     type: str
@@ -113,7 +112,7 @@ backup:
 standbys:
   description:
     - The standbys of a PostgreSQL server, each with its C(name), whether it is C(synchronous), and whether it
-      C(has_it). That is null if the login is not shown how far the standby is.
+      C(has_it). That is null if the login may not see the standby's position.
     - The module fails with C(kvs-standby-away) unless the synchronous ones have the state, also if it was there before.
       It waits three seconds for the others. Empty in check mode.
   returned: success
@@ -131,12 +130,12 @@ code:
   type: str
   sample: bound-moved
 found:
-  description: What was found, in a sentence with its values.
+  description: What was found, with its values.
   returned: when refused
   type: str
   sample: The bound is 6000001, and 5000000 was expected.
 do:
-  description: What to do next, in a sentence.
+  description: What to do next.
   returned: when refused
   type: str
   sample: Find out who has changed it, stop that, and run the playbook again.

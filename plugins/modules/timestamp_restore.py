@@ -15,33 +15,32 @@ description:
     alone, and the module reports no change.
   - A bound is never lowered. It is never reset to an earlier value, because a leftover process would continue from
     exactly that value.
-  - The change is one transaction. It applies only if the run that took the proofs still holds the service's lock, and
+  - The change is one transaction. It applies only if the run that took the proofs still has the service's lock, and
     every node is proved offline.
   - If the database's answer is lost, the module reads the store again before it reports a result.
 options:
   at_least:
-    description:
-      - The minimum value of the new bound, in decimal digits.
+    description: The minimum of the new bound, in decimal digits.
     type: str
     required: true
   raise_only:
     description:
       - Whether to refuse an invalidated bound with C(bound-moved), instead of making it live again. Use this to raise a
         live bound, so that an invalidation still in flight can never apply.
-      - A guarded store stays guarded.
+      - A closed store stays closed.
     type: bool
     default: false
   guarded:
     description:
-      - Whether to leave the store guarded. The embedded service works with a guarded store, but AtlasDB's own migration
+      - Whether to leave the store closed. The embedded service works with a closed store, but AtlasDB's own migration
         refuses it. So a node that still starts on TimeLock cannot migrate the store again.
-      - On PostgreSQL the guard is a second column without a value. On Cassandra it is the kept bound beside the live
-        one.
-      - Guarding requires a V(configured) proof in O(node_proofs) for each of O(nodes).
-      - If V(false), and without O(raise_only), a guarded store whose bound is at least O(at_least) is opened to
+      - On PostgreSQL the mark of a closed store is a second column without a value. On Cassandra it is the kept bound
+        beside the live one.
+      - Closing requires a V(configured) proof in O(node_proofs) for each of O(nodes).
+      - If V(false), and without O(raise_only), a closed store whose bound is at least O(at_least) is opened to
         AtlasDB's own migration, and its bound is not changed. Opening requires a V(serving) proof for each of O(nodes),
         and needs no O(offline_proofs). A call that raises the bound never opens the store.
-      - A client with a file for TimeLock and C(initializeAsync) waits on a guarded store, and migrates it once it is
+      - A client with a file for TimeLock and C(initializeAsync) waits on a closed store, and migrates it once it is
         opened. So the module first watches C(_punch) for O(idle_seconds), also in check mode. It refuses with
         C(kvs-client-waiting) if a client writes a timestamp that is not the embedded service's.
       - Without V(serving) proofs it also refuses, with C(proof-missing), if fewer clients write than may be running.
@@ -50,8 +49,7 @@ options:
     type: bool
     default: false
   node_proofs:
-    description:
-      - The RV(atlasdb.timelock.node_online#module:proofs) that M(atlasdb.timelock.node_online) returned for the nodes.
+    description: The RV(atlasdb.timelock.node_online#module:proofs) of all nodes.
     type: list
     elements: dict
     default: []
@@ -71,7 +69,7 @@ seealso:
 """
 
 EXAMPLES = r"""
-- name: Give the counter back to the embedded service
+- name: Roll the bound back to the embedded service
   atlasdb.timelock.timestamp_restore:
     kvs: "{{ orders_kvs }}"
     at_least: "{{ timelock_now.timelock_proof.fresh_timestamp }}"
@@ -102,14 +100,13 @@ backup:
   type: int
   sample: null
 guarded:
-  description: Whether the store is guarded, as read back. The embedded service works with a guarded store, but
-    AtlasDB's own migration refuses it.
+  description: Whether the store is closed, as read back. See O(guarded).
   returned: success
   type: bool
 standbys:
   description:
     - The standbys of a PostgreSQL server, each with its C(name), whether it is C(synchronous), and whether it
-      C(has_it). That is null if the login is not shown how far the standby is.
+      C(has_it). That is null if the login may not see the standby's position.
     - The module fails with C(kvs-standby-away) unless the synchronous ones have the state, also if it was there before.
       It waits three seconds for the others. Empty in check mode.
   returned: success
@@ -127,15 +124,15 @@ code:
   type: str
   sample: timelock-behind
 found:
-  description: What was found, in a sentence with its values.
+  description: What was found, with its values.
   returned: when refused
   type: str
   sample: TimeLock's fresh timestamp 4000000 is not above the bound 5000000.
 do:
-  description: What to do next, in a sentence.
+  description: What to do next.
   returned: when refused
   type: str
-  sample: "Start nothing; look at the TimeLock servers before running again."
+  sample: "Start nothing; check the TimeLock servers before running again."
 """
 
 from ..module_utils.operations.timestamp_restore import ARGUMENT_SPEC, timestamp_restore

@@ -9,8 +9,8 @@ module: wait_steady
 short_description: For the roles only. Wait while started nodes must stay up
 version_added: 0.6.0
 description:
-  - Waits on the controller. It says for how long only with Ansible's default callback and those derived from it, while
-    M(ansible.builtin.pause) would print into the output of any callback.
+  - Waits on the controller. Unlike M(ansible.builtin.pause), it prints the duration only with Ansible's default
+    callback and those derived from it.
 options:
   seconds:
     description: How long to wait.
