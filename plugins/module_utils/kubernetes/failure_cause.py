@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import contextlib
+import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
@@ -18,6 +19,7 @@ from ..node.managers.interface import Ending, ended_by
 from ..refusal import Refusal
 from .environment import read_config_renderer_variables, read_container_environment
 from .kubectl import ApiObject
+from .mounts import find_mount
 from .pods import Pod
 from .workload import Workload
 
@@ -46,7 +48,7 @@ def diagnose_failure(workload: Workload) -> WorkloadFailureCause:
     logs = dict(_read_logs(workload, pod, container.get("name"))) if pod else {}
     warnings = "\n".join(_read_cluster_warnings(workload, pod))
     secrets = _collect_secrets_to_mask(workload)
-    texts = {**logs, "The cluster says": warnings}
+    texts = {**logs, "Kubernetes reports": warnings}
     evidence = [f"{where}: [{lines}]." for where, text in texts.items() if (lines := excerpt_log(text, secrets))]
     ended, entries = _find_last_failure(container), [parse_log(text) for text in logs.values()]
     # The error of a container that runs is newer than the end of the one before it.
@@ -101,7 +103,7 @@ def _read_cluster_warnings(workload: Workload, pod: Pod | None) -> Iterator[str]
     for container in pod.container_statuses if pod else []:
         ended = container["state"].get("terminated") or container.get("lastState", {}).get("terminated")
         if ended and ended["exitCode"]:
-            yield f"{container['name']} has ended with status {ended['exitCode']} ({ended.get('reason')})"
+            yield f"{container['name']} exited with status {ended['exitCode']} ({ended.get('reason')})"
 
 
 def _collect_secrets_to_mask(workload: Workload) -> set[str]:
@@ -109,7 +111,7 @@ def _collect_secrets_to_mask(workload: Workload) -> set[str]:
     environment = {**read_container_environment(workload), **read_config_renderer_variables(workload)}
     files = [*map(workload.get_config_content, workload.config_keys), *workload.saved.kept.values()]
     texts = [content.decode(errors="replace") for content in files]
-    variables = {name: variable.value for name, variable in environment.items()}
+    variables = {name: one.value for name, one in environment.items() if not _is_known_path(workload, name, one.value)}
     secrets = masking.find_environment_secrets(variables).union(*map(masking.find_secrets, texts))
     if any(key.is_secret for key in workload.config_keys):  # a parser quotes the line that it refuses
         secrets |= {
@@ -119,3 +121,10 @@ def _collect_secrets_to_mask(workload: Workload) -> set[str]:
             if len(line.strip()) > _MAX_UNMASKED_LINE_LENGTH
         }
     return secrets | {variable.value for variable in environment.values() if variable.is_secret}
+
+
+def _is_known_path(workload: Workload, name: str, value: str) -> bool:
+    """Return whether a variable has a path of the container, which the controller's own disk cannot show."""
+    is_mounted = re.fullmatch(r"/[\w./-]+", value) and find_mount(workload.container, value)
+    is_config = any(value in path for path in (workload.settings.path, workload.settings.runtime_path) if path)
+    return bool(is_mounted or is_config) and not masking.is_secret_name(name)

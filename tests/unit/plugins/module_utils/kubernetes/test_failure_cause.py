@@ -47,6 +47,18 @@ def test_a_start_and_a_later_reading_name_the_same_cause_first(monkeypatch, ende
     assert started["found"].startswith(f"{cause}. ") and ("more memory" in started["do"]) == (ended is FOR_MEMORY)
 
 
+def test_a_cause_shows_the_paths_in_the_container_and_no_other_variable(monkeypatch):
+    cluster = Cluster().stand_in(monkeypatch)
+    container = cluster.workload["spec"]["template"]["spec"]["containers"][0]
+    container["volumeMounts"].append({"name": "keys", "mountPath": "/not-here/keys"})
+    shown = {"CONFIG": "/etc/o/install.yml", "FILE": "install.yml", "STORE": "/not-here/keys/a.jks"}
+    values = {**shown, "ID": "/x9Z/qq+Abc", "PASSWORD": "runtime"}
+    container["env"] = [{"name": name, "value": value} for name, value in values.items()]
+    cluster.broken = {f"pod/orders-{number}" for number in range(9)}
+    monkeypatch.setattr(cluster, "read_log", lambda *_arguments: " ".join(values.values()))
+    assert f"[{' '.join(shown.values())} ******** ********]" in Run(1).info()["cause"]["evidence"]
+
+
 def test_a_ready_pod_whose_client_waits_does_not_serve_until_it_is_initialized(monkeypatch):
     cluster, run = Cluster().stand_in(monkeypatch), Run(1)
     run.stage(), run.stop()
