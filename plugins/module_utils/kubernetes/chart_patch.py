@@ -39,6 +39,6 @@ def describe_chart_needs(workload: Workload) -> str | None:
     kept = " and keeps the strategy Recreate" if workload.is_single_pod_deployment else ""
     strategy = ", 'strategy: {type: Recreate}'" if kept else ""
     return (
-        f"Before the next deployment, see that the chart has 'replicas: 1'{strategy} and no autoscaler."
+        f"Before the next deployment, make sure that the chart has 'replicas: 1'{strategy} and no autoscaler."
         f" Timestamps go back unless {workload.name} has one pod{kept}."
     )

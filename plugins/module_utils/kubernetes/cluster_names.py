@@ -96,7 +96,7 @@ class ClusterResolver:
                 ConnectionTarget(address, port, self._find_pod_by_address(address)) for address in resolved.addresses
             ]
         if not targets:
-            raise ClusterRouteError(f"No pod that is ready stands behind {host}.", "Bring its pods up.")
+            raise ClusterRouteError(f"The Kubernetes Service {host} has no ready pod.", "Start its pods.")
         return targets
 
     def _resolve_host(self, host: str, home: Callable[[], str | None]) -> _ResolvedHost | str:
@@ -108,7 +108,7 @@ class ClusterResolver:
             if not isinstance(resolved, str):
                 return resolved or host
             host = resolved
-        raise ClusterRouteError(f"The Services of type ExternalName lead in a circle, through {host}.", "Correct them.")
+        raise ClusterRouteError(f"The Services of type ExternalName form a loop through {host}.", "Correct them.")
 
     def _resolve_ip_address(self, address: str) -> _ResolvedHost:
         services = (
@@ -158,7 +158,7 @@ class ClusterResolver:
         }
         if port not in ports:
             metadata, offered = service["metadata"], ", ".join(map(str, ports)) or "none"
-            found = f"The Service {metadata['name']} in {metadata['namespace']} has no port {port}, but {offered}."
+            found = f"The Service {metadata['name']} in {metadata['namespace']} has no port {port} (ports: {offered})."
             raise ClusterRouteError(found, "Correct the port, or add it to the Service.")
         for part in self._list_endpoint_slices(service):
             for number in (entry["port"] for entry in part.get("ports") or [] if entry.get("name", "") == ports[port]):

@@ -52,7 +52,7 @@ _PER_SIBLING_SETTINGS = ("path", "runtime_path", "container", "templates", "paus
 _NO_READINESS_PROBE_NOTE = Finding(
     "probe-blind",
     "The container has no readinessProbe, so it counts as serving as soon as it runs.",
-    "Give it one: a slow start may be taken for a failed one.",
+    "Add a readinessProbe. Without one, the run may mistake a slow start for a failed one.",
     NOTE,
 )
 
@@ -211,7 +211,7 @@ def _read_rendered_config(
     pod = next((pod.name for pod in workload.ready_pods if pod.name not in earlier), None)
     template: InitContainerTemplate = {"key": str(key), "container": renderer["name"], "pod": pod, "why_unread": None}
     if pod is None or workload.saved.hold:
-        return {**template, "why_unread": None if workload.saved.epoch else "none serves."}, None
+        return {**template, "why_unread": None if workload.saved.epoch else "no pod is ready."}, None
     try:
         install, *runtime = (workload.kubectl.read_file(pod, workload.container["name"], path) for path in paths)
     except Refusal as refusal:

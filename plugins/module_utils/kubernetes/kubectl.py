@@ -40,10 +40,9 @@ _WRITE_OPTIONS = {
     "patch": ("--type=merge", "--patch-file=/dev/stdin", f"--field-manager={FIELD_MANAGER}", "--output=json"),
     "delete": ("--wait=false", "--ignore-not-found"),
 }
-_UNREACHABLE_ADVICE = "See that kubectl reaches the cluster from here, and check atlasdb_kubernetes_context."
-_ADMISSION_ADVICE = (
-    "Have the cluster's administrator raise the quota, or make an exception in the rule that rejects this."
-)
+_UNREACHABLE_ADVICE = "Check atlasdb_kubernetes_context, and that kubectl on the controller reaches the cluster."
+_QUOTA_ADVICE = "Ask the cluster's administrator to raise the quota, or to exempt the workload from it."
+_ADMISSION_ADVICE = "Ask the cluster's administrator for an exception to that admission rule."
 
 
 class RetryableRefusal(Refusal):
@@ -155,7 +154,7 @@ class Kubectl:
         if write.verb != "patch":
             return None
         if undone := ", ".join(_find_dropped_fields(write.body or {}, _parse_first_object(call, answer.output))):
-            found = f"{call} is admitted, but a mutating rule undoes {undone}."
+            found = f"{call} is accepted, but a mutating admission rule undoes the change of {undone}."
             return DryRunRejection(Refusal("workload-denied", found, _ADMISSION_ADVICE), "")
         return None
 
@@ -206,7 +205,7 @@ class Kubectl:
             answer = json.loads(self._run_for_output(*arguments, body=body).strip() or '{"items": []}')
         except ValueError:
             raise RetryableRefusal(
-                "node-unreachable", f"kubectl {arguments[0]} has printed no JSON.", _UNREACHABLE_ADVICE
+                "node-unreachable", f"kubectl {arguments[0]} printed no JSON.", _UNREACHABLE_ADVICE
             ) from None
         return list(answer.get("items", [answer]))
 
@@ -225,18 +224,18 @@ class Kubectl:
             return self._runner([*self.command, *arguments], json.dumps(body) if body else "", seconds)
         except TimeoutError:
             raise RetryableRefusal(
-                "node-unreachable", f"{call} has had no answer in {seconds} s.", _UNREACHABLE_ADVICE
+                "node-unreachable", f"{call} got no answer in {seconds} s.", _UNREACHABLE_ADVICE
             ) from None
         except OSError as error:
             found = f"kubectl cannot be run on the controller: {error.strerror}."
-            raise Refusal("controller-requirements", found, "Install kubectl, in a folder of PATH.") from None
+            raise Refusal("controller-requirements", found, "Install kubectl in a directory on the PATH.") from None
 
 
 def _parse_first_object(call: str, printed: str) -> ApiObject:
     try:
         return dict(json.JSONDecoder().raw_decode(printed.lstrip())[0])
     except ValueError:
-        raise RetryableRefusal("node-unreachable", f"{call} has printed no JSON.", _UNREACHABLE_ADVICE) from None
+        raise RetryableRefusal("node-unreachable", f"{call} printed no JSON.", _UNREACHABLE_ADVICE) from None
 
 
 def _find_dropped_fields(patch: ApiObject, admitted: ApiObject) -> Iterator[str]:
@@ -266,13 +265,13 @@ def _convert_error_to_refusal(call: str, printed: str, body: ApiObject | None) -
         rule = _ADMISSION_RULE_PATTERN.search(printed)
         summary = (reason[0] if reason else "no answer") + (f", by {rule[0]}" if rule else "")
         summary += " (the rest is hidden, since it may quote the configuration)"
-    found = f"{call} has failed: {summary.rstrip('.')}."
+    found = f"{call} failed: {summary.rstrip('.')}."
     concerns = NO_PROGRAM if PROGRAM_NOT_FOUND.search(summary) else ""
     if _CONFLICT_PATTERN.search(printed):
-        do = "Find what changes the workload all the time, and pause that."
+        do = "Find the tool that keeps changing the workload, and pause it."
         return RetryableRefusal("config-changed", found, do, concerns)
     if _DENIED_PATTERN.search(printed) and not printed.startswith("Unable to connect"):
-        return Refusal(
-            "workload-denied", found, _ADMISSION_ADVICE if _ADMISSION_ERROR_PATTERN.search(printed) else None, concerns
-        )
+        admission = _ADMISSION_ERROR_PATTERN.search(printed)
+        advice = (_QUOTA_ADVICE if admission[1] else _ADMISSION_ADVICE) if admission else None
+        return Refusal("workload-denied", found, advice, concerns)
     return RetryableRefusal("node-unreachable", found, _UNREACHABLE_ADVICE, concerns)

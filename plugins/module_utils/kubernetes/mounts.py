@@ -15,8 +15,8 @@ from ..refusal import Refusal
 from .kubectl import ApiObject
 
 _MOUNT_ADVICE = (
-    "Mount the file from a ConfigMap or a Secret, and deploy that. A Deployment of one embedded pod needs the strategy"
-    " Recreate first, or that rollout lets timestamps go back."
+    "Mount the file from a ConfigMap or a Secret, and deploy that. A Deployment of one embedded pod needs the"
+    " strategy Recreate first, or timestamps go back during that rollout."
 )
 
 
@@ -57,8 +57,8 @@ def find_service_container(spec: ApiObject, path: str, named: str) -> ApiObject:
     if len(matches) == 1 or not (named or matches):
         return dict((matches or containers)[0])
     names = ", ".join(container["name"] for container in matches or containers)
-    found = f"There is no container {named}, only {names}." if named else f"The containers {names} all mount {path}."
-    raise Refusal("probe-blind", found, "Name the one with the service in atlasdb_kubernetes_container.")
+    found = f"The pod has no container {named}, only {names}." if named else f"The containers {names} all mount {path}."
+    raise Refusal("probe-blind", found, "Set atlasdb_kubernetes_container to the service's container.")
 
 
 def find_keys_mounted_at(spec: ApiObject, container: ApiObject, path: str) -> list[MountedKey]:
@@ -68,7 +68,7 @@ def find_keys_mounted_at(spec: ApiObject, container: ApiObject, path: str) -> li
     """
     mount = find_mount(container, path)
     if mount is None:
-        found = f"No volume of the container {container['name']} has {path}: the file is in the image, or nowhere."
+        found = f"The container {container['name']} mounts no volume at {path}: the file is in the image, or missing."
         raise Refusal(
             "config-not-writable", found, f"If the path is wrong, correct it in the inventory. {_MOUNT_ADVICE}"
         )
@@ -129,6 +129,6 @@ def list_volume_sources(volume: ApiObject) -> Iterator[tuple[str, list[ApiObject
 
 def _describe_unsupported_mount(mount: ApiObject, volume: ApiObject) -> str:
     if mount.get("subPathExpr"):
-        return "is mounted by subPathExpr, which may give each pod another file"
+        return "is mounted by subPathExpr, which may give each pod a different file"
     kind = next((field for field in volume if field != "name"), "persistentVolumeClaim")
     return f"is in the volume {mount['name']} ({kind}), which is neither a ConfigMap nor a Secret"

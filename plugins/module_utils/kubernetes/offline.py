@@ -31,10 +31,10 @@ _MAX_WATCH_FACTOR = 6
 _WATCH_POLL_SECONDS = 1.0
 _MAX_STOP_ROUNDS = 4
 """How many stop timeouts may pass before a stop that is undone again and again is refused."""
-_PAUSE_ADVICE = "Pause whatever writes under that name, for the time of the run."
+_PAUSE_ADVICE = "Pause the tool that makes this change until the run has ended."
 LOST_POD_ADVICE = (
-    "Bring its machine back, so that it can tell. Or put up a fence (atlasdb_kvs_new_login), which shuts the pod out of"
-    " a migration. If you have seen that its processes are gone, say so in timelock_accept_unproven."
+    "Bring the pod's machine back, so that its kubelet can report. Or, for a migration, lock the pod out with a fence"
+    " (atlasdb_kvs_new_login). Or check that its processes are gone, and confirm that in timelock_accept_unproven."
 )
 
 
@@ -99,14 +99,14 @@ def _warn_if_hold_was_removed(workload: Workload, held: Hold) -> None:
         )
     elif (progress.has_gate or workload.saved.stopped) and not workload.is_gated:
         undoing = (
-            f"{describe_last_writer(workload.manifest, 'template')} has taken the scheduling gate off {workload.name}"
+            f"{describe_last_writer(workload.manifest, 'template')} removed the scheduling gate of {workload.name}"
         )
     else:
         return
     progress.has_hold_text, progress.has_gate = False, progress.has_gate and workload.is_gated
     if undoing:
         progress.undoings.append(undoing)
-        workload.warnings.append(f"{undoing} while it was held.")
+        workload.warnings.append(f"{undoing} while the workload was held.")
         usual, lasted = workload.settings.watch_seconds, time.time() - parse_api_time(held.since)
         progress.next_watch_seconds = min(usual + lasted, usual * _MAX_WATCH_FACTOR)
 
@@ -114,15 +114,15 @@ def _warn_if_hold_was_removed(workload: Workload, held: Hold) -> None:
 def _build_hold_record(workload: Workload, run: Run, planned: Mapping[str, str]) -> Hold:
     staged, key = workload.saved.staged, workload.install
     if is_hold(workload.get_config_content(key)):
-        found = f"{key} is a hold, and {workload.state_secret} does not have its original."
+        found = f"An earlier run has held {key}, but the original file is missing from {workload.state_secret}."
         raise Refusal("hold-impossible", found, "Restore that Secret from a backup.")
     if staged and staged.source != workload.current_config_hashes:
-        raise Refusal("config-changed", f"The configuration in {key.source} has changed since the new one was staged.")
+        raise Refusal("config-changed", f"The configuration in {key.source} changed after the new file was staged.")
     refuse_if_scaled_up_from_one(workload, planned)
     if not _may_skip_pod_exit_proof(workload):
         refuse_if_pods_replaced(workload, planned)
     if (vanished := _find_vanished_pods(workload, planned)) and not _may_skip_pod_exit_proof(workload):
-        found = f"The API has lost {_join_names(vanished.values())} since the plan, and nobody has seen the end."
+        found = f"{_join_names(vanished.values())} vanished from Kubernetes after the plan, and may still be running."
         raise Refusal("proof-missing", found, LOST_POD_ADVICE)
     since = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
     return Hold(
@@ -146,7 +146,7 @@ def _format_hold_text(workload: Workload, run: Run, held: Hold) -> bytes:
 # started now could issue timestamps a second time, so {workload.name} must stay down.
 # held since: {held.since}
 # by: {json.dumps(run.operator)}, run {json.dumps(run.run_id)}, epoch {run.epoch}
-# To release it: the playbook atlasdb.timelock.resume finishes what was begun, and atlasdb.timelock.abort undoes it.
+# To release it: the playbook atlasdb.timelock.resume finishes the run, and atlasdb.timelock.abort undoes it.
 atlasdb-timelock-held: {workload.state_secret}
 """.encode()
 
@@ -176,7 +176,7 @@ def stop_workload(workload: Workload, run: Run, planned: Mapping[str, str], insi
             again = progress.undoings[-1:] or [
                 f"{describe_last_writer(workload.manifest, 'replicas')} has scaled {workload.name} up"
             ]
-            raise Refusal("hold-impossible", f"{again[0]} again and again.", _PAUSE_ADVICE)
+            raise Refusal("hold-impossible", f"{again[0]} repeatedly during the stop.", _PAUSE_ADVICE)
         workload.sleep_and_refresh()
     awaited = {**workload.pods_not_confirmed_ended, **{pod.uid: pod.name for pod in workload.live_pods}}
     workload.save_state(
@@ -205,8 +205,8 @@ def _place_and_watch_hold(workload: Workload, run: Run, planned: Mapping[str, st
         if is_new and not workload.can_overwrite_config:
             workload.save_state(replace(workload.saved, hold=None, staged=None))
             workload.prune_awaited_pods()
-            undoing = progress.undoings[-1:] or [f"Somebody has overwritten {workload.install}"]
-            raise Refusal("config-changed", f"{undoing[0]} with another configuration.", _PAUSE_ADVICE)
+            undoing = progress.undoings[-1:] or [f"Something has overwritten {workload.install}"]
+            raise Refusal("config-changed", f"{undoing[0]} with a different configuration.", _PAUSE_ADVICE)
         _refuse_if_hold_removed_twice(workload)
         if workload.read_at >= progress.watched_until:
             return
@@ -217,11 +217,11 @@ def _place_and_watch_hold(workload: Workload, run: Run, planned: Mapping[str, st
 def _refuse_if_hold_removed_twice(workload: Workload) -> None:
     if len(workload.stop_progress.undoings) > 1:
         found = (
-            f"{workload.stop_progress.undoings[-1]}. That has undone the hold twice,"
-            " and would undo the new configuration."
+            f"{workload.stop_progress.undoings[-1]}. The hold has now been undone twice, and the new configuration"
+            " would be undone too."
         )
         paused = ", ".join(workload.settings.paused)
-        check = f" See that what atlasdb_kubernetes_paused names is really paused: {paused}." if paused else ""
+        check = f" Check that the tools in atlasdb_kubernetes_paused are really paused: {paused}." if paused else ""
         raise Refusal("hold-impossible", found, _PAUSE_ADVICE + check)
 
 
@@ -264,18 +264,18 @@ def _kill_sole_pod_before_scale_down(workload: Workload, timeout: float) -> bool
 def require_pods_ended(workload: Workload) -> None:
     waited = get_stop_timeout(workload.pod_spec, workload.settings.stop_timeout)
     if not workload.is_generation_observed or not all(pod.is_terminating for pod in workload.live_pods):
-        found = f"The cluster has not acted on the stop of {workload.name} in {waited} s."
-        raise Refusal("node-still-running", found, "See that kube-controller-manager runs.")
+        found = f"Kubernetes did not begin to stop the pods of {workload.name} within {waited} s."
+        raise Refusal("node-still-running", found, "Check that kube-controller-manager is running.")
     if workload.pods_not_confirmed_ended and not _may_skip_pod_exit_proof(workload):
         names = _join_names(workload.pods_not_confirmed_ended.values())
-        found = f"Nobody has seen the end of {names}, which may still issue timestamps."
-        raise Refusal("proof-missing", found, f"{LOST_POD_ADVICE} If it only ends slowly, raise atlasdb_stop_timeout.")
+        found = f"Kubernetes has not confirmed the end of {names}, which may still issue timestamps."
+        raise Refusal("proof-missing", found, f"{LOST_POD_ADVICE} If it is only slow, raise atlasdb_stop_timeout.")
 
 
 def require_replica_sets_gated(workload: Workload) -> None:
     """Refuse if a ReplicaSet may still create a pod without the scheduling gate that the template has."""
     if ungated := find_ungated_replica_sets(workload):
-        found = f"{_join_names(ungated)} may make pods without the scheduling gate of {workload.name}."
+        found = f"{_join_names(ungated)} may start pods of {workload.name}, because it lacks the run's scheduling gate."
         raise Refusal("hold-impossible", found, "Stop whatever pauses the Deployment or scales its ReplicaSets.")
 
 
@@ -286,11 +286,11 @@ def _may_skip_pod_exit_proof(workload: Workload) -> bool:
 def require_held(workload: Workload) -> Hold:
     held = workload.saved.hold
     if held is None:
-        raise Refusal("proof-missing", f"{workload.name} is not held (kept from starting).", TAKE_AGAIN)
+        raise Refusal("proof-missing", f"{workload.name} is not held, so a pod could start.", TAKE_AGAIN)
     if held.key != str(workload.install) or not workload.can_overwrite_config:
         writer = describe_last_writer(workload.objects[workload.install.source], workload.install.key)
-        found = f"{writer} has given {workload.name} another configuration while it was held, in {workload.install}."
-        raise Refusal("hold-impossible", found, f"Pause whoever did that, and deploy {held.key} as it was before.")
+        found = f"{writer} has written a different configuration to {workload.install} while {workload.name} was held."
+        raise Refusal("hold-impossible", found, f"Pause that tool, and deploy {held.key} as it was before.")
     return held
 
 
@@ -305,9 +305,9 @@ def prove_workload_stopped(workload: Workload) -> list[dict[str, Any]]:
     require_pods_ended(workload)
     require_replica_sets_gated(workload)
     require_no_other_config_reader(workload)
-    ended = "the containers of every pod were seen to have ended" if held.seen else "no pod was seen"
+    ended = "the containers of every pod have ended" if held.seen else "no pod was seen"
     if workload.pods_not_confirmed_ended:
-        reason = "the fence stands in for it" if workload.settings.fenced else "accepted unproven"
+        reason = "the fence locks it out" if workload.settings.fenced else "accepted by timelock_accept_unproven"
         ended = f"the end of {_join_names(workload.pods_not_confirmed_ended.values())} was NOT seen: {reason}"
     gated = f"{workload.install} is held since {held.since}, and new pods are gated"
     return [
@@ -336,22 +336,22 @@ def verify_hold_blocks_start(workload: Workload, run: Run) -> None:
     workload.save_state(replace(workload.saved, stopped=False))
     workload.stop_progress.has_hold_text = True
     workload.set_replicas_and_gate(1, held_by=None)
-    symptom = f"its container has not ended in {seconds} s"
+    symptom = f"its container did not exit within {seconds} s"
     while symptom and time.monotonic() < deadline and is_hold(workload.get_config_content(workload.install)):
         workload.sleep_and_refresh()
         if workload.ready_pods and "readinessProbe" in workload.container:
-            symptom = "it is ready"
+            symptom = "it became ready"
             break
         if any(pod.count_failures(name) for pod in workload.live_pods for name in readers):
             symptom = ""
     stop_workload(workload, run, {})
     if symptom and workload.stop_progress.undoings:
         raise Refusal(
-            "hold-impossible", f"{workload.stop_progress.undoings[-1]} while the hold was tried.", _PAUSE_ADVICE
+            "hold-impossible", f"{workload.stop_progress.undoings[-1]} while the run tested the hold.", _PAUSE_ADVICE
         )
     if symptom:
-        found = f"A pod of {workload.name} was started while {workload.install} was held, and {symptom}."
-        raise Refusal("hold-impossible", found, "Name the file that the service reads in atlasdb_config_path.")
+        found = f"The hold of {workload.install} does not work: a test started a pod of {workload.name}, and {symptom}."
+        raise Refusal("hold-impossible", found, "Set atlasdb_config_path to the file that the service reads.")
 
 
 def _join_names(pods: Collection[str]) -> str:

@@ -29,7 +29,7 @@ from .workload import StopProgress, Workload
 
 _CRASHING_PODS_TO_FAIL = 2
 """How many crash-looping pods fail a start early: what keeps so many from starting is no fault of one."""
-_SEE_LOG_ADVICE = "Fix what the pod's log and events say. If it only starts slowly, raise atlasdb_start_timeout."
+_SEE_LOG_ADVICE = "Fix the error in the pod's log and events. If it only starts slowly, raise atlasdb_start_timeout."
 
 
 def ungate_and_scale_up(workload: Workload, at_least: int) -> bool:
@@ -135,7 +135,7 @@ def _stop_after_config_overwrite(workload: Workload, run: Run) -> Refusal:
         workload.stop_progress = StopProgress()
         offline.stop_workload(workload, run, {}, insists=True)
     found = f"{writer} has rewritten {workload.install} during the start of {workload.name}."
-    return Refusal("config-rewritten", found, "Pause whatever deploys it.")
+    return Refusal("config-rewritten", found, "Pause the tool that deploys this file.")
 
 
 def clean_up_after_start(workload: Workload) -> None:
@@ -151,7 +151,7 @@ def clean_up_after_start(workload: Workload) -> None:
     if needs := describe_chart_needs(workload):
         workload.warnings.append(needs)
     if (former := saved.former.get("strategy")) and get_last_switch_kind(workload) == SWITCHED:
-        with workload.cleaning_up(f"give {workload.name} the strategy {former['type']} back"):
+        with workload.cleaning_up(f"restore the strategy {former['type']} of {workload.name}"):
             if not workload.can_surge:
                 workload.patch_manifest({"strategy": former})
     if saved.switch and not saved.switch.served:
@@ -159,7 +159,7 @@ def clean_up_after_start(workload: Workload) -> None:
         saved = replace(saved, switch=replace(saved.switch, served=True), awaited=awaited)
     with workload.cleaning_up("record that the pods serve"):
         workload.save_state(replace(saved, former={}))
-    with workload.cleaning_up("delete the revision with the scheduling gate, to which no rollout may be undone"):
+    with workload.cleaning_up("delete the revision with the scheduling gate (never use it for 'rollout undo')"):
         if gated := [get_kind_and_name(one) for one in read_revisions(workload) if is_revision_gated(one)]:
             workload.kubectl.delete(gated)
     managers = workload.manifest["metadata"].get("managedFields", [])

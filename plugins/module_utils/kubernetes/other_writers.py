@@ -44,7 +44,7 @@ _RECONCILING_TOOLS = {
     "external-secrets": _ReconcilingTool(
         "External Secrets",
         ("reconcile.external-secrets.io/managed", "reconcile.external-secrets.io/data-hash", "ExternalSecret"),
-        "Scale its controller to 0, since no refresh interval keeps it from undoing an edit",
+        "Scale its controller to 0, because it undoes an edit whatever the refresh interval is",
     ),
     "config-sync": _ReconcilingTool(
         "Config Sync",
@@ -66,7 +66,7 @@ def check_reconcilers_paused(objects: Sequence[ApiObject], paused: Sequence[str]
             if _collect_ownership_markers(manifest["metadata"]).intersection(tool.marks)
         ]
         if marked and name not in paused:
-            found = f"{tool.title} manages {', '.join(marked)}, and would undo what the run does."
+            found = f"{tool.title} manages {', '.join(marked)}, and would undo the run's changes."
             yield Refusal(
                 "workload-managed", found, f"{tool.pause_advice}. Then add {name} to atlasdb_kubernetes_paused."
             )
@@ -84,7 +84,7 @@ def check_owning_operators_paused(manifest: ApiObject, paused: Sequence[str]) ->
         if not is_known and declared.isdisjoint({name, owner["kind"].lower()}):
             ownership = f"{get_kind_and_name(manifest)} belongs to {owner['kind']} {owner['name']}"
             do = f"Pause that operator, or scale it to 0. Then add {name} to atlasdb_kubernetes_paused."
-            yield Refusal("workload-managed", f"{ownership}, whose operator would undo the hold.", do)
+            yield Refusal("workload-managed", f"{ownership}, whose operator would undo the run's changes.", do)
 
 
 def _collect_ownership_markers(metadata: ApiObject) -> set[str]:
@@ -105,4 +105,4 @@ def describe_last_writer(manifest: ApiObject, field: str) -> str:
         and any(f"f:{field}" in part for part in manager.get("fieldsV1", {}).values())
     ]
     last = max(managers, key=lambda manager: manager.get("time", ""), default=None)
-    return f"The field manager {last['manager']}" if last else "Somebody"
+    return f"The field manager {last['manager']}" if last else "Something"

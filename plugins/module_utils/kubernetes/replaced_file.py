@@ -84,8 +84,8 @@ def delete_pods_with_wrong_config(workload: Workload) -> None:
     workload.refresh_if_stale()
     if find_overwrite_time(workload) is not None:
         writer = describe_last_writer(workload.objects[workload.install.source], workload.install.key)
-        found = f"{writer} has rewritten {workload.install} once more."
-        raise Refusal("config-rewritten", found, "Pause whatever deploys it.")
+        found = f"{writer} has overwritten {workload.install} again."
+        raise Refusal("config-rewritten", found, "Pause the tool that deploys this file.")
     restored_at = find_key_write_time(workload, workload.install) or float("inf")
     workload.read_waiting_pods()
     since = workload.saved.replaced_at

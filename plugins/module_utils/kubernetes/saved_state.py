@@ -116,9 +116,7 @@ class SavedState:
             kept = {sha256(content): content for key, content in data.items() if key.startswith(_SAVED_FILE_PREFIX)}
             return replace(saved, kept={**kept, **{needed: kept[needed] for needed in saved.list_referenced_hashes()}})
         except (AttributeError, KeyError, TypeError, ValueError):
-            found = (
-                f"{get_kind_and_name(secret)}, in which runs keep the workload's files, is not as a run has left it."
-            )
+            found = f"{get_kind_and_name(secret)}, where runs save the workload's files, has been damaged or edited."
             raise Refusal("config-changed", found, "Restore that Secret from a backup.") from None
 
     @property

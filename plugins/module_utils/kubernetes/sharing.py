@@ -99,7 +99,7 @@ def check_other_config_readers(workload: Workload, neighbours: Sequence[ApiObjec
 def require_no_other_config_reader(workload: Workload) -> None:
     """Refuse if an active Job, or a pod that belongs to no node of the service, mounts the configuration."""
     if jobs := _find_active_jobs(workload, workload.kubectl.list_objects("jobs.batch,cronjobs.batch")):
-        found = f"{', '.join(jobs)} has the configuration of {workload.name}, and is no longer suspended."
+        found = f"{', '.join(jobs)} mounts the configuration of {workload.name}, and is no longer suspended."
         raise Refusal("hold-impossible", found, _format_suspend_advice(workload, jobs))
     _refuse_foreign_pods(workload, _find_other_pods_with_config(workload, excluded=workload.other_nodes))
 
@@ -121,7 +121,7 @@ def count_ready_pods_sharing_config(workload: Workload, sharing: Sequence[str]) 
 
 def _refuse_foreign_pods(workload: Workload, pods: Sequence[Pod]) -> None:
     if names := ", ".join(sorted(pod.name for pod in pods)):
-        found = f"Pods that are not those of {workload.name} have its configuration, and may run: {names}."
+        found = f"Other pods mount the configuration of {workload.name}, and may be running: {names}."
         raise Refusal("node-still-running", found, "Delete them, without --force, and wait until they are gone.")
 
 
@@ -159,4 +159,4 @@ def _mounts_same_config(workload: Workload, other: ApiObject) -> bool:
 
 def _format_suspend_advice(workload: Workload, jobs: Sequence[str]) -> str:
     command = format_patch_command(workload.kubectl.command, jobs, {"spec": {"suspend": True}})
-    return f"Suspend that until the run is over, which ends the pods of a Job; or let a Job finish. Type: {command}"
+    return f"Let a Job finish, or suspend it (which ends its pods) until the run is over. To suspend, type: {command}"

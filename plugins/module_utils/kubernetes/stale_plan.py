@@ -15,8 +15,8 @@ from ..refusal import Refusal
 from .replaced_file import find_key_write_time
 from .workload import Workload
 
-_WAIT_FOR_PODS_ADVICE = "Wait until all its pods are ready. A new run takes them as they are then."
-_OVERLAP_ADVICE = "If their logs show that both served at once, see 'Several elections' in the runbook."
+_WAIT_FOR_PODS_ADVICE = "Wait until all pods of the workload are ready, and start a new run."
+_OVERLAP_ADVICE = "If the logs show that two pods served at once, see 'Several elections' in the runbook."
 
 
 def warn_if_pods_overlapped(workload: Workload) -> None:
@@ -37,7 +37,7 @@ def warn_if_pods_overlapped(workload: Workload) -> None:
     }
     for (one, (start, end)), (other, (other_start, other_end)) in itertools.combinations(sorted(periods.items()), 2):
         if start < other_end and other_start < end:
-            found = f"Timestamps may have gone back: the embedded {one} and {other} have run at the same time."
+            found = f"Timestamps may have gone back: {one} and {other} both ran with embedded timestamps at once."
             workload.warnings.append(f"{found} {_OVERLAP_ADVICE}")
 
 
@@ -65,7 +65,7 @@ def refuse_if_pods_replaced(workload: Workload, planned: Mapping[str, str]) -> N
     events = workload.kubectl.list_objects("events", "--field-selector=reason=Killing")
     if leaving.keys() <= {event["involvedObject"].get("uid") for event in events}:
         successors = ", ".join(_find_unplanned_pods(workload, planned))
-        found = f"The cluster has replaced {', '.join(sorted(leaving.values()))} since the plan"
+        found = f"Kubernetes has replaced {', '.join(sorted(leaving.values()))} since the plan"
         do = f"{_OVERLAP_ADVICE} {_WAIT_FOR_PODS_ADVICE}" if _has_one_embedded_pod(workload) else _WAIT_FOR_PODS_ADVICE
         raise Refusal("plan-stale", f"{found}, by {successors}." if successors else f"{found}.", do)
 
@@ -81,7 +81,7 @@ def refuse_if_scaled_up_from_one(workload: Workload, planned: Mapping[str, str])
     goes_back = bool(staged and staged.embedded) and not (switch and not switch.served)
     if len(planned) == 1 and new and workload.replicas > 1 and (goes_back or not workload.is_on_timelock):
         found = f"{workload.name} had one pod at the plan, and has {workload.replicas} replicas now."
-        raise Refusal("plan-stale", found, "Find what has scaled it. Without one election, scale it to 1 at once.")
+        raise Refusal("plan-stale", found, "Find what scaled it. Unless its pods elect one leader, scale it to 1 now.")
 
 
 def _find_unplanned_pods(workload: Workload, planned: Mapping[str, str]) -> list[str]:

@@ -22,8 +22,8 @@ _NEIGHBOUR_API_GROUPS = {
 }  # fmt: skip
 """The API groups, by resource, of the objects that may mount a workload's configuration or scale it."""
 _IMMUTABLE_ADVICE = (
-    "The API lets nobody change that. Deploy the workload with a mutable copy under another name: see 'An immutable"
-    " configuration' in docs/kubernetes.md."
+    "Deploy the workload with a mutable copy under another name: see 'An immutable configuration' in"
+    " docs/kubernetes.md."
 )
 
 
@@ -82,14 +82,14 @@ def _check_workload_and_config(workload: Workload, own_objects: Sequence[ApiObje
         if manifest.get("immutable"):
             yield Refusal("config-not-writable", f"{get_kind_and_name(manifest)} is immutable.", _IMMUTABLE_ADVICE)
     if workload.is_paused and workload.is_fully_ready and not workload.saved.hold:
-        found = f"The rollout of {workload.name} is paused. A run would resume it, with all changes that wait."
-        yield Refusal("workload-rollout", found, "Resume it, and let it end.")
+        found = f"The rollout of {workload.name} is paused. A run would resume it, and so deploy all pending changes."
+        yield Refusal("workload-rollout", found, "Resume the rollout, and wait until it has finished.")
     if spec.get("updateStrategy", {}).get("rollingUpdate", {}).get("partition"):
-        found = f"The rollout of {workload.name} has a partition: new pods would not get the gate."
-        yield Refusal("workload-rollout", found, "Set the partition to 0, and let the rollout end.")
+        found = f"The rollout of {workload.name} has a partition, so new pods would lack the run's scheduling gate."
+        yield Refusal("workload-rollout", found, "Set the partition to 0, and let the rollout finish.")
     if spec.get("persistentVolumeClaimRetentionPolicy", {}).get("whenScaled") == "Delete":
-        found = f"The cluster would delete the volumes of {workload.name} when it is scaled to 0."
-        yield Refusal("workload-unsupported", found, "Set whenScaled to Retain for the time of the run.")
+        found = f"Kubernetes would delete the volumes of {workload.name} when the run scales it to 0."
+        yield Refusal("workload-unsupported", found, "Set whenScaled to Retain until the run has ended.")
     if workload.settings.has_checker:
         found = "atlasdb_validate_command cannot be run in a pod."
         yield Refusal("workload-unsupported", found, "Unset it for this service.")
@@ -123,4 +123,6 @@ def _check_permissions(workload: Workload) -> Iterator[Refusal]:
         " ".join(right).strip() for right, may in zip(wanted, workload.kubectl.query_permissions(requests)) if not may
     ]
     if missing:
-        yield Refusal("workload-denied", f"In the namespace {namespace}, the login may not: {'; '.join(missing)}.")
+        yield Refusal(
+            "workload-denied", f"In the namespace {namespace}, your Kubernetes login may not: {'; '.join(missing)}."
+        )

@@ -64,8 +64,8 @@ def switch_to_staged_config(workload: Workload, run: Run, inspected: Files | Non
     group = _stop_again_before_switch(workload, run)
     staged = workload.saved.staged
     if staged is None or staged.source != workload.original_config_hashes:
-        found = f"No new configuration is staged for the files that {workload.name} has now."
-        raise Refusal("config-changed", found, "Nothing is to be fixed: the next run stages it anew.")
+        found = f"The run has prepared no new configuration for the current files of {workload.name}."
+        raise Refusal("config-changed", found, "Nothing needs fixing: the next run prepares it again.")
     require_permit(permit, run.guard, staged.new.install, STAGED)
     earlier = workload.saved.switch
     leaves_embedded = not (staged.embedded or staged.from_timelock)
@@ -91,8 +91,8 @@ def _stop_again_before_switch(workload: Workload, run: Run) -> list[Workload]:
     for member in group:
         offline.require_held(member)
         if workload.siblings and not (member.saved.stopped and member.is_hold_intact and not _has_new_pod(member)):
-            found = f"The hold of {member.name} is undone again and again."
-            raise RetryableRefusal("hold-impossible", found, "Pause whatever deploys it.")
+            found = f"Something keeps undoing the hold of {member.name}."
+            raise RetryableRefusal("hold-impossible", found, "Pause the tool that deploys this workload.")
     require_no_job_pod(workload)
     return group
 
@@ -112,7 +112,7 @@ def _repair_drifted_config(workload: Workload, run: Run, inspected: Files, permi
         workload.saved = workload.saved.copy_without_hold()
         return
     if inspected != workload.current_config_hashes:
-        found = f"The configuration of {workload.name} is not what it was when this run looked at it."
+        found = f"The configuration of {workload.name} has changed since the run read it."
         raise Refusal("config-changed", found)
     if staged is None or staged.source != inspected or staged.embedded or staged.from_timelock:
         return
@@ -120,7 +120,7 @@ def _repair_drifted_config(workload: Workload, run: Run, inspected: Files, permi
     for member in (workload, *refresh_config_siblings(workload)):
         earlier, replaced_at = member.saved.switch, find_overwrite_time(member)
         if earlier is None or replaced_at is None:
-            raise Refusal("plan-stale", f"{member.name} has changed since this run looked at its pods.")
+            raise Refusal("plan-stale", f"{member.name} has changed since the run checked its pods.")
         restored = Switch(
             SWITCHED, run.run_id, earlier.hold, before=inspected, new=staged.new, embedded=inspected,
             deployed=inspected, replicas=member.replicas,
@@ -157,8 +157,8 @@ def _require_config_not_switched(workload: Workload, allow_timelock: bool) -> No
     if get_last_switch_kind(workload) in (SWITCHED, REVERSED if allow_timelock else SWITCHED) and (
         workload.is_gated or not allow_timelock
     ):
-        found = f"{workload.install} is the new configuration, which a run has switched in."
-        raise Refusal("config-mixed-active", found, "Leave that file, and start no pod by hand.")
+        found = f"{workload.install} already has the new configuration, so it cannot be restored."
+        raise Refusal("config-mixed-active", found, "Do not change that file, and start no pod by hand.")
 
 
 def _refuse_if_sole_pod_may_still_run(workload: Workload, allow_timelock: bool) -> None:
@@ -175,7 +175,7 @@ def _refuse_if_sole_pod_may_still_run(workload: Workload, allow_timelock: bool) 
         and held.replicas == 1
         and not (allow_timelock or workload.siblings or workload.settings.accept_unproven)
     ):
-        found = f"{', '.join(leaving)} is not seen to have ended, and a second pod would issue the same timestamps."
+        found = f"{', '.join(leaving)} may still be running, and a second pod would issue the same timestamps."
         raise Refusal("node-still-running", found, offline.LOST_POD_ADVICE)
     workload.prune_awaited_pods()
 
@@ -185,11 +185,11 @@ def prove_configured(workload: Workload) -> dict[str, Any]:
     workload.refresh_if_stale()
     how = get_last_switch_kind(workload)
     if how not in (SWITCHED, REVERSED) or not workload.is_gated:
-        found = f"{workload.name} does not have the file and the gate that the run has given it."
-        raise Refusal("proof-missing", found, "Pause whatever deploys it.")
+        found = f"{workload.name} has lost the configuration file or the scheduling gate that the run gave it."
+        raise Refusal("proof-missing", found, "Pause the tool that deploys this workload.")
     offline.require_pods_ended(workload)
     offline.require_replica_sets_gated(workload)
-    detail = f"{workload.install} is what a run has switched in, and new pods are gated"
+    detail = f"{workload.install} has the new configuration, and new pods are gated"
     return {"kind": "configured", "how": how, "seen_before": workload.has_or_had_pods, "detail": detail}
 
 

@@ -54,7 +54,7 @@ class ConfigTemplateFinder:
         if named := self._named.get(path):
             if candidates := [writer for writer in writers if _is_configmap_or_secret_file(spec, writer, named)]:
                 return named, candidates[0]
-            found = f"The init container {names} has no {named} from a ConfigMap or a Secret."
+            found = f"The init container {names} does not mount {named} from a ConfigMap or a Secret."
             raise Refusal("config-missing", found, "Correct atlasdb_kubernetes_templates.")
         files = {file: writer for writer in writers for file in _find_files_named_in_command(spec, writer)}
         if len(likely := _find_similarly_named_files(files, path)) != 1:
@@ -66,8 +66,8 @@ class ConfigTemplateFinder:
         if likely:
             found += f", and its template may be any of {', '.join(likely)}."
             raise Refusal("config-not-writable", found, _NAME_TEMPLATE_ADVICE.format(path=path))
-        found += ", and has no template from a ConfigMap or a Secret that the login may read."
-        raise Refusal("config-not-writable", found, "Mount the template from one, and let the login read it.")
+        found += ", but mounts no template from a ConfigMap or a Secret that your Kubernetes login may read."
+        raise Refusal("config-not-writable", found, "Mount the template that way, and let the login read it.")
 
     def _list_mounted_files(self, spec: ApiObject, container: ApiObject) -> Iterator[str]:
         """Yield the path of each file that the ``container`` has from a ConfigMap or a Secret."""

@@ -39,8 +39,8 @@ _REMOVE_FINALIZER = {"metadata": {"$deleteFromPrimitiveList/finalizers": [GATE_A
 _WORKLOAD_NAME_PATTERN = re.compile(r"(deployment|statefulset)/[a-z0-9][a-z0-9.-]*")
 _WRONG_NAME_ADVICE = "Correct atlasdb_service_unit, atlasdb_kubernetes_namespace or atlasdb_kubernetes_context."
 _REDEPLOY_ADVICE = (
-    "Deploy it again once those pods have ended. If it is gone for good, see docs/kubernetes.md for how its pods lose"
-    " their finalizers."
+    "Deploy the workload again once those pods have ended. If it was deleted for good, the playbook repair removes"
+    " the finalizers."
 )
 _LOG_OF_ONE_ATTEMPT = ("--since=90s", "--tail=-1", "--limit-bytes=10000000")
 """A waiting client may need a minute for one attempt, and logs thousands of lines meanwhile."""
@@ -114,8 +114,8 @@ class Workload:
     def __init__(self, settings: WorkloadSettings, run: Run | None, check_mode: bool, runner: CommandRunner) -> None:
         self.settings, self.name = settings, settings.unit.lower()
         if not _WORKLOAD_NAME_PATTERN.fullmatch(self.name):
-            found = f"atlasdb_service_unit is {settings.unit}, and neither deployment/NAME nor statefulset/NAME."
-            do = "Correct it. A Job or a CronJob needs no host in the inventory: it moves along while it is suspended."
+            found = f"atlasdb_service_unit is {settings.unit}, but must be deployment/NAME or statefulset/NAME."
+            do = "Correct it. A Job or a CronJob needs no host in the inventory: suspend it during the run."
             raise Refusal("workload-unsupported", found, do)
         self.kubectl = Kubectl(settings.context, settings.namespace, check_mode, runner)
         self.state_secret = get_state_secret_name(self.name)
@@ -191,8 +191,8 @@ class Workload:
             raise self._build_not_found_refusal()
         self.manifest = self.objects[self.name]
         if self.settings.uid not in ("", uid := self.manifest["metadata"]["uid"]):
-            found = f"{self.name} is not the one that this run has planned: its UID is {uid}, not {self.settings.uid}."
-            raise Refusal("plan-stale", found, "Find out who has replaced it. A new run takes it as it is then.")
+            found = f"{self.name} was recreated after the plan: its UID is {uid}, not {self.settings.uid}."
+            raise Refusal("plan-stale", found, "Find out who replaced it, and then start a new run.")
         paths = [posixpath.normpath(path) for path in (self.settings.path, self.settings.runtime_path) if path]
         self.container = find_service_container(self.pod_spec, paths[0], self.settings.container)
         possible = {path: self.templates.find_source_keys(self.pod_spec, self.container, path) for path in paths}
@@ -211,7 +211,7 @@ class Workload:
         found = f"There is no {self.name} in {where}."
         if kept := ", ".join(pod.name for pod in self.pods if pod.has_finalizer):
             return WorkloadNotFound(
-                "probe-blind", f"{found} The finalizer of a run still keeps {kept}.", _REDEPLOY_ADVICE
+                "probe-blind", f"{found} A run's finalizer still blocks the deletion of {kept}.", _REDEPLOY_ADVICE
             )
         return WorkloadNotFound("probe-blind", found, _WRONG_NAME_ADVICE)
 
@@ -276,9 +276,9 @@ class Workload:
         if self.is_paused:
             return None
         if not self.is_generation_observed:
-            return "its controller has not seen its last change"
+            return "Kubernetes has not yet processed its last change"
         updated, total = (self.manifest["status"].get(count, 0) for count in ("updatedReplicas", "replicas"))
-        return f"{updated} of its {total} pods have its latest template" if updated < total else None
+        return f"{updated} of its {total} pods have the latest pod template" if updated < total else None
 
     @property
     def replicas_before_stop(self) -> int:
@@ -514,7 +514,8 @@ class Workload:
             self._patch_pods(pods, _REMOVE_FINALIZER)
         except Refusal as refusal:
             command = format_patch_command(self.kubectl.command, [pod.name for pod in pods], _REMOVE_FINALIZER)
-            do = f"{refusal.do} Then remove the run's finalizer: {command}"
+            why = ", which blocks the StatefulSet's next pod" if self.name.startswith("statefulset/") else ""
+            do = f"{refusal.do} Then remove the run's finalizer{why}: {command}"
             raise type(refusal)(refusal.code, refusal.found, do) from None
 
     def require_finalizer_removable(self) -> None:
@@ -527,7 +528,7 @@ class Workload:
     def release_pods(self) -> None:
         """Let the pods leave the API. A failure is only a warning, unless a StatefulSet needs such a pod's name."""
         is_needed = self.manifest["kind"] == "StatefulSet" and any(pod.is_terminating for pod in self.pods)
-        with contextlib.nullcontext() if is_needed else self.cleaning_up("let the old pods go"):
+        with contextlib.nullcontext() if is_needed else self.cleaning_up("remove the old pods"):
             self.remove_finalizers_and_killed_pods()
 
     @contextlib.contextmanager

@@ -57,5 +57,5 @@ def _find_bind_error(address: str) -> str | None:
     except OSError as error:
         return error.strerror
     except ValueError:
-        return "it is no host name"
+        return "it is not a valid host name"
     return None

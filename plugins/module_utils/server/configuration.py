@@ -91,7 +91,7 @@ def _http(cluster: dict, member: str, password: str) -> dict:
 def _port(member: str) -> int:
     host, _colon, port = member.rpartition(":")
     if not _HOST.fullmatch(host) or not re.fullmatch("[0-9]{1,5}", port) or not 0 < int(port) < 65536:
-        raise Refusal("server-config-invalid", f"The member {member!r} is not of the form HOST:PORT.")
+        raise Refusal("server-config-invalid", f"The server address {member!r} is not of the form HOST:PORT.")
     return int(port)
 
 
@@ -100,21 +100,21 @@ def _require_members(cluster: dict, member: str) -> None:
     for one in members:
         _port(one)
     if len(set(members)) != len(members):
-        raise Refusal("server-config-invalid", f"A member is named twice: {', '.join(sorted(members))}.")
+        raise Refusal("server-config-invalid", f"A server is listed twice: {', '.join(sorted(members))}.")
     if member not in members:
-        raise Refusal("server-config-invalid", f"{member} is not among the members {', '.join(members)}.")
+        raise Refusal("server-config-invalid", f"{member} is not among the cluster's servers {', '.join(members)}.")
     if len(members) < SMALLEST_CLUSTER and not cluster["dangerous_topology"]:
         raise Refusal(
             "server-config-invalid",
-            f"The cluster has {len(members)} member{'s' if len(members) > 1 else ''}, and TimeLock does not start with "
-            f"fewer than {SMALLEST_CLUSTER}: one that fails would take it out of service.",
+            f"The cluster has {len(members)} server{'s' if len(members) > 1 else ''}. TimeLock does not start with"
+            f" fewer than {SMALLEST_CLUSTER}, because one failure would then stop the cluster.",
             "Put three servers into the group timelock_servers. For a lab, set timelock_server_dangerous_topology.",
         )
     if len(members) > 1 and not cluster["tls"]:
         raise Refusal(
             "server-tls-missing",
-            f"The cluster has {len(members)} members and no key store, and TimeLock does not start without one:"
-            " its servers reach each other by TLS alone.",
+            f"The cluster has {len(members)} servers and no key store. TimeLock does not start without one, because"
+            " its servers reach each other only over TLS.",
         )
 
 
@@ -127,12 +127,12 @@ def _require_directories(cluster: dict) -> None:
         if temporary and _overlap(path, temporary):
             raise Refusal(
                 "server-config-invalid",
-                f"The directory {path} would hold, or lie in, {temporary}, which TimeLock's launcher makes before each "
-                "start. A new server would take it for its data, and not start.",
+                f"The directory {path} overlaps {temporary}, which TimeLock's launcher creates before each start. A"
+                " new server would mistake that for existing data, and not start.",
             )
     if _overlap(data, sqlite):
         raise Refusal(
-            "server-config-invalid", f"The directories {data} and {sqlite} are the same, or one lies in the other."
+            "server-config-invalid", f"The directories {data} and {sqlite} are the same, or one contains the other."
         )
 
 
@@ -154,8 +154,7 @@ def _merged(made: dict, own: dict, place: str) -> dict:
             raise Refusal(
                 "server-config-invalid",
                 f"timelock_server_settings sets {where}, which the role writes itself.",
-                "Take that key out of timelock_server_settings; the role has a variable for whatever may be"
-                " chosen there.",
+                "Remove that key from timelock_server_settings. If it may be changed, the role has a variable for it.",
             )
     return result
 
@@ -164,8 +163,8 @@ def _require_harmless(key, value, where: str) -> None:
     if key in _SWITCHES_OFF_CHECKS:
         raise Refusal(
             "server-config-invalid",
-            f"timelock_server_settings sets {where}, which switches off a check that a server makes at its start.",
-            "Take that key out of timelock_server_settings. If TimeLock refuses to start, find out why first.",
+            f"timelock_server_settings sets {where}, which disables one of TimeLock's startup checks.",
+            "Remove that key from timelock_server_settings. If TimeLock refuses to start, find out why first.",
         )
     if isinstance(value, dict):
         for inner, one in value.items():

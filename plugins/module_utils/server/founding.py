@@ -37,9 +37,7 @@ def founding(nodes: list[dict], members: list[str]) -> dict:
             _require_untouched(node)
             if begun or not unfinished:
                 others = ", ".join(other["name"] for other in nodes if other["record"])
-                raise _lost(
-                    node, f"has no data and no record of this cluster, which it belongs to by the record of {others}"
-                )
+                raise _lost(node, f"has no data and no record of this cluster, but is a member according to {others}")
             _require_never_configured(node)
         elif node["record"]["state"] == FOUNDING and unfinished:
             _require_founding(node)
@@ -57,8 +55,8 @@ def _require_one_cluster(nodes: list[dict]) -> None:
         if node["record"]["cluster"] != nodes[0]["record"]["cluster"]:
             raise Refusal(
                 "server-clusters-differ",
-                f"{nodes[0]['name']} and {node['name']} were bootstrapped as servers of two clusters, "
-                f"{nodes[0]['record']['cluster']} and {node['record']['cluster']}.",
+                f"{nodes[0]['name']} and {node['name']} were bootstrapped as servers of different clusters,"
+                f" {nodes[0]['record']['cluster']} and {node['record']['cluster']}.",
             )
 
 
@@ -83,7 +81,7 @@ def _require_untouched(node: dict) -> None:
             )
     if node["paxos"] == EMPTY:
         raise Refusal(
-            "server-data-precreated", f"{node['name']} has the empty directory {node['paxos_directory']} already."
+            "server-data-precreated", f"{node['name']} already has an empty data directory, {node['paxos_directory']}."
         )
 
 
@@ -99,8 +97,8 @@ def _require_never_configured(node: dict) -> None:
 
 
 _MOUNT_IT = (
-    "Check whether its volume is mounted. A new cluster would issue every timestamp again. Only if no client is"
-    " left that ever used these addresses, remove those files."
+    "Check whether the server's data volume is mounted. A new cluster would issue every timestamp again. Remove those"
+    " files only if no remaining client has ever used these servers."
 )
 
 
@@ -108,7 +106,7 @@ def _require_founding(node: dict) -> None:
     """Check the directories of a server that is to start as new, or already has."""
     if node["paxos"] == EMPTY:
         raise Refusal(
-            "server-data-precreated", f"{node['name']} has the empty directory {node['paxos_directory']} already."
+            "server-data-precreated", f"{node['name']} already has an empty data directory, {node['paxos_directory']}."
         )
     if node["paxos"] == ABSENT and node["sqlite"] == PRESENT:
         raise _lost(node, f"has data in {node['sqlite_directory']} and none in {node['paxos_directory']}")
@@ -120,7 +118,7 @@ def _require_kept(node: dict) -> None:
     needs_sqlite = version is None or server_version(version) >= SQLITE_COUNTS
     for directory, needed in (("paxos", True), ("sqlite", needs_sqlite)):
         if needed and node[directory] != PRESENT:
-            raise _lost(node, f"has started before, and {node[f'{directory}_directory']} is {node[directory]}")
+            raise _lost(node, f"has started before, but {node[f'{directory}_directory']} is {node[directory]}")
 
 
 def _lost(node: dict, found: str) -> Refusal:

@@ -15,8 +15,8 @@ from .record import SERVING
 
 _START_TIMEOUT = "timelock_server_start_timeout"
 _DOES_NOT_LISTEN = (
-    "Look at the logs of the servers that do not listen: journalctl for their unit, and var/log in their root. If they"
-    f" were still starting, raise {_START_TIMEOUT}."
+    "Read the logs of the servers that do not listen: journalctl for their unit, and var/log in timelock_server_root."
+    f" If they were still starting, raise {_START_TIMEOUT}."
 )
 
 
@@ -43,7 +43,7 @@ def answers(name: str, url: str, cluster: dict) -> None:
     _require_success(cluster, f"{name} was started")
     node = next(node for node in cluster["nodes"] if node["url"] == url)
     if not node["reachable"]:
-        raise Refusal("server-not-serving", f"{name} was started, and {url} {node['error']}.", _remedy(node))
+        raise Refusal("server-not-serving", f"{name} was started, but {url} {node['error']}.", _remedy(node))
 
 
 def package(found: dict, checksum: str, version: str) -> None:
@@ -67,26 +67,26 @@ def outdated(look: dict, version: str, differs: bool) -> list[str]:
     ``differs``: its configuration, stores or unit are to be written.
     """
     record = look["record"] or {}
-    reasons = [f"{path} is not as it was at its start" for path in look["changed_files"]]
+    reasons = [f"{path} has changed since the server's start" for path in look["changed_files"]]
     if differs:
-        reasons.append("its configuration, stores or unit differ from what they are to be")
+        reasons.append("its configuration, key store, trust store or unit must change")
     if record.get("state") != SERVING:
-        reasons.append("it was not seen yet to keep its timestamps over a restart")
+        reasons.append("no run has yet checked that it keeps its timestamps over a restart")
     if record.get("version") != version or look["version"] != version:
         reasons.append(f"it was last started with version {record.get('version')}")
     if not look["listening"]:
-        reasons.append("it does not run")
+        reasons.append("it is not running")
     return reasons
 
 
 def increased(before: str, cluster: dict) -> str:
     """The fresh timestamp of ``cluster``, a result of timelock_info, if it is above ``before``."""
-    _require_success(cluster, "No fresh timestamp")
+    _require_success(cluster, "TimeLock issued no fresh timestamp")
     fresh = int(cluster["fresh_timestamp"])
     if fresh <= int(before):
         raise Refusal(
             "timelock-went-backwards",
-            f"TimeLock's fresh timestamp is {fresh}, but it has issued the timestamp {before} before.",
+            f"TimeLock's fresh timestamp is {fresh}, but it had already issued {before}.",
         )
     return str(fresh)
 
@@ -96,14 +96,14 @@ def proved(before: str, cluster: dict) -> str:
     fresh = increased(before, cluster)
     silent = [node["url"] for node in cluster["nodes"] if not node["reachable"]]
     if silent:
-        raise Refusal("server-not-serving", f"{', '.join(silent)} do not answer.")
+        raise Refusal("server-not-serving", f"These TimeLock servers do not answer: {', '.join(silent)}.")
     apart = [
-        f"{node['url']} says {node['leader_seen'] or 'none'}"
+        f"{node['url']} reports the leader {node['leader_seen'] or 'none'}"
         for node in cluster["nodes"]
         if node["leader_seen"] != cluster["leader"]
     ]
     if apart:
-        raise Refusal("timelock-clusters-differ", f"{cluster['leader']} leads, but {' and '.join(apart)}.")
+        raise Refusal("timelock-clusters-differ", f"{cluster['leader']} is the leader, but {' and '.join(apart)}.")
     return fresh
 
 
@@ -117,13 +117,13 @@ def bootstrapped(looks: dict[str, dict]) -> None:
     states = "; ".join(f"{name} {_left_with(look)}" for name, look in looks.items())
     found = f"The bootstrap of the cluster is not finished: {states}."
     if any(look.get("configured_as_new") and look["paxos"] == PRESENT for look in looks.values()):
-        found += " A server with data and is-new-service: true does not come back by itself after a crash or a boot."
+        found += " A server with data and is-new-service: true does not start again after a crash or a reboot."
     raise Refusal("server-bootstrap-unfinished", found)
 
 
 def _left_with(look: dict) -> str:
     if "listening" not in look:
-        return "could not be looked at"
+        return "could not be checked"
     data = "data" if look["paxos"] == PRESENT else "no data"
     as_new = " and is-new-service: true" if look["configured_as_new"] else ""
     return f"is {'up' if look['listening'] else 'down'}, with {data}{as_new}"

@@ -24,7 +24,7 @@ from .record import write
 LOCK_FILE_NAME = "run.json"
 """The name of the lock file in the server's root. It stays after a release: its epoch shows whether a run came between.
 """
-LOCK_SUBJECT = "The cluster of TimeLock's servers"
+LOCK_SUBJECT = "The TimeLock cluster"
 
 
 def read_lock(root: str) -> HandoverRecord:
@@ -40,7 +40,7 @@ def read_lock(root: str) -> HandoverRecord:
     except FileNotFoundError:
         return HandoverRecord(0, None, {})
     except (ValueError, TypeError, KeyError):
-        raise ValueError(f"{path} is not what this collection wrote: whether a run is at work is unknown.") from None
+        raise ValueError(f"The lock file {path} is damaged, so it is unknown whether another run is active.") from None
 
 
 def take_lock(root: str, holder: RunLockHolder, take_over: str | None, planned: int | None, check_mode: bool) -> bool:
@@ -65,7 +65,7 @@ def require_lock(root: str, run_id: str) -> None:
     holder = read_lock(root).holder
     if not _is_held_by_run(holder, run_id):
         raise Refusal(
-            "operator-lock-lost", f"{LOCK_SUBJECT} is not held by run {run_id} any more, but by {describe(holder)}."
+            "operator-lock-lost", f"{LOCK_SUBJECT} is no longer locked by run {run_id}, but by {describe(holder)}."
         )
 
 

@@ -43,9 +43,9 @@ def require_java_home(server: str, home: str) -> None:
     if not _JAVA_HOME.fullmatch(home):
         raise Refusal(
             "server-config-invalid",
-            f"The launcher of TimeLock starts no Java from {home!r}, which {server} has: it takes nothing but letters, "
-            "digits, dots, underscores and dashes.",
-            "Make a link to that folder with such a name, and set timelock_server_java_home to the link.",
+            f"TimeLock's launcher rejects the Java path {home!r} on {server}: it allows only letters, digits, dots,"
+            " underscores and dashes.",
+            "Create a symbolic link to that folder with such a name, and set timelock_server_java_home to the link.",
         )
 
 
@@ -84,7 +84,7 @@ def plan(
             "server-config-invalid",
             f"timelock_context_path is {cluster['context_path']}, but the servers that this role installs have"
             " no context path.",
-            "Take timelock_context_path out, for the servers and for their clients.",
+            "Remove timelock_context_path, for the servers and for their clients.",
         )
     require_trusted(cluster["version"], accept_old)
     require_plain(installation["names"], installation["folders"])
@@ -138,8 +138,8 @@ def _open_admin_ports(nodes: list[dict], port: int) -> list[str]:
     where = ", ".join(f"{node['name']} ({node['admin']['address']})" for node in kept)
     return [
         f"The admin port {port} stays open to other hosts, without TLS or a login, on {where}. Set"
-        f" timelock_server_admin_address to {LOOPBACK} to close it by a rolling restart, or to the address that it has"
-        " to keep it without this warning."
+        f" timelock_server_admin_address to {LOOPBACK} to close it (a rolling restart), or to its current address to"
+        " silence this warning."
     ]
 
 
@@ -149,7 +149,7 @@ def _require_silent(new: list[dict]) -> None:
         if node["listening"]:
             raise Refusal(
                 "server-data-unknown",
-                f"Something listens at {node['member']} already, and {node['name']} has no data of this cluster.",
+                f"A process already listens at {node['member']}, but {node['name']} has no data of this cluster.",
             )
 
 
@@ -165,7 +165,8 @@ def _require_package(node: dict, version: str, package: dict) -> None:
     if installed is None and not (package["distribution"] and _CHECKSUM.match(package["checksum"])):
         raise Refusal(
             "server-package",
-            f"{node['name']} does not have version {version}, and no package with its checksum (sha256:HEX) is named.",
+            f"{node['name']} does not have version {version}, and timelock_server_distribution or"
+            " timelock_server_checksum (sha256:HEX) is not set.",
         )
 
 
@@ -181,7 +182,7 @@ def _version(node: dict) -> str | None:
 
 
 def _line(node: dict, new: list[str], step: str, version: str) -> str:
-    state = node["record"]["state"] if node["record"] else "nothing"
+    state = node["record"]["state"] if node["record"] else "not installed"
     if node["name"] in new:
         do = f"install TimeLock {version}, start as new"
     elif step == "none":

@@ -20,7 +20,7 @@ FOUNDED = "founded"
 SERVING = "serving"
 """All servers have started, and this one was seen to keep its timestamps over a restart."""
 
-_ONE_AT_A_TIME = "This step changed nothing. Let the other run on these servers end first."
+_ONE_AT_A_TIME = "This step changed nothing. Wait until the other run on these servers has ended."
 
 
 def read(root: str) -> dict | None:
@@ -34,7 +34,7 @@ def read(root: str) -> dict | None:
     except ValueError:
         record = {}
     if not isinstance(record, dict) or not {"state", "cluster", "members", "version"} <= set(record):
-        raise ValueError(f"{path} is not what this collection wrote: how far the server has come is unknown.")
+        raise ValueError(f"The record {path} is damaged, so the server's state is unknown.")
     return record
 
 
@@ -49,7 +49,7 @@ def renewed(before: dict | None, wanted: dict) -> dict:
             f" {_ONE_AT_A_TIME}"
         )
     if before and before["state"] != FOUNDING and wanted["state"] == FOUNDING:
-        raise ValueError(f"Another run has started this server since this one looked. {_ONE_AT_A_TIME}")
+        raise ValueError(f"Another run has started this server since this run checked it. {_ONE_AT_A_TIME}")
     after = {**(before or {}), **{key: wanted[key] for key in ("state", "cluster", "members", "version")}}
     if wanted["state"] == SERVING:
         after.update(fresh=wanted["fresh"], files=fingerprints(wanted["files"]))

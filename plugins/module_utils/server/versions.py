@@ -24,20 +24,20 @@ SQLITE_COUNTS = (0, 224, 2)
 CLUSTER_IN_RUNTIME = (0, 409, 0)
 
 _NOT_BELOW = (
-    ((0, 218, 4), "from there on the logs move to SQLite, which an older server does not read"),
-    (SQLITE_COUNTS, "an older server would go on from files that no longer grow, and issue timestamps again"),
-    ((0, 253, 1), "its next start after an upgrade would fail, since files and SQLite then disagree"),
-    ((0, 370, 0), "below it a race can issue the same timestamps twice"),
-    (ISSUES_ONCE, "below it a race can issue the same timestamps twice"),
-    ((0, 979, 0), "below it a leader can answer mostly 503"),
-    ((0, 1000, 0), "below it a namespace can be unusable until the next election"),
+    ((0, 218, 4), "that version moves the Paxos logs to SQLite, which an older server does not read"),
+    (SQLITE_COUNTS, "an older server would continue from outdated files, and issue timestamps again"),
+    ((0, 253, 1), "the server would not start after the next upgrade, because its files and SQLite would disagree"),
+    ((0, 370, 0), "older versions can issue the same timestamps twice"),
+    (ISSUES_ONCE, "older versions can issue the same timestamps twice"),
+    ((0, 979, 0), "in older versions a leader can answer most requests with 503"),
+    ((0, 1000, 0), "in older versions a namespace can be unusable until the next election"),
 )
 
 
 def server_version(text: str) -> tuple:
     """The three numbers of a TimeLock version. Raises Refusal ``config-version-unknown``."""
     if isinstance(text, str) and text.startswith(PACKAGED):
-        found = f"{text} is a version of Palantir's TimeLock package, which does not tell the format of its files."
+        found = f"{text} is a version of Palantir's TimeLock package, which does not determine the format of its files."
         do = "Set timelock_server_version to the AtlasDB version in the name of the package's atlasdb-client jar."
         raise Refusal("config-version-unknown", found, do)
     return parse_version(text, of="TimeLock")
@@ -71,7 +71,7 @@ def change(before: str | None, after: str) -> str:
     for limit, why in reversed(_NOT_BELOW):
         if to < limit <= since:
             crossed = ".".join(map(str, limit))
-            raise Refusal("server-downgrade", f"From TimeLock {before} to {after} crosses {crossed}: {why}.")
+            raise Refusal("server-downgrade", f"The downgrade from {before} to {after} crosses {crossed}: {why}.")
     if to == since:
         return "none"
     return "upgrade" if to > since else "downgrade"

@@ -129,7 +129,7 @@ class TimeLock:
         nodes = self._describe(answers)
         _require_distinct(nodes)
         if len(leaders) > 1:
-            raise Refusal("timelock-many-leaders", f"{' and '.join(leaders)} call themselves leader.")
+            raise Refusal("timelock-many-leaders", f"{' and '.join(leaders)} each claim to be the leader.")
         return nodes
 
     def namespaces(self) -> list[str]:
@@ -182,8 +182,8 @@ class TimeLock:
         if len(pongs) > 1:
             raise Refusal(
                 "timelock-clusters-differ",
-                f"Several servers lead namespace {namespace} at once, each with a quorum of its own, or are one server "
-                f"under several names: {_words(pongs)}.",
+                f"Several TimeLock servers answer as leader of namespace {namespace}. They are separate clusters, or"
+                f" one server under several names: {_words(pongs)}.",
             )
         self._leader = pongs[0].server
         return {"leader": self._leader.url, "answers": [self._reported(answer) for answer in answers]}
@@ -199,12 +199,14 @@ class TimeLock:
         before = self._highest.get(namespace)
         if before is not None and number <= before:
             raise Refusal(
-                "timelock-went-backwards", f"Namespace {namespace} gave the fresh timestamp {number} after {before}."
+                "timelock-went-backwards",
+                f"TimeLock issued the timestamp {number} after {before} in namespace {namespace}.",
             )
         if not 0 < number <= LARGEST_BOUND:
             raise Refusal(
                 "bound-out-of-range",
-                f"Namespace {namespace} gave the fresh timestamp {number}, which is not from 1 to {LARGEST_BOUND}.",
+                f"TimeLock issued the timestamp {number} in namespace {namespace}, outside the range 1 to"
+                f" {LARGEST_BOUND}.",
             )
         self._highest[namespace] = number
         return number
@@ -218,7 +220,8 @@ class TimeLock:
         """
         if not 0 <= timestamp <= LARGEST_BOUND:
             raise Refusal(
-                "bound-out-of-range", f"A fast-forward to {timestamp} is refused; the largest is {LARGEST_BOUND}."
+                "bound-out-of-range",
+                f"TimeLock cannot be fast-forwarded to {timestamp}: the maximum is {LARGEST_BOUND}.",
             )
         path = f"/{require_namespace(namespace)}/timestamp-management/fast-forward?currentTimestamp={timestamp:d}"
         self._ask_leader(namespace, transport.Request("POST", path, 204, transport.parse_nothing))
@@ -342,11 +345,11 @@ class TimeLock:
             if answer.target and find_listed(self.servers, answer.target) is None:
                 raise Refusal(
                     "timelock-clusters-differ",
-                    f"{answer.server.url} {answer.words}, which is not in the list: {', '.join(self.urls)}.",
+                    f"{answer.server.url} {answer.words}, which is not in the server list: {', '.join(self.urls)}.",
                 )
 
     def _below_quorum(self, answers: list[transport.Answer]) -> Refusal:
-        found = f"No quorum of {self.quorum} of {len(self.servers)} servers answers: {_words(answers)}."
+        found = f"Fewer than {self.quorum} of {len(self.servers)} TimeLock servers answer: {_words(answers)}."
         silent = [answer.server for answer in answers if answer.kind == transport.SILENT]
         refusal = Refusal(
             choose_no_quorum_error_code(answers),
@@ -358,7 +361,7 @@ class TimeLock:
 
     def _no_answer(self, namespace: str, answers: list[transport.Answer]) -> Refusal:
         """The refusal that says why no server served ``namespace`` in time. Its diagnosis creates nothing."""
-        found = f"No server served namespace {namespace} in time: {_words(answers)}."
+        found = f"No TimeLock server served namespace {namespace} in time: {_words(answers)}."
         listing = [
             answer.value for answer in self._ask_all(_NAMESPACES, self._whole) if answer.kind == transport.ANSWERED
         ]
@@ -374,12 +377,12 @@ class TimeLock:
             return self._below_quorum(answers)
         leaders = _leaders(pings)
         if len(leaders) > 1:
-            return Refusal("timelock-many-leaders", f"{found} {' and '.join(leaders)} call themselves leader.")
+            return Refusal("timelock-many-leaders", f"{found} {' and '.join(leaders)} each claim to be the leader.")
         may_lead = {answer.server for answer in pings if answer.value is not False}
         silenced = [answer.kind == transport.NOT_LEADING for answer in answers if answer.server in may_lead]
         if absent and silenced and all(silenced):
             return Refusal("timelock-client-limit", f"{found} The leader did not create the namespace.")
-        found = f"{found} {' and '.join(leaders) or 'No server'} claims to lead."
+        found = f"{found} {' and '.join(leaders) or 'No server'} claims to be the leader."
         return Refusal("timelock-no-leader", found, SLOW_SERVER_REMEDY if any(map(has_timed_out, answers)) else None)
 
 
@@ -389,7 +392,7 @@ def _require_distinct(nodes: list[ServerState]) -> None:
         if node["uuid"] in seen:
             raise Refusal(
                 "timelock-clusters-differ",
-                f"{seen[node['uuid']]} and {node['url']} lead to one server, {node['uuid']}.",
+                f"{seen[node['uuid']]} and {node['url']} are the same TimeLock server, {node['uuid']}.",
                 "List each server once, by its own address and not a load balancer's.",
             )
         if node["uuid"]:

@@ -116,8 +116,8 @@ def fast_forward_past_timestamp(
         if fresh <= timestamp:
             raise Refusal(
                 "timelock-behind",
-                f"Namespace {namespace} gave the fresh timestamp {fresh} after the fast-forward to {timestamp}."
-                " It must be higher.",
+                f"TimeLock issued {fresh} in namespace {namespace} after the fast-forward to {timestamp}. It must"
+                " issue only higher timestamps.",
             )
     known = {"before": before, "fresh_timestamp": fresh, "taken": taken}
     return {"changed": changed, "leader": leader, "asked": True, **known}
@@ -157,8 +157,8 @@ def sleep_for_rest_of_idle_period(earlier: ClusterSnapshot, seconds: float) -> N
     """
     passed = since(earlier["quiet_from"])
     if passed is None:
-        found = "The first check of the namespace was on another machine, or before a restart of this one."
-        raise Refusal("timelock-not-quiet", found, "Nothing is to be fixed: the next run checks anew.")
+        found = "The run cannot time the namespace's idle period: it began on another machine, or before a reboot."
+        raise Refusal("timelock-not-quiet", found, "Nothing needs fixing: the next run checks again.")
     time.sleep(max(0.0, seconds - passed))
 
 
@@ -176,11 +176,14 @@ def require_namespace_idle(earlier: ClusterSnapshot, later: ClusterSnapshot) -> 
     A new leader skips up to 1,000,000 timestamps, which would hide those that others took.
     """
     if earlier["leader"] != later["leader"]:
-        found = f"TimeLock's leader changed from {earlier['leader']} to {later['leader']} meanwhile."
-        raise Refusal("timelock-not-quiet", found, "Nothing is to be fixed: the next run checks anew.")
+        found = (
+            f"TimeLock's leader changed from {earlier['leader']} to {later['leader']} during the check that no client"
+            " uses the namespace."
+        )
+        raise Refusal("timelock-not-quiet", found, "Nothing needs fixing: the next run checks again.")
     taken = later["fresh_timestamp"] - earlier["fresh_timestamp"] - 1
     if taken:
-        found = f"No node should use the namespace now, but somebody took {taken} timestamps of it between two checks."
+        found = f"The namespace should be unused now, but a client took {taken} timestamps from it between two checks."
         raise Refusal("timelock-not-quiet", found)
 
 
@@ -199,7 +202,7 @@ def read_proof_scope_options(params: Mapping[str, Any]) -> dict[str, object]:
     """
     given = {name: params[name] for name in PROOF_SCOPE_OPTIONS if params[name] is not None}
     if given and len(given) < len(PROOF_SCOPE_OPTIONS):
-        raise ValueError(f"A proof needs all of {', '.join(PROOF_SCOPE_OPTIONS)}; given were only {', '.join(given)}.")
+        raise ValueError(f"A proof needs all of {', '.join(PROOF_SCOPE_OPTIONS)}, but got only {', '.join(given)}.")
     return given
 
 

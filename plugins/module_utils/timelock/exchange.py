@@ -61,7 +61,7 @@ def require_requests_library() -> None:
         return
     raise Refusal(
         "controller-requirements",
-        f"The Python library requests {fault} on {socket.gethostname()}, so TimeLock cannot be asked from there.",
+        f"The Python library requests {fault} on {socket.gethostname()}, so that host cannot query TimeLock.",
         f"Run there: {sys.executable} -m pip install --upgrade requests urllib3.",
     )
 

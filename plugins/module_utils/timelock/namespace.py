@@ -23,9 +23,9 @@ def why_illegal(name: str) -> str | None:
     work and 256 not (TimeLock 0.905.0). TimeLock reads "a;b" as "a", so every character must be checked here.
     """
     if not _LEGAL.match(name):
-        return f"The namespace {name!r} holds other characters than letters, digits, _ and -."
+        return f"The namespace {name!r} contains other characters than letters, digits, _ and -."
     if len(name) > LONGEST:
-        return f"The namespace {name} is {len(name)} characters long."
+        return f"The namespace {name} has {len(name)} characters, but the maximum is {LONGEST}."
     if name in RESERVED:
         return f"The namespace {name} is one that TimeLock keeps for itself."
     return None

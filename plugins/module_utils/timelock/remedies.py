@@ -24,33 +24,33 @@ TIMEOUT_VARIABLE = "timelock_timeout"
 """The name of the Ansible variable that the remedies tell the operator to raise for a longer wait."""
 
 SLOW_SERVER_REMEDY = (
-    f"Raise {TIMEOUT_VARIABLE}: a TimeLock that has just started can take more than 30 s for its"
-    " first namespace. If it stays silent, look at its servers' logs and load."
+    f"Raise {TIMEOUT_VARIABLE}: a TimeLock that has just started can take more than 30 s for its first namespace. If"
+    " it still does not answer, check its servers' logs and load."
 )
 CLOSED_PORT_REMEDY = "Nothing listens there. Start TimeLock on those servers, or correct their port in the server list."
-UNRESOLVED_NAME_REMEDY = "Correct the name in the server list, or make it resolve on the machine that asks TimeLock."
+UNRESOLVED_NAME_REMEDY = "Correct the name in the server list, or make it resolve on the machine that queries TimeLock."
 NO_ROUTE_REMEDY = (
     "Check that those hosts are up at the listed addresses, and that no firewall drops the port. If only other hosts"
     " may reach them, name one in timelock_via."
 )
 PROXY_REMEDY = "List the TimeLock servers by their own addresses, and not by that of a proxy or a login page."
-USE_HTTPS_REMEDY = "If the servers have TLS, list them with https. Otherwise check their port, and look at their logs."
-USE_HTTP_REMEDY = "That port speaks no TLS. List the servers with http, or correct the port."
+USE_HTTPS_REMEDY = "If the servers use TLS, list them with https. Otherwise check their port and their logs."
+USE_HTTP_REMEDY = "That port does not use TLS. List the servers with http, or correct the port."
 CLOSED_CONNECTION_REMEDY = (
-    "Look in the servers' logs for why they close the connection. If they ask for a certificate, give"
+    "Look in the servers' logs for why they close the connection. If they require a client certificate, set"
     " timelock_client_cert and timelock_client_key."
 )
 WRONG_PATH_REMEDY = (
     "Correct timelock_context_path, or the path in the server list. The port must not be the admin port."
 )
 CERTIFICATE_DATES_REMEDY = (
-    "Give the servers certificates that are valid now. If theirs are, correct the clock of this machine."
+    "Check the dates of the servers' certificates, and renew them. If they are valid, correct this machine's clock."
 )
 CERTIFICATE_NAME_REMEDY = (
     "List each server by a name that its certificate has, or give it a certificate for the listed name."
 )
-UNKNOWN_CA_REMEDY = "Name the authority that has signed the servers' certificates in timelock_ca_path."
-CLIENT_CERTIFICATE_REMEDY = "Give a certificate that the servers trust in timelock_client_cert and timelock_client_key."
+UNKNOWN_CA_REMEDY = "Set timelock_ca_path to the CA that signed the servers' certificates."
+CLIENT_CERTIFICATE_REMEDY = "Set timelock_client_cert and timelock_client_key to a certificate that the servers trust."
 
 # The numbers are OpenSSL's X509_V_ERR_*.
 _REMEDY_BY_VERIFY_CODE = {

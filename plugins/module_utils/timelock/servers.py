@@ -43,9 +43,9 @@ def parse_server(url: str) -> Server:
     Raises ValueError with a reason that repeats nothing of ``url``, which may hold a password.
     """
     if not isinstance(url, str):
-        raise ValueError("it is no string")
+        raise ValueError("it is not a string")
     if "@" in url:
-        raise ValueError("it carries a user name or password, which TimeLock does not have")
+        raise ValueError("it contains a user name or password, which TimeLock does not use")
     try:
         parts = urlsplit(url.strip())
         host, port = (parts.hostname or "").lower(), parts.port
@@ -72,7 +72,7 @@ def parse_servers(urls: list) -> tuple[Server, ...]:
         try:
             server = parse_server(url)
         except ValueError as error:
-            found = f"{listed_as(number, url)} cannot be asked: {error}."
+            found = f"{listed_as(number, url)} is not a valid URL: {error}."
             raise Refusal("timelock-not-timelock", found, how_to_list(url)) from None
         if server in servers:
             raise Refusal("timelock-clusters-differ", f"{server.url} is listed twice.", "List each server once.")
@@ -83,7 +83,7 @@ def parse_servers(urls: list) -> tuple[Server, ...]:
 def listed_as(number: int, url: object) -> str:
     """What a message calls an entry of the list. Its text is left out if it may hold a password."""
     shown = f", {url}," if isinstance(url, str) and not {*"@?#"}.intersection(url) else ""
-    return f"Server {number} of the list{shown}"
+    return f"Entry {number} of the TimeLock server list{shown}"
 
 
 def how_to_list(url: object) -> str:

@@ -78,7 +78,7 @@ class Answer:
 def parse_long(text: str) -> int:
     """The 64-bit integer that ``text`` spells; ValueError for a float, a string, a bool or more than 64 bits."""
     if not _INTEGER.match(text) or not -MAX_LONG - 1 <= int(text) <= MAX_LONG:
-        raise ValueError("no 64-bit integer")
+        raise ValueError("not a 64-bit integer")
     return int(text)
 
 
@@ -123,7 +123,7 @@ def _json(text: str | bytes) -> Any:
     try:
         return json.loads(text)
     except RecursionError:
-        raise ValueError("lists in lists without end") from None
+        raise ValueError("nested too deeply") from None
 
 
 def tls_context(
@@ -137,7 +137,7 @@ def tls_context(
     """
     for option, path in (("ca_path", ca_path), ("client_cert", client_cert), ("client_key", client_key)):
         if path and not os.path.isfile(path):
-            raise Refusal("timelock-tls", f"{option} {path} is no file where the module runs.")
+            raise Refusal("timelock-tls", f"The file {path} ({option}) is missing where the task runs.")
     if client_key and not client_cert:
         raise Refusal("timelock-tls", f"client_key {client_key} is given without client_cert.")
     files = [path for path in (ca_path, client_cert, client_key) if path]
@@ -172,14 +172,14 @@ class Transport:
         """What ``server`` answers by ``deadline``, or within the time for one request where that ends sooner."""
         limit = deadline.cut(self._request_timeout)
         if not limit.left():
-            return Answer(server, SILENT, "was not asked, for want of time")
+            return Answer(server, SILENT, "was not queried before the timeout")
         try:
             reply = self._exchange(server, request, limit)
         except (ssl.SSLEOFError, ssl.SSLZeroReturnError) as error:
             return Answer(server, SILENT, "closed the connection", error=error)
         except ssl.SSLError as error:
             reason = getattr(error, "verify_message", None) or error.reason or "handshake failed"
-            return Answer(server, TLS, f"refused or was refused by TLS ({reason})", error=error)
+            return Answer(server, TLS, f"failed the TLS handshake ({reason})", error=error)
         except (OSError, http.client.IncompleteRead) as error:
             if isinstance(error, TimeoutError) or "timed out" in str(error):
                 return Answer(server, SILENT, "did not answer in time")
@@ -214,7 +214,7 @@ def _judge(server: Server, request: Request, status: int, headers: Mapping[str, 
         try:
             value = request.parse(body.decode("utf-8").strip())
         except ValueError as error:
-            words = f"answered {status} with a body that TimeLock does not send there ({_body_words(error, headers)})"
+            words = f"answered {status} with a body that is not TimeLock's ({_body_words(error, headers)})"
             return Answer(server, NOT_TIMELOCK, words, status=status)
         return Answer(server, ANSWERED, f"answered {status}", value, status=status)
     if status == 308:
@@ -236,8 +236,8 @@ def _judge_redirect(server: Server, request: Request, location: str) -> Answer:
         return Answer(server, NOT_TIMELOCK, "answered 308 without naming another server", status=308)
     if target.path.endswith(request.path.partition("?")[0]):
         # TimeLock redirects to a server's base URL, whereas a proxy redirects to the full request path.
-        return Answer(server, NOT_TIMELOCK, f"answered 308 as a proxy does, to {target.host}", status=308)
-    return Answer(server, REDIRECTED, f"pointed to {target.url}", target=target, status=308)
+        return Answer(server, NOT_TIMELOCK, f"redirected (308) like a proxy, to {target.host}", status=308)
+    return Answer(server, REDIRECTED, f"redirected to {target.url}", target=target, status=308)
 
 
 def _body_words(error: ValueError, headers: Mapping[str, str]) -> str:
@@ -250,7 +250,7 @@ def _type(headers: Mapping[str, str]) -> str:
     if "Content-Type" not in headers:
         return "without a content type"
     found = headers["Content-Type"].partition(";")[0].strip().lower()
-    return found if _MEDIA_TYPE.match(found) else "of no content type that there is"
+    return found if _MEDIA_TYPE.match(found) else "with an invalid content type"
 
 
 def _error_name(body: bytes) -> str:

@@ -132,11 +132,11 @@ def _check_public_key(info: DerElement) -> str:
         reject_unless(3 <= exponent < modulus)
     elif algorithm == EC:
         if parameters is None or parameters.tag != der.OID:
-            raise RejectedByJava("has a key whose curve is not given by its name")
+            raise RejectedByJava("has a key that does not use a named curve")
         if parameters.read_oid() not in _POINT_BYTES_BY_CURVE:
             raise UnsupportedFormat
         if key[:1] != b"\x04" or len(key) != _POINT_BYTES_BY_CURVE[parameters.read_oid()]:
-            raise RejectedByJava("has a key whose point is compressed, or damaged")
+            raise RejectedByJava("has a compressed or damaged elliptic-curve key")
     elif algorithm in _KEY_BYTES_BY_ALGORITHM:
         reject_unless(parameters is None and len(key) == _KEY_BYTES_BY_ALGORITHM[algorithm] and not bits.body[0])
     elif algorithm == DSA:

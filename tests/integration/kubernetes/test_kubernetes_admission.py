@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
 from lab.kubernetes.cluster import OPERATOR, until
@@ -21,6 +23,8 @@ pytestmark = pytest.mark.long("kubernetes")
 ENFORCE = "pod-security.kubernetes.io/enforce"
 ALONE = Shape(replicas=1, quota=Quota())
 """It has a namespace of its own, whose quota has room for no further pod."""
+REMOVAL = re.compile(r"patch (pod/\S+ )+'[^']*finalizers[^']*'")
+"""The arguments of a printed kubectl command that removes the run's finalizer."""
 AS_OPERATOR = {"atlasdb_kubernetes_context": OPERATOR}
 
 
@@ -136,7 +140,7 @@ def test_rules_against_the_logins_pods_and_its_clean_up_stop_no_migration_and_no
         run = services.migrate()
 
         assert "only reserves pods for controllers" in " ".join(run.said()), run.tail
-        assert "could not let the old pods go" in " ".join(run.last_screen), run.tail
+        assert REMOVAL.search(" ".join(run.last_screen)), run.tail
 
         run = services.succeed("reverse.yml")
 
@@ -146,19 +150,47 @@ def test_rules_against_the_logins_pods_and_its_clean_up_stop_no_migration_and_no
         services.assert_as_before()
 
 
-def test_a_rule_against_updates_that_comes_while_a_lone_pod_ends_keeps_no_service_down(cluster, lab, tmp_path):
+def _migrate_into_a_rule_against_updates(services, is_ending):
+    """The operator's run, whose login may update no pod from the moment at which one `is_ending`."""
+    (workload,), services.user = services.workloads, OPERATOR
+    grant_documented_role(workload, "## Kubernetes", workload.namespace)
+    run = services.begin("migrate.yml")
+    try:
+        until(lambda: any(map(is_ending, workload.pods())), lambda: run.tail)
+        _rule("UPDATE", "pods", f"request.userInfo.username != '{OPERATOR}'")(workload)
+        return run.wait()
+    finally:
+        run.kill()
+
+
+def test_a_rule_against_updates_that_comes_while_a_lone_pod_ends_keeps_no_deployment_down(cluster, lab, tmp_path):
     with workloads(cluster, lab, tmp_path, Shape(replicas=1, pre_stop_seconds=8)) as services:
-        (workload,), services.user = services.workloads, OPERATOR
-        grant_documented_role(workload, "## Kubernetes", workload.namespace)
-        run = services.begin("migrate.yml")
-        try:
-            until(lambda: any("activeDeadlineSeconds" in pod["spec"] for pod in workload.pods()), lambda: run.tail)
-            _rule("UPDATE", "pods", f"request.userInfo.username != '{OPERATOR}'")(workload)
-            run.wait()
-        finally:
-            run.kill()
+        (workload,) = services.workloads
+
+        run = _migrate_into_a_rule_against_updates(services, lambda pod: "activeDeadlineSeconds" in pod["spec"])
 
         screen = " ".join(run.last_screen)
-        assert (run.ok or f"{workload.name} is up." in screen) and "could not let the old pods go" in screen, run.tail
+        assert (run.ok or f"{workload.name} is up." in screen) and REMOVAL.search(screen), run.tail
         await_timestamps(workload, [pod["metadata"]["name"] for pod in workload.pods() if is_ready(pod)])
         services.assert_clean()
+
+
+def test_a_statefulset_that_meets_that_rule_names_it_and_starts_with_the_printed_patch(cluster, lab, tmp_path):
+    with workloads(cluster, lab, tmp_path, Shape(STATEFUL_SET, 1, pre_stop_seconds=15)) as services:
+        (workload,) = services.workloads
+
+        run = _migrate_into_a_rule_against_updates(services, lambda pod: "deletionTimestamp" in pod["metadata"])
+
+        screen = run.output.rpartition("PLAY RECAP")[2]
+        assert not run.ok and f"ValidatingAdmissionPolicy '{workload.name}'" in screen, run.tail
+
+        workload.kubectl("delete", "validatingadmissionpolicybinding", workload.name)
+        cluster.run("sh", "-c", f"kubectl --namespace={workload.namespace} {REMOVAL.search(screen)[0]}")
+
+        workload.wait_healthy()
+        assert await_timestamps(workload, workload.pod_names()) == {"embedded"}
+
+        typed = services.type(run.commands[0])
+
+        assert typed.ok, typed.tail
+        services.assert_migrated()

@@ -6,14 +6,16 @@
 from __future__ import annotations
 
 import json
+import re
 import time
 from dataclasses import replace
 
 import pytest
 
-from lab.kubernetes.cluster import until
+from lab.kubernetes.cluster import OPERATOR, until
 from lab.kubernetes.pod import INSTALL
 from lab.kubernetes.shape import DEPLOYMENT, SUSPENDED, TEMPLATE, Shape
+from support.fleets.cluster_only import grant_documented_role
 from support.fleets.fleet import wait_for
 from support.fleets.workloads import await_timestamps, cluster, lab, workloads
 
@@ -98,6 +100,52 @@ def test_the_status_tells_a_wrong_file_from_the_pods_and_its_command_costs_no_ou
         services.assert_serves(shared, "leader")
         assert shared.configuration() == shared.files
         services.assert_clean()
+
+
+def _start_with_the_address_in_variables(services, workload) -> None:
+    spec = workload.pod()
+    for key in ("host", "port", "dbName", "dbLogin"):
+        line = re.search(rf"^ {{6}}{key}: (.*)", workload.files[INSTALL].partition("connection:")[2], re.MULTILINE)
+        workload.files[INSTALL] = workload.files[INSTALL].replace(line[0], f"      {key}: ${{DB_{key.upper()}}}")
+        spec["containers"][0]["env"].append({"name": f"DB_{key.upper()}", "value": line[1]})
+    workload.pod = lambda: spec
+    services.start()
+
+
+def test_an_unread_secret_is_named_and_a_pod_of_an_undone_deployment_is_not_misjudged(cluster, lab, tmp_path):
+    shape = Shape(replicas=1, password_variable=True, pre_stop_seconds=3)
+    with workloads(cluster, lab, tmp_path, shape, start=False) as services:
+        (workload,), services.user = services.workloads, OPERATOR
+        grant_documented_role(workload, "## Kubernetes", workload.namespace)
+        _start_with_the_address_in_variables(services, workload)
+
+        (reason,) = services.refused().reasons
+
+        assert f"secret/{workload.name}-db" in reason and "Recreate" in reason
+
+        workload.kubectl("create", "role", "db", "--verb=get", "--resource=secrets")
+        workload.kubectl("create", "rolebinding", "db", "--role=db", f"--user={OPERATOR}")
+        services.migrate()
+
+        # As `helm upgrade`, and `helm rollback` a moment later. The new pod may get either file.
+        serving = workload.pod_names()
+        workload.kubectl("rollout", "restart", workload.unit)
+        (pod,) = until(lambda: set(workload.pod_names()) - set(serving), workload.described)
+        time.sleep(1)
+        workload.kubectl("patch", workload.source, f"--patch={json.dumps({'data': workload.files})}")
+
+        status = services.play("status.yml")
+
+        (listed,) = {one for line in status.said() for one in line.split(". ") if f"pod/{pod}" in one}
+        has_served = any(one and one.origin.node == pod for one in workload.requests().values())
+        assert not has_served or "no timestamps" not in listed, status.tail
+        (command,) = {line.partition("Type: ")[2] for line in status.said() if ": Stop no pod." in line}
+        until(lambda: not has_served or workload.pod_names() == [pod], workload.described)
+
+        typed = services.type(command)
+
+        assert typed.ok and (not has_served or workload.pod_names() == [pod]), typed.tail
+        services.assert_migrated()
 
 
 def _assert_never_down(workload, earlier: list[str]) -> None:

@@ -54,7 +54,7 @@ def _raise_the_quota(_services: Workloads, workload: Workload, _said: str) -> No
 
 
 def _type_the_suspension(_services: Workloads, workload: Workload, said: str) -> None:
-    (line,) = {line.partition("Type: ")[2] for line in said.splitlines() if "Suspend that" in line}
+    (line,) = {line.rpartition("type: ")[2] for line in said.splitlines() if '"suspend":true' in line}
     workload.cluster.run(*shlex.split(line))
     workload.reshape(job=SUSPENDED)
 
@@ -74,11 +74,11 @@ def obstacles_of(shape: Shape) -> list[Obstacle]:
     possible = {
         Obstacle("workload-managed", "atlasdb_kubernetes_paused", _pause_the_writer):
             writes_back and shape.writer.tool,
-        Obstacle("hold-impossible", "Pause whatever writes", _pause_the_writer):
+        Obstacle("hold-impossible", "Pause the tool", _pause_the_writer):
             writes_back and not shape.writer.tool,
         Obstacle("workload-denied", "raise the quota", _raise_the_quota):
             shape.quota and not shape.quota.spare_secrets,
-        Obstacle("config-shared", "Suspend that", _type_the_suspension):
+        Obstacle("config-shared", '"suspend":true', _type_the_suspension):
             shape.job == SCHEDULED,
         Obstacle("config-invalid", "atlasdb_kvs_overrides", _override_the_password):
             shape.password_placeholder,

@@ -75,9 +75,9 @@ def test_a_paused_owner_is_named_and_watched_and_pods_that_changed_since_the_pla
 
         services.assert_serves(paused, "timelock")
         assert "The field manager operator has overwritten" in _verdict(run, not_paused), run.tail
-        assert "is really paused: configmap/" in _verdict(run, not_paused), run.tail
+        assert "paused: configmap/" in _verdict(run, not_paused), run.tail
         assert "is up" in _verdict(run, not_paused) and "outage" not in _verdict(run, not_paused), run.tail
-        assert f"The cluster has replaced {pod} since the plan, by pod/" in _verdict(run, evicted), run.tail
+        assert f"replaced {pod} since the plan, by pod/" in _verdict(run, evicted), run.tail
         assert "machine" not in _verdict(run, evicted)
         assert (not_paused.processes(), evicted.processes()) == (processes, after_the_eviction)
 

@@ -91,7 +91,7 @@ def test_a_workload_gets_a_list_and_a_namespace_and_its_former_ones_if_it_does_n
         services.set(timelock_server_urls=right)
         run = services.succeed("server_list.yml")
 
-        assert f"the new list costs {workload.name} an outage" in run.output
+        assert f"costs {workload.name} an outage" in run.output
         assert silent in str(migrated) and silent not in str(workload.configuration())
         services.assert_migrated()
 

@@ -180,7 +180,7 @@ def test_the_plan_leads_to_the_route_and_its_rights_and_a_migration_survives_its
             inside.cluster.run("kubectl", "label", "pod", "timelock-0", "--namespace", inside.namespace, "app-")
             wait_for(lambda: address not in _slices(inside), "the Services have no pod")
 
-        assert not run.ok and "No pod that is ready stands behind db" in " ".join(run.last_screen), run.tail
+        assert not run.ok and "has no ready pod" in " ".join(run.last_screen), run.tail
         assert not workload.processes(), "nothing starts while it is unknown whether the store is invalidated"
 
         inside.cluster.run("kubectl", "label", "pod", "timelock-0", "--namespace", inside.namespace, "app=timelock")

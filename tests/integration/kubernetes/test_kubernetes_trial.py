@@ -114,7 +114,7 @@ def test_each_login_finds_what_is_wrong_in_a_restricted_pod_and_leaves_nothing(c
         (workload.trust_store.parent / "other.pem").write_text(Path(certificate).read_text())
 
         grant(workload, "")
-        has(found(workload, urls), (UNCHECKED, f"{TODAY}: the login may neither"))
+        has(found(workload, urls), (UNCHECKED, f"{TODAY}: your Kubernetes login may not"))
         for resources in (EXEC, POD, EPHEMERAL):
             grant(workload, resources)
             has(found(workload, urls, check_mode=True), (UNCHECKED, TODAY))
@@ -159,7 +159,7 @@ def test_a_short_lived_pod_gets_no_traffic_and_what_keeps_it_from_the_truth_only
         cluster.apply(workload.object("v1", "Service", workload.name, spec=eager))
         has(
             found(workload, closed, trustStorePath="/etc/made-at-start.pem"),
-            (NOTE, "does not exist"), (UNCHECKED, "start may write it"), (UNCHECKED, "lacked the labels"),
+            (NOTE, "does not exist"), (UNCHECKED, "may overwrite it"), (UNCHECKED, "lacked the labels"),
             (NOTE, "Connection refused"),
         )  # fmt: skip
         assert [one["metadata"]["uid"] for one in workload.get("pods")["items"]] == [serving["metadata"]["uid"]]
@@ -206,7 +206,7 @@ def test_a_missing_trust_store_stops_the_run_before_any_pod_and_the_report_tells
         assert not run.ok and "config-tls-missing" in run.output and f"{TRUST_STORE} does not exist" in run.output, (
             run.tail
         )
-        assert "the pod that has tried it lacked the service's sidecars" in " ".join(run.output.split())
+        assert "lacked the service's sidecars" in " ".join(run.output.split())
         assert services.look()["cluster"] == before
 
         workload.trust_store.write_bytes(trusted)

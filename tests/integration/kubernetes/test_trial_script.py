@@ -87,7 +87,7 @@ def test_a_server_that_asks_for_a_client_certificate_is_noticed(authority, serve
 
     assert [one.kind for one in of_a_pod(trust, url)] == [NOTE]
     assert [one.found for one in of_a_pod(trust | keys, url)] == [
-        "whether the server takes the certificate in the key store"
+        "whether TimeLock accepts the key store's certificate"
     ]
 
 

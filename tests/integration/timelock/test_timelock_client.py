@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-import threading
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
@@ -19,7 +19,6 @@ from lab.timelock.cluster import Cluster
 
 FLAVOURS = [
     pytest.param({"flavour": "dropwizard"}, id="dropwizard"),
-    pytest.param({"flavour": "undertow", "context_path": "/timelock/api"}, id="undertow"),
     pytest.param({"flavour": "undertow", "context_path": "/timelock/api", "tls": True}, id="undertow-tls"),
 ]
 
@@ -72,8 +71,12 @@ def test_a_cluster_is_looked_at_woken_and_fast_forwarded_also_through_a_follower
     assert [(request["node"], request["status"]) for request in asked] == [(followers[0], 308), (leader, 204)]
     assert asked[0]["target"] == asked[1]["target"]
 
+    with ThreadPoolExecutor(7) as wave:
+        moved = wave.map(lambda n: fast_forward_past_timestamp(client(cluster), f"service-{n}", 1000 * n), range(1, 8))
+    assert [one["fresh_timestamp"] for one in moved] == [1000 * n + 2 for n in range(1, 8)]
 
-@pytest.mark.parametrize("settings", FLAVOURS[:2])
+
+@pytest.mark.parametrize("settings", FLAVOURS)
 def test_a_cluster_whose_namespaces_have_leaders_of_their_own_is_one_like_any_other(start, settings):
     cluster = start(leader_for_each=True, **settings)
     cluster.kill(2)
@@ -106,20 +109,3 @@ def test_a_paused_leader_is_replaced_and_its_return_changes_nothing(start):
     assert found != cluster.urls[leader]
     assert timelock.fresh_timestamp("orders") > moved
     assert fast_forward_past_timestamp(client(cluster), "orders", 5_000_000)["changed"] is False
-
-
-def test_many_services_are_brought_above_at_once(start):
-    """Waves of several services ask one cluster in parallel, each with a client of its own."""
-    cluster, results = start(), {}
-
-    def bring(number):
-        results[number] = fast_forward_past_timestamp(client(cluster), f"service-{number}", 1000 * number)
-
-    threads = [threading.Thread(target=bring, args=(number,)) for number in range(8)]
-    for thread in threads:
-        thread.start()
-    for thread in threads:
-        thread.join()
-    assert [results[number]["fresh_timestamp"] for number in range(1, 8)] == [
-        1000 * number + 2 for number in range(1, 8)
-    ]

@@ -147,7 +147,7 @@ def test_a_package_that_the_web_does_not_have_is_refused_and_no_login_is_told(cl
 def test_no_other_cluster_is_founded_at_the_addresses_of_one_that_serves(cluster):
     other = {"timelock_server_root": "/srv/other", "timelock_server_unit": "other"}
     output = refused(cluster, "server-data-unknown", cluster.version, **other)
-    assert "Something listens at 10.77.0.1:8421 already" in output
+    assert "listens at 10.77.0.1:8421" in output
 
 
 @pytest.mark.long("hosts")
@@ -233,8 +233,8 @@ def test_a_server_that_cannot_start_keeps_the_others_running_and_is_given_up_unt
 @pytest.mark.parametrize(
     ("lost", "is_made_anew", "said"),
     [
-        ("/var/data/paxos", False, "tl-3 has started before, and /opt/timelock/var/data/paxos is absent"),
-        ("/var/data/sqlitePaxos", True, "tl-3 has started before, and /opt/timelock/var/data/sqlitePaxos is empty"),
+        ("/var/data/paxos", False, "/opt/timelock/var/data/paxos is absent"),
+        ("/var/data/sqlitePaxos", True, "/opt/timelock/var/data/sqlitePaxos is empty"),
         ("", False, "tl-3 has no data and no record of this cluster"),
     ],
     ids=["paxos", "sqlite", "everything"],

@@ -16,7 +16,7 @@ from support.fleets.fleet import Run
 NAMES = ("tl-1", "tl-2", "tl-3")
 
 
-def look(folder, number=3, **variables) -> Run:
+def look(folder, **variables) -> Run:
     """The playbook in check mode, after which there is nothing of any server."""
     package.write_java(folder / "java")
     everything = {
@@ -26,7 +26,7 @@ def look(folder, number=3, **variables) -> Run:
         "timelock_server_distribution": "/timelock.sls.tgz", "timelock_server_checksum": f"sha256:{'0' * 64}",
         "timelock_server_lab_ca": True, **variables,
     }  # fmt: skip
-    group = {"hosts": {name: {"ansible_host": f"127.0.0.{last}"} for last, name in enumerate(NAMES[:number], 1)}}
+    group = {"hosts": {name: {"ansible_host": f"127.0.0.{last}"} for last, name in enumerate(NAMES, 1)}}
     inventory = folder / "inventory.yml"
     inventory.write_text(yaml.safe_dump({"all": {"vars": everything, "children": {"timelock_servers": group}}}))
     run = Run(folder / "run", playbooks.command(inventory, "timelock_servers.yml", "--check"), (), {}).wait()
@@ -40,7 +40,7 @@ def test_check_mode_says_what_would_be_done_and_that_nobody_verifies_the_servers
     assert run.ok, run.tail
     said = run.said("Show the plan")
     for name in NAMES:
-        assert f"{name}: nothing, down: install TimeLock 0.1175.0, start as new" in said
+        assert f"{name}: not installed, down: install TimeLock 0.1175.0, start as new" in said
     assert any("a private certificate authority" in line for line in said)
     assert any("timelock_validate_certs is false" in line for line in said)
 
@@ -66,11 +66,6 @@ def test_a_server_that_cannot_be_reached_is_named_and_no_other_one(tmp_path):
     assert not run.ok and run.codes == ["node-unreachable"], run.tail
     (found,) = run.said("Evaluate all servers together")
     assert "tl-2 cannot be reached: " in found and "tl-1" not in found and "--limit" not in found
-
-
-def test_two_servers_are_no_cluster(tmp_path):
-    run = look(tmp_path, number=2)
-    assert not run.ok and run.codes == ["server-config-invalid"], run.tail
 
 
 def test_what_a_unit_or_a_command_would_take_for_more_than_a_name_is_refused(tmp_path):

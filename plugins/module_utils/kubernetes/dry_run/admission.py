@@ -31,7 +31,7 @@ def check_admission(workload: Workload, change: DryRunConfigChange) -> list[Find
     try:
         writes = record_writes(workload, change)
     except Refusal as refusal:
-        found = f"The cluster was not asked whether it accepts the run's writes: {refusal.found}"
+        found = f"The dry run of the run's changes to the cluster was skipped: {refusal.found}"
         write_findings = [refusal.copy_with(found=found, kind=NOTE)]
     else:
         write_findings = list(_dry_run_writes(workload, writes))
@@ -49,5 +49,5 @@ def _dry_run_writes(workload: Workload, writes: Sequence[WriteRequest]) -> Itera
     for write, rejection in zip(writes, rejections):
         if rejection and rejection.refusal.code != _CONFLICT_CODE and named.isdisjoint(write.names):
             named.update(write.names)
-            found = f"The cluster rejects a write of the run or its rollback. In a dry run, {rejection.refusal.found}"
+            found = f"Kubernetes rejects a change of the run or its rollback. In a dry run, {rejection.refusal.found}"
             yield rejection.refusal.copy_with(found=found)

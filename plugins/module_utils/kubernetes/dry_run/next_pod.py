@@ -26,13 +26,13 @@ _QUANTITY_SUFFIX_FACTORS = {
 }
 _POD_SECURITY_ERROR = "violates PodSecurity"
 _ADMISSION_ADVICE = (
-    "Have the cluster's administrator raise the quota or make an exception, or deploy a template that is admitted."
-    " Until then, a pod that ends is not replaced."
+    "Ask the cluster's administrator to raise the quota or make an exception, or correct the pod template. Until"
+    " then, a pod that ends is not replaced."
 )
 _CONTROLLER_ACCOUNTS = {"Deployment": "replicaset-controller", "StatefulSet": "statefulset-controller"}
 """The service accounts in kube-system that create the pods of each kind of workload."""
 _ASK_ADMINISTRATOR_ADVICE = (
-    "Ask the cluster's administrator before the run. If the rule also rejects the controller's pods, none comes back."
+    "Before the run, ask the cluster's administrator whether it does. If not, the pods will not start after the stop."
 )
 
 
@@ -47,23 +47,23 @@ def check_new_pod_admission(workload: Workload) -> Iterator[Finding]:
     rejection, doubt = workload.kubectl.dry_run(create) if may_create else None, None
     if not may_create:
         found = (
-            "The login may not create pods, so the cluster was not asked whether a quota or an admission rule keeps"
-            f" the pods of {workload.name} from coming back."
+            f"Not checked: whether a quota or an admission rule rejects new pods of {workload.name} after the stop."
+            " Your Kubernetes login may not create pods, which the dry run needs."
         )
-        doubt = Finding("workload-denied", found, "Give it that right for a dry run.", NOTE)
+        doubt = Finding("workload-denied", found, "To check it, grant the login create on pods.", NOTE)
     elif rejection and rejection.is_by_rule and may_impersonate:
         rejection = workload.kubectl.dry_run(create._replace(as_user=f"system:serviceaccount:kube-system:{account}"))
         if not rejection:
-            found = f"A rule rejects a pod of {workload.name} from this login, and admits it from the {account}."
-            yield Finding("workload-denied", found, "Nothing is to be done.", NOTE)
+            found = f"An admission rule lets the {account} create pods of {workload.name}, but not your login."
+            yield Finding("workload-denied", found, "No action is needed.", NOTE)
     elif rejection and rejection.is_by_rule:
         found = (
-            f"A rule rejects a pod of {workload.name} from this login, which does no harm if it only reserves pods for"
-            f" controllers. In a dry run, {rejection.refusal.found}"
+            f"An admission rule does not let your login create a pod of {workload.name}. That is harmless if the rule"
+            f" only reserves pods for controllers. In a dry run, {rejection.refusal.found}"
         )
         doubt = Finding("workload-denied", found, _ASK_ADMINISTRATOR_ADVICE, NOTE)
     if reason := _find_pod_security_rejection(workload) if doubt else _explain_rejection(workload, rejection):
-        found = f"The pods of {workload.name} would not come back after the stop. {reason}"
+        found = f"The pods of {workload.name} would not start again after the stop. {reason}"
         yield Refusal("workload-denied", found, _ADMISSION_ADVICE)
     elif doubt:
         yield doubt

@@ -184,7 +184,7 @@ class _SimulatedWorkload(Workload):
     def sleep_and_refresh(self) -> None:
         self._waits += 1
         if self._waits > _MAX_SIMULATED_POLLS:
-            raise Refusal("node-still-running", f"The stop of {self.name} waits for something else than its pods.")
+            raise Refusal("node-still-running", f"The simulated stop of {self.name} did not finish.")
         self.refresh()
 
     def simulate_stop_and_restore(self, change: DryRunConfigChange) -> None:

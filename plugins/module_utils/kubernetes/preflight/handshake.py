@@ -76,10 +76,10 @@ class RelayedHandshake:
             _split_tls_records(next(filter(None, map(self._advance_handshake, _split_tls_records(answer))), b""))
         )
         if not reply:
-            raise ConnectionError("the server's answer is cut short" if answer else "the server has not answered")
+            raise ConnectionError("the server's answer is incomplete" if answer else "the server did not answer")
         messages = [record[_RECORD_HEADER_BYTES] for record in reply if record[0] == _HANDSHAKE_RECORD]
         if messages[:1] == [_CLIENT_HELLO_MESSAGE]:
-            return Finding(TLS_FINDING_CODE, "its certificate, which it shows only in a second round", kind=UNCHECKED)
+            return Finding(TLS_FINDING_CODE, "TimeLock's certificate, which the test cannot fetch", kind=UNCHECKED)
         certificate = self._get_server_certificate()
         wrong = check_server_certificate(
             certificate.get_info(), self._server, _encode_as_der(certificate) in trust.certificates
@@ -89,11 +89,11 @@ class RelayedHandshake:
         if wrong or not is_asked:
             return wrong
         if keys == []:
-            do = "If TimeLock needs one, name a key store that it trusts in timelock_client_ssl."
+            do = "If TimeLock needs one, set a key store with a trusted certificate in timelock_client_ssl."
             return Finding(
                 TLS_FINDING_CODE, "the server asks for a client certificate, and the client has none", do, NOTE
             )
-        return Finding(TLS_FINDING_CODE, "whether the server takes the certificate in the key store", kind=UNCHECKED)
+        return Finding(TLS_FINDING_CODE, "whether TimeLock accepts the key store's certificate", kind=UNCHECKED)
 
     def _advance_handshake(self, record: bytes) -> bytes:
         self._received.write(record)

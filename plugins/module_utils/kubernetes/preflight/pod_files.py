@@ -41,7 +41,7 @@ class PodTlsStoreFiles(TlsStoreFiles):
     ``unseen`` says what is not checked for want of a file that is not among them.
     """
 
-    location_phrase, max_file_bytes = "in what the pods mount", MAX_FILE_BYTES
+    location_phrase, max_file_bytes = "in the volume that the pods mount", MAX_FILE_BYTES
 
     def __init__(self, entries: Mapping[str, PathEntry], user: int | None, unseen: str) -> None:
         self._entries, self.user, self._unseen = entries, user, unseen
@@ -66,7 +66,7 @@ class PodTlsStoreFiles(TlsStoreFiles):
             raise FileContentUnknown(self._unseen)
         if kind == WITHHELD:
             raise FileContentUnknown(
-                f"what {path} holds: the pods can read it, and what may have a key is put into no log"
+                f"the content of {path}: the pods can read it, but it may contain a private key and so was not printed"
             )
         if kind not in (FILE, MISSING):
             raise PermissionError if kind == DENIED else OSError

@@ -45,8 +45,8 @@ from .script_runners import (
 )
 
 _LOGGABLE_CONTENT = {"trustStorePath": PRINT_CERTIFICATES, "keyStorePath": PRINT_NOTHING}
-_CHECKED_LATER_REASON = "step 1 tries that, if the login may"
-_NO_PERMISSION_REASON = "the login may neither run a command in a pod, nor make a pod or an ephemeral container"
+_CHECKED_LATER_REASON = "step 1 of the run tests that before the stop, if your Kubernetes login has the rights"
+_NO_PERMISSION_REASON = "your Kubernetes login may not exec into a pod, create a pod, or add an ephemeral container"
 
 
 def check_pods_reach_timelock(workload: Workload, question: Mapping[str, Any], may_try: bool) -> TimelockReachability:
@@ -72,7 +72,7 @@ def check_pods_reach_timelock(workload: Workload, question: Mapping[str, Any], m
     )
     preflight.routing_options = {found[1] for found in re.finditer(f"-D({ROUTING_OPTION.pattern})", words)}
     if not (pod and container):
-        return preflight.build_result(settings, "no pod serves")
+        return preflight.build_result(settings, "no pod is ready")
     return preflight.build_result(
         settings,
         preflight.try_runners_until_conclusive(list_permitted_runners(workload, pod, container, stores))
@@ -117,7 +117,7 @@ class _TimelockConnectivityCheck:
             was_in_the_pod = was_in_the_pod or isinstance(runner, KubectlExecRunner)
             if not (self._list_unfinished_checks() or self._route_caveat or any(self._caveats.values())):
                 break
-        return "; ".join(errors) or ("the trial does not see where they are" if allowed else _NO_PERMISSION_REASON)
+        return "; ".join(errors) or ("the test cannot access their volume" if allowed else _NO_PERMISSION_REASON)
 
     def _run_script_and_keep_results(self, runner: PodScriptRunner) -> str:
         """Run the preflight script with one ``runner``, and store its results.
@@ -134,7 +134,7 @@ class _TimelockConnectivityCheck:
             runner.run_script(build_preflight_script(stores, handshakes, runner.root)), handshakes
         )
         if output is None:
-            raise ScriptNotRun("the trial was cut short")
+            raise ScriptNotRun("the test in the pod did not finish")
         self._user = output.user
         self.routing_options.update(output.routing_options)
         if output.attempts:
@@ -162,10 +162,10 @@ class _TimelockConnectivityCheck:
     def build_result(self, settings: dict[str, str], unknown_reason: str) -> TimelockReachability:
         """Return the findings on the TLS stores and on each server. An uncertain failure becomes a note."""
         unknown = self._list_unfinished_checks()
-        unseen = f"whether the pods {', and '.join(unknown)}: {unknown_reason}" if unknown else "a store behind a link"
+        unseen = f"whether the pods {', and '.join(unknown)}: {unknown_reason}" if unknown else "a symlinked TLS file"
         entries = {name: entry for tree in self.trees.values() for name, entry in tree.items()}
         read = read_tls_stores(settings, PodTlsStoreFiles(entries, self._user, unseen))
-        caveats = [f"what a new pod finds in its stores: {doubt}" for doubt in self._caveats.values() if doubt]
+        caveats = [f"the trust store and key store of a new pod: {doubt}" for doubt in self._caveats.values() if doubt]
         findings = [_downgrade_to_note(finding) if caveats else finding for finding in read.findings]
         if read.trust and read.trust.has_hidden_certificates and not self._attempts:
             findings.append(Finding(STORE_FINDING_CODE, read.trust.untrusted_message, read.trust.advice, NOTE))

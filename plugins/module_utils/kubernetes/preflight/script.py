@@ -132,7 +132,7 @@ class PodConnectionAttempt(NamedTuple):
         elif not text and self.status in (_TIMEOUT_EXIT_CODES if self.tool == "bash" else (1,)):
             found = f"no connection from the pod within {SERVER_TIMEOUT_SECONDS} s"
         else:
-            return Finding(ROUTE_FINDING_CODE, f"the route, since the pod's {self.tool} cannot try it", kind=UNCHECKED)
+            return Finding(ROUTE_FINDING_CODE, f"TimeLock's port: the pod's {self.tool} cannot test it", kind=UNCHECKED)
         return Finding(ROUTE_FINDING_CODE, found, _OPEN_ROUTE_ADVICE)
 
 

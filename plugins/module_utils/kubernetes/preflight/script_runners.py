@@ -74,7 +74,7 @@ class PodScriptRunner(ABC):
         is_fixed = any(
             mount.get("subPath") or mount.get("subPathExpr") for mount in find_mounts_at_or_below(self._container, path)
         )
-        return f"{self._pod.name} has {path} by subPath, as it was when that pod began" if is_fixed else ""
+        return f"{self._pod.name} has {path} by subPath, so its copy may be out of date" if is_fixed else ""
 
     def _wait_for_exit_and_read_log(self, pod: str, statuses: str) -> str:
         deadline = time.monotonic() + _TIMEOUT_SECONDS
@@ -91,10 +91,10 @@ class PodScriptRunner(ABC):
                 "phase"
             ) == "Failed":
                 raise ScriptNotRun(
-                    f"its container has not started ({reason or status.get('reason', 'the pod is gone')})"
+                    f"the test container did not start ({reason or status.get('reason', 'the pod is gone')})"
                 )
             time.sleep(_POLL_SECONDS)
-        raise ScriptNotRun(f"its container has not ended in {_TIMEOUT_SECONDS} s")
+        raise ScriptNotRun(f"the test container did not finish in {_TIMEOUT_SECONDS} s")
 
 
 def _build_shell_command(script: str) -> list[str]:
@@ -147,19 +147,19 @@ class ShortLivedPodRunner(PodScriptRunner):
 
     def explain_why_files_may_differ(self, path: str, is_writable: bool) -> str:
         may_differ = is_writable and not find_mounts_at_or_below(self._container, path)
-        return f"{path} was seen as the image has it, and the service's start may write it" if may_differ else ""
+        return f"{path} was read from the image, but the service may overwrite it at its start" if may_differ else ""
 
     def run_script(self, script: str) -> str:
         labels = self._workload.manifest["spec"]["template"].get("metadata", {}).get("labels", {})
         if not self._can_use_labels_without_traffic(labels):
-            labels, self.route_caveat = {}, "the pod that has tried it lacked the labels by which NetworkPolicies go"
+            labels, self.route_caveat = {}, "the test pod lacked the labels that NetworkPolicies select"
         elif self._has_sidecars_or_extra_networks():
-            self.route_caveat = "the pod that has tried it lacked the service's sidecars or further networks"
+            self.route_caveat = "the test pod lacked the service's sidecars or extra networks"
         # The rules of a NetworkPolicy may come a moment after the pod.
         pod = self._build_pod_manifest(f"sleep 2\n{script}", labels)
         admitted = self._kubectl.dry_run_create(pod)["spec"]
         if len(admitted["containers"]) > 1 or admitted.get("initContainers"):
-            raise ScriptNotRun("the cluster would add containers to a pod of the trial")
+            raise ScriptNotRun("the cluster would add containers to the test pod")
         try:
             self._kubectl.create(pod)
             return self._wait_for_exit_and_read_log(f"pod/{self._name}", "containerStatuses")

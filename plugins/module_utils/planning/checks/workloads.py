@@ -23,14 +23,14 @@ from .client_migration import AUTOMATED
 _UNSUPPORTED_CODE = "workload-unsupported"
 _LOOPBACK_HOST = re.compile(r"localhost|::1|127(\.[0-9]+){3}")
 _AWAIT_DELETION_ADVICE = (
-    "Wait until it has. If its machine is lost, a migration needs a fence (atlasdb_kvs_new_login). Or see that its"
-    " processes are gone, and say so in timelock_accept_unproven."
+    "Wait until the pod is gone. If its machine is lost, use a fence for a migration (atlasdb_kvs_new_login), or"
+    " check that its processes are gone and confirm that in timelock_accept_unproven."
 )
 _MAY_NEED_DEPLOYMENT = (
     "config-", "workload-", "node-unhealthy", "kvs-rejected", "probe-blind", "inventory-node", "fence-shared",
 )  # fmt: skip
 """The prefixes of the refusal codes that an operator may mend by changing or restarting the workload."""
-_FENCE_ADVICE = "Put up a fence (atlasdb_kvs_new_login)"
+_FENCE_ADVICE = "Use a fence (atlasdb_kvs_new_login)"
 
 
 def check_workloads(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
@@ -73,7 +73,7 @@ def _note_server_list_outage(service: ServiceFacts, node: Node) -> Finding:
     """
     cost = "the service's other nodes serve meanwhile" if len(service.nodes) > 1 else "the service is down meanwhile"
     reason = f"all pods of {node.workload['name']} restart together, and {cost}"
-    return build_note(f"the new list costs {node.name} an outage: {reason}")
+    return build_note(f"the new server list costs {node.name} an outage: {reason}")
 
 
 def _has_unfinished_run(service: ServiceFacts) -> bool:
@@ -92,7 +92,7 @@ def _check_procedure_supported(service: ServiceFacts, node: Node) -> Iterator[Re
         found = f"{node.name}: A rolling rehearsal is not supported on Kubernetes."
         yield Refusal(_UNSUPPORTED_CODE, found, "Rehearse it without timelock_rehearse_rolling.")
     if request.procedure.starts_embedded and request.migration == AUTOMATED and not request.puts_back:
-        found = f"{node.name}: The client's own migration is not supported on Kubernetes."
+        found = f"{node.name}: timelock_migration: automated is not supported on Kubernetes."
         yield Refusal(_UNSUPPORTED_CODE, found, "Set timelock_migration to manual.")
 
 
@@ -114,7 +114,7 @@ def _check_no_sidecar_proxy(service: ServiceFacts, node: Node) -> Iterator[Refus
     local = [f"a proxy at {host}" for host, _port in node.store_servers if host and _LOOPBACK_HOST.fullmatch(host)]
     has_fence = is_login_fence_requested(service.store)
     if (proxies := [*node.workload["proxies"], *local]) and service.store_state is not None and not has_fence:
-        found = f"{node.name}: its pods reach the store through {proxies[0]}. A service mesh needs a fence."
+        found = f"{node.name}: its pods reach the store through {proxies[0]}. A proxy can hide idle clients."
         yield Refusal(_UNSUPPORTED_CODE, found, f"{_FENCE_ADVICE}.")
 
 
@@ -126,11 +126,11 @@ def _check_no_lost_pods(service: ServiceFacts, node: Node) -> Iterator[Finding]:
     if will_fence_old_login(service.store, service.request.procedure) and not service.request.puts_back:
         return
     if node.workload["ending"] and not _has_unfinished_run(service):
-        found = f"{node.name}: the deletion of {', '.join(node.workload['ending'])} has not ended."
+        found = f"{node.name}: {', '.join(node.workload['ending'])} is still terminating."
         yield service.request.refuse_unless_accepted(Refusal("workload-rollout", found, _AWAIT_DELETION_ADVICE))
     if node.workload["lost"]:
-        found = f"{node.name}: the API has lost {', '.join(node.workload['lost'])}, and no run has seen the end."
-        vouch = "see that its processes are gone, and say so in timelock_accept_unproven."
+        found = f"{node.name}: {', '.join(node.workload['lost'])} vanished from Kubernetes, and may still be running."
+        vouch = "check that the pod's processes are gone, and confirm that in timelock_accept_unproven."
         do = (
             f"{_FENCE_ADVICE}. Or {vouch}"
             if service.request.procedure.may_fence_old_login
@@ -149,14 +149,15 @@ def _note_rollout_surge(service: ServiceFacts, node: Node) -> Iterator[Finding]:
     )
     if node.workload.get("can_surge") and may_be_embedded:
         yield build_note(
-            f"{node.name}: a rollout of {node.workload['name']} starts a second pod beside its only one, and with"
-            " embedded timestamps these then go back. The run sets the strategy Recreate, and leaves it so unless the"
-            " service ends on TimeLock. Put that into its chart before you deploy anything"
+            f"{node.name}: a rollout of {node.workload['name']} would run two pods at once, which makes embedded"
+            " timestamps go back. The run sets the strategy Recreate, and keeps it unless the service ends on"
+            " TimeLock. Set Recreate in the chart too, before you deploy anything"
         )
 
 
 def _note_ordered_start(_service: ServiceFacts, node: Node) -> Iterator[Finding]:
     if node.workload.get("starts_in_turn"):
         yield build_note(
-            f"{node.name}: the {node.replicas} pods of {node.workload['name']} start one by one (OrderedReady)"
+            f"{node.name}: the {node.replicas} pods of {node.workload['name']} start one by one (OrderedReady), which"
+            " takes longer. No action is needed"
         )

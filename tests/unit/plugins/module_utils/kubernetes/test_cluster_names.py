@@ -102,7 +102,7 @@ def test_a_service_may_stand_for_another_name_or_for_a_machine():
 
 @pytest.mark.parametrize(
     ("host", "port", "said"),
-    [("pg.db", 1, "has no port 1, but 5432"), ("pg.db", 5432, "No pod that is ready"), ("a.db", 1, "in a circle")],
+    [("pg.db", 1, "port 1 .*5432"), ("pg.db", 5432, "no ready pod"), ("a.db", 1, "loop")],
 )
 def test_a_name_that_leads_nowhere_says_why(host, port, said):
     cluster = Cluster().service("db", "pg", "10.96.0.1").service("db", "a", externalName="a.db")

@@ -118,7 +118,7 @@ def test_a_write_is_refused_only_for_a_run_that_makes_it(monkeypatch):
 )
 def test_a_write_that_a_mutating_rule_undoes_is_refused(monkeypatch, sent, admitted, undone):
     Admitting(1).stand_in(monkeypatch).mutate = lambda text: text.replace(sent, admitted)
-    assert [one["found"].rstrip(".").partition("undoes ")[2] for one in ask(Run(1))] == undone
+    assert [one["found"].rstrip(".").rpartition(" ")[2] for one in ask(Run(1))] == undone
 
 
 def test_a_pod_that_has_left_since_it_was_read_is_no_rejection(monkeypatch):
@@ -193,10 +193,8 @@ def test_the_pod_of_a_statefulset_has_its_claims_and_no_gate(monkeypatch):
     cluster.pods[0]["spec"]["volumes"] += [claim, {"name": "injected", "emptyDir": {}}]
     ask(Run(1, unit="statefulset/orders"))
     pod = cluster.asked[-1].body
-    assert [volume["name"] for volume in pod["spec"]["volumes"]] == [
-        "config",
-        "data",
-    ] and GATE_AND_FINALIZER not in str(pod)
+    assert [volume["name"] for volume in pod["spec"]["volumes"]] == ["config", "data"]
+    assert GATE_AND_FINALIZER not in str(pod)
 
 
 def test_a_rule_is_named_with_all_its_lines_unless_those_may_quote_the_configuration():

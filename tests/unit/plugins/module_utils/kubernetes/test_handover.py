@@ -207,7 +207,7 @@ def test_the_pods_of_a_deleted_workload_are_let_go_and_one_that_was_lost_stays_o
     assert not Run(2).call("release_pods")["changed"] and len(cluster.pods) == 2
     del cluster.objects["deployment/orders"]
     cluster.objects["pod/orders-1"]["metadata"]["deletionGracePeriodSeconds"] = 0
-    assert "finalizer" in Run(2).info()["found"] and "docs/kubernetes.md" in Run(2).info()["do"]
+    assert "finalizer" in Run(2).info()["found"] and "repair" in Run(2).info()["do"]
     assert [Run(2).call("release_pods")["changed"] for _twice in range(2)] == [True, False]
     assert not any(pod["metadata"].get("finalizers") for pod in cluster.pods)
     del cluster.objects["pod/orders-1"]

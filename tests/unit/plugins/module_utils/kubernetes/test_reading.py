@@ -179,7 +179,7 @@ def test_an_error_that_quotes_a_secret_is_told_without_it(tmp_path, monkeypatch,
         ("You must be logged in to the server (Unauthorized)", "must be logged in", "the Role"),
         ("error: invalid configuration: no server found for cluster", "invalid", "Log in"),
         ('(Forbidden): secrets "o" is forbidden: exceeded quota: small, requested: secrets=1', "quota: small", "quota"),
-        ('(Forbidden): admission webhook "w" denied the request: hunter22', "Forbidden", "the rule that rejects"),
+        ('(Forbidden): admission webhook "w" denied the request: hunter22', "Forbidden", "admission rule"),
     ],
 )
 def test_what_a_quota_or_an_admission_rule_rejects_is_not_laid_to_the_login(printed, found, do):
@@ -210,5 +210,5 @@ def test_a_write_that_kubectl_never_answers_is_of_unknown_fate(tmp_path, monkeyp
     def impatiently(command, given, _seconds):
         return run_on_controller(command, given, 0.1)
 
-    with pytest.raises(RetryableRefusal, match="node-unreachable.*kubectl patch secret/o has had no answer"):
+    with pytest.raises(RetryableRefusal, match="node-unreachable.*kubectl patch secret/o got no answer"):
         Kubectl("", "shop", False, impatiently).patch(SECRET, {})

@@ -71,7 +71,7 @@ def test_the_template_is_found_by_its_name_or_is_named(monkeypatch, keys, comman
     [
         (["a", "b"], None, {}, "config-not-writable", "atlasdb_kubernetes_templates"),
         (["install.yml.a", "install.yml.b"], None, {}, "config-not-writable", "any of /templates/install.yml.a, "),
-        (["a"], None, {"/etc/o/install.yml": "/opt/a"}, "config-missing", "has no /opt/a"),
+        (["a"], None, {"/etc/o/install.yml": "/opt/a"}, "config-missing", "does not mount /opt/a"),
         (["a"], None, {"/etc/o/install.yml": "/templates/b"}, "config-missing", "there is no b of"),
         (["install.yml"], {"persistentVolumeClaim": {}}, {}, "config-not-writable", "persistentVolumeClaim"),
     ],

@@ -82,9 +82,7 @@ def asked(one, may_try, path):
     return check_pods_reach_timelock(one, question, may_try)
 
 
-@pytest.mark.parametrize(
-    ("may_try", "held", "why"), [(False, False, "step 1 tries that"), (True, True, "no pod serves")]
-)
+@pytest.mark.parametrize(("may_try", "held", "why"), [(False, False, "step 1"), (True, True, "no pod is ready")])
 def test_no_pod_is_asked_by_the_plan_or_in_an_outage(may_try, held, why):
     empty, untried = asked(workload(SECRET, {}, held), may_try, "/etc/tls/empty.jks")["findings"]
     assert (empty["weight"], empty["found"]) == ("fails", "the trust store /etc/tls/empty.jks is empty")

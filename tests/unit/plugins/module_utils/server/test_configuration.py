@@ -71,8 +71,9 @@ def test_up_to_0_408_it_is_in_the_install_part(version):
     assert document["runtime"] == {"paxos": {}}
 
 
-def test_none_is_made_for_a_version_that_is_not_installed():
+def test_none_is_made_for_a_version_that_is_too_old_or_for_several_members_without_tls():
     refused("timelock-too-old", version="0.139.9")
+    refused("server-tls-missing", tls={})
 
 
 def test_sqlite_is_named_only_to_versions_that_have_it():
@@ -95,12 +96,9 @@ def test_clients_are_served_by_tls_on_the_member_s_own_port():
     assert server["adminConnectors"] == [{"type": "http", "port": 8422}]
 
 
-def test_two_members_or_more_need_tls():
-    assert "3 members and no key store" in refused("server-tls-missing", tls={})
-
-
 def test_fewer_than_three_members_need_the_flag_that_says_so():
-    assert "has 1 member," in refused("server-config-invalid", members=MEMBERS[:1], tls={})
+    refused("server-config-invalid", members=MEMBERS[:1], tls={})
+    refused("server-config-invalid", members=MEMBERS[:2])
     document = made(members=MEMBERS[:1], tls={}, dangerous_topology=True)
     place = document["runtime"]["cluster-config-not-live-reloaded"]
     assert place["enableNonstandardAndPossiblyDangerousTopology"] is True

@@ -53,12 +53,29 @@ def test_hosts_without_anything_are_founded_as_one_new_cluster():
     assert found["cluster"] != founding([bare(1), bare(2), bare(3)], MEMBERS)["cluster"]
 
 
-def test_hosts_that_all_lack_the_volume_of_their_servers_are_no_new_cluster():
-    unit = "/etc/systemd/system/timelock.service"
-    code, found = refused(*({**bare(number), "changed_files": [unit]} for number in (1, 2, 3)))
-    assert (code, found) == (
-        "server-data-lost", f"tl-1 has {unit}, and neither data nor a record of its cluster."
-    )  # fmt: skip
+UNIT = "/etc/systemd/system/timelock.service"
+
+
+@pytest.mark.parametrize(
+    ("nodes", "named"),
+    [
+        ([{**bare(number), "changed_files": [UNIT]} for number in (1, 2, 3)], f"tl-1 has {UNIT}"),
+        ([serving(1), serving(2), bare(3)], "tl-1, tl-2"),
+        ([serving(1), serving(2), serving(3, paxos="absent")], "/data/paxos is absent"),
+        ([serving(1), serving(2), serving(3, paxos="empty")], "/data/paxos is empty"),
+        ([serving(1), serving(2), serving(3, sqlite="empty")], "/data/sqlite is empty"),
+    ],
+)
+def test_a_server_that_lacks_its_volume_its_disk_or_a_directory_is_not_started(nodes, named):
+    code, found = refused(*nodes)
+    assert code == "server-data-lost" and named in found
+
+
+def test_added_and_removed_members_are_named():
+    added = refused(serving(1), serving(2), serving(3), bare(4), members=[*MEMBERS, "tl-4:8421"])
+    assert added[0] == "server-members-changed" and "tl-4:8421 would be added" in added[1]
+    removed = refused(serving(1), serving(2), members=MEMBERS[:2])
+    assert removed[0] == "server-members-changed" and "tl-3:8421 would be removed" in removed[1]
 
 
 def test_a_founding_that_was_cut_off_before_any_start_goes_on():
@@ -82,28 +99,9 @@ def test_a_record_of_founding_counts_as_founded_where_another_server_says_that_a
     assert refused(node(1, written=record("founded")), told(2), serving(3))[0] == "server-data-lost"
 
 
-def test_a_host_without_anything_among_servers_that_serve_has_lost_its_disk():
-    code, found = refused(serving(1), serving(2), bare(3))
-    assert code == "server-data-lost" and "by the record of tl-1, tl-2" in found
-
-
-@pytest.mark.parametrize(("directory", "state"), [("paxos", "absent"), ("paxos", "empty"), ("sqlite", "empty")])
-def test_a_server_that_started_and_misses_one_of_its_directories_is_not_started(directory, state):
-    code, found = refused(serving(1), serving(2), serving(3, **{directory: state}))
-    assert code == "server-data-lost"
-    assert found == f"tl-3 has started before, and /data/{directory} is {state}."
-
-
 def test_a_version_before_sqlite_needs_only_its_files():
     old = [node(number, sqlite="absent", written=record(version="0.218.0")) for number in (1, 2, 3)]
     assert founding(old, MEMBERS)["new"] == []
-
-
-def test_an_added_and_a_removed_member_are_named():
-    added = refused(serving(1), serving(2), serving(3), bare(4), members=[*MEMBERS, "tl-4:8421"])
-    assert added[0] == "server-members-changed" and "tl-4:8421 would be added" in added[1]
-    removed = refused(serving(1), serving(2), members=MEMBERS[:2])
-    assert removed[0] == "server-members-changed" and "tl-3:8421 would be removed" in removed[1]
 
 
 REFUSED = {

@@ -36,10 +36,12 @@ def test_an_empty_host_has_nothing(tmp_path):
     found = seen(tmp_path)
     assert (found["version"], found["versions"], found["record"]) == (None, {}, None)
     assert (found["paxos"], found["sqlite"], found["listening"], found["java"]) == ("absent", "absent", False, None)
+    assert found["admin"] == {"address": "127.0.0.1", "is_left_open": False, "problem": None}
 
 
-def test_nothing_listens_at_an_address_that_is_no_name(tmp_path):
-    assert seen(tmp_path, address="tl-1..example")["listening"] is False
+def test_an_address_that_is_no_name_has_no_listener_and_cannot_be_bound(tmp_path):
+    found = seen(tmp_path, address="tl-1..example", admin_address="tl-1..example")
+    assert found["listening"] is False and found["admin"]["problem"]
 
 
 def configure(root, is_new=False, **more):
@@ -58,10 +60,6 @@ def test_the_switch_for_new_servers_is_read_from_the_configuration(tmp_path, is_
     assert seen(tmp_path)["configured_as_new"] is is_new
 
 
-def test_the_admin_port_of_a_new_server_is_on_loopback(tmp_path):
-    assert seen(tmp_path)["admin"] == {"address": "127.0.0.1", "is_left_open": False, "problem": None}
-
-
 @pytest.mark.parametrize(
     ("address", "is_open"),
     [("0.0.0.0", True), ("10.1.2.3", True), ("::", True), ("127.0.0.1", False), ("::1", False), ("localhost", False)],
@@ -71,10 +69,6 @@ def test_a_configured_server_keeps_its_admin_address_unless_another_is_named(tmp
     assert seen(tmp_path)["admin"] == {"address": address, "is_left_open": is_open, "problem": None}
     named = seen(tmp_path, admin_address="127.0.0.2")["admin"]
     assert named == {"address": "127.0.0.2", "is_left_open": False, "problem": None}
-
-
-def test_an_admin_address_that_is_no_name_cannot_be_bound(tmp_path):
-    assert seen(tmp_path, admin_address="tl-1..example")["admin"]["problem"] == "it is no host name"
 
 
 def test_a_directory_with_folders_alone_is_empty(tmp_path):
@@ -150,21 +144,15 @@ def test_a_record_keeps_what_is_known_of_the_last_start():
     assert record.renewed(first, {**WANTED, "state": "founded"})["fresh"] == "7"
 
 
-@pytest.mark.parametrize(
-    ("wanted", "said"),
-    [
-        ({"cluster": "c2"}, "Another run has bootstrapped the cluster c1 here since this run checked"),
-        ({"state": "founding"}, "Another run has started this server since this one looked"),
-    ],
-)
-def test_a_run_that_looked_before_another_one_founded_the_cluster_does_not_write_over_it(wanted, said):
+@pytest.mark.parametrize("wanted", [{"cluster": "c2"}, {"state": "founding"}])
+def test_a_run_that_looked_before_another_one_founded_the_cluster_does_not_write_over_it(wanted):
     there = record.renewed(None, {**WANTED, "state": "founded"})
-    with pytest.raises(ValueError, match=said):
+    with pytest.raises(ValueError, match="Another run"):
         record.renewed(there, {**WANTED, "state": "founded", **wanted})
 
 
 @pytest.mark.parametrize("text", ["", "{", "[]", '{"state": "serving"}'])
 def test_a_record_that_cannot_be_read_is_an_error_and_not_a_new_server(tmp_path, text):
     (tmp_path / "cluster.json").write_text(text)
-    with pytest.raises(ValueError, match="how far the server has come is unknown"):
+    with pytest.raises(ValueError, match="cluster.json"):
         seen(tmp_path)

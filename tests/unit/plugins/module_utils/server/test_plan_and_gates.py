@@ -80,7 +80,7 @@ def refused(*arguments, **changes):
 def test_new_servers_are_all_started_at_once():
     found = made([bare(name) for name in NAMES])
     assert found["start_first"] == found["new"] == NAMES
-    assert found["lines"][0] == "tl-1: nothing, down: install TimeLock 0.1175.0, start as new"
+    assert found["lines"][0] == "tl-1: not installed, down: install TimeLock 0.1175.0, start as new"
 
 
 @pytest.mark.parametrize("begun", [False, True])
@@ -89,7 +89,7 @@ def test_no_cluster_is_founded_where_another_timelock_answers_already(begun):
     nodes = [bare("tl-1"), {**bare("tl-2"), "listening": True}, bare("tl-3")]
     for each in nodes if begun else []:
         each["record"] = node(each["name"], state="founding")["record"]
-    with pytest.raises(Refusal, match="Something listens at tl-2:8421 already") as refusal:
+    with pytest.raises(Refusal, match="tl-2:8421") as refusal:
         made(nodes)
     assert refusal.value.code == "server-data-unknown"
 
@@ -130,16 +130,22 @@ def test_a_version_that_the_link_names_counts_as_having_written_the_data():
     assert refused(nodes, version="0.400.0", accept_old="why not") == "server-downgrade"
 
 
-def test_a_run_that_leaves_a_server_out_is_refused():
+def test_a_run_for_a_part_of_the_servers_for_none_or_with_a_context_path_is_refused():
     assert refused([node("tl-1"), node("tl-2")]) == "server-cluster-split"
-
-
-def test_a_path_below_which_the_servers_would_never_answer_is_refused():
+    assert refused([], group=[]) == "inventory-empty"
     assert refused([bare(name) for name in NAMES], context_path="timelock/api") == "server-config-invalid"
 
 
-def test_an_empty_group_is_refused():
-    assert refused([], group=[]) == "inventory-empty"
+@pytest.mark.parametrize(
+    ("fault", "code"),
+    [
+        ({"java": None}, "server-java-missing"),
+        ({"java": {"home": "/opt/jdk-17.0.9+9", "version": "17"}}, "server-config-invalid"),  # as Temurin is unpacked
+        ({"admin": {"address": "10.1.2.3", "problem": "Cannot assign requested address"}}, "server-config-invalid"),
+    ],
+)
+def test_one_server_that_could_not_start_is_refused(fault, code):
+    assert refused([node("tl-1"), node("tl-2"), node("tl-3", **fault)]) == code
 
 
 @given(TEXTS.filter(lambda text: not PLAIN.fullmatch(text)), st.sampled_from(["folder", "name", "java", "member"]))
@@ -168,16 +174,6 @@ def test_a_folder_is_absolute_and_plain(folder):
 def test_a_server_that_a_play_or_a_file_cannot_name_is_refused(name):
     group = [*NAMES[:2], name]
     assert refused([node(each) for each in group], group=group) == "inventory-name-unusable"
-
-
-def test_a_java_that_timelock_s_launcher_does_not_start_is_refused():
-    """Its name is the one under which Temurin is unpacked."""
-    java = {"home": "/opt/jdk-17.0.9+9", "version": "17"}
-    assert refused([node("tl-1"), node("tl-2"), node("tl-3", java=java)]) == "server-config-invalid"
-
-
-def test_a_server_without_java_is_refused():
-    assert refused([node("tl-1"), node("tl-2"), node("tl-3", java=None)]) == "server-java-missing"
 
 
 @pytest.mark.parametrize(
@@ -212,15 +208,12 @@ def judged(judge, *arguments):
 
 
 def test_a_server_may_stop_only_while_all_others_answer():
+    gates.may_stop("tl-1", URLS[0], URLS[:1], {})  # too small to lose one
     gates.may_stop("tl-1", URLS[0], URLS, cluster())
     gates.may_stop("tl-1", URLS[0], URLS, cluster(URLS[0]))
     assert judged(gates.may_stop, "tl-1", URLS[0], URLS, cluster(URLS[2]))[0] == "server-quorum"
     unreachable = {"code": "timelock-unreachable", "found": "No quorum.", "do": "Look."}
     assert judged(gates.may_stop, "tl-1", URLS[0], URLS, unreachable)[0] == "timelock-unreachable"
-
-
-def test_a_cluster_too_small_to_lose_one_has_no_gate():
-    gates.may_stop("tl-1", URLS[0], URLS[:1], {})
 
 
 @pytest.mark.parametrize("fresh", [9, 10])
@@ -238,10 +231,8 @@ def test_a_cluster_is_proved_when_every_server_sends_clients_to_the_leader():
 
 def test_a_server_that_does_not_answer_after_its_start_is_named_with_the_reason():
     gates.answers("tl-1", URLS[0], cluster())
-    assert judged(gates.answers, "tl-1", URLS[0], cluster(URLS[0])) == (
-        "server-not-serving",
-        "tl-1 was started, and https://tl-1:8421 refused.",
-    )
+    code, found = judged(gates.answers, "tl-1", URLS[0], cluster(URLS[0]))
+    assert code == "server-not-serving" and "https://tl-1:8421 refused" in found
 
 
 def test_a_server_is_left_alone_only_if_nothing_differs():
@@ -260,16 +251,8 @@ def test_a_package_is_the_one_that_was_named():
     gates.package({"version": ""}, "", "0.1.0")
     assert judged(gates.package, {"checksum": "sha256:1"}, SUM, "")[0] == "server-package"
     assert judged(gates.package, {"version": "0.2.0"}, "", "0.1.0")[0] == "server-package"
-
-
-def test_a_package_that_was_not_fetched_is_refused_with_the_reason():
     code, found = judged(gates.package, {"error": "Request failed: HTTP Error 404: Not Found"}, "", "")
     assert code == "server-package" and "HTTP Error 404" in found
-
-
-def test_an_admin_address_that_a_server_cannot_bind_is_refused_by_the_plan():
-    admin = {"address": "10.1.2.3", "is_left_open": False, "problem": "Cannot assign requested address"}
-    assert refused([node("tl-1"), node("tl-2", admin=admin), node("tl-3")]) == "server-config-invalid"
 
 
 def test_the_plan_warns_of_the_admin_ports_that_are_left_open():
@@ -294,4 +277,4 @@ def test_an_unfinished_bootstrap_is_told_with_what_each_server_has():
     looks = {"tl-1": done, "tl-2": node("tl-2", "founded", configured_as_new=True), "tl-3": {"unreachable": True}}
     code, found = judged(gates.bootstrapped, looks)
     assert code == "server-bootstrap-unfinished"
-    assert "tl-1 is up, with data; tl-2 is up, with data and is-new-service: true; tl-3 could not be looked at" in found
+    assert "tl-1 is up, with data; tl-2 is up, with data and is-new-service: true; tl-3 could not be checked" in found

@@ -39,7 +39,7 @@ def test_another_run_is_told_who_works_on_the_cluster_since_when_and_how_to_go_o
     assert asked(tmp_path, "taken", "first", holder=ALICE) == {"changed": True}
     assert asked(tmp_path, "taken", "first", holder=ALICE) == {"changed": False}
     refused = asked(tmp_path, "taken", "second")
-    assert "held by run first of alice on ops-1 (process 7) since 2026-11-22T17:03:55Z" in refused["found"]
+    assert "by run first of alice on ops-1 (process 7) since 2026-11-22T17:03:55Z" in refused["found"]
     assert "'A dead run left its lock' in the runbook" in refused["do"] and refused["holder"]["run_id"] == "first"
 
 
@@ -68,7 +68,7 @@ def test_check_mode_takes_nothing(tmp_path):
 @pytest.mark.parametrize("text", ["", "[]", "{}", "\x00"])
 def test_a_lock_that_cannot_be_read_is_nobody_s(tmp_path, text):
     (tmp_path / lock.LOCK_FILE_NAME).write_text(text)
-    assert "whether a run is at work is unknown" in asked(tmp_path, "taken", "first")["msg"]
+    assert lock.LOCK_FILE_NAME in asked(tmp_path, "taken", "first")["msg"]
 
 
 def test_the_plan_names_the_run_that_works_on_the_cluster_unless_its_process_is_gone():

@@ -42,7 +42,7 @@ def test_a_downgrade_across_a_limit_is_refused_and_named(before, after, crossed)
     with pytest.raises(Refusal) as refused:
         change(before, after)
     assert refused.value.code == "server-downgrade"
-    assert f"From TimeLock {before} to {after} crosses {crossed}:" in refused.value.found
+    assert f"{before} to {after} crosses {crossed}:" in refused.value.found
 
 
 @pytest.mark.parametrize("version", ["0.369.0", "0.642.9"])

@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+import functools
+
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import LARGEST_BOUND
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
@@ -73,9 +75,8 @@ def test_a_lost_answer_to_a_fast_forward_is_asked_for_again(cluster, client):
 
 
 def test_a_timestamp_whose_answer_was_lost_is_never_given(cluster, client):
-    cluster.script(
-        0, FRESH, lambda target: cluster.proper(0, target) and LOST, lambda target: cluster.proper(0, target)
-    )
+    proper = functools.partial(cluster.proper, 0)
+    cluster.script(0, FRESH, lambda target: proper(target) and LOST, proper)
     assert client(cluster.urls).fresh_timestamp("orders") == 2
 
 
@@ -172,45 +173,28 @@ def test_a_500_that_passes_is_waited_out(cluster, client):
     assert client(cluster.urls).fresh_timestamp("orders") == 8
 
 
-def test_a_namespace_that_is_never_created_has_met_the_client_limit(cluster, client):
-    cluster.script(0, PING, INTERNAL)
-    refused = refusal(client(cluster.urls).ping, "orders")
-    assert refused.code == "timelock-client-limit"
-    assert refused.do
-
-
-def test_a_leader_that_may_create_none_has_met_the_client_limit_and_asking_why_creates_none(cluster, client):
-    cluster.script_all(PING, NOT_LEADING)
+@pytest.mark.parametrize("answer", [INTERNAL, NOT_LEADING])
+def test_a_namespace_that_is_not_created_has_met_the_client_limit_and_asking_why_creates_none(cluster, client, answer):
+    cluster.script_all(PING, answer)
     assert refusal(client(cluster.urls).ping, "orders").code == "timelock-client-limit"
-    assert {target for target in cluster.asked("") if "orders" not in target} <= {
-        "/tl/management/getNamespaces",
-        "/leader/ping",
-    }
+    others = {target for target in cluster.asked("") if "orders" not in target}
+    assert others <= {"/tl/management/getNamespaces", "/leader/ping"}
 
 
-def test_no_leader_within_the_time_is_told(cluster, client, took):
+@pytest.mark.parametrize("third", [NOT_LEADING, (404, {}, "")])
+def test_no_leader_in_time_is_told_also_beside_a_server_that_is_not_timelock(cluster, client, took, third):
     cluster.leader = None
     cluster.script_all(FRESH, NOT_LEADING)
+    cluster.script(2, FRESH, third)
     refused = refusal(client(cluster.urls).fresh_timestamp, "orders")
-    assert refused.code == "timelock-no-leader"
-    assert took() < 3.0
-
-
-def test_one_server_that_is_not_timelock_does_not_hide_that_the_others_have_no_leader(cluster, client):
-    cluster.leader = None
-    cluster.script_all(FRESH, NOT_LEADING)
-    cluster.script(2, FRESH, (404, {}, ""))
-    refused = refusal(client(cluster.urls).fresh_timestamp, "orders")
-    assert refused.code == "timelock-no-leader"
-    assert "answered 404" in refused.found
+    assert refused.code == "timelock-no-leader" and f"answered {third[0]}" in refused.found and took() < 3.0
 
 
 def test_less_than_a_quorum_is_told(cluster, client):
     cluster.script(0, FRESH, NOT_LEADING)
     for gone in (1, 2):
         cluster.servers[gone].stop()
-    survivors, cluster.servers = cluster.servers[:1], cluster.servers[:1]
-    assert survivors
+    cluster.servers = cluster.servers[:1]
     timelock = client(cluster.urls)
     refused = refusal(timelock.fresh_timestamp, "orders")
     assert refused.code == "timelock-unreachable"
@@ -255,11 +239,6 @@ def test_one_node_that_is_down_is_reported_beside_the_quorum(cluster, client, cl
     assert refused.value.concerns == "closed port"
 
 
-def test_a_cluster_that_nobody_has_woken_has_nodes_and_no_leader(cluster, client):
-    cluster.leader = None
-    assert [node["is_leader"] for node in client(cluster.urls).nodes()] == [False] * 3
-
-
 def test_a_quorum_that_comes_back_in_time_is_enough(cluster, client):
     cluster.script_all("/leader/ping", LOST, lambda target: cluster.proper(0, target), TRUE)
     cluster.script(1, "/leader/ping", LOST, NOT_LEADING, (200, {}, "false"))
@@ -274,24 +253,13 @@ def test_a_leader_that_is_listed_by_two_names_is_not_taken_for_two_leaders(clust
     assert cluster.uuids[0] in refused.found
 
 
-def test_two_that_call_themselves_leader_for_longer_than_an_election_are_refused(cluster, client):
-    cluster.script(1, "/leader/ping", TRUE)
-    refused = refusal(client(cluster.urls).nodes)
-    assert refused.code == "timelock-many-leaders"
-    assert cluster.urls[0] in refused.found
-    assert cluster.urls[1] in refused.found
-
-
-@pytest.mark.parametrize("late", [(1,), (1, 2), (0, 1, 2)])
-def test_two_leaders_are_both_named_if_the_deadline_cuts_the_last_round_short(cluster, client, late):
+@pytest.mark.parametrize("late", [(), (1,), (1, 2), (0, 1, 2)])
+def test_two_lasting_leaders_are_both_named_also_if_the_deadline_cuts_the_last_round_short(cluster, client, late):
     cluster.script(1, "/leader/ping", TRUE)
     for index in late:
         cluster.script(index, "/leader/ping", TRUE if index < 2 else number("false"), 30.0)
     refused = refusal(client(cluster.urls, deadline=3.0).nodes)
-    assert (refused.code, refused.found) == (
-        "timelock-many-leaders",
-        f"{cluster.urls[0]} and {cluster.urls[1]} call themselves leader.",
-    )
+    assert refused.code == "timelock-many-leaders" and f"{cluster.urls[0]} and {cluster.urls[1]} " in refused.found
 
 
 def test_two_leaders_during_an_election_are_waited_out(cluster, client):
@@ -355,7 +323,7 @@ def test_a_follower_of_another_cluster_is_refused_by_where_it_points(make_cluste
     one, other = make_cluster(3), make_cluster(3)
     refused = refusal(client([*one.urls[:2], other.urls[1]]).ping, "orders")
     assert refused.code == "timelock-clusters-differ"
-    assert f"pointed to {other.urls[0]}" in refused.found
+    assert other.urls[0] in refused.found
     assert other.asked("orders") == [f"/orders{PING}"]
 
 

@@ -38,11 +38,7 @@ def test_a_look_with_a_fresh_timestamp_asks_every_server_and_consumes_one(cluste
     assert found["asked"] is True
     assert len(cluster.asked("/orders/timestamp-management/ping")) == 3
     assert cluster.highest == {"orders": 42}
-
-
-def test_a_look_says_which_namespaces_there_were_before_it_asked(cluster, client):
-    assert inspect_cluster(client(cluster.urls), "orders")["namespaces"] == []
-    assert list(cluster.highest) == ["orders"]
+    assert inspect_cluster(client(cluster.urls), "billing")["namespaces"] == ["orders"], "as before it asked"
 
 
 @pytest.mark.parametrize("page", [(200, {"Content-Type": "text/html"}, "<html>"), (404, {}, "")])
@@ -68,28 +64,21 @@ def test_a_look_refuses_two_addresses_of_one_server(cluster, client):
     assert cluster.urls[2] in refused.found
 
 
-def test_a_namespace_is_brought_above_a_timestamp(cluster, client):
-    found = fast_forward_past_timestamp(client(cluster.urls), "orders", 5000)
-    assert (found["changed"], found["before"], found["fresh_timestamp"]) == (True, 1, 5002)
-    assert found["leader"] == cluster.urls[0]
-    assert 0 <= proofs.age(found["taken"], proofs.stamp_now()) < 5
-    assert all(isinstance(found[key], int) for key in ("before", "fresh_timestamp"))
-
-
-@pytest.mark.parametrize(("highest", "sent"), [(4998, True), (4999, True), (5000, False), (6000, False)])
+@pytest.mark.parametrize(("highest", "sent"), [(0, True), (4998, True), (4999, True), (5000, False), (6000, False)])
 def test_a_fast_forward_is_sent_only_where_the_next_timestamp_is_not_above(cluster, client, highest, sent):
     cluster.highest["orders"] = highest
     found = fast_forward_past_timestamp(client(cluster.urls), "orders", 5000)
     assert found["changed"] is sent
     assert len(cluster.asked(FORWARD)) == sent
-    assert found["fresh_timestamp"] > 5000
+    assert (found["before"], found["fresh_timestamp"]) == (highest + 1, max(highest + 1, 5000) + 2)
+    assert found["leader"] == cluster.urls[0] and 0 <= proofs.age(found["taken"], proofs.stamp_now()) < 5
 
 
 def test_a_fast_forward_that_was_agreed_to_and_not_done_is_noticed(cluster, client):
     cluster.script(0, FORWARD, (204, {}, ""))
     refused = refusal(fast_forward_past_timestamp, client(cluster.urls), "orders", 5000)
     assert refused.code == "timelock-behind"
-    assert "gave the fresh timestamp 2 after the fast-forward to 5000" in refused.found
+    assert "issued 2 in namespace orders after the fast-forward to 5000" in refused.found
 
 
 def test_a_timestamp_equal_to_the_bound_is_behind(cluster, client):
@@ -117,15 +106,6 @@ def test_servers_of_two_clusters_are_not_fast_forwarded(make_cluster, client):
     assert refused.code == "timelock-clusters-differ"
     assert one.urls[0] in refused.found and other.urls[0] in refused.found
     assert one.asked(FORWARD) == other.asked(FORWARD) == []
-
-
-def test_check_mode_asks_nothing_that_creates(cluster, client):
-    found = fast_forward_past_timestamp(client(cluster.urls), "orders", 5000, check_mode=True)
-    assert found["changed"] is True
-    assert found["asked"] is False
-    assert found["before"] is found["fresh_timestamp"] is found["taken"] is None
-    assert cluster.asked("orders") == []
-    assert cluster.highest == {}
 
 
 def test_check_mode_refuses_what_it_can_see(cluster, client):

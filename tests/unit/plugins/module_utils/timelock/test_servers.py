@@ -60,7 +60,7 @@ def test_what_is_no_plain_base_url_is_refused_without_repeating_it(url):
     with pytest.raises(Refusal) as refused:
         parse_servers(["https://tl-0:8421", url])
     assert refused.value.code == "timelock-not-timelock"
-    assert "Server 2 " in str(refused.value)
+    assert "Entry 2 " in str(refused.value)
     assert "hunt" not in str(refused.value)
     assert "er2" not in str(refused.value)
 

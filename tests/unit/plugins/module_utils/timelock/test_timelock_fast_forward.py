@@ -61,6 +61,7 @@ def test_a_proof_that_would_name_less_than_all_is_refused_before_anything_is_ask
 def test_check_mode_proves_nothing(cluster):
     found = attempt(timelock_fast_forward, options(cluster, **RUN), Caller(check_mode=True))
     assert (found["changed"], found["asked"], found["timelock_proof"]) == (True, False, None)
+    assert found["before"] is found["fresh_timestamp"] is None
     assert cluster.asked("orders") == []
 
 

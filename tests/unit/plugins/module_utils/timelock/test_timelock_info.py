@@ -24,11 +24,6 @@ def test_looking_changes_nothing_and_needs_no_namespace(cluster):
     assert (found["changed"], found["leader"], found["asked"]) == (False, cluster.urls[0], False)
 
 
-def test_a_fresh_timestamp_is_no_change(cluster):
-    found = attempt(timelock_info, options(cluster, namespace="orders", fresh_timestamp=True), Caller())
-    assert (found["changed"], found["fresh_timestamp"]) == (False, 1)
-
-
 def test_check_mode_takes_no_timestamp(cluster):
     found = attempt(timelock_info, options(cluster, namespace="orders", fresh_timestamp=True), Caller(check_mode=True))
     assert (found["fresh_timestamp"], found["asked"]) == (None, False)
@@ -42,7 +37,7 @@ def taken(cluster, **more):
 def test_a_namespace_of_which_only_we_took_timestamps_was_quiet_for_as_long_as_was_asked(cluster, took):
     earlier = taken(cluster)
     later = taken(cluster, quiet_since=earlier)
-    assert later["fresh_timestamp"] == earlier["fresh_timestamp"] + 1
+    assert (later["changed"], earlier["fresh_timestamp"], later["fresh_timestamp"]) == (False, 1, 2)
     assert took() == 0.2
 
 
@@ -66,7 +61,7 @@ def test_a_namespace_that_moved_or_whose_leader_changed_was_not_quiet(cluster):
     taken(cluster)
     moved = taken(cluster, quiet_since=earlier)
     assert (moved["code"], moved["failed"]) == ("timelock-not-quiet", True)
-    assert "somebody took 1 timestamps" in moved["found"]
+    assert "took 1 timestamps" in moved["found"]
     other = {**taken(cluster), "leader": cluster.urls[1]}
     found = taken(cluster, quiet_since=other)["found"]
     assert found.startswith(f"TimeLock's leader changed from {cluster.urls[1]} to {cluster.urls[0]}")
@@ -143,16 +138,8 @@ def test_files_for_tls_that_are_missing_are_refused_by_name(cluster, tmp_path):
     secure = [url.replace("http:", "https:") for url in cluster.urls]
     found = attempt(timelock_info, options(cluster, servers=secure, ca_path=missing), Caller())
     assert found["code"] == "timelock-tls"
-    assert found["found"] == f"ca_path {missing} is no file where the module runs."
+    assert missing in found["found"]
     assert all(f"timelock_{name}" in found["do"] for name in ("ca_path", "client_cert", "client_key"))
-    found = attempt(timelock_info, options(cluster, servers=secure, client_key=__file__), Caller())
-    assert found["code"] == "timelock-tls"
-    found = attempt(timelock_info, options(cluster, servers=secure, client_cert=__file__), Caller())
-    assert found["code"] == "timelock-tls"
-    found = attempt(timelock_info, options(cluster, servers=secure, ca_path=__file__), Caller())
-    assert found["code"] == "timelock-tls"
-
-
-def test_a_server_without_tls_is_refused_where_https_is_listed(cluster):
-    secure = [url.replace("http:", "https:") for url in cluster.urls]
-    assert attempt(timelock_info, options(cluster, servers=secure), Caller())["code"] == "timelock-tls"
+    for name in ("client_key", "client_cert", "ca_path"):
+        found = attempt(timelock_info, options(cluster, servers=secure, **{name: __file__}), Caller())
+        assert found["code"] == "timelock-tls" and __file__ in found["found"]

@@ -147,7 +147,7 @@ def test_a_server_that_stays_silent_is_left_in_time(raw_server, monkeypatch):
 def test_no_request_is_sent_after_the_deadline(answer_to):
     server = parse_server(answer_to.cluster.urls[0])
     answer = transport.Transport(None, 1.0).ask(server, FRESH, Deadline(0.0))
-    assert (answer.kind, answer.words) == (transport.SILENT, "was not asked, for want of time")
+    assert answer.kind == transport.SILENT
     assert answer_to.cluster.asked("") == []
 
 
@@ -193,16 +193,10 @@ def test_a_chunked_number_is_read(raw_server):
     assert answer.value == 5000001
 
 
-def test_what_does_not_speak_http_is_not_timelock(raw_server):
+def test_another_protocol_and_two_lengths_are_not_timelock_but_a_503_needs_no_body(raw_server):
     assert raw_server(b"SSH-2.0-OpenSSH_9.2\r\n").kind == transport.NOT_TIMELOCK
-
-
-def test_an_answer_with_two_lengths_is_not_timelock(raw_server):
-    sent = b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\nContent-Length: 4\r\n\r\n5000"
-    assert raw_server(sent).kind == transport.NOT_TIMELOCK
-
-
-def test_a_server_that_does_not_lead_is_understood_by_its_status_alone(raw_server):
+    two_lengths = b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\nContent-Length: 4\r\n\r\n5000"
+    assert raw_server(two_lengths).kind == transport.NOT_TIMELOCK
     assert raw_server(b"HTTP/1.1 503 No\r\nContent-Length: 70\r\n\r\n{").kind == transport.NOT_LEADING
 
 
@@ -218,9 +212,11 @@ def test_a_308_names_the_base_of_another_server_and_is_not_followed(answer_to, m
     assert other.asked("") == []
 
 
-def test_no_login_of_a_netrc_is_sent(answer_to, tmp_path, monkeypatch):
+def test_neither_a_netrc_nor_a_proxy_of_the_environment_is_used(answer_to, closed_url, tmp_path, monkeypatch):
     (tmp_path / "netrc").write_text("machine 127.0.0.1 login operator password hunter2\n")
     monkeypatch.setenv("NETRC", str(tmp_path / "netrc"))
+    for name in ("http_proxy", "HTTP_PROXY", "all_proxy", "ALL_PROXY"):
+        monkeypatch.setenv(name, closed_url)
     assert answer_to((200, JSON, "5")).value == 5
     assert "Authorization" not in answer_to.cluster.servers[0].headers
 
@@ -277,41 +273,21 @@ def test_timelock_is_told_that_its_redirects_are_understood(answer_to):
     assert "atlasdb-http-client" not in first
 
 
-def test_a_proxy_of_the_environment_is_not_used(answer_to, closed_url, monkeypatch):
-    for name in ("http_proxy", "HTTP_PROXY", "all_proxy", "ALL_PROXY"):
-        monkeypatch.setenv(name, closed_url)
-    assert answer_to((200, JSON, "5")).value == 5
+UUID = "c30124be-d44f-48ba-9573-bf4f0464d315"
 
 
 @pytest.mark.parametrize(
-    ("parse", "good", "value"),
+    ("parse", "read", "refused"),
     [
-        (transport.parse_pong, "pong", "pong"),
-        (transport.parse_bool, "true", True),
-        (transport.parse_bool, "false", False),
-        (transport.parse_uuid, '"C30124BE-d44f-48ba-9573-bf4f0464d315"', "c30124be-d44f-48ba-9573-bf4f0464d315"),
-        (transport.parse_names, '["tom","alpha"]', ["tom", "alpha"]),
-        (transport.parse_nothing, "", None),
+        (transport.parse_pong, {"pong": "pong"}, ["pong!", ""]),
+        (transport.parse_bool, {"true": True, "false": False}, ["True", "1"]),
+        (transport.parse_uuid, {f'"{UUID.upper()}"': UUID}, ["c30124be"]),
+        (transport.parse_names, {'["tom","alpha"]': ["tom", "alpha"]}, ['{"tom": 1}', '["tom", 1]', "<html>"]),
+        (transport.parse_nothing, {"": None}, ["ok"]),
     ],
 )
-def test_a_body_of_the_right_form_is_read(parse, good, value):
-    assert parse(good) == value
-
-
-@pytest.mark.parametrize(
-    ("parse", "bad"),
-    [
-        (transport.parse_pong, "pong!"),
-        (transport.parse_pong, ""),
-        (transport.parse_bool, "True"),
-        (transport.parse_bool, "1"),
-        (transport.parse_uuid, "c30124be"),
-        (transport.parse_names, '{"tom": 1}'),
-        (transport.parse_names, '["tom", 1]'),
-        (transport.parse_names, "<html>"),
-        (transport.parse_nothing, "ok"),
-    ],
-)
-def test_a_body_of_another_form_is_refused(parse, bad):
-    with pytest.raises(ValueError):
-        parse(bad)
+def test_only_a_body_of_the_right_form_is_read(parse, read, refused):
+    assert {body: parse(body) for body in read} == read
+    for body in refused:
+        with pytest.raises(ValueError):
+            parse(body)
