@@ -98,6 +98,9 @@ class Inside:
 def grant_documented_role(workload: Workload, heading: str, *namespaces: str) -> None:
     """Give OPERATOR the Role that the manual has under the `heading`, in each of the `namespaces`."""
     text = re.search(rf"{heading}\n.*?```yaml\n(.*?)```", PAGE, re.DOTALL)[1].replace("orders", workload.name)
+    if workload.unit.startswith("statefulset/"):
+        text = text.replace("[deployments]", "[statefulsets]").replace("-deployment-", "-statefulset-")
+        text = text.replace("replicasets", "controllerrevisions")
     role = next(one for one in yaml.safe_load_all(text) if one["kind"] == "Role")
     name = f"{role['metadata']['name']}-{workload.name}"
     reference = {"apiGroup": "rbac.authorization.k8s.io", "kind": "Role", "name": name}
