@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import psycopg
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import ACTIVE, INVALIDATED, StoreState
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
@@ -16,12 +17,12 @@ __all__ = ["opened"]
 
 BOUND, RESTORED, RAISED = 1010001, 12010001, 2**53 + 1
 TAKE_A_BLOCK = ("SELECT last_allocated FROM _timestamp FOR UPDATE", f"UPDATE _timestamp SET last_allocated = {RAISED}")
-THE_MISTAKE = "ALTER TABLE _timestamp DROP COLUMN last_allocated"
+THE_MISTAKE = "ALTER TABLE _timestamp DROP COLUMN last_allocated CASCADE"
 CLOSE_AS_0_6_0 = (
     f"UPDATE _timestamp SET last_allocated = {RESTORED}", "ALTER TABLE _timestamp ADD COLUMN legacy_last_allocated int8"
 )  # fmt: skip
 COMMENTS = "SELECT description FROM pg_description WHERE objoid = '_timestamp'::regclass"
-OURS = "SELECT pg_get_userbyid(proowner) FROM pg_proc WHERE proname = '_timestamp_copy_bound'"
+OURS = "SELECT FROM pg_index WHERE indrelid = '_timestamp'::regclass"
 
 
 def roll_back(store) -> None:
@@ -41,10 +42,12 @@ def closed(request, database, opened):
     return store
 
 
-def test_a_closed_table_says_what_to_do_and_no_plan_warns_of_its_trigger(database, closed):
+def test_a_closed_table_says_what_to_do_and_no_plan_warns_of_its_key(database, closed):
     ((comment,),) = database.run(COMMENTS)
     assert "do not drop it" in comment and "atlasdb.timelock.migrate" in comment
     assert closed.hindrances() == []
+    with pytest.raises(psycopg.errors.DependentObjectsStillExist, match="read_its_comment"):
+        database.run(THE_MISTAKE.removesuffix("CASCADE"))
 
 
 @pytest.mark.parametrize(("before", "bound"), [((), RESTORED), (TAKE_A_BLOCK, RAISED)], ids=["at once", "later"])
@@ -71,18 +74,18 @@ def test_a_table_that_is_opened_or_migrated_is_atlasdbs_own_again(database, open
     assert database.run("TABLE _timestamp") == [(RAISED,)] and database.run(OURS) == []
 
 
-@pytest.mark.parametrize("options", [(), ("--no-comments",)])
+@pytest.mark.parametrize("options", [(), ("--no-comments",), ("--table", "_timestamp")])
 def test_the_service_restores_a_dump_of_a_table_that_an_administrator_has_closed(database, opened, options):
     roll_back(opened({**database.kvs, "user": "postgres", "password": database.server.settings["password"]}))
-    assert database.run(OURS) == [(database.name,)]
-    dumped = dump("pg_dump", database.server, "--inserts", "--clean", *options, database.name)
+    dumped = dump("pg_dump", database.server, "--inserts", *options, database.name)
+    database.empty()
     database.run(dumped)
     assert opened(database.kvs).read() == StoreState(ACTIVE, bound=RESTORED, guarded=True)
     assert database.run(*TAKE_A_BLOCK, THE_MISTAKE, "TABLE _timestamp") == [(RAISED,)]
 
 
-def test_a_login_that_may_make_no_function_closes_the_table_all_the_same(database, opened):
-    database.run_as_superuser("REVOKE USAGE ON LANGUAGE plpgsql FROM PUBLIC")
+def test_a_login_that_may_make_no_index_closes_the_table_all_the_same(database, opened):
+    database.run("REVOKE CREATE ON SCHEMA public FROM pg_database_owner")
     store = opened(database.kvs)
     roll_back(store)
     assert database.run(*TAKE_A_BLOCK, "TABLE _timestamp") == [(RAISED, None)]

@@ -6,8 +6,9 @@
 
 AtlasDB's migration refuses a closed table with "last_allocated column still exists", which invites dropping that
 column. It then takes the other column for the final bound, and NULL for 0 (InvalidationRunner.java). With a copy of the
-bound there, the drop is a correct invalidation. The embedded service writes only ``last_allocated``, so a trigger keeps
-the copy. The table is closed without all that too, so a statement that the database rejects is skipped.
+bound there, the drop is a correct invalidation. The embedded service writes only ``last_allocated``, so a foreign key
+from the row to itself keeps the copy. Unlike a trigger's function, that is part of every dump of the table. The table
+is closed without all that too, so a statement that the database rejects is skipped.
 """
 
 from __future__ import annotations
@@ -15,7 +16,7 @@ from __future__ import annotations
 from contextlib import suppress
 from typing import TYPE_CHECKING
 
-from .table import CLOSED_COMMENT, LEGACY, LIVE, MIRROR_TRIGGER, Place, has_mirror_trigger, state
+from .table import CLOSED_COMMENT, LEGACY, LIVE, MIRROR_KEY, Place, has_mirror_key, state
 from .withheld import execute_if_accepted
 
 if TYPE_CHECKING:
@@ -31,64 +32,52 @@ _EXPLANATION = (
     " atlasdb.timelock.migrate. Without that, stop every node, also one that is up and does not serve, and then drop"
     f" {LEGACY}. See 'A closed store' in the runbook of the Ansible collection atlasdb.timelock."
 )
-_FUNCTION_BODY = (
-    f"BEGIN IF to_jsonb(NEW) ?& ARRAY['{LIVE}', '{LEGACY}'] THEN"
-    f" NEW := jsonb_populate_record(NEW, jsonb_build_object('{LEGACY}', to_jsonb(NEW) -> '{LIVE}'));"
-    " END IF; RETURN NEW; END"
-)
-"""Names the columns only as text, so that the table can still be written after either was dropped or renamed."""
 
 
 def add(cursor: Cursor, place: Place, name: str) -> None:
-    """Give a closed table the comment, the trigger and the copy of its bound, as far as it lacks them.
+    """Give a closed table the comment, the key and the copy of its bound.
 
     Takes no lock that a reader waits for, or a standby replays.
     """
-    cursor.execute(
-        "SELECT pg_get_userbyid(c.relowner), col_description(c.oid, a.attnum) IS NOT NULL FROM pg_class c"
-        " JOIN pg_attribute a ON a.attrelid = c.oid WHERE c.oid = %s::oid AND a.attname = %s",
-        (place.oid, LEGACY),
-    )
-    ((owner, has_comment),) = cursor.fetchall()
-    if not has_comment:
-        _attempt(cursor, place, name, "COMMENT ON COLUMN {table}.{legacy} IS {text}", text=sql.Literal(_EXPLANATION))
-    # A block that a client is taking just now would deadlock with the weaker lock of CREATE TRIGGER.
-    statements = ["LOCK TABLE {table} IN EXCLUSIVE MODE"]
-    if not has_mirror_trigger(cursor, place):
-        statements += [
-            "CREATE OR REPLACE FUNCTION {function}() RETURNS trigger LANGUAGE plpgsql AS {body}",
-            # Whoever could restore a dump of the table still can.
-            "ALTER FUNCTION {function}() OWNER TO {owner}",
-            "CREATE TRIGGER {trigger} BEFORE INSERT OR UPDATE ON {table} FOR EACH ROW EXECUTE PROCEDURE {function}()",
-        ]
-    statements.append("UPDATE {table} SET {legacy} = {live} WHERE {legacy} IS DISTINCT FROM {live}")
-    _attempt(cursor, place, name, *statements, body=sql.Literal(_FUNCTION_BODY), owner=sql.Identifier(owner))
+    comment = "SELECT col_description(attrelid, attnum) FROM pg_attribute WHERE attrelid = %s::oid AND attname = %s"
+    if cursor.execute(comment, (place.oid, LEGACY)).fetchone() == (None,):
+        _attempt(cursor, place, name, "COMMENT ON COLUMN {table}.{legacy} IS {text}")
+    _attempt(
+        cursor, place, name,
+        # A block that a client is taking just now would deadlock with the weaker lock of CREATE INDEX.
+        "LOCK TABLE {table} IN EXCLUSIVE MODE",
+        "CREATE UNIQUE INDEX IF NOT EXISTS {index} ON {table} ({live})",
+        "ALTER TABLE {table} ADD CONSTRAINT {key} FOREIGN KEY ({legacy}) REFERENCES {table} ({live})"
+        " ON UPDATE CASCADE NOT VALID",
+        "UPDATE {table} SET {legacy} = {live} WHERE {legacy} IS DISTINCT FROM {live}",
+    )  # fmt: skip
 
 
 def add_if_closed(cursor: Cursor, place: Place, name: str) -> None:
     """Bring a table up to date that release 0.6.0 has closed, with an empty column alone. Locks no other table."""
     columns = "SELECT FROM pg_attribute WHERE attrelid = %s::oid AND attname IN (%s, %s)"
     cursor.execute(columns, (place.oid, LIVE, LEGACY))
-    if cursor.rowcount == 2 and not has_mirror_trigger(cursor, place) and state(cursor, place, name).guarded:
+    if cursor.rowcount == 2 and not has_mirror_key(cursor, place) and state(cursor, place, name).guarded:
         add(cursor, place, name)
 
 
 def remove(cursor: Cursor, place: Place, name: str) -> None:
     """Undo ``add`` in a closed table that is about to lose its second column, and the comment with it."""
-    if has_mirror_trigger(cursor, place):
-        _attempt(cursor, place, name, "DROP TRIGGER {trigger} ON {table}")
-        _attempt(cursor, place, name, "DROP FUNCTION {function}()")
+    if has_mirror_key(cursor, place):
+        _attempt(cursor, place, name, "ALTER TABLE {table} DROP CONSTRAINT {key}")
+        _attempt(cursor, place, name, "DROP INDEX {schema}.{index}")
     # A subscriber keeps the column, and would not find the row of a later update unless that column is empty.
     _attempt(cursor, place, name, "UPDATE {table} SET {legacy} = NULL WHERE {legacy} IS NOT NULL")
 
 
-def _attempt(cursor: Cursor, place: Place, name: str, *statements: str, **values: sql.Composable) -> None:
+def _attempt(cursor: Cursor, place: Place, name: str, *statements: str) -> None:
     """Run all ``statements`` or none. The transaction goes on in either case."""
     schema = place.schema or ""
     names = {
-        "table": sql.Identifier(schema, name), "function": sql.Identifier(schema, f"{name}_copy_bound"),
-        "trigger": sql.Identifier(MIRROR_TRIGGER), "live": sql.Identifier(LIVE), "legacy": sql.Identifier(LEGACY),
+        "schema": sql.Identifier(schema), "table": sql.Identifier(schema, name), "text": sql.Literal(_EXPLANATION),
+        "index": sql.Identifier(f"{name}_closed"), "key": sql.Identifier(MIRROR_KEY),
+        "live": sql.Identifier(LIVE), "legacy": sql.Identifier(LEGACY),
     }  # fmt: skip
     # A deferred trigger of the user's would fail the commit, or a later ALTER TABLE.
     statements += ("SET CONSTRAINTS ALL IMMEDIATE",)
-    execute_if_accepted(cursor, *(sql.SQL(statement).format(**names, **values) for statement in statements))
+    execute_if_accepted(cursor, *(sql.SQL(statement).format(**names) for statement in statements))

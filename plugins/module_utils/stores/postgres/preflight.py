@@ -34,7 +34,7 @@ from ..interface import (
 from . import login as postgres_login, publications as postgres_publications, table as postgres_table
 from .connection import PostgresConnection
 from .replayed_locks import may_standby_replay_locks
-from .table import LEGACY, LIVE, MIRROR_TRIGGER, Place
+from .table import LEGACY, LIVE, Place
 from .withheld import query_rows_if_allowed
 
 if TYPE_CHECKING:
@@ -189,8 +189,8 @@ def check_triggers(cursor: Cursor, oid: int | None) -> list[Finding]:
     table_triggers = query_rows_if_allowed(
         cursor,
         "SELECT 'the trigger ' || tgname FROM pg_trigger WHERE tgrelid = %s::oid AND tgenabled IN ('O', 'A')"
-        " AND NOT tgisinternal AND tgname <> %s ORDER BY 1",
-        (oid, MIRROR_TRIGGER),
+        " AND NOT tgisinternal ORDER BY 1",
+        (oid,),
     )
     names = ", ".join(name for (name,) in (event_triggers or []) + (table_triggers or []))
     if not names:

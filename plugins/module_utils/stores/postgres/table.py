@@ -27,9 +27,9 @@ except ImportError:
 
 LIVE = "last_allocated"
 LEGACY = "legacy_last_allocated"
-MIRROR_TRIGGER = "closed_by_a_rollback_drop_no_column_read_its_comment"
+MIRROR_KEY = "closed_by_a_rollback_drop_no_column_read_its_comment"
 CLOSED_COMMENT = "atlasdb.timelock: a rollback has closed this store."
-"""The trigger of a closed table, and how the comment on its second column begins: see mirror.py. Since 1.0.0."""
+"""The foreign key of a closed table, and how the comment on its second column begins: see mirror.py. Since 1.0.0."""
 _PREFIX = re.compile(r"^([A-Za-z_][A-Za-z0-9_$]*)?\Z")
 
 
@@ -147,27 +147,27 @@ def state(cursor, place: Place, name: str) -> StoreState:
 
 
 def _is_marked_as_closed(cursor, place: Place, name: str) -> bool:
-    """Whether the table has the trigger or the comment of a closed one. A dump may leave out either."""
+    """Whether the table has the key or the comment of a closed one. A dump may leave out either."""
     table = _identifier(place, name).as_string(cursor)
     cursor.execute(
         "SELECT col_description(attrelid, attnum) LIKE %s FROM pg_attribute WHERE attrelid = %s::regclass"
         " AND attname = %s",
         (f"{CLOSED_COMMENT}%", table, LEGACY),
     )
-    return cursor.fetchone() == (True,) or has_mirror_trigger(cursor, place)
+    return cursor.fetchone() == (True,) or has_mirror_key(cursor, place)
 
 
-def has_mirror_trigger(cursor, place: Place) -> bool:
-    """Whether the table is seen to have the trigger that copies the bound of a closed one."""
-    query = "SELECT FROM pg_trigger WHERE tgrelid = %s::oid AND tgname = %s"
-    return bool(query_rows_if_allowed(cursor, query, (place.oid, MIRROR_TRIGGER)))
+def has_mirror_key(cursor, place: Place) -> bool:
+    """Whether the table is seen to have the foreign key that copies the bound of a closed one."""
+    query = "SELECT FROM pg_constraint WHERE conrelid = %s::oid AND conname = %s"
+    return bool(query_rows_if_allowed(cursor, query, (place.oid, MIRROR_KEY)))
 
 
 def classify(table: str, columns: list, rows: list, is_marked: bool = False) -> StoreState:
     """The state of a table with ``columns`` and (its first) ``rows``, values as psycopg gives them.
 
     The second column of a closed table is empty, or has a copy of the bound if the table ``is_marked`` as closed. That
-    copy is older than the bound if the trigger was disabled.
+    copy is older than the bound if triggers were disabled.
     """
     kept = [column for column in (LIVE, LEGACY) if column in columns]
     if len(kept) == 2:
