@@ -7,12 +7,15 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from typing import cast
 
 from ..addresses import split
+from ..arguments import Kvs
 from ..client_config.reading import TIMELOCK
 from ..node.postgres.login_check import build_untested_result
 from ..run.operation import Result
 from ..snapshot import LoginTestResult, NodeSnapshot, ServicePostgresSettings, SocketEndpoints
+from ..stores.postgres.parameters import parse_kvs_hosts
 
 
 def check_login_from_node(
@@ -34,17 +37,21 @@ def try_login_by_route(
 ) -> LoginTestResult:
     """Have the node of these ``facts`` try a PostgreSQL ``login`` at the servers of a ``route``."""
     if facts["probe"].get("workload"):
-        return build_untested_result("nothing is run in a pod")
+        return build_untested_result("the plan does not test logins from a pod")
     servers = _list_database_servers(route, facts["probe"]["process"]["sockets"])
     if route["shows_certificate"]:
-        return build_untested_result("the service shows a client certificate")
+        return build_untested_result("the service logs in with a client certificate")
     if not servers or not route["sslmode"]:
-        return build_untested_result("only the service itself can resolve its connection's settings")
-    database = route["database"] or (facts["kvs"] or {})["database"]
+        return build_untested_result("its connection settings are encrypted or have placeholders")
+    kvs = cast(Kvs, facts["kvs"])
+    database = route["database"] or kvs["database"]
     process, tls = facts["probe"]["process"], {"sslmode": route["sslmode"], "ca_path": route["ca_path"]}
     result = on_node({"servers": servers, "database": database, "pid": process.get("main"), **login, **tls})
     if "sessions" not in result:
         return build_untested_result(str(result.get("msg") or "no reason given").rstrip("."))
+    # An address that the controller does not use may lead each node to another server, such as its own pooler.
+    if result.get("is_of_another_node") and parse_kvs_hosts(kvs) != list(zip(route["hosts"], route["ports"])):
+        return {**build_untested_result("the same password was rejected on another node"), "wrong_password": True}
     # A container may have an address of its own, which the server's rules know instead of the host's.
     has_own_network = process["sockets"] and not any(split(end)[1] in route["ports"] for end in process["connected"])
     unclear = [denial for denial in result["denied"] if has_own_network and "pg_hba.conf" in denial]

@@ -14,6 +14,7 @@ from ..client_config.node_facts import NodeConfig
 from ..client_config.reading import ClientConfig
 from ..client_config.store_settings import read_login
 from ..findings import NOTE, REFUSAL, UNCHECKED, WOULD_NOT_START, WRONG_PASSWORD, Finding, FindingData
+from ..planning.checks.start_checks import is_locked_out, judge_denial_of_disabled_login
 from ..planning.grouping import group_by_key
 from ..planning.nodes import Node
 from ..planning.store_snapshot import StoreSnapshot
@@ -41,20 +42,25 @@ def try_starts(
     """
     files = node.transformed(params["reverse"], params["rename_to"]) if facts["planned"]["changed"] else None
     present, planned = node.read_as_service(), node.read_as_service(files)
-    is_same_login = (planned.start_needs.login, planned.way) == (present.start_needs.login, present.way)
-    # The fence has checks of its own, and a rollback lets the old login in only after the stop.
-    is_of_fence = params["new_login"] and planned.login != present.login
-    before = after = _try_start(facts, present, _try_login(facts, present, calls), calls)
-    if not is_same_login:
-        after = _try_start(facts, planned, None if is_of_fence else _try_login(facts, planned, calls), calls)
-    elif planned.start_needs != present.start_needs:
-        after = _try_start(facts, planned, before["login_tried"], calls)
-    left = {"present": None if before["login_tried"] else present.start_needs.login}
-    left["planned"] = None if after["login_tried"] or is_of_fence else planned.start_needs.login
-    return {"present": before, "planned": after}, [{**login, "files": name} for name, login in left.items() if login]
+    unchecked = bool(params["reach_unchecked"] or facts["probe"]["java_options"])
+    # The fence has checks of its own for the new login.
+    is_new_login = params["new_login"] and not params["reverse"] and planned.login != present.login
+    tried = {"present": _try_login(facts, present, calls, unchecked)}
+    if (planned.start_needs.login, planned.way) == (present.start_needs.login, present.way):
+        tried["planned"] = tried["present"]
+    elif not is_new_login:
+        tried["planned"] = _try_login(facts, planned, calls, unchecked)
+    before = _try_start(facts, present, tried["present"], calls)
+    is_same = planned.start_needs == present.start_needs and tried.get("planned") is tried["present"]
+    after = before if is_same else _try_start(facts, planned, tried.get("planned"), calls)
+    logins = {"present": present.start_needs.login, "planned": planned.start_needs.login}
+    left = [{**login, "files": name} for name, result in tried.items() if not result and (login := logins[name])]
+    return {"present": before, "planned": after}, left
 
 
-def _try_login(facts: NodeSnapshot, config: ClientConfig, calls: NodeCalls) -> LoginTestResult | None:
+def _try_login(
+    facts: NodeSnapshot, config: ClientConfig, calls: NodeCalls, has_other_route: bool
+) -> LoginTestResult | None:
     """If the file hides its password, the operator's for the same login still tests all else."""
     needs, route, kvs = config.start_needs, config.way, config.kvs or {}
     login = needs.login or read_login(config.login, kvs.get("password") if kvs.get("user") == config.login else None)
@@ -62,9 +68,9 @@ def _try_login(facts: NodeSnapshot, config: ClientConfig, calls: NodeCalls) -> L
         return None
     # A pooler gives its session the name of its last client, and the plan knows the service's sessions by that name.
     tried = try_login_by_route(facts, route, {**login, "application": route["application"]}, calls.try_login)
-    if tried["wrong_password"] and not needs.login:
+    if tried["wrong_password"] and not (needs.login and tried["denied"]):
         return None
-    return {**tried, "unreached": []} if facts["probe"]["java_options"] else tried
+    return {**tried, "unreached": []} if has_other_route else tried
 
 
 def _try_start(
@@ -86,7 +92,7 @@ def _describe_lost_files(found: Mapping[str, Any]) -> list[FindingData]:
     faults = (("missing_files", "does not exist"), ("unreadable_files", "the service's user cannot read"))
     do = "Put a file there that the service can read, or correct the path."
     return [
-        Finding(WOULD_NOT_START, f"Its configuration names {path}, which {fault}.", do, kind).as_stop_check_entry()
+        Finding(WOULD_NOT_START, f"The configuration names {path}, which {fault}.", do, kind).as_stop_check_entry()
         for key, fault in faults
         for path in found.get(key, ())
     ]
@@ -100,8 +106,11 @@ def try_store_for_start(
     if not trials:
         return {}
     factors = frozenset(filter(None, (trial["replication_factor"] for trial in trials)))
-    # Clients behind a pooler share its sessions.
-    clients = StartingClients(1 if view.get("shown") else sum(node.replicas for node in nodes), factors)
+    # Clients behind a pooler share its sessions. A node that got a new one has met no limit.
+    are_sharing = view.get("shown") or any(
+        trial["login_tried"] and trial["login_tried"]["sessions"] for trial in trials
+    )
+    clients = StartingClients(1 if are_sharing else sum(node.replicas for node in nodes), factors)
     users = group_by_key(((one["username"], one["password"]), (one["node"], one["files"])) for one in logins)
     faults: dict[tuple[str, str], Finding] = {}
     for (user, password), starts in users.items():
@@ -117,6 +126,9 @@ def _log_in(kvs: Result, view: StoreSnapshot) -> Finding | None:
             if kvs["type"] != "postgres":  # There the catalog has the rights, and a query renames a pooler's session.
                 store.read()
     except Refusal as refusal:
+        if is_locked_out(view, kvs["user"]):
+            kind = judge_denial_of_disabled_login(refusal.found)
+            return kind and Finding(WOULD_NOT_START, refusal.found, kind=kind)
         is_sure = refusal.code == "kvs-denied"
         if kvs["type"] == "postgres":  # Its rules depend on the address, and a pooler has logins of its own.
             has_session = any(session["user"] == kvs["user"] for session in view["sessions"])

@@ -55,8 +55,8 @@ ROTATION = "ALTER ROLE {0} PASSWORD 'rotated'"
 FENCE = {"username": "other", "password": "secret"}
 
 
-def start_client(database):
-    login = {"user": database.name, "password": database.password, "dbname": database.name}
+def start_client(database, user=None):
+    login = {"user": user or database.name, "password": database.password, "dbname": database.name}
     session = psycopg.connect(host="127.0.0.1", port=database.server.port, autocommit=True, **login)
     try:
         for statement in AT_EACH_START:
@@ -80,8 +80,14 @@ def try_on_node(asked):
     return check_login_as_service([split(server) for server in asked["servers"]], login, os.getpid())
 
 
-def plan(database, workload=None, rehearsal=None, new_login=None, is_in_between=False, overrides=(), **in_file):
-    """Return the findings for one node that serves. The collection has an administrator's login."""
+def plan(
+    database, workload=None, rehearsal=None, new_login=None, is_in_between=False, overrides=(), count=1, facts=(),
+    fenced=None, unchecked=None, on_node=try_on_node, **in_file,
+):  # fmt: skip
+    """Return the findings for nodes that serve. The collection has an administrator's login.
+
+    ``fenced`` is what the record and the plan know of a fence that has disabled the login in the file.
+    """
     own = {"name": database.name, "port": database.server.port, "password": database.password, "parameters": ""}
     own["database_name"] = database.name
     file = {"path": "/install.yml", "exists": True, "is_symlink": False, "is_mount": False, "writable": {"ok": True}}
@@ -90,21 +96,25 @@ def plan(database, workload=None, rehearsal=None, new_login=None, is_in_between=
     probe |= {"files": {"install": file, "runtime": None}, "java_options": [], "workload": workload}
     probe["process"] = {"running": True, "sockets": [], "connected": []}
     options = dict.fromkeys(("config_root", "runtime_config_root", "reverse", "rename_to"))
-    options |= {"atlasdb_version": "0.905.0", "new_login": new_login}
+    options |= {"atlasdb_version": "0.905.0", "new_login": new_login, "reach_unchecked": unchecked}
     options["timelock"] = {"servers": ["https://timelock:8421"], "ssl": {"trustStorePath": "/trust.jks"}}
     administrator = {"user": "postgres", "password": database.server.settings["password"], "sslmode": "prefer"}
     options["kvs_overrides"] = {**administrator, "port": own["port"], "database": database.name, **dict(overrides)}
     look = describe(probe, options)
     assert look["problems"] == []
-    calls = start_trial.NodeCalls(try_on_node, lambda paths: {"missing_files": paths})
-    look["start_trials"], logins = start_trial.try_starts(look, NodeConfig(probe, options), options, calls)
-    nodes, logins = [Node.of({"name": "orders-1", "look": look})], [{**one, "node": "orders-1"} for one in logins]
+    calls, nodes, logins = start_trial.NodeCalls(on_node, lambda paths: {"missing_files": paths}), [], []
+    for name in (names := tuple(f"orders-{number + 1}" for number in range(count))):
+        trials, left = start_trial.try_starts(look, NodeConfig(probe, options), options, calls)
+        nodes.append(Node.of({"name": name, "look": {**look, "start_trials": trials, **dict(facts)}}))
+        logins += [{**one, "node": name} for one in left]
     with closing(open_store(look["kvs"])) as store:
         view = {"sessions": store.sessions(), "identity": store.identity()}
+        if fenced:
+            view |= {"record": {"fence": fenced}, "fence": fenced | {"state": vars(store.login(fenced["old"]))}}
         view |= start_trial.try_store_for_start(store, look["kvs"], logins, nodes, view)
     request = SimpleNamespace(rehearsal=rehearsal, rolls_back_without_timelock=False)
     service = SimpleNamespace(nodes=nodes, store=view, request=request, is_in_between=is_in_between)
-    return start_checks.check_nodes_would_start(service, ActionPlan(MIGRATE, ("orders-1",), (), True, False, False))
+    return start_checks.check_nodes_would_start(service, ActionPlan(MIGRATE, names, (), True, False, False))
 
 
 def kinds(findings):
@@ -145,6 +155,56 @@ def test_a_change_after_which_no_client_starts_is_refused_and_the_printed_statem
 def test_a_limit_that_only_the_running_node_fills_is_no_refusal(database):
     database.run_as_superuser(f"ALTER ROLE {database.name} CONNECTION LIMIT 1")
     assert kinds(plan(database)) == ["unchecked"]
+
+
+@pytest.mark.parametrize("workload", [None, {"replicas": 1}], ids=["host", "workload"])
+def test_a_limit_below_the_number_of_nodes_is_refused_only_if_each_has_a_session_of_its_own(database, workload):
+    database.run_as_superuser(f"ALTER ROLE {database.name} CONNECTION LIMIT 2")
+    assert "refusal" not in kinds(plan(database, workload, count=3))
+    database.run_as_superuser(f"ALTER ROLE {database.name} CONNECTION LIMIT -1")
+    with start_client(database), start_client(database):
+        database.run_as_superuser(f"ALTER ROLE {database.name} CONNECTION LIMIT 2")
+        assert "refusal" in kinds(plan(database, workload, count=3))
+
+
+def test_a_default_role_that_the_login_has_lost_gives_it_no_rights(database):
+    login = f"{database.name}_2"
+    database.run_as_superuser(
+        f"CREATE ROLE {login} LOGIN PASSWORD '{database.password}' IN ROLE {database.name}",
+        f"ALTER ROLE {login} SET role TO {database.name}; GRANT CONNECT ON DATABASE {database.name} TO {login}",
+    )
+    with start_client(database, login):
+        assert plan(database, name=login) == []
+        database.run_as_superuser(f"REVOKE {database.name} FROM {login}")
+        with pytest.raises(psycopg.Error):
+            start_client(database, login)
+        assert kinds(plan(database, name=login)) == ["refusal"]
+
+
+def test_a_route_that_a_hook_may_open_only_warns(database):
+    assert kinds(plan(database, port=ports.free_port(), facts={"has_stop_hook": True})) == ["note"]
+    assert kinds(plan(database, port=ports.free_port(), unchecked="the start opens a tunnel")) == ["unchecked"]
+
+
+@pytest.mark.parametrize("workload", [None, {"replicas": 1}], ids=["host", "workload"])
+def test_the_password_of_a_fenced_login_is_checked_while_it_stays_disabled(own_database, workload):
+    fenced = {"old": own_database.name, "new": "other"}
+    own_database.run_as_superuser(f"ALTER ROLE {own_database.name} NOLOGIN")
+    assert plan(own_database, workload, fenced=fenced) == []
+    own_database.run_as_superuser(ROTATION.format(own_database.name))
+    assert kinds(plan(own_database, workload, fenced=fenced)) == ["refusal"]
+
+
+def test_a_password_that_one_nodes_own_pooler_rejects_is_held_only_against_that_node(database):
+    def at_own_pooler(asked):
+        elsewhere = {**asked, "servers": [f"127.0.0.1:{database.server.port}"], "password": "outdated"}
+        return try_login_sparingly(asked, lambda: try_on_node(elsewhere))
+
+    (refusal,) = plan(database, count=3, port=6432, on_node=at_own_pooler)
+    assert refusal.found.startswith("orders-1 would not")
+    database.run_as_superuser(ROTATION.format(database.name))
+    (refusal,) = plan(database, count=3, port=6432, on_node=at_own_pooler)
+    assert refusal.found.startswith("orders-1, orders-2, orders-3 would not")
 
 
 def test_the_address_and_tls_in_the_file_count_whatever_the_collection_uses(database):

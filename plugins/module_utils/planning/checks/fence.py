@@ -22,6 +22,7 @@ from ..grouping import describe_difference
 from ..nodes import TIMELOCK, Node
 from ..store_snapshot import LoginFenceSnapshot, StoreSnapshot, StoreSnapshots
 from ..timestamp_sources import get_target_source
+from .start_checks import is_other_database
 
 _KNOWN = (
     "See that every node of the database cluster is up, and that the login works now, before the run disables it."
@@ -217,7 +218,6 @@ def _of_new(look: LoginFenceSnapshot, store: StoreSnapshot) -> list:
 
 def _from_the_nodes(service: ServiceFacts, new: str) -> list:
     """A refusal unless the ``new`` login arrives in the service's database as itself, from each node that tried it."""
-    place = {key: service.store["identity"].get(key) for key in ("system_identifier", "database_oid")}
     for node in service.nodes:
         tried = node.facts.get("login_tried")
         if not tried:
@@ -227,7 +227,7 @@ def _from_the_nodes(service: ServiceFacts, new: str) -> list:
             return [Refusal("fence-login", found, _LET_IT_IN)]
         for session in tried["sessions"]:
             way = f"From {node.name} through {session['at']}, the new login {new}"
-            if not place.items() <= session.items():
+            if is_other_database(session, service.store["identity"]):
                 return [
                     Refusal("fence-login", f"{way} reaches another database than the collection does.", _SAME_PLACE)
                 ]
@@ -286,16 +286,14 @@ def _announced(service: ServiceFacts, look: LoginFenceSnapshot) -> list[Finding]
     if service.store.get("shown"):
         theirs = select_sessions_matching_nodes(others, service.store["view"]["names"])
         others = [one for one in others if one["application"] and one not in theirs]
-    said = [build_note(f"fence: {look['old']} will be shut out, and {look['new']} stand in its place")]
-    said += _untried(service, look["new"])
-    if (look["state"] or {}).get("replicas") == []:
-        found = f"{look['old']} may replicate: a backup or a standby that logs in with it will be shut out too"
-        said.append(build_note(found))
-    return said + (
-        [build_note(f"the fence will cut off sessions that are of no node: {describe_sessions(others)}")]
-        if others
-        else []
+    # Such a client may connect only once a night, so no list of sessions shows it.
+    users = "backup, standby or monitor" if (look["state"] or {}).get("replicas") == [] else "backup or monitor"
+    found = (
+        f"the fence will disable the login {look['old']}, and the nodes will use {look['new']}. If a {users} logs in as"
+        f" {look['old']}, give it another login first"
     )
+    cut_off = f"the fence will also lock out these sessions, which belong to no node: {describe_sessions(others)}"
+    return [build_note(found), *_untried(service, look["new"]), *([build_note(cut_off)] if others else [])]
 
 
 def _weakened(look: LoginFenceSnapshot, fence: FenceOldAndNewLogins | None) -> list[Finding]:

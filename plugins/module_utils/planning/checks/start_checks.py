@@ -2,27 +2,48 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Checks that the nodes which a run would stop can start again. A process lives on what it got at its own start."""
+"""Checks that the nodes which a run would stop can start again."""
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from typing import Literal
 
-from ...findings import NAMED_NODE, NOTE, REFUSAL, UNCHECKED, WOULD_NOT_START, Finding, build_note, build_unchecked_note
+from ...findings import (
+    NAMED_NODE,
+    NOTE,
+    REFUSAL,
+    UNCHECKED,
+    WOULD_NOT_START,
+    Finding,
+    FindingKind,
+    build_note,
+    build_unchecked_note,
+)
 from ...refusal import Refusal
 from ...snapshot import StartTrial
 from ..action_plan import RUN_ACTIONS, ActionPlan
 from ..facts import Findings, ServiceFacts
 from ..grouping import group_by_key
 from ..nodes import Node
+from ..store_snapshot import StoreSnapshot
 
 _Files = Literal["present", "planned"]
 _LOGIN_ADVICE = (
-    "Write a login that works into the node's file, or let this one in again. atlasdb_kvs_overrides does not change"
-    " what the service uses."
+    "Correct the login and password in the node's configuration file, or make the database accept them again."
+    " atlasdb_kvs_overrides does not change what the service uses."
 )
-_ADDRESS_ADVICE = "Correct the store's address in the node's file, or make the store reachable there as it was."
+_OLD_LOGIN_ADVICE = (
+    "The rollback gives the node its login and password from before the migration. Make the database accept them again,"
+    " but leave the login disabled."
+)
+_ADDRESS_ADVICE = (
+    "Correct the database's address in the node's configuration file, or make that address reachable from the node. If"
+    " the route opens only later, give the reason in timelock_reach_unchecked."
+)
+_REJECTED_PASSWORD = re.compile("password authentication failed for user|password are incorrect")
+"""The words of PostgreSQL and Cassandra themselves. A pooler may not know a disabled login, and rejects any password."""
 
 
 def check_nodes_would_start(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
@@ -59,29 +80,52 @@ def _list_obstacles(service: ServiceFacts, node: Node) -> Findings:
 
 def _judge_trial(service: ServiceFacts, node: Node, files: _Files) -> Findings:
     trial, fault = node.facts["start_trials"][files], service.store.get("login_faults", {}).get((node.name, files))
-    of_login = fault.copy_with(do=_LOGIN_ADVICE) if fault else _judge_login(service, trial)
-    hidden = None if trial["shows_password"] else Finding("", "The file does not show its password.", kind=UNCHECKED)
-    return [*map(Finding.from_data, trial["findings"]), *filter(None, [of_login or hidden])]
+    do = _OLD_LOGIN_ADVICE if is_locked_out(service.store, trial["login"]) else _LOGIN_ADVICE
+    of_login = fault.copy_with(do=do) if fault else _judge_login(service, node, trial, do)
+    hidden = Finding("", "The password in the configuration is encrypted or a placeholder.", kind=UNCHECKED)
+    of_login = of_login or (None if trial["shows_password"] else hidden)
+    return [*map(Finding.from_data, trial["findings"]), *filter(None, [of_login])]
 
 
-def _judge_login(service: ServiceFacts, trial: StartTrial) -> Finding | None:
+def is_locked_out(store: StoreSnapshot, login: str | None) -> bool:
+    """Return whether the recorded fence has disabled the ``login``, which a rollback enables only after the stop."""
+    fence, reading = (store.get("record") or {}).get("fence"), store.get("fence")
+    state = reading and reading["old"] == login and reading["state"]
+    return bool(fence and fence["old"] == login and state and not state["enabled"])
+
+
+def judge_denial_of_disabled_login(denial: str) -> FindingKind | None:
+    """Return None if the ``denial`` shows a right password: both stores check that before they find the login disabled."""
+    if "is not permitted to log in" in denial:
+        return None
+    return REFUSAL if _REJECTED_PASSWORD.search(denial) else UNCHECKED
+
+
+def _judge_login(service: ServiceFacts, node: Node, trial: StartTrial, do: str) -> Finding | None:
     login, tried = trial["login"], trial["login_tried"]
     if tried is None:
         return None
     if tried["sessions"]:
-        if not all(_is_elsewhere(session, service.store.get("identity", {})) for session in tried["sessions"]):
+        if not all(is_other_database(session, service.store.get("identity", {})) for session in tried["sessions"]):
             return None
-        found = f"Its file leads to {tried['sessions'][0]['at']}, and there to another database than the run has read."
-        return Finding(WOULD_NOT_START, found, "Correct the store's address in that file, or in atlasdb_kvs_overrides.")
-    reasons = "; ".join((*tried["denied"], *tried["untried"]))
-    kind = REFUSAL if set(tried["untried"]) == set(tried["unreached"]) else NOTE if tried["denied"] else UNCHECKED
-    if kind is UNCHECKED:
-        return Finding("", f"The test of the login {login} has no result: {reasons}.", kind=kind)
-    found = f"The login {login} of its file gets no new session: {reasons}."
-    return Finding(WOULD_NOT_START, found, _LOGIN_ADVICE if tried["denied"] else _ADDRESS_ADVICE, kind)
+        found = f"The configuration leads to another database (at {tried['sessions'][0]['at']}) than the plan has read."
+        return Finding(WOULD_NOT_START, found, "Correct the database's address there, or in atlasdb_kvs_overrides.")
+    denied, reasons = tried["denied"], "; ".join((*tried["denied"], *tried["untried"]))
+    # A hook may open the route before the start.
+    is_sure = set(tried["untried"]) == set(() if node.facts.get("has_stop_hook") else tried["unreached"])
+    if denied and is_locked_out(service.store, login):
+        kinds = {REFUSAL if "pg_hba.conf" in one else judge_denial_of_disabled_login(one) for one in denied}
+        if None in kinds:
+            return None
+        is_sure &= kinds == {REFUSAL}
+        denied = denied if REFUSAL in kinds else []
+    if not (is_sure or denied or tried["unreached"]):
+        return Finding("", f"The test of the login {login} had no clear result: {reasons}.", kind=UNCHECKED)
+    found = f"The login {login} cannot open a new database session: {reasons}."
+    return Finding(WOULD_NOT_START, found, do if denied else _ADDRESS_ADVICE, REFUSAL if is_sure else NOTE)
 
 
-def _is_elsewhere(session: Mapping[str, object], identity: Mapping[str, object]) -> bool:
+def is_other_database(session: Mapping[str, object], identity: Mapping[str, object]) -> bool:
     """Only whole numbers are compared. A server may withhold one, and Ansible masks one that contains the password."""
     pairs = ((str(session.get(key)), str(identity.get(key))) for key in ("system_identifier", "database_oid"))
     return any(one.isdecimal() and other.isdecimal() and one != other for one, other in pairs)
@@ -89,7 +133,9 @@ def _is_elsewhere(session: Mapping[str, object], identity: Mapping[str, object])
 
 def _name_nodes(obstacle: Finding, nodes: str) -> Finding:
     if obstacle.kind is UNCHECKED:
-        return build_unchecked_note(f"whether {nodes} can log in to the store again. {obstacle.found.rstrip('.')}")
+        return build_unchecked_note(
+            f"whether {nodes} can log in to the database after a restart. {obstacle.found.rstrip('.')}"
+        )
     if obstacle.is_refusal:
         return Refusal(obstacle.code, f"{nodes} would not start again. {obstacle.found}", obstacle.do, NAMED_NODE)
     return build_note(f"{nodes} may not start again. {obstacle.found} {obstacle.do}".rstrip("."))

@@ -34,7 +34,7 @@ def resolve_search_path(cursor: Cursor, login: str, client_path: str | None) -> 
     settings = login_settings or {}
     path = settings.get("search_path") if client_path is None else client_path
     path = read_server_setting(cursor, "search_path") if path is None else path
-    role = _find_effective_role(cursor, login, settings.get("role", "none"))
+    role = find_effective_role(cursor, login, settings.get("role", "none"))
     if path is None or role is None:
         return None
     cursor.execute(
@@ -54,7 +54,7 @@ def split_search_path(path: str) -> list[str]:
     ]
 
 
-def _find_effective_role(cursor: Cursor, login: str, wanted: str) -> str | None:
+def find_effective_role(cursor: Cursor, login: str, wanted: str) -> str | None:
     """Return the PostgreSQL role that sessions of ``login`` act as; None if there is no such login.
 
     ``wanted`` is the login's ``role`` setting.

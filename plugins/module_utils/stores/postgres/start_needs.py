@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING
 
 from ...findings import WOULD_NOT_START, Finding
 from ...node.postgres.client import APPLICATION_NAME
+from .search_path import find_effective_role
 from .settings import read_login_settings
 from .withheld import query_rows_if_allowed
 
@@ -22,16 +23,17 @@ if TYPE_CHECKING:
 
 _MISSING = """
 WITH login AS (
-    SELECT * FROM pg_roles r WHERE rolname = %(login)s AND EXISTS (
-        SELECT FROM pg_stat_activity WHERE usesysid = r.oid AND datname = current_database()
-        AND strpos(application_name, %(own)s) <> 1)
+    SELECT r.*, least(sessions, %(clients)s) AS needed FROM pg_roles r, LATERAL (
+        SELECT count(*) AS sessions FROM pg_stat_activity WHERE usesysid = r.oid AND datname = current_database()
+        AND strpos(application_name, %(own)s) <> 1
+    ) counted WHERE rolname = %(login)s AND sessions > 0
 ), acting AS (SELECT r.oid, r.rolname FROM pg_roles r, login WHERE r.rolname = %(role)s
 ), place AS (SELECT oid, nspname FROM pg_namespace WHERE nspname = %(schema)s)
 SELECT format('ALTER ROLE %%I LOGIN', rolname) FROM login WHERE NOT rolcanlogin
 UNION ALL SELECT format('ALTER ROLE %%I CONNECTION LIMIT -1', rolname) FROM login
-    WHERE rolconnlimit BETWEEN 0 AND %(clients)s - 1 AND NOT rolsuper
+    WHERE rolconnlimit BETWEEN 0 AND needed - 1 AND NOT rolsuper
 UNION ALL SELECT format('ALTER DATABASE %%I CONNECTION LIMIT -1', datname) FROM login, pg_database
-    WHERE datname = current_database() AND datconnlimit BETWEEN 0 AND %(clients)s - 1 AND NOT rolsuper
+    WHERE datname = current_database() AND datconnlimit BETWEEN 0 AND needed - 1 AND NOT rolsuper
 UNION ALL SELECT format('GRANT CONNECT ON DATABASE %%I TO %%I', current_database(), rolname) FROM login
     WHERE NOT has_database_privilege(oid, current_database(), 'CONNECT')
 UNION ALL SELECT format('GRANT CREATE ON SCHEMA %%I TO %%I', nspname, rolname) FROM acting, place
@@ -46,15 +48,16 @@ UNION ALL SELECT format('GRANT %%s ON %%I.%%I TO %%I', privilege, nspname, relna
     ) AS needed (name, privilege) ON c.relname = needed.name
     WHERE relnamespace = place.oid AND NOT has_any_column_privilege(acting.oid, c.oid, privilege)
 """
-"""A login without a session may be only a pooler's name. With a table prefix, _metadata may be another service's."""
+"""A login without a session may be only a pooler's name, and clients that outnumber their sessions share them. With a
+table prefix, _metadata may be another service's."""
 
 
 def check_rights_for_start(cursor: Cursor, login: str, schema: str | None, table: str, clients: int) -> list[Finding]:
     """Return a refusal if so many ``clients`` with this ``login`` could not start. Reads only the catalog."""
     settings = read_login_settings(cursor, login)
-    role = None if settings is None else settings.get("role", login)
+    role = None if settings is None else find_effective_role(cursor, login, settings.get("role", "none"))
     values = {"login": login, "role": role, "schema": schema, "table": table, "clients": clients}
     rows = query_rows_if_allowed(cursor, _MISSING, {**values, "own": APPLICATION_NAME})
-    found = f"The login {login} lacks what AtlasDB needs at each start."
+    found = f"The login {login} lacks database privileges that AtlasDB needs at each start."
     do = f"As a database administrator, run: {'; '.join(row[0] for row in rows or ())}."
     return [Finding(WOULD_NOT_START, found, do)] if rows else []
