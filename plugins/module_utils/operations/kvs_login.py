@@ -61,7 +61,7 @@ def kvs_login(
         if found.own:
             raise Refusal(
                 "fence-denied",
-                f"The collection itself uses the login {login}, and cannot shut out its own login.",
+                f"The run cannot disable the login {login}, because it uses that login itself.",
             )
         if enabled and not found.enabled:
             require_embedded_service(read_for_gate(store), guard)
@@ -74,7 +74,7 @@ def kvs_login(
 def _require_gone(nodes: Sequence[str], proofs: Sequence[Result], max_age: float, guard: Guard) -> None:
     """A login is not disabled while nodes still use it."""
     if guard_of(proofs) not in (None, guard):
-        raise Refusal("operator-lock-lost", "The proofs that the nodes are gone belong to another run.")
+        raise Refusal("operator-lock-lost", "The proofs that the nodes have stopped come from another run.")
     require_each(Proofs(nodes, proofs, None, None, max_age, stamp_now()), *NODE_KINDS)
 
 

@@ -11,7 +11,7 @@ that has moved to another database has a copy too, but its nodes show that the r
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import cast
+from typing import Any, cast
 
 from ..findings import Finding, FindingData, build_accepted_risk_note, build_note
 from ..identity import describe_original
@@ -23,6 +23,7 @@ from ..timelock.servers import in_common
 from .facts import ServiceFacts
 from .nodes import TIMELOCK, Node
 from .service_plan import ServicePlan
+from .service_state import REPAIR_HANDOVER
 
 _SECTION = "'The store is a copy' in the runbook"
 
@@ -81,7 +82,14 @@ def explain_copy(service: ServiceFacts, plan: ServicePlan) -> ServicePlan:
     """Return the ``plan`` with what is known of a copied store, and without the advice that a foreign record gave."""
     is_amiss = any(finding["code"] in _CODES_OF_A_COPY for finding in plan.refusals_and_drift_findings)
     if not has_foreign_record(service):
-        return _add_notes(plan, _note_signs_of_copy(service, is_amiss))
+        notes = _note_signs_of_copy(service, is_amiss)
+        # Only timestamps in _punch show that no client has used TimeLock, which a repair relies on.
+        if notes and service.required_repair_kind == REPAIR_HANDOVER and not service.store["corroboration"]:
+            step: Any = plan.next
+            plan = plan._replace(
+                refusals=_warn_of_copy(plan.refusals), next={**step, "refusals": _warn_of_copy(step["refusals"])}
+            )
+        return _add_notes(plan, notes)
     record, found = service.record, _describe_foreign_record(service)
     if service.request.accept_identity:
         return _add_notes(plan, [build_accepted_risk_note(service.request.accept_identity, found)])
@@ -97,8 +105,15 @@ def explain_copy(service: ServiceFacts, plan: ServicePlan) -> ServicePlan:
         )  # fmt: skip
         return plan.copy_as_refused(refusals).copy_with_notes([])
     plan = plan._replace(rehearsed=None, record={**record.document, "released": None})
-    do = "TimeLock must be above the original's timestamps" if service.timelock_node_names else "remove that record"
-    return _add_notes(plan, [build_note(f"{found} Unless the service itself has moved here, {do}: see {_SECTION}")])
+    do = "check that TimeLock is above all its timestamps" if service.timelock_node_names else "delete that record"
+    return _add_notes(
+        plan, [build_note(f"{found} Unless you moved this service here on purpose, {do}: see {_SECTION}")]
+    )
+
+
+def _warn_of_copy(refusals: Sequence[FindingData]) -> list[FindingData]:
+    do = f"If the database is a copy from another installation, follow only {_SECTION}. Otherwise: "
+    return [cast(FindingData, Refusal(one["code"], one["found"], do + one["do"]).result()) for one in refusals]
 
 
 def _add_notes(plan: ServicePlan, notes: Sequence[Finding]) -> ServicePlan:
@@ -108,10 +123,12 @@ def _add_notes(plan: ServicePlan, notes: Sequence[Finding]) -> ServicePlan:
 def _describe_foreign_record(service: ServiceFacts) -> str:
     document = service.record.document
     original = describe_original(document["identity"], service.store["identity"])
-    whose = f"another {service.name}" if document["service"] == service.name else document["service"]
+    whose = (
+        f"{'another installation of' if document['service'] == service.name else 'the service'} {document['service']}"
+    )
     if original:
-        return f"This store is a copy of that of {whose}: its record was written in {original}, for other nodes."
-    return f"This store is that of {whose}, or a physical copy of it: its record was written for other nodes."
+        return f"This database is a copy from {whose}: its handover record was written in {original}, for other nodes."
+    return f"This database belongs to {whose}, or is a physical copy from there: its handover record names other nodes."
 
 
 def _advise(service: ServiceFacts) -> str:
@@ -123,10 +140,10 @@ def _advise(service: ServiceFacts) -> str:
     key = f"{place}.{identity['table']}".replace("'", "''")
     effect = f"fast-forward the namespace {service.namespace}" if service.timelock_node_names else "raise the bound"
     return (
-        f"Stop the nodes of {service.name}, and make sure that no other service uses this store. Remove the copied"
+        f"Stop the nodes of {service.name}, and check that no other service uses this database. Delete the copied"
         f" record (DELETE FROM {table} WHERE bound = '{key}';). Then {effect} far above"
-        f" {service.store_reading.highest}: see {_SECTION}. If the service itself has moved here, say so in"
-        " timelock_accept_identity instead."
+        f" {service.store_reading.highest}: see {_SECTION}. If it is no copy, and you moved the service here on"
+        " purpose, give that reason in timelock_accept_identity instead."
     )
 
 
@@ -135,13 +152,14 @@ def _note_signs_of_copy(service: ServiceFacts, is_amiss: bool) -> list[Finding]:
     document, is_closed = service.record.document, service.store.get("guarded")
     if _has_recorded_run(service):
         if original := describe_original(document["identity"], service.store["identity"]):
-            found = f"its store was restored or moved: the last run, for {document['service']}, worked in {original}"
+            found = f"the database was restored or moved: the last run, for {document['service']}, used {original}"
         elif _has_only_new_nodes(service) and not any(_is_on_record(service, node) for node in service.nodes):
-            found = "the last run on record had none of these nodes"
+            found = "the last recorded run had none of the inventory's nodes"
         else:
             return []
     elif is_amiss and not document and service.embedded_node_names and (service.is_bound_invalidated or is_closed):
-        found = f"its store is {'closed' if is_closed else 'invalidated'}, and has no record of a run that did that"
+        found = f"the store is {'closed' if is_closed else 'invalidated'}, but has no record of a run that did that"
     else:
         return []
-    return [build_note(f"{found}. If the data is from a backup of another installation, follow only {_SECTION}")]
+    do = f"If so, run no other playbook, not even repair.yml, and follow {_SECTION}"
+    return [build_note(f"{found}. The database may be a copy from another installation, such as production. {do}")]

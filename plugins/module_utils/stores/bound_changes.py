@@ -58,5 +58,5 @@ def require_standbys(store: Store) -> None:
 def require_in_time(elapsed: float, limit: float) -> None:
     """Raise Refusal window-too-long if a service has been down for more than ``limit`` seconds; 0 is no limit."""
     if limit and elapsed > limit:
-        found = f"The service has been down for {elapsed:.1f} s, and the limit is {limit:.1f} s."
+        found = f"The service has been down for {elapsed:.1f} s, longer than the limit of {limit:.1f} s."
         raise Refusal("window-too-long", found)

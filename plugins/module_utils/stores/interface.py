@@ -307,16 +307,15 @@ class Store:
         """The state of ``login``. Raises Refusal ``fence-login`` if it does not exist. Writes nothing."""
         state = self.login(login)
         if state is None:
-            raise Refusal("fence-login", f"There is no login {login}.")
+            raise Refusal("fence-login", f"The database has no login {login}.")
         return state
 
     def require_told(self, login: str, enabled: bool) -> bool:
         """Whether ``login`` is enabled now. Raises Refusal ``fence-open`` if that differs from ``enabled``."""
         after = self.require_login(login).counts_as_enabled(enabled)
         if after != enabled:
-            raise Refusal(
-                "fence-open", f"The run {'en' if enabled else 'dis'}abled the login {login}, but that had no effect."
-            )
+            verb = "enable" if enabled else "disable"
+            raise Refusal("fence-open", f"The run tried to {verb} the login {login}, but that had no effect.")
         return after
 
     def missing_use(self, old: str, looker: str) -> list:
@@ -354,8 +353,8 @@ def unseen(refusal: Refusal) -> FateUnknown:
     """``refusal`` as FateUnknown, for a read that failed after a change was sent."""
     return FateUnknown(
         refusal.code,
-        f"{refusal.found} A change was sent, and whether it was made is unknown.",
-        "Start nothing. Wait until the store answers: the next run reads it, and goes on from there.",
+        f"{refusal.found} The run had sent a change, and it is unknown whether the database applied it.",
+        "Start no node. Wait until the database answers. The next run reads its state, and continues from there.",
     )
 
 
@@ -366,6 +365,6 @@ def stray_space(password: str | None) -> tuple[str, str] | None:
     where, edge = ("ends in", password[-1]) if password[-1].isspace() else ("begins with", password[0])
     return (
         f"The password {where} {'a line break' if edge in _LINE_ENDS else 'white space'}.",
-        "Take that out where the password is set. A file, echo and YAML's | each add a line break: use the filter trim,"
-        " echo -n, or |-.",
+        "Remove it from the password. A file, echo and YAML's | each add a line break: use the filter trim, echo -n,"
+        " or |-.",
     )

@@ -26,14 +26,11 @@ def must_take(
     if holder and holder.get("run_id") == run_id:
         return False
     if holder and holder.get("run_id") != take_over:
-        raise OperatorLocked(f"{service} is held by {describe(holder)}.", holder)
+        raise OperatorLocked(f"{service} is locked by {describe(holder)}.", holder)
     epoch = record.epoch if record else 0
     if planned is not None and epoch != planned:
-        found = (
-            f"Another run has locked the service {service} since this run planned it: the lock's epoch was"
-            f" {planned}, and is {epoch}."
-        )
-        raise Refusal("plan-stale", found, "Nothing is to be fixed: the next run makes a new plan.")
+        found = f"Another run has locked {service} since this run's plan (lock epoch {planned}, now {epoch})."
+        raise Refusal("plan-stale", found, "Nothing needs fixing. The next run makes a new plan.")
     return True
 
 
@@ -61,8 +58,8 @@ def taken(record: HandoverRecord | None, holder: RunLockHolder, above: int, clai
     if claim is None:
         return HandoverRecord(epoch, holder, document)
     if document.get("sides") != claim.planned:
-        found = "The run that held the service has gone on with it since the plan."
-        raise Refusal("plan-stale", found, "See that no run works on it.")
+        found = "The run that had the lock has changed the service since this run's plan."
+        raise Refusal("plan-stale", found, "Check that no other run is active.")
     sides: NodeTimestampSources = {**claim.sides, "epoch": epoch}
     require_transition(claim.planned or {}, sides)
     return HandoverRecord(epoch, holder, {**document, "sides": sides})

@@ -97,4 +97,4 @@ def describe_sessions(sessions: Sequence[StoreSession]) -> str:
 
 
 def _format_port_suffix(port: int | None) -> str:
-    return "" if port in (None, -1) else f" (port {port} there)"
+    return "" if port in (None, -1) else f" (client port {port})"

@@ -91,7 +91,7 @@ def _watch(store: Store, lowest: int, seconds: float) -> set[PunchTimeAndTimesta
         # The bound is read second: a timestamp is issued only after the bound is above it.
         state = store.read()
         if state.bound is None:
-            raise Refusal("bound-moved", f"The store was closed, and is {state.state} now. It was not opened.")
+            raise Refusal("bound-moved", f"The run did not open the closed store, because it became {state.state}.")
         for punch in punches:
             if not lowest <= punch.timestamp <= state.bound:
                 raise _refuse_foreign_punch(punch, state.bound)
@@ -103,9 +103,9 @@ def _refuse_foreign_punch(punch: PunchTimeAndTimestamp, bound: int) -> Refusal:
     at = datetime.fromtimestamp(punch.at // 1000, timezone.utc)
     return Refusal(
         "kvs-client-waiting",
-        f"The store stays closed, because a client takes timestamps from another source and would migrate it. At"
-        f" {at:%H:%M:%S} UTC it wrote {punch.timestamp} into _punch, which is not from the block below the bound"
-        f" {bound}.",
+        f"The store stays closed, because a client that uses TimeLock is waiting to migrate it. At {at:%H:%M:%S} UTC"
+        f" that client recorded the timestamp {punch.timestamp} in the table _punch, which does not fit the embedded"
+        f" bound {bound}.",
     )
 
 
@@ -125,7 +125,7 @@ def _require_no_silent_client(store: Store, clients: Clients, writers: int) -> N
     addresses = sorted({one.get("address", "") for one in own})
     if len(addresses) > writers:
         expected = f"clients are connected from {', '.join(address or 'a hidden address' for address in addresses)}"
-        do = "Stop each client that does not serve, or start it again with its embedded file."
+        do = "Stop each client that does not serve, or restart it with its embedded configuration file."
     else:
         record = store.record()
         nodes = clients.nodes or (record.document.get("nodes") if record else None) or ()
@@ -133,11 +133,11 @@ def _require_no_silent_client(store: Store, clients: Clients, writers: int) -> N
             return
         expected = f"the service has the nodes {', '.join(nodes)}"
         do = (
-            "Start each node that does not serve again, with its embedded file. Or check on its host that it has no"
-            " process, and list only the running nodes in the task's option nodes."
+            "Restart each node that does not serve, with its embedded configuration file. Or check on its host that it"
+            " has no process, and list only the running nodes in the task's option nodes."
         )
     found = (
-        f"The store stays closed, because a client may be waiting to migrate it. In {clients.idle_seconds:.0f} s"
-        f" {writers} wrote an embedded timestamp into _punch, but {expected}."
+        f"The store stays closed, because a client may be waiting to migrate it. In {clients.idle_seconds:.0f} s,"
+        f" only {writers} client(s) recorded an embedded timestamp in the table _punch, but {expected}."
     )
     raise Refusal("proof-missing", found, do)

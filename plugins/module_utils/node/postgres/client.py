@@ -98,7 +98,7 @@ def _connect_and_query(host: str, address: str, port: int, login: LoginParameter
     except OSError as error:
         raise LoginInconclusive(error.strerror or str(error)) from None
     except (ValueError, KeyError, struct.error):
-        raise LoginInconclusive("it does not answer as PostgreSQL does") from None
+        raise LoginInconclusive("the server does not speak PostgreSQL's protocol") from None
 
 
 def _negotiate_tls(wire: socket.socket, host: str, login: LoginParameters) -> socket.socket:
@@ -109,7 +109,7 @@ def _negotiate_tls(wire: socket.socket, host: str, login: LoginParameters) -> so
     if wire.recv(1) != b"S":
         if login.sslmode in ("allow", "prefer"):
             return wire
-        raise NoConnection(f"it offers no TLS, and sslmode is {login.sslmode}")
+        raise NoConnection(f"the server offers no TLS, but sslmode is {login.sslmode}")
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname = login.sslmode == "verify-full"
     if not login.sslmode.startswith("verify"):
@@ -150,7 +150,7 @@ class _WireSession:
         elif method == _AUTH_SASL and b"SCRAM-SHA-256" in payload.split(b"\0"):
             self._authenticate_by_scram(login.password)
         else:
-            raise LoginInconclusive("it asks for another proof than a password")
+            raise LoginInconclusive("the server requires an authentication method other than a password")
         self._read_auth_request()
 
     def _authenticate_by_scram(self, password: str) -> None:
@@ -201,7 +201,7 @@ class _WireSession:
         while len(found) < count:
             part = self._wire.recv(count - len(found))
             if not part:
-                raise LoginInconclusive("it has closed the connection")
+                raise LoginInconclusive("the server closed the connection")
             found += part
         return found
 

@@ -40,7 +40,7 @@ def check_login(servers: list[tuple[str, int]], login: LoginParameters) -> Login
     result = build_untested_result()
     for host, port in servers:
         addresses = addresses_of(host)
-        result["unreached"] += [] if addresses else [f"{host} does not resolve"]
+        result["unreached"] += [] if addresses else [f"the name {host} cannot be resolved"]
         for address in addresses:
             at = endpoint(address, port)
             try:
@@ -69,7 +69,7 @@ def check_login_as_service(servers: list[tuple[str, int]], login: LoginParameter
         context = ExecutionContext(pid, processes.user(pid), processes.working_folder(pid))
         home = variables_of(context.user["uid"]).get("HOME") if context.user else None
         if home and os.path.exists(f"{processes.root_folder(pid)}{home}/{_DEFAULT_CERTIFICATE}"):
-            return build_untested_result("the service may show a client certificate")
+            return build_untested_result("the service may log in with a client certificate")
         codecs.lookup("idna")
         with contextlib.suppress(RunAsServiceError):
             if os.geteuid() == 0 or context.runs_as_service_user():

@@ -25,19 +25,14 @@ from ..timestamp_sources import get_target_source
 from .start_checks import is_other_database
 
 _KNOWN = (
-    "See that every node of the database cluster is up, and that the login works now, before the run disables it."
-    " If its password is encrypted in the service's configuration, give it as service_login in"
-    " atlasdb_kvs_overrides."
+    "Check that all Cassandra nodes are up, and that the login works. If its password is encrypted in the service's"
+    " configuration, give it as service_login in atlasdb_kvs_overrides."
 )
-_NO_FENCE = (
-    "unset atlasdb_kvs_new_login. Without that variable the old login stays open, also to a client that the run misses"
-)
-_LET_IT_IN = "Add the login to the pooler's list of users and reload that, or to the server's pg_hba.conf."
-_SAME_PLACE = (
-    "Correct hosts, port and database in atlasdb_kvs_overrides: they must name the database that the nodes reach."
-)
+_NO_FENCE = "unset atlasdb_kvs_new_login. The old login then stays enabled, also for a client that the run misses"
+_LET_IT_IN = "Add the new login to the server's pg_hba.conf, or to the connection pooler's users. Then reload it."
+_SAME_PLACE = "Correct hosts, port and database in atlasdb_kvs_overrides: they must name the nodes' database."
 _REPLICATE_APART = "Give each standby, subscriber and backup a login of its own."
-_OWN_LOGINS = f"Take user= out of the connection pooler's entry for the database. If you cannot, {_NO_FENCE}."
+_OWN_LOGINS = f"Remove user= from the connection pooler's entry for the database. If you cannot, {_NO_FENCE}."
 
 
 def old_login(nodes: list[Node], record: FlatHandoverRecord) -> str | None:
@@ -77,11 +72,8 @@ def against_shutting_out(service: ServiceFacts, look: LoginFenceSnapshot) -> lis
         whole = look["state"]["enabled"] if look["state"] else look["old"] not in (record.document.get("taken") or {})
         if not fenced or whole:
             return []
-        found = (
-            f"A run on record has shut out the login {before['old']}, and given nodes of the service {service.name}"
-            " the login"
-        )
-        return [Refusal("fence-changed", f"{found} {before['new']}.")]
+        found = f"An earlier run disabled the login {before['old']}, and gave {service.name} the login {before['new']}"
+        return [Refusal("fence-changed", f"{found}, but atlasdb_kvs_new_login is not set now.")]
     if look.get("refusal"):
         return [look["refusal"]]
     if changed := _changed(service, look, before if record.has_unfinished_run else None):
@@ -112,8 +104,8 @@ def lets_the_old_login_in(service: ServiceFacts, course: ActionPlan) -> list:
 
 def _against_letting_in(service: ServiceFacts, look: LoginFenceSnapshot, fence: FenceOldAndNewLogins) -> list[Refusal]:
     if look["new"] != fence["new"]:
-        found = f"The service {service.name} was given the login {fence['new']} in place of the login {fence['old']}"
-        return [Refusal("fence-changed", f"{found}, and a rollback needs both logins.")]
+        found = f"The migration of {service.name} replaced the database login {fence['old']} with {fence['new']}."
+        return [Refusal("fence-changed", f"{found} A rollback needs {fence['new']} in atlasdb_kvs_new_login.")]
     if look.get("refusal"):
         return [look["refusal"]]
     if look["state"] is None:
@@ -124,8 +116,8 @@ def _against_letting_in(service: ServiceFacts, look: LoginFenceSnapshot, fence: 
 def _changed(service: ServiceFacts, look: LoginFenceSnapshot, before: FenceOldAndNewLogins | None) -> Refusal | None:
     """The nodes of one service never have more than two logins: one that is shut out, and one that is not."""
     if before and (before["old"], before["new"]) != (look["old"], look["new"]):
-        found = f"An unfinished run of the service {service.name} replaces the login {before['old']} by {before['new']}"
-        return Refusal("fence-changed", f"{found}. This run would replace {look['old']} by {look['new']}.")
+        found = f"An unfinished run of {service.name} is replacing the login {before['old']} with {before['new']}"
+        return Refusal("fence-changed", f"{found}. This run would replace {look['old']} with {look['new']}.")
     return None
 
 
@@ -135,68 +127,58 @@ def _check_none_is_cut_off(service: ServiceFacts, look: LoginFenceSnapshot) -> l
     if not service.record.document.get("fence"):
         recorded, target = service.recorded_timestamp_sources, get_target_source(service)
         left += [name for name in service.absent if recorded.get(name) == target]
-    found = f"{', '.join(left)} is on TimeLock already, with the login {look['old']} that would be shut out."
+    found = f"The fence would disable the login {look['old']}, which {', '.join(left)} already uses on TimeLock."
     return [Refusal("fence-changed", found, f"For this service, {_NO_FENCE}.")] if left else []
 
 
 def _unknown(service: ServiceFacts, look: LoginFenceSnapshot) -> Refusal | None:
     named = {node.name: node.config.get("login") for node in service.nodes if node.own_mode != TIMELOCK}
     if None in named.values():
-        found = "The login in the configuration is encrypted or missing, so the run cannot tell whom to shut out."
-        do = f"Write the login there in plain text. If you cannot, {_NO_FENCE}."
+        found = (
+            "The fence cannot disable the old database login: its name is encrypted or missing in the configuration."
+        )
+        do = f"Write the login's name in plain text. If you cannot, {_NO_FENCE}."
         return Refusal("config-secret-encrypted", found, do)
     if difference := describe_difference("their login", named):
         return Refusal("config-nodes-disagree", difference)
     if look["old"] == look["new"]:
-        return Refusal(
-            "fence-login",
-            f"{look['new']} is the login that the service has already. The new login must be another one.",
-        )
+        found = f"atlasdb_kvs_new_login names {look['new']}, which the service already uses. A fence needs a new login."
+        return Refusal("fence-login", found)
     return None if look["state"] else _no_such_login(look["old"])
 
 
 def _no_such_login(login: str) -> Refusal:
-    found = f"There is no role {login} on the server: a pooler may know it, or the address leads elsewhere."
-    return Refusal(
-        "fence-login",
-        found,
-        f"If the store's address is wrong, correct it in atlasdb_kvs_overrides. Otherwise {_NO_FENCE}.",
-    )
+    found = f"The database has no login {login} to disable. Only a pooler may know it, or this is the wrong server."
+    do = f"If the database's address is wrong, correct it in atlasdb_kvs_overrides. Otherwise {_NO_FENCE}."
+    return Refusal("fence-login", found, do)
 
 
 def _of_old(look: LoginFenceSnapshot, fenced: bool) -> list:
     old, state = look["old"], look["state"]
     if state["own"]:
-        return [Refusal("fence-denied", f"The collection itself uses the login {old}, which is to be shut out.")]
+        return [Refusal("fence-denied", f"The fence cannot disable the login {old}, because the run itself uses it.")]
     found = _rights(look)
     if state["elsewhere"]:
         names = ", ".join(state["elsewhere"])
-        said = (
-            f"The login {old} is not this service's alone: it has sessions or rights in {names} on the same server"
-            " as well."
-        )
+        said = f"The fence would disable the login {old}, which also has sessions or privileges in {names}."
         found.append(Refusal("fence-shared", said))
     # A run that has shut the login out must be able to go on.
     if state.get("replicas") and state["enabled"]:
-        said = (
-            f"The login {old} is not this service's alone: the server replicates by it to"
-            f" {', '.join(state['replicas'])}, which could not connect again."
-        )
+        replicas = ", ".join(state["replicas"])
+        said = f"The fence would disable the login {old}, which {replicas} uses for replication from this server."
         found.append(Refusal("fence-shared", said, _REPLICATE_APART))
     if not state["enabled"] and not fenced:
-        said = f"The nodes' login {old} is disabled already, and no run on record has disabled it."
+        said = f"The nodes' login {old} is already disabled, but not by any recorded run."
         found.append(Refusal("fence-login", said, "Find out who disabled it and why. Enable it again before the run."))
     elif look["untried"]:
-        said = (
-            f"The run cannot try the login {old}, so it could not verify later that it is shut out: {look['untried']}"
-        )
+        said = f"The run cannot log in as {old}, so it could not verify that the fence works: {look['untried']}"
         found.append(Refusal("fence-login", said, _KNOWN))
     return found
 
 
 def _rights(look: LoginFenceSnapshot) -> list:
     missing = look["state"]["missing_rights"]
-    said = f"The collection's login may not shut out the login {look['old']} and its sessions, or let it in again."
+    said = f"The run's own database login lacks the privileges to disable or enable the login {look['old']}."
     return (
         [Refusal("fence-denied", said, f"As a database administrator, run: {'; '.join(missing)}.")] if missing else []
     )
@@ -208,10 +190,10 @@ def _of_new(look: LoginFenceSnapshot, store: StoreSnapshot) -> list:
         return [Refusal("fence-login", f"The new login {new} cannot be used: {trial['refusal']}")]
     difference = same_kvs(store["identity"], trial["identity"])
     if difference:
-        do = "Give it the search path with which it finds the service's tables."
-        return [Refusal("fence-login", f"The new login {new} does not find what the service uses: {difference}.", do)]
+        do = "Give the new login the same search_path as the old login."
+        return [Refusal("fence-login", f"The new login {new} does not reach the service's tables: {difference}.", do)]
     if trial["missing"]:
-        found = f"The new login {new} lacks rights that the service needs."
+        found = f"The new login {new} lacks privileges that the service needs."
         return [Refusal("fence-login", found, f"As a database administrator, run: {'; '.join(trial['missing'])}.")]
     return []
 
@@ -226,19 +208,12 @@ def _from_the_nodes(service: ServiceFacts, new: str) -> list:
             found = f"The new login {new} cannot log in from {node.name}. {'; '.join(tried['denied'])}."
             return [Refusal("fence-login", found, _LET_IT_IN)]
         for session in tried["sessions"]:
-            way = f"From {node.name} through {session['at']}, the new login {new}"
+            route = f"From {node.name} through {session['at']}, the new login {new}"
             if is_other_database(session, service.store["identity"]):
-                return [
-                    Refusal("fence-login", f"{way} reaches another database than the collection does.", _SAME_PLACE)
-                ]
+                return [Refusal("fence-login", f"{route} reaches another database than the run does.", _SAME_PLACE)]
             if not session["as_itself"]:
-                return [
-                    Refusal(
-                        "fence-login",
-                        f"{way} becomes another login: a pooler uses one login for all clients.",
-                        _OWN_LOGINS,
-                    )
-                ]
+                found = f"{route} becomes another login, because a connection pooler uses one login for all clients."
+                return [Refusal("fence-login", found, _OWN_LOGINS)]
     return []
 
 
@@ -246,7 +221,7 @@ def _untried(service: ServiceFacts, new: str) -> list[Finding]:
     """Notes on the nodes that could not try the ``new`` login."""
     trials = {node.name: node.facts.get("login_tried") for node in service.nodes}
     return [
-        build_unchecked_note(f"whether {new} gets in from {name}: {'; '.join(tried['untried'])}")
+        build_unchecked_note(f"whether {name} can log in to the database as {new}: {'; '.join(tried['untried'])}")
         for name, tried in trials.items()
         if tried and tried["untried"] and not tried["sessions"]
     ]
@@ -266,7 +241,8 @@ def shared(services: Mapping[str, Sequence[Node]], stores: StoreSnapshots) -> di
             others = [other for other in names if other != name]
             if others and look.get("new") and look.get("old") == login:
                 refusals[name] = Refusal(
-                    "fence-shared", f"The login {login} is used by other services as well: {', '.join(others)}."
+                    "fence-shared",
+                    f"The fence would disable the login {login}, which is also used by {', '.join(others)}.",
                 )
     return refusals
 
@@ -299,11 +275,9 @@ def _announced(service: ServiceFacts, look: LoginFenceSnapshot) -> list[Finding]
 def _weakened(look: LoginFenceSnapshot, fence: FenceOldAndNewLogins | None) -> list[Finding]:
     """A note if the fence has weakened since the handover, or cannot be checked."""
     if fence and look.get("refusal"):
-        return [
-            build_note(f"whether its old login {fence['old']} is still shut out is not seen: {look['refusal'].found}")
-        ]
+        reason = look["refusal"].found
+        return [build_note(f"the run cannot check whether the old login {fence['old']} is still disabled: {reason}")]
     if not fence or not look.get("state") or look["state"]["shut_out"]:
         return []
-    return [
-        build_note(f"its old login {fence['old']}, which the handover shut out, may log in again, or use what it could")
-    ]
+    found = f"the fence disabled the old login {fence['old']}, but that login is enabled or has privileges again"
+    return [build_note(f"{found}. Disable it again, unless this is intended")]

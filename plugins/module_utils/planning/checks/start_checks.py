@@ -43,7 +43,7 @@ _ADDRESS_ADVICE = (
     " the route opens only later, give the reason in timelock_reach_unchecked."
 )
 _REJECTED_PASSWORD = re.compile("password authentication failed for user|password are incorrect")
-"""The words of PostgreSQL and Cassandra themselves. A pooler may not know a disabled login, and rejects any password."""
+"""The words of PostgreSQL and Cassandra themselves. A pooler may reject any password of a disabled login."""
 
 
 def check_nodes_would_start(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
@@ -90,12 +90,12 @@ def _judge_trial(service: ServiceFacts, node: Node, files: _Files) -> Findings:
 def is_locked_out(store: StoreSnapshot, login: str | None) -> bool:
     """Return whether the recorded fence has disabled the ``login``, which a rollback enables only after the stop."""
     fence, reading = (store.get("record") or {}).get("fence"), store.get("fence")
-    state = reading and reading["old"] == login and reading["state"]
+    state = reading["state"] if reading and reading["old"] == login else None
     return bool(fence and fence["old"] == login and state and not state["enabled"])
 
 
 def judge_denial_of_disabled_login(denial: str) -> FindingKind | None:
-    """Return None if the ``denial`` shows a right password: both stores check that before they find the login disabled."""
+    """Return None if the ``denial`` shows a right password: both stores check that before the right to log in."""
     if "is not permitted to log in" in denial:
         return None
     return REFUSAL if _REJECTED_PASSWORD.search(denial) else UNCHECKED

@@ -153,7 +153,7 @@ class CassandraConnection:
         hosts, route = self._kvs["hosts"], get_current_route()
         called = [(address, self.port, host) for host in hosts for address in route.resolve_host(host)]
         if not called:
-            nameless = Refusal("kvs-unreachable", f"None of {', '.join(hosts)} has an address.")
+            nameless = Refusal("kvs-unreachable", f"No Cassandra host name can be resolved: {', '.join(hosts)}.")
             raise add_route_diagnosis(nameless, [(host, self.port) for host in hosts])
         by_address = [_EndPoint(route, address, port) for address, port, _name in called]
         by_name = [_Named(route, *one) for one in called]
@@ -282,7 +282,7 @@ class CassandraConnection:
                 raise
             except Refusal as refusal:
                 problem = refusal
-        raise problem or Refusal("kvs-unreachable", f"{self.where}: no node is known.")
+        raise problem or Refusal("kvs-unreachable", f"The driver found no Cassandra node at {self.where}.")
 
     def scan(self, statement: str, seconds: float, quorum: bool = False):
         """Yield the rows of a ``statement``, page by page, until all are read or the time is used up.
@@ -348,16 +348,16 @@ class CassandraConnection:
     def _refusal(self, error) -> Refusal:
         reason = self._words(error)
         if isinstance(error, (Unauthorized, AuthenticationFailed)):
-            return Refusal(
-                "kvs-denied", f"{self.where} does not let {self.user or 'an unnamed user'} do this: {reason}."
-            )
+            return Refusal("kvs-denied", f"{self.where} denied {self.user or 'an unnamed user'} a request: {reason}.")
         if isinstance(error, _LASTING) and not _NOT_YET_KNOWN.search(reason):
             return Refusal(REJECTED, f"{self.where} answers with an error: {reason}.")
         do = None
         if isinstance(error, (Unavailable, Timeout)):
-            do = "Bring back the nodes of the cluster that do not answer."
+            do = "Start or repair the Cassandra nodes that do not answer."
         if isinstance(error, Unavailable):
-            found = f"{_level(error)} needs {error.required_replicas} replicas, and {error.alive_replicas} are alive"
+            found = (
+                f"{_level(error)} needs {error.required_replicas} replicas, but only {error.alive_replicas} are alive"
+            )
         elif isinstance(error, Timeout):
             answered = f"{error.received_responses} of the {error.required_responses} replicas"
             found = f"{answered} that {_level(error)} needs have answered in time"
@@ -366,14 +366,14 @@ class CassandraConnection:
         elif isinstance(error, ConnectionException):
             found = f"the connection was lost: {reason}"
         else:
-            found = f"an error: {reason}"
-        return Refusal("kvs-unreachable", f"{self.where}: {found}.", do)
+            found = reason
+        return Refusal("kvs-unreachable", f"A request to Cassandra at {self.where} failed: {found}.", do)
 
     def _cannot_connect(self, error) -> Refusal:
         causes = _causes(error)
         reason = "; ".join(dict.fromkeys(self._words(cause) for cause in causes)) or self._words(error)
         if any(isinstance(cause, (AuthenticationFailed, Unauthorized)) for cause in causes):
-            found = f"{self.where} does not let {self.user or 'an unnamed user'} in: {reason}."
+            found = f"{self.where} rejected the login of {self.user or 'an unnamed user'}: {reason}."
             stray = stray_space(self._kvs.get("password"))
             return Refusal("kvs-denied", f"{found} {stray[0]}", stray[1]) if stray else Refusal("kvs-denied", found)
         lost = Refusal("kvs-unreachable", f"No connection to {self.where}: {reason}.", self._way_out(reason))
@@ -383,21 +383,20 @@ class CassandraConnection:
         """Advice that is more specific than the default of the refusal's code, or None."""
         if _OTHER_NAME in reason:
             return (
-                "Give hosts in atlasdb_kvs_overrides as the certificate names them. If the service itself does not "
+                "Set hosts in atlasdb_kvs_overrides to the names in the certificates. If the service does not "
                 "check names, set verify_names: false there."
             )
         if _UNKNOWN_ISSUER.search(reason):
             return (
-                "Give the authority that the service trusts as ca_path in atlasdb_kvs_overrides, a PEM file on the "
-                "controller: keytool -exportcert -rfc -alias ALIAS -keystore FILE prints it from the service's trust "
-                "store."
+                "Set ca_path in atlasdb_kvs_overrides to a PEM file on the controller with the service's CA. Export"
+                " it from the service's trust store: keytool -exportcert -rfc -alias ALIAS -keystore FILE."
             )
         thrift_port = self._kvs.get("thrift_port") or THRIFT_PORT
         if self.port != CQL_PORT or thrift_port == THRIFT_PORT:
             return None
         return (
-            f"Check that it runs, and its port for CQL. The service's configuration has Thrift on {thrift_port}; where "
-            f"CQL is not on {CQL_PORT} either, give its port as port in atlasdb_kvs_overrides."
+            f"Check that Cassandra is up. The service uses Thrift on {thrift_port}, but the run needs CQL. If the"
+            f" CQL port is not {CQL_PORT}, set port in atlasdb_kvs_overrides."
         )
 
     def _words(self, error) -> str:

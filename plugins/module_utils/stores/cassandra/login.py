@@ -64,20 +64,17 @@ class CassandraLogins:
                 f"As a database administrator, run: GRANT SELECT ON {_ROLES} TO {user}; GRANT SELECT ON"
                 f" {_PERMISSIONS} TO {user}."
             )
-            raise Refusal(
-                "fence-denied", f"The rights of the login {login} cannot be read: {refusal.found}", do
-            ) from None
+            found = f"The run may not read the permissions of the login {login}: {refusal.found}"
+            raise Refusal("fence-denied", found, do) from None
         role, taken = roles.get(login), self._taken(login)
         if role is None:
             return None
         if role.is_super:
             do = (
-                f"Grant that login the rights that the service needs, then run: ALTER ROLE {quoted(login)} WITH"
+                f"Grant that login the permissions that the service needs, then run: ALTER ROLE {quoted(login)} WITH"
                 " SUPERUSER = false."
             )
-            raise Refusal(
-                "fence-unsupported", f"The login {login} is a superuser, from which no right can be taken.", do
-            )
+            raise Refusal("fence-unsupported", f"A fence cannot lock out the login {login}: it is a superuser.", do)
         held = self._held(role)
         return LoginState(
             enabled=role.may_log_in and not self._givings(login, taken),
@@ -122,15 +119,17 @@ class CassandraLogins:
             self._wait_until_served(login)
 
     def _require_authorizer(self) -> None:
-        do = "Unset atlasdb_kvs_new_login: the run takes the same proofs without a fence."
+        do = "Unset atlasdb_kvs_new_login. The run makes the same checks without a fence."
         if not self._connection.user:
-            raise Refusal("fence-unsupported", "The collection has no login on this Cassandra.", do)
+            raise Refusal(
+                "fence-unsupported", "A fence needs logins, but the run connects to Cassandra without one.", do
+            )
         try:
             self._connection.look(f"LIST ALL PERMISSIONS OF {quoted(self._connection.user)}")
         except Refusal as refusal:
             if refusal.code != "kvs-denied" and not isinstance(refusal, NotUnderstood):
                 raise
-            found = "Cassandra's servers have no authorizer: whoever has a session may do everything."
+            found = "Cassandra has no authorizer, so a fence cannot lock out a client that is already connected."
             raise Refusal("fence-unsupported", found, do) from None
 
     def _role(self, name: str, everywhere: bool = False) -> _Role | None:
@@ -153,12 +152,8 @@ class CassandraLogins:
     def _require(self, login: str, everywhere: bool = False) -> _Role:
         role = self._role(login, everywhere)
         if role is None:
-            raise Refusal(
-                "fence-login",
-                f"There is no login {login} any more.",
-                "It was there earlier in this run. Find out who dropped it, and create it again with its"
-                " password and rights.",
-            )
+            do = "Find out who dropped it, and create it again with its password and permissions."
+            raise Refusal("fence-login", f"The Cassandra login {login} was dropped during this run.", do)
         return role
 
     def _with_granted(self, login: str) -> dict:
@@ -252,7 +247,9 @@ class CassandraLogins:
             time.sleep(PAUSE_SECONDS)
             statements = needed()
             if statements and time.monotonic() > deadline:
-                raise Refusal("fence-open", f"These statements had no effect: {'; '.join(statements)}.")
+                raise Refusal(
+                    "fence-open", f"These statements of the fence had no effect on Cassandra: {'; '.join(statements)}."
+                )
 
     def _trial(self, login: str) -> CassandraTrial:
         return CassandraTrial(self._kvs, login, cassandra_cluster.tables(self._connection, self._keyspace))
@@ -261,10 +258,8 @@ class CassandraLogins:
         try:
             return self._trial(login)
         except Refusal as refusal:
-            do = "For that test the run logs in with it. See that the password in the service's configuration is right."
-            raise Refusal(
-                "fence-open", f"The run cannot test what the login {login} may still do: {refusal.found}", do
-            ) from None
+            found = f"The run cannot log in as {login} to test that the fence works: {refusal.found}"
+            raise Refusal("fence-open", found, "Check the password in the service's configuration.") from None
 
     def _require_kept_out(self, login: str) -> None:
         """Wait until ``login`` cannot log in. Since 4.0, nodes also cache that permission briefly."""

@@ -58,12 +58,12 @@ class CassandraRecord:
             return None
         return Refusal(
             "kvs-record-at-risk",
-            f"The keyspace {RECORD_KEYSPACE}, which holds the records of runs, has fewer copies than {self._keyspace}: "
+            f"The keyspace {RECORD_KEYSPACE}, with the handover records, has fewer replicas than {self._keyspace}: "
             f"{format_replication(there)} against {format_replication(own)}.",
-            "While no playbook works on a service of this cluster, run: "
+            "While no run is active for any service on this cluster, run: "
             f"ALTER KEYSPACE {RECORD_KEYSPACE} WITH replication = "
             f"{format_replication(merge_replications([there, own], nodes))}; "
-            f"then, on each of its nodes, since the new copies are empty: nodetool repair --full {RECORD_KEYSPACE}",
+            f"then, on each Cassandra node, since the new replicas are empty: nodetool repair --full {RECORD_KEYSPACE}",
         )
 
     def read(self) -> HandoverRecord | None:
@@ -124,7 +124,7 @@ class CassandraRecord:
         if missing:
             raise Refusal(
                 "kvs-denied",
-                "The login may not keep the record of the service.",
+                "The run's database login lacks the privileges to write the handover record.",
                 f"As a database administrator, run: {'; '.join(missing)}.",
             )
         replication = cassandra_cluster.replication(self._connection, self._keyspace)
@@ -203,7 +203,7 @@ class CassandraRecord:
                 after = attempt(self._read())
                 if after is not None:
                     return after
-                problem = Refusal("operator-locked", "The record of the service changed again and again.")
+                problem = Refusal("operator-locked", "Another run keeps changing the service's handover record.")
             except Refusal as refusal:
                 if refusal.code != "kvs-unreachable":
                     raise

@@ -83,7 +83,9 @@ def classify(table: str, rows: list) -> StoreState:
     if longer:
         value = cells.live if longer[0] == "ts" else cells.backup
         first = int.from_bytes(value[:_NUMBER_BYTES], "big", signed=True)
-        reason = f"{longer[0]} in {table} has {len(value)} bytes, of which the first 8 are the number {first}."
+        reason = (
+            f"The row {longer[0]} in {table} has {len(value)} bytes instead of 8. The first 8 are the number {first}."
+        )
         return StoreState(AMBIGUOUS, code="bound-length", reason=reason)
     live, backup = decode(cells.live), decode(cells.backup)
     if backup is not None and (live is not None or cells.live is None):
@@ -107,20 +109,20 @@ def _odd(table: str, counted: list) -> str | None:
             return f"{table} has several rows {name}: {shown}."
         if cell.column2 != _COLUMN2:
             return (
-                f"{name} in {table} stands at column2 {cell.column2}, where AtlasDB's migration reads it and its"
-                " timestamp service does not."
+                f"The row {name} in {table} has column2 = {cell.column2} instead of {_COLUMN2}. AtlasDB's migration"
+                " reads that row, but its timestamp service does not."
             )
         if cell.value is None:
-            return f"{name} in {table} has no value."
+            return f"The row {name} in {table} has no value."
         if cell.ttl is not None:
-            return f"{name} in {table} ({_shown(cell.value)}) was written to vanish, in {cell.ttl} s from now."
+            return f"The row {name} in {table} ({_shown(cell.value)}) has a TTL, and expires in {cell.ttl} s."
     return None
 
 
 def _both(table: str, live: int | None, backup: int) -> StoreState:
-    found = f"{table} has a backup, {backup}, and a live bound, {live}"
+    found = f"{table} has both a backup of the bound ({backup}) and a live bound ({live})"
     if live is None:
-        found = f"{table} has a backup, {backup}, and no row ts: AtlasDB would start again at 10000"
+        found = f"{table} has a backup ({backup}) but no live bound (row ts): AtlasDB would start again at 10000"
     elif live > backup and not out_of_range(live):
         return StoreState(ACTIVE, bound=live, guarded=True)
     return StoreState(AMBIGUOUS, code="bound-ambiguous", reason=f"{found}.")
@@ -128,9 +130,9 @@ def _both(table: str, live: int | None, backup: int) -> StoreState:
 
 def _without(table: str, cells: Cells) -> StoreState:
     if cells.backup is None:
-        return StoreState(ABSENT, code="bound-absent", reason=f"{table} has no row ts.", empty_table=True)
+        return StoreState(ABSENT, code="bound-absent", reason=f"{table} has no bound (row ts).", empty_table=True)
     reason = (
-        f"{table} has no row ts, and an emptied backup: a bound was restored there and then lost. AtlasDB would"
+        f"{table} has no bound (row ts), and an empty backup: a rollback wrote a bound that was lost. AtlasDB would"
         " begin again at 10000."
     )
     return StoreState(ABSENT, code="bound-absent", reason=reason, empty_table=True)
@@ -141,7 +143,7 @@ def _without_backup(table: str, cells: Cells) -> StoreState:
     if manual is None:
         reason = f"{table} is invalidated (ts is {_shown(cells.live)}), and has no readable backup in oldTs."
         return StoreState(INVALIDATED, code="bound-unreadable", reason=reason)
-    reason = f"{table} is invalidated, and its backup, {manual}, stands in column 0x7472 instead of oldTs."
+    reason = f"{table} is invalidated, but its backup ({manual}) is in column 0x7472 instead of oldTs."
     return StoreState(INVALIDATED, backup=manual, code="bound-manual-backup", reason=reason)
 
 

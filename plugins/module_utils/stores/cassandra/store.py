@@ -67,7 +67,7 @@ class CassandraStore(Store):
     def __init__(self, kvs: dict):
         self._keyspace = kvs.get("keyspace") or ""
         if not _KEYSPACE.match(self._keyspace):
-            raise Refusal("config-invalid", f"The keyspace {self._keyspace!r} is not one that Cassandra could have.")
+            raise Refusal("config-invalid", f"The keyspace {self._keyspace!r} is not a valid Cassandra name.")
         self._hosts = kvs.get("hosts") or []
         self._thrift_port = kvs.get("thrift_port") or THRIFT_PORT
         self._connection = CassandraConnection(kvs)
@@ -132,7 +132,7 @@ class CassandraStore(Store):
             except Refusal as refusal:
                 if refusal.code == STORE_AWAY:
                     raise
-                found = f"The run has tried a write to {self._keyspace}.{TABLE} that changes nothing. {refusal.found}"
+                found = f"A test write to {self._keyspace}.{TABLE}, which changes nothing, failed. {refusal.found}"
                 return Obstacle(change, Refusal(refusal.code, found, refusal.do))
         return None
 
@@ -227,7 +227,7 @@ class CassandraStore(Store):
         try:
             rows = self._connection.look(cassandra_row.selection(self._keyspace), serial=True)
         except NotUnderstood as refusal:
-            reason = f"{table} is not AtlasDB's table. {refusal.found}"
+            reason = f"{table} does not have AtlasDB's columns. {refusal.found}"
             return StoreState(AMBIGUOUS, code="bound-ambiguous", reason=reason), nothing
         cells = [Cell(row["column1"], row["column2"], row["value"], row["ttl(value)"]) for row in rows]
         return cassandra_row.classify(table, cells), cassandra_row.cells_of(cells)

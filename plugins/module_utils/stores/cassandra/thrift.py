@@ -41,7 +41,7 @@ def check_same_cluster(connection: CassandraConnection, hosts: Sequence[str], po
         try:
             thrift_name, thrift_versions = _identify_cluster_by_thrift(connection.tls, host, port)
         except (OSError, UnicodeError) as error:
-            reason = f"{host} does not tell the controller ({brief(str(error))})"
+            reason = f"the controller got no answer from {host} ({brief(str(error))})"
             continue
         if thrift_name == name and any(
             version.encode() in thrift_versions for version in versions | _identify_cluster_by_cql(connection)[1]
@@ -52,15 +52,15 @@ def check_same_cluster(connection: CassandraConnection, hosts: Sequence[str], po
         )
         raise Refusal(
             "kvs-identity",
-            f"CQL on {connection.where} is the cluster {name}. Thrift on port {port} of {host}, which the service"
-            f" uses, is {other}.",
-            "Give the CQL port of the service's cluster (its native_transport_port) as port in atlasdb_kvs_overrides.",
+            f"The run reaches the Cassandra cluster {name} (CQL on {connection.where}), but the service uses {other}"
+            f" (Thrift on port {port} of {host}).",
+            "Set port in atlasdb_kvs_overrides to the CQL port (native_transport_port) of the service's cluster.",
         )
     found = (
-        f"{NOT_CHECKED_PREFIX}whether Thrift on port {port} and CQL on port {connection.port} are one cluster:"
-        f" {reason}."
+        f"{NOT_CHECKED_PREFIX}whether Thrift on port {port} and CQL on port {connection.port} belong to the"
+        f" same Cassandra cluster: {reason}."
     )
-    do = "If these hosts have several clusters, see that port in atlasdb_kvs_overrides is that of the service's."
+    do = "If these hosts run several clusters, set port in atlasdb_kvs_overrides to the service's CQL port."
     return [] if (connection.port, port) == (CQL_PORT, THRIFT_PORT) else [Finding("", found, do, UNCHECKED, ANY_RUN)]
 
 
@@ -102,6 +102,6 @@ def _receive_exactly(wire: socket.socket, count: int, deadline: float) -> bytes:
         wire.settimeout(max(deadline - time.monotonic(), 0.001))
         part = wire.recv(count - len(received))
         if not part:
-            raise ConnectionError("it has closed the connection")
+            raise ConnectionError("the server closed the connection")
         received += part
     return received

@@ -27,11 +27,8 @@ class CassandraTrial:
         known = kvs.get("service_login") or {}
         if known.get("username") != login:
             found = f"The password of the login {login} is not in the configuration, or is encrypted there."
-            raise Refusal(
-                "config-secret-encrypted",
-                found,
-                "Give its user and password as service_login in atlasdb_kvs_overrides.",
-            )
+            do = "Give its user and password as service_login in atlasdb_kvs_overrides."
+            raise Refusal("config-secret-encrypted", found, do)
         self._login = login
         name = f'"{kvs["keyspace"]}"."{TABLE}"'
         self._reading = f"SELECT * FROM {name} LIMIT 1"
@@ -57,12 +54,11 @@ class CassandraTrial:
         while found := self._let():
             if time.monotonic() > deadline:
                 do = (
-                    "Bring back the nodes that do not answer, or lower permissions_validity_in_ms and"
+                    "Start the Cassandra nodes that do not answer, or lower permissions_validity_in_ms and"
                     " roles_validity_in_ms on all of them."
                 )
-                raise Refusal(
-                    "fence-open", f"{FORGET_SECONDS} s after the login {self._login} lost its rights: {found}", do
-                )
+                fault = f"The login {self._login} is not locked out {FORGET_SECONDS} s after it lost its permissions"
+                raise Refusal("fence-open", f"{fault}: {found}", do)
             time.sleep(PAUSE_SECONDS)
 
     def is_served(self) -> bool:
@@ -75,7 +71,7 @@ class CassandraTrial:
             for statement in self._statements:
                 answer = self._answer(host, statement)
                 if answer is not None:
-                    return answer or f"{host.address} still lets it run {statement}."
+                    return answer or f"{host.address} still lets that login run {statement}."
         return None
 
     def _answer(self, host, statement: str) -> str | None:

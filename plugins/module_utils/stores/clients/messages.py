@@ -13,24 +13,23 @@ from typing import TypeVar
 from ..session_names import SessionUserAndApp, StoreSession, TableLockHolder, strip_pgbouncer_suffix
 from .poolers import POOLER_GROUP
 
-_FIND_PROCESS_ADVICE = "As root on the machine with that address, ss -tnp shows which process has that port. Stop it."
+_FIND_PROCESS_ADVICE = "Find the process that has that port (ss -tnp, as root on the client's machine), and stop it."
 _UNLISTED_NODE_ADVICE = (
-    "Sessions with the nodes' own login and application name are a node that the inventory lacks: stop it, or add it to"
-    f" the service's group. If a pooler holds them, put its host into the group {POOLER_GROUP}."
+    "A session with the nodes' login and application name is a node that is missing from the inventory: stop it, or add"
+    f" it to the service's group. If the session is a connection pooler's, add its host to the group {POOLER_GROUP}."
 )
 _POOLER_CLIENT_ADVICE = (
-    "A pooler's sockets do not tell which database a client uses. A node of this service, or of another, belongs into"
-    " the inventory. Any other client can be named by its address in timelock_kvs_known_clients; then no node is looked"
-    " for at that address. If it shares its address with a node, add the collection's login to PgBouncer's stats_users,"
-    " or put up a fence (atlasdb_kvs_new_login)."
+    "The pooler's sockets do not show which database a client uses. If the client is a node of any service, add it to"
+    " the inventory. Otherwise add its address to timelock_kvs_known_clients; the run then misses any node there. If it"
+    " shares its address with a node, add the run's login to PgBouncer's stats_users, or use a fence"
+    " (atlasdb_kvs_new_login)."
 )
 _IGNORE_SESSION_ADVICE = (
-    "If it is no client of AtlasDB, set this for the service; then no node is looked for under that name:"
-    " timelock_ignore_sessions: {0}"
+    "If it is not an AtlasDB client, set this variable for the service; the run then misses any node with that login"
+    " and name: timelock_ignore_sessions: {0}"
 )
 TABLE_LOCK_ADVICE = (
-    "Let it finish, or end it. No entry of timelock_ignore_sessions helps: the change of the table"
-    " would wait for that lock."
+    "Wait for that transaction, or end it. timelock_ignore_sessions does not help, because the run needs that lock."
 )
 
 _SessionT = TypeVar("_SessionT", bound=SessionUserAndApp)

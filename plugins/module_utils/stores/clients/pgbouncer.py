@@ -48,7 +48,7 @@ def read_pgbouncer_connections(kvs: Kvs, server: str, database: str) -> PgBounce
             server, "several processes may share its port, and each lists only its own clients"
         )
     if not all("application_name" in row for row in clients):
-        raise _build_no_client_list_refusal(server, "it lists application names only from version 1.18 on")
+        raise _build_no_client_list_refusal(server, "PgBouncer shows application names only since version 1.18")
     names = {row["name"] for row in databases if row["database"] == database}
     # A database of the fallback (*) leaves that list if it looks idle while a client is logging in.
     names |= {database} - {row["name"] for row in databases}
@@ -72,7 +72,7 @@ def _run_show_commands(kvs: Kvs, server: str, *lists: str) -> list[list[DictRow]
     except (psycopg.Error, UnicodeError) as error:
         message = str(error).strip().partition("\n")[0]
         if "not allowed" in message:
-            found = f"The PgBouncer at {server} does not let the login {kvs['user']} read its lists."
+            found = f"The PgBouncer at {server} does not allow the login {kvs['user']} to list its clients."
             do = f"Add {kvs['user']} to stats_users in the settings of that PgBouncer, and reload it."
             raise Refusal("kvs-denied", found, do) from None
         reason = brief(message.replace(kvs["password"], "***") if kvs.get("password") else message)
@@ -80,9 +80,8 @@ def _run_show_commands(kvs: Kvs, server: str, *lists: str) -> list[list[DictRow]
 
 
 def _build_no_client_list_refusal(server: str, reason: str, concerns: str = "") -> Refusal:
-    return Refusal(
-        "kvs-unreachable", f"The pooler at {server} gives no list of its clients: {reason}.", concerns=concerns
-    )
+    found = f"The run cannot list the clients of the connection pooler at {server}: {reason}."
+    return Refusal("kvs-unreachable", found, concerns=concerns)
 
 
 def _parse_connect_time(client: DictRow) -> datetime:

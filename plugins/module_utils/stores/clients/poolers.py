@@ -138,13 +138,13 @@ def resolve_pooled_clients(
     hosts, unseen = [], []
     for name, ports in collect_pooler_ports(pooler).items():
         if name not in by_name:
-            unseen.append(f"Nobody has looked at the sockets of {name}, where the database has a pooler.")
+            unseen.append(f"The run has not checked the connections on {name}, which runs a pooler for the database.")
         elif by_name[name]["failed"]:
-            unseen.append(f"{name}, in {POOLER_GROUP}, could not be looked at: {by_name[name]['failed']}.")
+            unseen.append(f"The run could not check {name}, in {POOLER_GROUP}: {by_name[name]['failed']}.")
         else:
             hosts.append(PoolerHost(by_name[name], ports))
     unseen += [
-        f"The login on {host.snapshot['host']} is not root, and does not see which process serves port {host.ports[0]}."
+        f"The run is not root on {host.snapshot['host']}, so it cannot see which process has port {host.ports[0]}."
         for host in hosts
         if host.has_unidentified_listener
     ]

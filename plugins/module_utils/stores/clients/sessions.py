@@ -166,5 +166,5 @@ def _unseen(looks: Sequence[HostSocketSnapshot], place: View) -> list:
     missing = [address for address in place["addresses"] if address not in covered]
     if not missing:
         return []
-    found = [f"Nobody has looked at the sockets of {', '.join(missing)}, where the store has a node."]
-    return found + [f"{look['host']} could not be looked at: {look['failed']}." for look in looks if look["failed"]]
+    found = [f"The run has not checked the connections to the Cassandra node {', '.join(missing)}."]
+    return found + [f"The run could not check {look['host']}: {look['failed']}." for look in looks if look["failed"]]

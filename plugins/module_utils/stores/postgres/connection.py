@@ -70,32 +70,32 @@ _FREE_SPACE = "Free space on the database server's disk, or enlarge it."
 _OVERRIDES = "atlasdb_kvs_overrides"
 _ADVICE = {
     "no password supplied": f"Give the database user and password with {_OVERRIDES}.",
-    _WRONG_PASSWORD.pattern: f"Give the right database user and password with {_OVERRIDES}. If they are right, see"
+    _WRONG_PASSWORD.pattern: f"Give the right database user and password with {_OVERRIDES}. If they are right, check"
     " whether the password has expired (VALID UNTIL of the role).",
     "client certificate|certificate authentication failed": f"Give client_cert and client_key with {_OVERRIDES}, as"
     " files on the controller.",
-    "pg_hba.conf.*(no encryption|SSL off)": "Allow that address in the server's pg_hba.conf, or name a host that is"
-    f" allowed in timelock_via. If its line there is hostssl, turn TLS on with {_OVERRIDES}.",
-    "pg_hba.conf": "Allow that address in the server's pg_hba.conf, or name a host that is allowed in timelock_via.",
+    "pg_hba.conf.*(no encryption|SSL off)": "Allow that address in the server's pg_hba.conf, or set timelock_via to a"
+    f" host that is allowed. If the pg_hba.conf line is hostssl, turn TLS on with {_OVERRIDES}.",
+    "pg_hba.conf": "Allow that address in the server's pg_hba.conf, or set timelock_via to a host that is allowed.",
     'database ".*" does not exist|no such database': f"Correct database, hosts or port with {_OVERRIDES}: they must"
     " lead to the service's database.",
-    "no such user": f"Add the login to the pooler's list of users, or go past the pooler with port in {_OVERRIDES}.",
-    "is not permitted to log in": f"If a fence has shut that login out, give the collection's own in {_OVERRIDES}."
-    " Otherwise let it in with ALTER ROLE ... LOGIN.",
-    "permission denied for database": "Let the login in with GRANT CONNECT ON DATABASE.",
-    "too many connections for role": "Raise the login's limit with ALTER ROLE ... CONNECTION LIMIT: the collection"
-    f" needs two connections besides those of the nodes. Or give it a login of its own in {_OVERRIDES}.",
+    "no such user": f"Add the login to the pooler's list of users, or bypass the pooler with port in {_OVERRIDES}.",
+    "is not permitted to log in": f"If a fence has disabled that login, give the run another in {_OVERRIDES}."
+    " Otherwise enable it with ALTER ROLE ... LOGIN.",
+    "permission denied for database": "Allow the login to connect, with GRANT CONNECT ON DATABASE.",
+    "too many connections for role": "Raise the login's limit with ALTER ROLE ... CONNECTION LIMIT: the run needs"
+    f" two connections more than the nodes. Or give the run a login of its own in {_OVERRIDES}.",
     "too many connections for database": "Raise the database's limit with ALTER DATABASE ... CONNECTION LIMIT: the"
-    " collection needs two connections besides those of the nodes.",
-    "too many clients|remaining connection slots": "End sessions that nobody needs, or raise the server's"
+    " run needs two connections more than the nodes.",
+    "too many clients|remaining connection slots": "End unneeded database sessions, or raise the server's"
     " max_connections.",
-    "no more connections allowed": "End clients that nobody needs, or raise the pooler's max_client_conn.",
+    "no more connections allowed": "Disconnect unneeded clients, or raise the pooler's max_client_conn.",
     "is not currently accepting connections": "Open the database with ALTER DATABASE ... ALLOW_CONNECTIONS true.",
     "the database system is": "Wait until the server is up.",
     "server does not support SSL": f"Turn ssl on at the server, or correct sslmode or port in {_OVERRIDES}.",
-    "SSL required": f"Set sslmode in {_OVERRIDES} to require, or to more.",
-    "failed to resolve host|could not translate host name": "Make that name known to the controller, give hosts in"
-    f" {_OVERRIDES}, or name a host that knows it in timelock_via.",
+    "SSL required": f"Set sslmode in {_OVERRIDES} to require, verify-ca or verify-full.",
+    "failed to resolve host|could not translate host name": "Make that name resolve on the controller, give hosts in"
+    f" {_OVERRIDES}, or set timelock_via to a host that resolves it.",
 }
 """What to do about a connection that was not made, by the words of server, pooler or library. The first one counts."""
 
@@ -116,14 +116,11 @@ class PostgresConnection:
 
     def __init__(self, kvs: dict, watched: str, record_schema: str):
         if psycopg is None:
-            raise Refusal(
-                "controller-requirements",
-                "The Python library psycopg is missing.",
-                "Run: pip install 'psycopg[binary]'.",
-            )
+            found = "The Python library psycopg is missing."
+            raise Refusal("controller-requirements", found, "Run: pip install 'psycopg[binary]'.")
         for name in ("hosts", "user", "database"):
             if not kvs.get(name):
-                raise Refusal("config-invalid", f"The store is on PostgreSQL, and kvs.{name} is missing.")
+                raise Refusal("config-invalid", f"The PostgreSQL connection setting kvs.{name} is missing.")
         self._kvs = kvs
         self._watched = (watched, record_schema)
         self.user = kvs["user"]
@@ -239,10 +236,8 @@ class PostgresConnection:
             found = self.standbys().describe_unconfirmed_commit()
         except Refusal as refusal:
             found = refusal.found
-        return FateUnknown(
-            postgres_standbys.STANDBY_UNAVAILABLE_CODE,
-            f"{found} A change is made on {self.where}, and maybe there alone.",
-        )
+        found += f" The run's change is committed on the primary {self.where}, but may not have reached a standby."
+        return FateUnknown(postgres_standbys.STANDBY_UNAVAILABLE_CODE, found)
 
     def _settle(self, session: dict) -> bool:
         """End our ``session``, whose commit may still be under way, and wait until it is gone.
@@ -255,10 +250,8 @@ class PostgresConnection:
                 with self.transaction(read_only=True) as cursor:
                     now = _own_session(cursor)
                     if now["server"] != session["server"]:
-                        raise Refusal(
-                            "kvs-identity",
-                            f"{self.where} is another server or timeline than before the connection was lost.",
-                        )
+                        found = f"The run lost its connection, and {self.where} is now another server or timeline."
+                        raise Refusal("kvs-identity", found)
                     ours = "FROM pg_stat_activity WHERE pid = %(pid)s AND backend_start = %(start)s"
                     row = cursor.execute(f"SELECT wait_event {ours}", session).fetchone()
                     if row is None:
@@ -271,9 +264,8 @@ class PostgresConnection:
             if time.monotonic() > deadline:
                 raise Refusal(
                     "kvs-unreachable",
-                    f"The connection to {self.where} was lost during a change; whether it was made is unknown.",
-                    "Start nothing. Wait until the database answers: the next run reads the store, and goes on"
-                    " from there.",
+                    f"The connection to {self.where} was lost during a change. It is unknown whether that was applied.",
+                    "Start no node. Wait until the database answers. The next run continues from its state.",
                 )
             time.sleep(0.1)
 
@@ -294,7 +286,7 @@ class PostgresConnection:
         except UnicodeError:  # its message may quote the password
             raise Refusal(
                 "kvs-unreachable",
-                f"No connection to {self.where}: a host is no valid name, or a setting is not UTF-8.",
+                f"No connection to {self.where}: a host name is invalid, or a setting is not UTF-8.",
                 "Correct it in the service's configuration, or in atlasdb_kvs_overrides. A name has 1 to 63"
                 " characters between its dots.",
             ) from None
@@ -321,7 +313,7 @@ class PostgresConnection:
             "no such user", "no such database",
         )  # fmt: skip
         if any(denial in said for denial in denials):
-            found = f"{self.where} does not let the login {self.user} in: {reason}."
+            found = f"{self.where} rejected the login {self.user}: {reason}."
             concerns = WRONG_PASSWORD if _WRONG_PASSWORD.search(said) else ""
             stray = stray_space(self._kvs.get("password")) if concerns else None
             if stray:
@@ -336,11 +328,11 @@ class PostgresConnection:
     def _of_certificate(self, reason: str) -> str | None:
         """What to do about a certificate that was not accepted, without verifying less than the service does."""
         if "does not match host name" in reason:
-            do = "Name the host as its certificate does, with hosts in atlasdb_kvs_overrides."
-            less = " Or set sslmode to verify-ca: then all but the name is verified."
+            do = "Set hosts in atlasdb_kvs_overrides to a name that is in the server's certificate."
+            less = " Or set sslmode to verify-ca: that verifies the certificate, but not its name."
             return do if self._kvs.get("sslmode") else do + less
         if "certificate verify failed" in reason:
-            return "Name the authority that has signed the certificate with ca_path in atlasdb_kvs_overrides."
+            return "Set ca_path in atlasdb_kvs_overrides to the CA that signed the server's certificate."
         return None
 
     def _refusal(self, error) -> Refusal:
@@ -350,12 +342,12 @@ class PostgresConnection:
         if isinstance(error, (errors.LockNotAvailable, errors.DeadlockDetected)):
             return self._lock_held()
         if isinstance(error, errors.InsufficientPrivilege):
-            found = f"The login {self.user} may not do this on {self.where}: {reason}."
+            found = f"The login {self.user} lacks a privilege on {self.where}: {reason}."
             return Refusal("kvs-denied", found, _to_be_allowed(_lines(error)[0], self.user))
         # Since version 14 a server tells each session whether it is a standby.
         on_standby = self._connection.info.parameter_status("in_hot_standby") == "on" or "recovery" in reason
         if on_standby and isinstance(error, (errors.ReadOnlySqlTransaction, errors.ObjectNotInPrerequisiteState)):
-            return Refusal("kvs-identity", f"{self.where} does not take writes: {reason}.")
+            return Refusal("kvs-identity", f"{self.where} is a standby, and accepts no writes: {reason}.")
         function = re.search(r"function (\S{1,130}?)\(", error.diag.context or "")
         source = f", in the function {function[1]}" if function else ""
         found = f"{self.where} answers with an error: {reason} ({error.sqlstate}{source})."
@@ -388,12 +380,12 @@ class PostgresConnection:
                 f"process {pid} of {user} ({application}) from {address}, {state}, for {since}"
                 for pid, user, application, address, state, since in rows or []
             ]
-        gone = "by a session that has ended meanwhile, or by a prepared transaction"
-        found = "the database does not say by whom" if rows is None else "; ".join(holders) or gone
+        gone = "a session that has since ended, or a prepared transaction"
+        found = "a session that the database does not show" if rows is None else "; ".join(holders) or gone
         return Refusal(
             "kvs-lock-held",
-            f"A lock on {table} or its record in {self.where} could not be taken within {LOCK_TIMEOUT_SECONDS} s."
-            f" It is held: {found}.",
+            f"The run waited {LOCK_TIMEOUT_SECONDS} s for a database lock on {table} or the handover record in"
+            f" {self.where}. It is blocked by {found}.",
         )
 
 
@@ -429,7 +421,7 @@ def _to_be_allowed(reason: str, user: str) -> str | None:
         return None
     right = f"EXECUTE ON FUNCTION {found[1]}" if found[1] else f"SELECT ON {found[2]}"
     quoted = user.replace('"', '""')
-    return f'The run cannot do without it. As a database administrator, run: GRANT {right} TO "{quoted}".'
+    return f'The run needs that privilege. As a database administrator, run: GRANT {right} TO "{quoted}".'
 
 
 def _of_each_address(error) -> list:

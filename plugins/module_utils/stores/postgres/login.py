@@ -54,7 +54,7 @@ def _replicas(cursor, login: str) -> list:
     rows = query_rows_if_allowed(
         cursor, "SELECT DISTINCT application_name FROM pg_stat_replication WHERE usename = %s", (login,)
     )
-    return sorted(name or "one without a name" for (name,) in rows or [])
+    return sorted(name or "an unnamed client" for (name,) in rows or [])
 
 
 def _missing(name: str, user: str, is_super: bool, of_super: bool, may_alter: bool, rules: bool, ends: bool) -> list:

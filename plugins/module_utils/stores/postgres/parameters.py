@@ -26,7 +26,7 @@ VERIFYING_SSLMODES = ("verify-ca", "verify-full")
 _NONEXISTENT_PATH = "/dev/null/none"
 """A path that cannot exist. Without any path, the library would search the home folder."""
 
-_COPY_FILE_ADVICE = "Copy it to the controller, and name it there with {} in atlasdb_kvs_overrides."
+_COPY_FILE_ADVICE = "Copy the file to the controller, and set {} in atlasdb_kvs_overrides to its path there."
 
 
 def parse_kvs_hosts(kvs: Kvs) -> list[tuple[str, int]]:
@@ -42,7 +42,7 @@ def parse_kvs_hosts(kvs: Kvs) -> list[tuple[str, int]]:
         if not (host and port.isascii() and port.isdecimal() and 0 < int(port) < 65536):
             raise Refusal(
                 "config-invalid",
-                f"The store is on PostgreSQL, and {given!r} is not a valid host for it.",
+                f"The PostgreSQL address {given!r} is not a valid host and port.",
                 "Correct it where it is set: hosts and port in atlasdb_kvs_overrides, or else the connection"
                 " under keyValueService in the file that atlasdb_config_path names.",
             )
@@ -67,9 +67,8 @@ def build_connection_parameters(kvs: Kvs) -> dict[str, str | int]:
     if verifying and not kvs.get("ca_path"):
         raise Refusal(
             "kvs-unreachable",
-            f"The certificate of the database is to be verified (sslmode {mode}), and no certificate authority"
-            " is named.",
-            "Name the authority's PEM file on the controller with ca_path in atlasdb_kvs_overrides.",
+            f"The database connection has sslmode {mode}, but no CA file to verify the server's certificate with.",
+            "Set ca_path in atlasdb_kvs_overrides to the CA's PEM file on the controller.",
         )
     certificate = kvs.get("client_cert")
     files = {

@@ -154,10 +154,10 @@ def _explain_failure(
         for_any_table = PreflightStatement(failed.change, _NO_OP_ALTER_SQL)
         general = _test_statements(connection, [for_any_table], bound)
         if general is None:
-            found = f"For the standbys' sake the run has tried only a copy of the table: {failed.text}. {refusal.found}"
+            found = f"To avoid blocking standbys, the run tested {failed.text} on a copy of the table. {refusal.found}"
             raise Untried(refusal.code, found)
         failed, refusal = for_any_table, general
-    found = f"The run has tried {failed.text}, and kept nothing. {refusal.found}"
+    found = f"The run tested the statement {failed.text} without committing, and it failed. {refusal.found}"
     return Obstacle(failed.change, Refusal(refusal.code, found, refusal.do))
 
 
@@ -174,7 +174,7 @@ def _test_statements(
     if rows in ([], [(bound,)]):
         return None
     read = ", ".join(str(value) for (value,) in rows)
-    return Refusal(REJECTED, f"It has written {bound} and read back {read}: a trigger or a rule interferes.")
+    return Refusal(REJECTED, f"The test wrote the bound {bound} but read back {read}: a trigger or rule interferes.")
 
 
 def check_triggers(cursor: Cursor, oid: int | None) -> list[Finding]:
@@ -195,10 +195,10 @@ def check_triggers(cursor: Cursor, oid: int | None) -> list[Finding]:
     names = ", ".join(name for (name,) in (event_triggers or []) + (table_triggers or []))
     if not names:
         return []
-    do = "A run or a rehearsal tries them before it stops a node."
+    do = "A run or a rehearsal tests its statements before it stops a node."
     if may_standby_replay_locks(cursor):
         do += (
-            " For the standbys' sake it uses a copy of the table, which misses the table's own triggers and those that"
-            " go by its name: see that these allow the statements."
+            " To avoid blocking standbys, that test uses a copy of the table. It misses triggers that are on the"
+            " table or depend on its name: check that they allow ALTER TABLE and UPDATE."
         )
-    return [Finding("", f"The run's statements may set off {brief(names)}.", do, NOTE, ANY_RUN)]
+    return [Finding("", f"The run's statements may fire {brief(names)}.", do, NOTE, ANY_RUN)]

@@ -162,41 +162,38 @@ def check_publications(cursor: Cursor, oid: int | None, is_empty: bool = False) 
     do += f" Then on the publisher run: {'; '.join(on_publisher)}." if on_publisher else ""
     if record_publications and not record and slots:
         found = (
-            f"The publication {_join_publication_names(record_publications)} would send the new table {_RECORD_TABLE}"
+            f"The run creates the table {_RECORD_TABLE}. The publication {_join_publication_names(record_publications)}"
+            f" would send it to {_describe_subscribers(list(slots))}, where replication stops if that table is missing."
         )
-        found += f" to {_describe_subscribers(list(slots))}, which stops without it."
         return [Finding(PUBLISHED_CODE, found, do, concerns=ANY_RUN)]
     findings = []
     idle = [slot for slot in unprepared if not slots[slot]]
     if record_publications and idle:
         found = f"{_RECORD_TABLE} is published, and {_describe_subscribers(idle)} is not connected."
-        findings.append(Finding("", f"{found} It has stopped if it lacks that table.", do, NOTE, THE_STORE))
+        findings.append(Finding("", f"{found} It may have stopped because it lacks that table.", do, NOTE, THE_STORE))
     if table and table_publications and unprepared:
         found = (
             f"The publication {_join_publication_names(table_publications)} sends {table.name} to"
-            f" {_describe_subscribers(unprepared)}. In a rollback its rows have the columns {LIVE} and {LEGACY},"
-            " and a subscriber stops without both."
+            f" {_describe_subscribers(unprepared)}. A rollback gives that table both columns {LIVE} and {LEGACY},"
+            " and replication stops if a subscriber lacks either."
         )
         findings.append(Finding(PUBLISHED_CODE, found, do, concerns=WAY_BACK))
     if record_publications and not record and not slots:
         found = (
-            f"The publication {_join_publication_names(record_publications)} has no subscriber at this server."
-            " One of a standby is not seen."
+            f"The publication {_join_publication_names(record_publications)} has no subscriber on this server, but"
+            " may have one on a standby."
         )
-        findings.append(Finding("", f"{found} If there is one, it needs the table {_RECORD_TABLE}.", do, NOTE, ANY_RUN))
+        findings.append(Finding("", f"{found} Such a subscriber needs the table {_RECORD_TABLE}.", do, NOTE, ANY_RUN))
     return findings + (_report_missing_replica_identity(table) if table and table.needs_replica_identity else [])
 
 
 def _report_missing_replica_identity(table: _PublishedTable) -> list[Finding]:
-    found = f"{table.name} is published without a replica identity, so that no embedded service can raise its bound."
+    found = f"{table.name} is published without a replica identity, so embedded nodes cannot update the bound in it."
     if table.drop_column_lists_sql:
         do = f"Run: {'; '.join([*table.drop_column_lists_sql, table.replica_identity_sql])}."
         return [Finding(PUBLISHED_CODE, found, do, concerns=WAY_BACK)]
-    return [
-        Finding(
-            "", found, f"A run that needs the bound fixes that itself: {table.replica_identity_sql}.", NOTE, ANY_RUN
-        )
-    ]
+    do = f"You need do nothing: a run that needs it executes {table.replica_identity_sql}."
+    return [Finding("", found, do, NOTE, ANY_RUN)]
 
 
 def _read_subscriber_slots(cursor: Cursor) -> dict[str, bool]:

@@ -78,7 +78,7 @@ def _require_rights(cursor) -> None:
     if missing:
         raise Refusal(
             "kvs-denied",
-            "The login may not keep the record of the service.",
+            "The run's database login lacks the privileges to write the handover record.",
             f"As a database administrator, run: {'; '.join(missing)}.",
         )
 

@@ -87,18 +87,18 @@ def check_record_access(cursor: Cursor, oid: int | None) -> list[Finding]:
     findings = []
     if access.locked_out and (access.has_table or not access.may_grant):
         logins = brief(", ".join(access.locked_out))
-        found = f"pg_dump of this database fails for {logins}, who may not read the record in the schema {SCHEMA}."
+        found = f"pg_dump of this database fails for {logins}, for lack of read access to the schema {SCHEMA}."
         if not access.has_table:
             found = f"After the first run, {found}"
         do = f"As a database administrator, run: {'; '.join(LET_ALL_READ if access.has_table else LET_ALL_READ[:1])}."
         do += " The next run that takes the service's lock tries that itself." if access.may_grant else ""
         findings.append(Finding("", found, do, NOTE, THE_STORE))
     if access.needs_owner:
-        found = f"{access.owner} owns the service's tables but not the record, so its restore of a dump fails there."
+        found = f"{access.owner} cannot restore a dump of this database, because it does not own the schema {SCHEMA}."
         do = f"As a database administrator, while no backup runs, run: {'; '.join(access.change_owner_sql)}."
         findings.append(Finding("", found, do, NOTE, THE_STORE))
     if not access.may_owner_make_schema:
-        found = f"A dump has the schema {SCHEMA} after a run, and {access.owner} may not create a schema."
+        found = f"A run adds the schema {SCHEMA}, which {access.owner} may not create when it restores a dump."
         do = f"If that login restores dumps, run: GRANT CREATE ON DATABASE {access.database} TO {access.owner}."
         findings.append(Finding("", found, do, NOTE, ANY_RUN))
     return findings

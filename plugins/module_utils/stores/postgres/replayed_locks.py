@@ -62,17 +62,17 @@ def check_standby_lock_replay(cursor: Cursor, place: Place, name: str) -> list[F
     ((commit, delay),) = cursor.fetchall()
     how_long = "until it ends" if delay == _UNLIMITED_DELAY else f"for up to {delay}, and is then cancelled"
     found = (
-        f"The standby {names} replays the lock that the invalidation, or a rollback, takes on {name}. A long reader of"
-        f" that table there, such as pg_dump, stops the replay {how_long} (if its {_DELAY_SETTING} is the primary's)."
+        f"The invalidation or a rollback locks the table {name}, also on the standby {names}. A long query on it"
+        f" there, such as pg_dump, delays replication {how_long} (if {_DELAY_SETTING} is the same as on the primary)."
     )
     if standbys.has_synchronous_commits and commit == "remote_apply":
         found += (
-            " Commits on the whole server wait as long for a synchronous standby (remote_apply), and the outage grows"
-            f" by that. After {ANSWER_SECONDS} s the run fails, and leaves the nodes held."
+            " All commits on the primary then wait too (synchronous_commit = remote_apply), which lengthens the"
+            f" outage. After {ANSWER_SECONDS} s the run fails, and leaves the nodes held."
         )
     elif standbys.has_synchronous_commits:
-        found += " Only sessions with synchronous_commit = remote_apply wait for that, and the run's do not."
-    do = "Choose a time without such a reader." + "".join(
+        found += " The run does not wait for that. Only sessions with synchronous_commit = remote_apply do."
+    do = "Choose a time when no such query runs on the standby." + "".join(
         f" A run takes the same lock for {statement}, in step 1 if the bound is live."
         for statement in postgres_publications.plan_replica_identity(cursor, place.oid)
     )

@@ -60,20 +60,20 @@ def check_session_settings(cursor: Cursor, login: str, client_settings: dict[str
     # These are all the ways in which PostgreSQL lets one spell true.
     if read_only.lower().startswith(("on", "t", "y", "1")):
         found = (
-            f"The sessions of the login {login} have {_READ_ONLY_SETTING} on, as in a managed database whose disk is"
-            " full. A node that is stopped would not start again."
+            f"New database sessions of the login {login} are read-only ({_READ_ONLY_SETTING} is on), so a stopped node"
+            " would not start again."
         )
-        do = "Free space if that is the cause, and have the setting turned off."
+        do = "Turn that setting off. A managed database turns it on when its disk is full: free space first."
         findings.append(Finding(REJECTED, found, do, concerns=ANY_RUN))
     if any(digit in idle for digit in "123456789"):
         found = (
             f"The database ends idle sessions of the login {login} after {idle}{'ms' if idle.isdecimal() else ''}"
-            f" ({_IDLE_TIMEOUT_SETTING}), and so does not show an idle client."
+            f" ({_IDLE_TIMEOUT_SETTING}), so the run may miss an idle client."
         )
         role, database = ('"' + name.replace('"', '""') + '"' for name in (login, cursor.connection.info.dbname))
         do = (
-            f"For the time of the run, set: ALTER ROLE {role} IN DATABASE {database} SET {_IDLE_TIMEOUT_SETTING} = 0."
-            " That counts for new sessions, so wait until each node has opened one."
+            f"Until the run has ended, set: ALTER ROLE {role} IN DATABASE {database} SET {_IDLE_TIMEOUT_SETTING} = 0."
+            " That applies only to new sessions, so wait until each node has opened one."
         )
         findings.append(Finding("", found, do, NOTE, IDLE_SESSIONS))
     return findings

@@ -84,9 +84,9 @@ class ReplicationStatus:
             return None
         missing = [name for name in names if name != "*" and name.lower() not in map(str.lower, present)]
         return (
-            f"Every commit waits for {count} of synchronous_standby_names ({self.setting}), and"
+            f"Every commit waits for {count} of the standbys in synchronous_standby_names ({self.setting}), but"
             f" {'only ' + ', '.join(present) if present else 'none'} can confirm it."
-            + (f" Away: {', '.join(missing)}." if missing else "")
+            + (f" Unavailable: {', '.join(missing)}." if missing else "")
         )
 
     def describe_unconfirmed_commit(self) -> str:
@@ -125,7 +125,7 @@ class ReplicationStatus:
             receiver.name for receiver in self.list_standby_states(self.position) if receiver.has_it is None
         )
         found = f"{NOT_CHECKED_PREFIX}whether a change of the bound reaches the standby {hidden}."
-        do = f"The run can wait for it after: GRANT pg_read_all_stats TO {self.login}."
+        do = f"To let the run wait for that standby, run: GRANT pg_read_all_stats TO {self.login}."
         return [Finding("", found, do, UNCHECKED, ANY_RUN)] if hidden and self.position is not None else []
 
 

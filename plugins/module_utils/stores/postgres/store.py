@@ -283,7 +283,7 @@ class PostgresStore(Store):
         if before is not None and is_achieved(after):
             return Change(changed, before, after, self._standbys_that_have_it(confirmed=changed and not lost))
         if lost:
-            raise Refusal("kvs-unreachable", f"{lost.found} The change was not made.", "See that the store answers.")
+            raise Refusal("kvs-unreachable", f"{lost.found} The change was not made.", "Check that the database is up.")
         raise Refusal("bound-moved", f"The run changed the bound, but then read back something else: {after}.")
 
     def _record_key(self, place) -> str:
@@ -348,7 +348,9 @@ class PostgresStore(Store):
         require_guard(record, guard)
         known = (record.document.get("identity") or {}).get("table_oid") if record and guard else None
         if known not in (None, place.oid):
-            found = f"The table {place.schema}.{self._table} has the oid {place.oid}, and the run began with {known}."
+            found = (
+                f"The table {place.schema}.{self._table} was replaced during the run (oid {known}, now {place.oid})."
+            )
             raise Refusal("kvs-identity", found)
 
     def _end_sessions(self, login: str, guard: Guard) -> list:
@@ -366,7 +368,9 @@ class PostgresStore(Store):
             ended += [session for session in found if session not in ended]
             quiet = 0 if found else quiet + 1
             if found and time.monotonic() > deadline:
-                raise Refusal("fence-open", f"Sessions of {login} do not end: {describe_sessions(found)}.")
+                raise Refusal(
+                    "fence-open", f"The fence could not end the sessions of {login}: {describe_sessions(found)}."
+                )
             time.sleep(0.1)
         return ended
 

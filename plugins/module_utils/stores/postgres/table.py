@@ -50,7 +50,7 @@ class Place:
 def table_name(prefix: str) -> str:
     """The name as PostgreSQL stores it. Raises Refusal ``config-invalid`` for a prefix that cannot stand unquoted."""
     if not _PREFIX.match(prefix):
-        raise Refusal("config-invalid", f"The table prefix {prefix!r} is not one that AtlasDB could use unquoted.")
+        raise Refusal("config-invalid", f"The table prefix {prefix!r} is not a valid unquoted SQL name.")
     return f"{prefix}_timestamp".lower()
 
 
@@ -70,9 +70,8 @@ def find(cursor, name: str, login: str, at_start: str | None = None) -> Place:
         told = "; ".join(filter(None, (words(cursor, schema, name) for schema, _oid, _kind in found)))
         raise Refusal(
             "kvs-identity",
-            f"There are several timestamp tables, and the run cannot tell which one the login {login} uses: {told}.",
-            "Name the schema of the service's table with search_path in atlasdb_kvs_overrides. Or name the"
-            " service's login there, as service_user.",
+            f"The run cannot determine which of several timestamp tables the login {login} uses: {told}.",
+            "In atlasdb_kvs_overrides, set search_path to the service's schema, or service_user to its login.",
         )
     return choose(name, found, schemas, login)
 
@@ -110,7 +109,7 @@ def choose(name: str, found: list, schemas: list | None, login: str) -> Place:
     if schema != order[0]:
         reason = (
             f"{schema}.{name} is not in the first schema of the search path of {login}: at its next start AtlasDB would"
-            " make an empty table there, and begin again at 10000."
+            " create an empty table in that first schema, and repeat timestamps from 10000."
         )
     elif kind != "r":
         reason = f"{schema}.{name} is not a plain table."
@@ -127,8 +126,8 @@ def require_same(cursor, place: Place, name: str) -> None:
     )
     now = cursor.fetchone()
     if now != (place.oid,):
-        what = f"another table than it was: its oid is {now[0]}, and was {place.oid}" if now else "gone"
-        raise Refusal("kvs-identity", f"{place.schema}.{name} is {what}.")
+        what = f"replaced (oid {place.oid}, now {now[0]})" if now else "dropped or renamed"
+        raise Refusal("kvs-identity", f"The table {place.schema}.{name} was {what} during the run.")
 
 
 def state(cursor, place: Place, name: str) -> StoreState:
@@ -173,19 +172,20 @@ def classify(table: str, columns: list, rows: list, is_marked: bool = False) -> 
     if len(kept) == 2:
         return _both(table, columns, rows, is_marked)
     if not kept:
-        names = ", ".join(columns) or "no column"
+        names = ", ".join(columns) or "none"
         return _ambiguous(
-            "bound-renamed", f"{table} has {names}, and neither {LIVE} nor {LEGACY}: AtlasDB would take it for empty."
+            "bound-renamed",
+            f"{table} has neither the column {LIVE} nor {LEGACY}, only: {names}. AtlasDB sees no bound.",
         )
     live = kept[0] == LIVE
     values = [row[columns.index(kept[0])] for row in rows]
     if len(values) > 1:
         shown = ", ".join(str(value) for value in values)
-        return _ambiguous("bound-ambiguous", f"{table} has several rows: {shown} (at least).")
+        return _ambiguous("bound-ambiguous", f"{table} must have one row, but has several, such as: {shown}.")
     if not values:
         if live:
             return StoreState(ABSENT, code="bound-absent", reason=f"{table} has no row.", empty_table=True)
-        reason = f"{table} is invalidated, and has no row that holds a backup."
+        reason = f"{table} is invalidated, but has no row with the backup of the bound."
         return StoreState(INVALIDATED, code="bound-unreadable", reason=reason, empty_table=True)
     value = values[0]
     if value is None:
@@ -194,7 +194,7 @@ def classify(table: str, columns: list, rows: list, is_marked: bool = False) -> 
             return _ambiguous("bound-ambiguous", reason)
         return StoreState(INVALIDATED, code="bound-unreadable", reason=reason)
     if not _is_whole(value) or not -MAX_LONG - 1 <= value <= MAX_LONG:
-        return _ambiguous("bound-out-of-range", f"{table}.{kept[0]} is {value}, which is no 64-bit integer.")
+        return _ambiguous("bound-out-of-range", f"{table}.{kept[0]} is {value}, which is not a 64-bit integer.")
     return with_number(ACTIVE if live else INVALIDATED, int(value))
 
 
@@ -205,7 +205,7 @@ def _both(table: str, columns: list, rows: list, is_marked: bool) -> StoreState:
         is_bound = _is_whole(live) and not out_of_range(int(live))
         if is_bound and (legacy is None or (is_marked and _is_whole(legacy) and legacy <= live)):
             return StoreState(ACTIVE, bound=int(live), guarded=True)
-    return _ambiguous("bound-ambiguous", f"{table} has both columns, {LIVE} and {LEGACY}.")
+    return _ambiguous("bound-ambiguous", f"{table} has both columns {LIVE} and {LEGACY}, so the bound is unclear.")
 
 
 def lock(cursor, place: Place, name: str) -> None:

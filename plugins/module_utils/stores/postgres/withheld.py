@@ -33,14 +33,14 @@ _WRONG_STATE_SQLSTATE = "55000"
 _WITHHELD_SQLSTATES = ("42501", "42883", "42P01", "0A000", _WRONG_STATE_SQLSTATE)
 """The SQLSTATEs for: no right, no such function, no such view, not supported, not in this state of the server."""
 
-_START_TIME_FALLBACK = "The run goes by the server's start time instead, and takes a restart for another server"
-_STANDBY_FALLBACK = "A commit still waits for the synchronous ones, and no other is waited for"
-_SUBSCRIBER_FALLBACK = "If the database has a subscriber, prepare it as the page on replication says"
-_SEARCH_PATH_FALLBACK = "A table is taken only if no other schema has one of its name"
+_START_TIME_FALLBACK = "The run identifies the server by its start time instead, so do not restart it during the run"
+_STANDBY_FALLBACK = "The run still waits for synchronous standbys, but not for asynchronous ones"
+_SUBSCRIBER_FALLBACK = "If the database has a logical subscriber, prepare it as the manual's page on replication says"
+_SEARCH_PATH_FALLBACK = "The run uses the timestamp table only if no other schema has a table of that name"
 
 _OPTIONAL_CHECKS = {
-    ("which server this is", _START_TIME_FALLBACK): {"pg_control_system()": SYSTEM_IDENTIFIER_SQL},
-    ("the server's timeline and position", _START_TIME_FALLBACK): {
+    ("the database server's identity", _START_TIME_FALLBACK): {"pg_control_system()": SYSTEM_IDENTIFIER_SQL},
+    ("the database server's timeline and WAL position", _START_TIME_FALLBACK): {
         "pg_walfile_name(pg_current_wal_lsn())": TIMELINE_SQL,
         "pg_current_wal_flush_lsn()": WAL_POSITION_SQL,
     },
@@ -49,11 +49,11 @@ _OPTIONAL_CHECKS = {
         "pg_stat_replication": "SELECT FROM pg_stat_replication",
         "pg_replication_slots": "SELECT FROM pg_replication_slots",
     },
-    ("whether a change stops a subscriber", _SUBSCRIBER_FALLBACK): {
+    ("whether the run breaks logical replication", _SUBSCRIBER_FALLBACK): {
         "pg_publication": "SELECT FROM pg_publication",
         "pg_publication_rel": "SELECT FROM pg_publication_rel",
     },
-    ("who has a lock on the timestamp table", "A lock that lasts ends the run, and the nodes are put back"): {
+    ("who has a lock on the timestamp table", "If a lock blocks the run, it restores the nodes"): {
         "pg_locks": "SELECT FROM pg_locks LIMIT 1",
     },
     ("the service's search path", _SEARCH_PATH_FALLBACK): {
@@ -120,6 +120,6 @@ def list_unavailable_checks(cursor: Cursor) -> list[Finding]:
     for (check, fallback), needs in _OPTIONAL_CHECKS.items():
         names = ", ".join(name for name, statement in needs.items() if statement in refused)
         if names:
-            message = f"{NOT_CHECKED_PREFIX}{check}, since the database withholds {names}."
+            message = f"{NOT_CHECKED_PREFIX}{check}, because the database denies access to {names}."
             findings.append(Finding("", message, f"{fallback}.", UNCHECKED, ANY_RUN))
     return findings

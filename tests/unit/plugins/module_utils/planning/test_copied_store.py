@@ -41,12 +41,12 @@ def planned(nodes: list, store: dict, timelock: dict = fleets.TIMELOCK, **asked)
 @pytest.mark.parametrize(
     ("more", "words"),
     [
-        ({"identity": {**fleets.IDENTITY, "database": "shop"}}, "copy of that of shop: its record was written in the"),
+        ({"identity": {**fleets.IDENTITY, "database": "shop"}}, "written in the database shop"),
         ({}, "the database orders of another cluster"),
-        (OWN_NAMES, "a copy of that of another orders"),
-        ({"identity": fleets.IDENTITY}, "that of shop, or a physical copy"),
-        ({"identity": fleets.IDENTITY, "service": "orders"}, "that of another orders, or a physical copy"),
-        ({"unfinished": True, "holder": fleets.record()["holder"]}, "a copy of that of shop"),
+        (OWN_NAMES, "another installation of orders"),
+        ({"identity": fleets.IDENTITY}, "shop, or is a physical copy"),
+        ({"identity": fleets.IDENTITY, "service": "orders"}, "of orders, or is a physical copy"),
+        ({"unfinished": True, "holder": fleets.record()["holder"]}, "a copy from the service shop"),
     ],
 )
 def test_a_copy_of_a_migrated_store_is_named_and_no_advice_comes_from_its_record(states, more, words):
@@ -79,7 +79,7 @@ def test_a_copy_of_a_rehearsed_store_is_not_rehearsed_and_may_be_migrated(more):
     record = original(outcome="rehearsed", rehearsed=timings, namespace=None, servers=[], numbers={}, **more)
     plan, status, screen = planned(fleets.nodes(*EMBEDDED), fleets.store(record=record))
     assert (plan["todo"], plan["rehearsed"], status["alarming"]) == ("migrate", None, False)
-    assert "is a copy of that of" in screen and "rehearsed" not in screen and "shop-1" not in screen
+    assert "is a copy from" in screen and "rehearsed" not in screen and "shop-1" not in screen
 
 
 @pytest.mark.parametrize(
@@ -89,6 +89,12 @@ def test_a_copy_without_the_record_blames_neither_timelock_nor_a_person(store):
     screen = planned(fleets.nodes(*("leader down",) * 3), store)[2]
     assert "has no record of a run that did that" in screen and "'The store is a copy'" in screen
     assert "lost data" not in screen and "Somebody" not in screen
+
+
+@pytest.mark.parametrize("state", ["leader", "leader down"])
+def test_no_advice_to_repair_a_store_without_record_and_punches_comes_before_the_warning_of_a_copy(state):
+    screen = planned(fleets.nodes(*(state,) * 3), fleets.invalidated())[2]
+    assert -1 < screen.find("'The store is a copy'") < screen.find("repair"), screen
 
 
 def test_a_service_that_has_moved_to_another_cluster_and_to_new_nodes_stays_migrated():

@@ -23,10 +23,10 @@ class Stubborn(Store):
         return LoginState(self._enabled, not self._enabled, False, [], [])
 
 
-@pytest.mark.parametrize("enabled, word", [(True, "enabled"), (False, "disabled")])
-def test_a_login_that_is_not_as_it_was_told_to_be_is_refused(enabled, word):
+@pytest.mark.parametrize("enabled", [True, False])
+def test_a_login_that_is_not_as_it_was_told_to_be_is_refused(enabled):
     assert Stubborn(enabled).require_told("orders", enabled) is enabled
-    with pytest.raises(Refusal, match=f"fence-open: The run {word} the login orders, but that had no effect"):
+    with pytest.raises(Refusal, match="fence-open: .* orders"):
         Stubborn(not enabled).require_told("orders", enabled)
 
 

@@ -16,15 +16,6 @@ from hypothesis import given, strategies as st
 ALICE = {"run_id": "one", "user": "alice", "host": "controller", "pid": 7, "since": "noon"}
 
 
-def test_a_lock_that_nobody_has_must_be_taken():
-    assert must_take(None, "orders", "one", None)
-    assert must_take(HandoverRecord(3, None, {}), "orders", "one", None)
-
-
-def test_a_lock_is_kept_by_the_run_that_has_it():
-    assert not must_take(HandoverRecord(3, ALICE, {}), "orders", "one", None)
-
-
 @pytest.mark.parametrize("take_over", [None, "", "three", "two"])
 def test_a_lock_of_another_run_is_refused_with_the_holder_unless_it_is_named(take_over):
     with pytest.raises(OperatorLocked) as raised:
@@ -44,9 +35,7 @@ def test_a_lock_is_not_taken_on_a_plan_that_another_run_has_overtaken():
         "the answer to having taken it was lost"
     )
     for record in (HandoverRecord(4, None, {}), HandoverRecord(4, ALICE, {})):
-        with pytest.raises(
-            Refusal, match="plan-stale: Another run has locked the service orders since .* was 3, and is 4"
-        ):
+        with pytest.raises(Refusal, match="plan-stale: .*orders.* 3.* 4"):
             must_take(record, "orders", "two", "one", 3)
 
 

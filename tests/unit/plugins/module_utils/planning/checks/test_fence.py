@@ -58,7 +58,8 @@ def test_without_the_option_there_is_no_fence():
 def test_with_all_in_order_the_plan_says_who_is_shut_out_and_who_stands_in_its_place():
     made = plan(seen())
     assert (made["todo"], made["fence"], made["refusals"]) == ("migrate", FENCE, [])
-    assert made["notes"] == ["fence: orders will be shut out, and orders_2 stand in its place"]
+    (note,) = made["notes"]
+    assert "orders_2" in note and "backup" in note
 
 
 @pytest.mark.parametrize(
@@ -66,13 +67,13 @@ def test_with_all_in_order_the_plan_says_who_is_shut_out_and_who_stands_in_its_p
     [
         (seen(refusal=NO_FENCE, state=None), "fence-unsupported", "no authorizer"),
         (seen(untried="127.0.0.2 does not answer."), "fence-login", "127.0.0.2 does not answer"),
-        (seen(new="orders"), "fence-login", "must be another one"),
-        (seen(state=None), "fence-login", "no role orders"),
-        (seen(state={**OLD, "own": True}), "fence-denied", "uses the login orders"),
+        (seen(new="orders"), "fence-login", "atlasdb_kvs_new_login names orders"),
+        (seen(state=None), "fence-login", "no login orders"),
+        (seen(state={**OLD, "own": True}), "fence-denied", "login orders"),
         (seen(state={**OLD, "missing_rights": ["ALTER ROLE dba CREATEROLE"]}), "fence-denied", "ALTER ROLE dba"),
-        (seen(state=SHUT), "fence-login", "no run on record"),
+        (seen(state=SHUT), "fence-login", "already disabled"),
         (seen(state={**OLD, "elsewhere": ["billing"]}), "fence-shared", "billing"),
-        (seen(state={**OLD, "replicas": ["standby-1"]}), "fence-shared", "replicates by it to standby-1"),
+        (seen(state={**OLD, "replicas": ["standby-1"]}), "fence-shared", "standby-1"),
         (seen(trial={"refusal": "wrong password."}), "fence-login", "orders_2 cannot be used: wrong password."),
         (seen(trial={"identity": IDENTITY, "missing": ["GRANT orders TO orders_2"]}), "fence-login", "GRANT orders"),
         (seen(trial={"identity": {**IDENTITY, "schema": "other"}, "missing": []}), "fence-login", "schema is other"),
@@ -163,12 +164,12 @@ def test_a_fence_that_is_down_after_the_handover_is_noted():
     done = invalidated(record=record(fence=FENCE, unfinished=False, holder=None))
     made = plan(seen(new=None, trial=None), nodes("timelock", "orders_2"), done)
     assert (made["todo"], made["fence"]) == ("nothing", FENCE), "the way back has to know whom to let in again"
-    assert any("orders, which the handover shut out, may log in again" in note for note in made["notes"])
+    assert any("old login orders" in note for note in made["notes"])
     assert plan(seen(new=None, trial=None, state=SHUT), nodes("timelock", "orders_2"), done)["notes"] == []
     unseen = seen(new=None, trial=None, state=None, refusal=NO_FENCE)
     made = plan(unseen, nodes("timelock", "orders_2"), done)
     assert (made["todo"], made["refusals"]) == ("nothing", [])
-    assert any("still shut out is not seen: The servers have no authorizer." in note for note in made["notes"])
+    assert any(NO_FENCE.found in note for note in made["notes"])
 
 
 def test_the_way_back_lets_in_whom_the_handover_shut_out_and_wants_the_option_for_it():

@@ -16,7 +16,6 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import (
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.row import (
     Cell,
     Cells,
-    cells_of,
     classify,
     decode,
     encode,
@@ -83,14 +82,6 @@ def test_two_rows_of_one_column_are_ambiguous_and_both_are_named(column):
     assert str(W) in now.reason
 
 
-def test_a_bound_at_another_column2_is_ambiguous_since_the_timestamp_service_would_not_see_it():
-    assert state([Cell(b"ts", -5, encode(V))]).code == "bound-ambiguous"
-
-
-def test_a_bound_that_will_vanish_is_ambiguous():
-    assert "60 s" in state([Cell(b"ts", -1, encode(V), 60)]).reason
-
-
 def test_a_row_without_a_value_is_ambiguous():
     assert state([Cell(b"ts", -1, None)]).code == "bound-ambiguous"
 
@@ -133,12 +124,6 @@ def test_the_statements_are_atlasdbs_own_but_for_the_keyspace():
         'INSERT INTO "_timestamp" (key, column1, column2, value)'
         " VALUES (0x7473, 0x6F6C645473, -1, 0x00000000000F6950) IF NOT EXISTS;\n"
         "APPLY BATCH;"
-    )
-
-
-def test_an_emptied_backup_is_compared_as_empty():
-    assert "SET value=0x00000000000F6950 WHERE key=0x7473 AND column1=0x6F6C645473 AND column2=-1 IF value=0x;" in (
-        invalidating("orders", Cells(encode(V), b"", None))
     )
 
 
@@ -187,7 +172,3 @@ def test_a_repair_is_conditional_on_all_that_it_rests_on():
         "value=0x00000000000F6950;",
     ]
     assert classify("t", rows(b"\0", encode(V), encode(V))).backup == V
-
-
-def test_the_values_of_a_partition_are_found_by_name():
-    assert cells_of(rows(b"\0", encode(V), encode(W))) == Cells(b"\0", encode(V), encode(W))

@@ -118,7 +118,7 @@ def test_a_node_of_the_store_whose_host_nobody_looked_at_is_named():
 def test_a_host_that_could_not_be_looked_at_is_named_with_its_reason():
     found = seen([], look(1), {"host": "cas-2", "address": "10.0.1.2", "failed": "no route to host"})
     assert "10.0.1.2" in found["view"]["unseen"][0]
-    assert found["view"]["unseen"][1] == "cas-2 could not be looked at: no route to host."
+    assert found["view"]["unseen"][1] == "The run could not check cas-2: no route to host."
 
 
 def test_hosts_of_which_none_could_be_looked_at_are_no_reason_to_do_without():
@@ -134,7 +134,7 @@ def test_a_host_whose_server_is_down_is_looked_at_all_the_same(more):
 def test_a_host_on_which_a_node_of_the_store_listens_is_that_nodes():
     listens = {"addresses": [], "listening": ["10.0.1.2:9042", "10.0.1.1:22"]}
     view = seen([], {**look(2), **listens})["view"]
-    assert view["hosts"] == ["cas-2"] and "of 10.0.1.1," in view["unseen"][0]
+    assert view["hosts"] == ["cas-2"] and " 10.0.1.1." in view["unseen"][0]
 
 
 def test_a_host_of_another_cluster_does_not_count():
@@ -151,8 +151,8 @@ def test_strangers_are_those_who_are_not_known():
 
 def test_sessions_are_counted_for_a_person():
     found = seen([CQL, {**CQL, "port": 5002}], look(1, thrift("10.0.9.9:1"), thrift("10.0.9.9:2")), look(2))
-    of_cql = "2 of orders (DataStax) from 10.0.0.1 (port 5001 there)"
-    assert describe_sessions(found["sessions"]) == f"{of_cql}; 2 from 10.0.9.9 to 10.0.1.1:9160 (port 1 there)"
+    of_cql = "2 of orders (DataStax) from 10.0.0.1 (client port 5001)"
+    assert describe_sessions(found["sessions"]) == f"{of_cql}; 2 from 10.0.9.9 to 10.0.1.1:9160 (client port 1)"
 
 
 # The proof

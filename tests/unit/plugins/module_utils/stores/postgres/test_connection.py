@@ -36,7 +36,7 @@ def test_no_kerberos_ticket_replaces_tls_and_a_missing_password_is_called_that(m
         ("FATAL:  no such database: order", "Correct database"),
         ("FATAL:  the database system is starting up", "Wait until"),
         ('FATAL:  no pg_hba.conf entry for host "10.0.0.9", user "o", database "o", no encryption', "TLS on"),
-        ("failed to resolve host 'db': [Errno -2] Name or service not known", "Make that name known"),
+        ("failed to resolve host 'db': [Errno -2] Name or service not known", "give hosts"),
     ],
 )
 def test_each_reason_for_not_getting_in_has_its_own_advice(reason, do):

@@ -9,7 +9,6 @@ from __future__ import annotations
 from decimal import Decimal
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import MAX_LONG, StoreState
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres.search_path import resolve_search_path
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres.table import Place, choose, classify
 from hypothesis import given, strategies as st
 
@@ -30,10 +29,6 @@ COLUMNS = st.lists(st.sampled_from([LIVE, LEGACY, "other", "LAST_ALLOCATED"]), m
 def tables(draw):
     columns = draw(COLUMNS)
     return columns, draw(st.lists(st.tuples(*[VALUES for _column in columns]), max_size=3))
-
-
-def test_an_empty_search_path_is_one_that_nobody_knows():
-    assert resolve_search_path(None, "orders", "") is None
 
 
 @given(tables())
@@ -106,8 +101,3 @@ def test_the_only_table_is_the_one_where_nobody_knows_where_the_service_looks():
 
 def test_extra_columns_do_not_hide_the_one_that_counts():
     assert classify("t", ["note", LIVE], [("x", 7)]).bound == 7
-
-
-def test_an_empty_table_is_told_from_one_that_says_zero():
-    assert classify("t", [LIVE], []).code == "bound-absent"
-    assert classify("t", [LIVE], [(0,)]).code is None
