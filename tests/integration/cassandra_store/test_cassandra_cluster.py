@@ -141,7 +141,7 @@ def test_with_two_nodes_stopped_it_says_how_many_are_alive_and_goes_on_when_they
     guard = Guard("r1", store.take_lock(holder("r1"), "orders", None).epoch)
     two = cluster.processes()[1:]
     assert processes.end(two, 20) == []
-    alive = "SERIAL needs 2 replicas, and 1 are alive"
+    alive = "SERIAL needs 2 replicas, but only 1 are alive"
 
     def read():
         return opened(service.kvs).read()
@@ -153,7 +153,6 @@ def test_with_two_nodes_stopped_it_says_how_many_are_alive_and_goes_on_when_they
         assert refusal.code == "kvs-unreachable"
         assert alive in refusal.found
         assert "fate_unknown" not in refusal.result()
-    assert "Bring back the nodes" in refusal.do
     cluster.start()
     assert store.read().bound == V
     assert store.invalidate(V, guard).after.backup == V

@@ -6,20 +6,27 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import functools
 import hashlib
 import itertools
 import os
+import socket
+import ssl
 import subprocess
 import sys
 import threading
 import time
 import uuid
+from concurrent.futures import Future, ThreadPoolExecutor
+from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import LARGEST_BOUND
+from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import REFUSAL
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks import start_checks
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.route import get_current_route
@@ -52,7 +59,7 @@ from cassandra.protocol import ServerError
 from cassandra.query import SimpleStatement
 
 from lab import ports
-from lab.cassandra import distribution
+from lab.cassandra import certificates, distribution
 from lab.cassandra.cluster import Cassandra
 from support.databases import documented_rights, documented_statements, store_contract
 from support.databases.store_contract import HOLDER, Contract, at_once
@@ -600,6 +607,9 @@ HOWS = [
 
 @pytest.mark.parametrize("how", HOWS)
 def test_each_write_of_a_run_whose_answer_is_lost_is_read_back_and_made_once(service, opened, monkeypatch, how):
+    for module in (cassandra, cassandra_record):
+        monkeypatch.setattr(module, "_PAUSE_SECONDS", 0)
+
     def unanswered(write, *arguments):
         with monkeypatch.context() as meanwhile:
             lost = _losing(meanwhile, how)
@@ -728,6 +738,10 @@ def test_the_first_lock_waits_for_the_keyspace_that_another_run_is_still_making(
     monkeypatch.setattr(cassandra_record.CassandraRecord, "_create_keyspace", leave_it_to_another)
     assert opened(service.kvs).take_lock({**HOLDER, "run_id": "r1"}, "orders", None).epoch == 1
     others[0].join()
+    service.session.cluster.refresh_schema_metadata()
+    ours, record = map(service.session.cluster.metadata.keyspaces.get, (KEYSPACE, "atlasdb_timelock"))
+    assert record.replication_strategy.export_for_schema() == ours.replication_strategy.export_for_schema()
+    assert record.durable_writes
 
 
 def test_two_services_of_a_cluster_have_two_records(service, cluster, opened):
@@ -864,16 +878,24 @@ def test_a_connection_that_failed_leaves_nothing_open_and_nothing_on_the_termina
     assert result.stdout.startswith("True"), result.stdout
 
 
-def test_a_name_without_an_address_is_unreachable(service):
-    refusal = refused(open_store, {**service.kvs, "hosts": ["-nowhere.invalid"]})
-    assert refusal.code == "kvs-unreachable"
-    assert "-nowhere.invalid" in refusal.found
+def test_a_name_without_an_address_and_a_closed_port_are_unreachable(service):
+    for options in ({**service.kvs, "hosts": ["-nowhere.invalid"]}, {**service.kvs, "port": 1}):
+        assert options["hosts"][0] in unreachable(options).found
 
 
-def test_nobody_there_is_unreachable_in_time(service):
-    refusal = refused(open_store, {**service.kvs, "port": 1})
-    assert refusal.code == "kvs-unreachable"
-    assert service.kvs["hosts"][0] in refusal.found
+def test_where_cql_is_not_found_on_its_usual_port_its_own_is_asked_for():
+    """No configuration names it, and who has moved Thrift may have moved CQL."""
+    options = {"type": "cassandra", "hosts": ["127.90.42.1"], "keyspace": KEYSPACE}
+    socket.create_server(("127.90.42.1", 9042)).close()
+    assert "Thrift on 9161" in unreachable({**options, "thrift_port": 9161}).do
+    assert "Thrift" not in unreachable({**options, "thrift_port": 9160}).do
+
+
+@every_version
+def test_a_disabled_login_shows_whether_its_password_is_right(service):
+    service.cql("CREATE ROLE fenced WITH LOGIN = false AND PASSWORD = 'right'")
+    denials = [refused(open_store, {**service.kvs, "user": "fenced", "password": one}) for one in ("right", "rotated")]
+    assert [start_checks.judge_denial_of_disabled_login(one.found) for one in denials] == [None, REFUSAL]
 
 
 @pytest.mark.parametrize("keyspace", ["", None, "a-b", 'a"b', "x" * 49])
@@ -917,15 +939,6 @@ def test_the_cql_sessions_of_others_are_listed_from_4_0_on_and_our_own_are_not(s
     assert sessions_of(store, [{"user": "lab", "application": found[0]["application"]}], [])["sessions"] == []
 
 
-def test_the_record_is_replicated_as_the_services_own_keyspace(service, opened):
-    opened(service.kvs).take_lock({**HOLDER, "run_id": "r1"}, "orders", None)
-    service.session.cluster.refresh_schema_metadata()
-    keyspaces = service.session.cluster.metadata.keyspaces
-    ours, record = keyspaces[KEYSPACE], keyspaces["atlasdb_timelock"]
-    assert record.replication_strategy.export_for_schema() == ours.replication_strategy.export_for_schema()
-    assert record.durable_writes
-
-
 def test_thrift_and_cql_are_shown_to_be_one_cluster_or_the_plan_says_that_they_were_not(service, opened):
     port, closed = service.cluster.thrift_port, ports.free_port()
     store = opened({**service.kvs, "thrift_port": closed})
@@ -956,4 +969,122 @@ def test_thrift_of_another_cluster_of_the_same_name_is_refused(service, opened, 
     finally:
         other.stop()
     assert refusal.code == "kvs-identity" and "with another schema" in refusal.found
-    assert "as port in atlasdb_kvs_overrides" in refusal.do
+    assert "port in atlasdb_kvs_overrides" in refusal.do
+
+
+# TLS
+
+
+def unreachable(options: dict) -> Refusal:
+    began, refusal = time.monotonic(), refused(open_store, options)
+    assert time.monotonic() - began < cassandra_connection.LOOK_SECONDS, "it is not tried again and again"
+    assert refusal.code == "kvs-unreachable" and options.get("password", "nothing") not in str(refusal)
+    return refusal
+
+
+@pytest.fixture(scope="module")
+def issued(tmp_path_factory):
+    """Returns a folder with an authority of its own, and its certificate for a name."""
+
+    @functools.cache
+    def issue(name: str) -> Path:
+        folder = tmp_path_factory.mktemp("tls") / "files"
+        certificates.write(folder, [name])
+        return folder
+
+    return issue
+
+
+def trusting(files: Path, name: str = certificates.AUTHORITY) -> dict:
+    return {"ca_path": str(files / name)}
+
+
+def showing(files: Path) -> dict:
+    return {"client_cert": str(files / certificates.CLIENT), "client_key": str(files / certificates.CLIENT_KEY)}
+
+
+@contextlib.contextmanager
+def behind_tls(service: Service, files: Path, verify_mode: ssl.VerifyMode = ssl.CERT_NONE):
+    """The service's options for a port of 127.0.0.1 where its node answers with the certificate in ``files``."""
+    server = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=files / certificates.AUTHORITY)
+    server.load_cert_chain(files / certificates.CLIENT, files / certificates.CLIENT_KEY)
+    server.verify_mode, port, enough = verify_mode, Future(), asyncio.Event()
+
+    async def pass_on(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        with contextlib.closing(writer), contextlib.suppress(OSError):
+            while data := await reader.read(65536):
+                writer.write(data)
+
+    async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        behind = await asyncio.open_connection(service.cluster.addresses[0], service.cluster.port)
+        await asyncio.gather(pass_on(reader, behind[1]), pass_on(behind[0], writer))
+
+    async def listen() -> None:
+        async with await asyncio.start_server(serve, "127.0.0.1", 0, ssl=server) as listening:
+            port.set_result(listening.sockets[0].getsockname()[1])
+            await enough.wait()
+
+    with asyncio.Runner() as runner, ThreadPoolExecutor(1) as thread:
+        ended = thread.submit(runner.run, listen())
+        try:
+            yield {**service.kvs, "hosts": ["127.0.0.1"], "port": port.result(120)}
+        finally:
+            runner.get_loop().call_soon_threadsafe(enough.set)
+            ended.result(120)
+
+
+def assert_both_certificates_count(kvs: dict, own: Path, others: Path) -> None:
+    untrusted = {**kvs, **trusting(others), **showing(own)}
+    for options in ({**untrusted, **trusting(own), "tls": False}, {**untrusted, "validate_certs": False}):
+        open_store(options).close()
+    for options in (kvs, {**kvs, **trusting(own)}, {**kvs, **trusting(own), **showing(others)}):
+        assert kvs["hosts"][0] in unreachable(options).found
+    for options in (untrusted, {**untrusted, "verify_names": False}, {**kvs, "tls": True}):
+        refusal = unreachable(options)
+        assert "certificate verify failed" in refusal.found
+        assert "ca_path" in refusal.do and "validate_certs" not in refusal.do
+    for option in ("ca_path", "client_cert"):
+        assert "TLS files" in unreachable({**untrusted, option: "/nowhere/file.pem"}).found
+
+
+def test_a_node_is_trusted_by_its_authority_and_is_shown_the_clients_certificate(service, issued):
+    with behind_tls(service, issued("127.0.0.1"), ssl.CERT_REQUIRED) as kvs:
+        assert_both_certificates_count(kvs, issued("127.0.0.1"), issued("localhost"))
+
+
+@pytest.mark.long("cassandra")
+def test_cassandras_own_tls_does_the_same(cluster, issued, tmp_path):
+    own = Cassandra(tmp_path, {})
+    own.create(cluster.version, tls=True, client_certificates=True)
+    try:
+        own.start()
+        login = {"keyspace": "orders", "user": "orders", "password": own.create_keyspace("orders")}
+        kvs = {"type": "cassandra", "hosts": own.addresses, **login}
+        assert_both_certificates_count(kvs, own.tls_files, issued("localhost"))
+    finally:
+        own.stop()
+
+
+@pytest.mark.parametrize(
+    ("host", "name", "trusted", "verify_names", "is_accepted"),
+    [
+        ("localhost", "localhost", certificates.AUTHORITY, None, True),
+        ("localhost", "localhost", certificates.CLIENT, None, True),  # as in a trust store of Java
+        ("localhost", "127.0.0.1", certificates.AUTHORITY, None, True),
+        ("127.0.0.1", "localhost", certificates.AUTHORITY, None, False),
+        ("localhost", "cassandra-1.example", certificates.AUTHORITY, True, False),
+        ("localhost", "cassandra-1.example", certificates.AUTHORITY, False, True),  # AtlasDB's default
+    ],
+)
+def test_a_certificate_is_held_against_the_name_and_the_address_of_its_host(
+    service, issued, host, name, trusted, verify_names, is_accepted
+):
+    with behind_tls(service, issued(name)) as kvs:
+        kvs |= {"hosts": [host], "verify_names": verify_names, **trusting(issued(name), trusted)}
+        if is_accepted:
+            with contextlib.closing(open_store(kvs)) as store:
+                assert store.read().state == "absent"
+        else:
+            refusal = unreachable(kvs)
+            assert "certificate is not valid for" in refusal.found
+            assert "verify_names" in refusal.do and "validate_certs" not in refusal.do

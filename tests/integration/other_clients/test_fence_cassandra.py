@@ -17,13 +17,9 @@ from pathlib import Path
 import pytest
 import yaml
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.fleet_plan import fence_look
-from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.kvs_login import kvs_login
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.fence import against_shutting_out
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import ServiceFacts, TimelockSnapshot
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.nodes import Node
-from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import NODE_KINDS, stamp_now
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import Caller
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import (
     connection as cassandra_connection,
     login as cassandra_login,
@@ -35,6 +31,7 @@ from cassandra.cluster import NoHostAvailable
 
 from lab.cassandra import distribution
 from lab.cassandra.cluster import Cassandra
+from other_clients.test_fence import HOLDER, NEW, PAGE, change
 from support.databases.stores import opened, refused
 from support.databases.thrift_session import ThriftSession
 from support.machine import cassandra_here
@@ -51,11 +48,7 @@ VERSIONS = cassandra_here.VERSIONS
 if VERSIONS != cassandra_here.USUAL:
     VERSIONS = [VERSIONS[0], random.Random(os.environ["FIRST_SEED"]).choice(VERSIONS[1:])]
 
-PAGE = (Path(__file__).resolve().parents[3] / "docs/privileges.md").read_text(encoding="utf-8")
 STATEMENTS = re.search(r"### The fence on Cassandra\n.*?```sql\n(.*?)```", PAGE, re.DOTALL).group(1).splitlines()
-HOLDER = {"user": "alice", "host": "controller", "pid": 1, "since": "now", "run_id": "one"}
-NEW = {"username": "orders_2", "password": "new"}
-RUN = {"run_id": "one", "epoch": 1}
 BOUND = 1_010_000
 READ = 'SELECT value FROM orders."_timestamp" WHERE key = 0x7473 AND column1 = 0x7473 AND column2 = -1'
 CAS = (
@@ -167,12 +160,6 @@ def locked(fenced, opened):
     """The same, with the lock of a run."""
     opened(fenced.dba).take_lock(HOLDER, "orders", None)
     return fenced
-
-
-def change(service: Fenced, state: str, check_mode: bool = False, **more) -> dict:
-    proofs = [{"kind": kind, "node": "orders-1", "taken": stamp_now(), **RUN} for kind in NODE_KINDS]
-    arguments = {"nodes": ["orders-1"], "node_proofs": proofs, "max_proof_age": 300.0, "login": "orders", **RUN}
-    return kvs_login.__wrapped__(Caller(check_mode), **{**arguments, "kvs": service.dba, "state": state, **more})
 
 
 def look(service: Fenced, opened, kvs: dict | None = None) -> dict:
@@ -465,6 +452,4 @@ def test_a_cluster_without_an_authorizer_has_no_fence(tmp_path, opened):
         }  # fmt: skip
         (refusal,) = against(fence_look(opened(kvs), kvs, "orders", NEW))
         assert refusal.code == "fence-unsupported" and "authorizer" in refusal.found
-        nobody = {**kvs, "user": None, "password": None}
-        with pytest.raises(Refusal):
-            opened(nobody)
+        assert refused(opened, {**kvs, "user": None, "password": None})

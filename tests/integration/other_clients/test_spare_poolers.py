@@ -75,7 +75,7 @@ def test_without_them_the_service_is_migrated_and_plan_and_report_say_what_was_n
     ((_name, service),) = story.fleet.report()[0]["services"].items()
     assert any("timelock_kvs_poolers" in sentence for sentence in service["end"]["unchecked"])
     for text in (" ".join(story.migrated.said()), " ".join(service["end"]["unchecked"])):
-        assert "server's timeline and position, since the database withholds" in text
+        assert "pg_walfile_name(pg_current_wal_lsn())" in text
 
 
 def test_a_client_whose_login_was_slow_is_found_although_pgbouncer_lists_its_database_no_more(database):

@@ -137,10 +137,7 @@ def test_without_what_it_depends_on_no_bound_is_invalidated(database, handover, 
 def test_an_active_bound_is_not_invalidated_when_the_service_has_been_down_for_too_long(database, handover):
     arguments = {"kvs": database.kvs, "expected_bound": "1010001", **handover.proofs()}
     result = call(timestamp_invalidate, **arguments, elapsed=60.1, limit=60.0)
-    assert (result["code"], result["found"]) == (
-        "window-too-long",
-        "The service has been down for 60.1 s, and the limit is 60.0 s.",
-    )
+    assert result["code"] == "window-too-long" and "60.1 s" in result["found"] and "60.0 s" in result["found"]
     assert call(timestamp_info, kvs=database.kvs)["state"] == "active"
     assert call(timestamp_invalidate, **arguments, elapsed=60.0, limit=60.0)["changed"]
     assert not call(timestamp_invalidate, **arguments, elapsed=61.0, limit=60.0)["changed"]

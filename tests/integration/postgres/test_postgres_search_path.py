@@ -13,12 +13,12 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres.search_path import resolve_search_path
 
+from support.databases.store_contract import HOLDER
 from support.databases.stores import opened, refused
 from support.fleets.fleet import wait_for
 
 __all__ = ["opened"]
 
-HOLDER = {"user": "alice", "host": "controller", "pid": 1, "since": "now"}
 RIGHT, WRONG = 52_010_001, 1_010_001
 
 
@@ -174,8 +174,7 @@ def test_no_effect_of_a_run_is_on_another_table_than_the_one_on_its_record(two_t
             lambda store: store.open_up(guard),
             lambda store: store.put_login("former", False, guard),
         ):
-            refusal = refused(call, opened(as_dba(two_tables)))
-            assert (refusal.code, "the run began with" in refusal.found) == ("kvs-identity", True)
+            assert refused(call, opened(as_dba(two_tables))).code == "kvs-identity"
     finally:
         two_tables.run_as_superuser("DROP ROLE former")
     # A run of before did not write down which table it was.

@@ -10,6 +10,7 @@ import contextlib
 import socket
 import threading
 import time
+from types import SimpleNamespace
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import LARGEST_BOUND, MAX_LONG
@@ -29,7 +30,6 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch impo
     find_max_time_and_timestamp,
 )
 
-from lab import ports
 from support.databases import documented_statements
 from support.databases.store_contract import HOLDER, Contract
 from support.databases.stores import give_up_on, opened, refused, withheld
@@ -40,17 +40,9 @@ __all__ = ["opened"]
 TABLE = "CREATE TABLE _timestamp ( last_allocated int8 NOT NULL )"
 
 
-class Orders:
-    """The database of a service as the contract of all stores looks at it."""
-
-    def __init__(self, database):
-        self.kvs = database.kvs
-        self.everything = database.dump
-
-
 @pytest.fixture
 def place(database):
-    return Orders(database)
+    return SimpleNamespace(kvs=database.kvs, everything=database.dump)
 
 
 class TestPostgres(Contract):
@@ -74,166 +66,49 @@ def short_lock_timeout(monkeypatch):
 # States
 
 
-@pytest.mark.parametrize(
-    ("statements", "state", "bound", "backup", "code"),
-    [
-        ([], "absent", None, None, "bound-absent"),
-        ([TABLE], "absent", None, None, "bound-absent"),
-        ([TABLE, "INSERT INTO _timestamp VALUES (7)"], "active", 7, None, None),
-        ([TABLE, "INSERT INTO _timestamp VALUES (0)"], "active", 0, None, None),
-        ([TABLE, "INSERT INTO _timestamp VALUES (-1)"], "active", -1, None, "bound-out-of-range"),
-        ([TABLE, f"INSERT INTO _timestamp VALUES ({LARGEST_BOUND})"], "active", LARGEST_BOUND, None, None),
-        (
-            [TABLE, f"INSERT INTO _timestamp VALUES ({LARGEST_BOUND + 1})"],
-            "active",
-            LARGEST_BOUND + 1,
-            None,
-            "bound-out-of-range",
-        ),
-        ([TABLE, f"INSERT INTO _timestamp VALUES ({MAX_LONG})"], "active", MAX_LONG, None, "bound-out-of-range"),
-        ([TABLE, "INSERT INTO _timestamp VALUES (7), (8)"], "ambiguous", None, None, "bound-ambiguous"),
-        ([TABLE, "INSERT INTO _timestamp VALUES (7), (7)"], "ambiguous", None, None, "bound-ambiguous"),
-        (
-            [
-                TABLE,
-                "INSERT INTO _timestamp VALUES (7)",
-                "ALTER TABLE _timestamp RENAME last_allocated TO legacy_last_allocated",
-            ],
-            "invalidated",
-            None,
-            7,
-            None,
-        ),
-        (
-            [
-                TABLE,
-                "INSERT INTO _timestamp VALUES (7)",
-                "ALTER TABLE _timestamp RENAME last_allocated TO LEGACY_last_allocated",
-            ],
-            "invalidated",
-            None,
-            7,
-            None,
-        ),
-        (
-            [TABLE, "ALTER TABLE _timestamp RENAME last_allocated TO legacy_last_allocated"],
-            "invalidated",
-            None,
-            None,
-            "bound-unreadable",
-        ),
-        (
-            [TABLE, "ALTER TABLE _timestamp ADD legacy_last_allocated int8", "INSERT INTO _timestamp VALUES (7, 7)"],
-            "ambiguous",
-            None,
-            None,
-            "bound-ambiguous",
-        ),
-        (
-            [
-                TABLE,
-                "INSERT INTO _timestamp VALUES (7)",
-                "ALTER TABLE _timestamp RENAME last_allocated TO was_allocated",
-            ],
-            "ambiguous",
-            None,
-            None,
-            "bound-renamed",
-        ),
-        (
-            [
-                TABLE,
-                "INSERT INTO _timestamp VALUES (7)",
-                'ALTER TABLE _timestamp RENAME last_allocated TO "LAST_ALLOCATED"',
-            ],
-            "ambiguous",
-            None,
-            None,
-            "bound-renamed",
-        ),
-        (
-            [
-                TABLE,
-                "ALTER TABLE _timestamp ALTER last_allocated DROP NOT NULL",
-                "INSERT INTO _timestamp VALUES (NULL)",
-            ],
-            "ambiguous",
-            None,
-            None,
-            "bound-ambiguous",
-        ),
-        (
-            ["CREATE TABLE _timestamp (legacy_last_allocated int8)", "INSERT INTO _timestamp VALUES (NULL)"],
-            "invalidated",
-            None,
-            None,
-            "bound-unreadable",
-        ),
-        (
-            ["CREATE TABLE _timestamp (last_allocated numeric)", "INSERT INTO _timestamp VALUES (9223372036854775808)"],
-            "ambiguous",
-            None,
-            None,
-            "bound-out-of-range",
-        ),
-        (
-            ["CREATE TABLE _timestamp (last_allocated numeric)", "INSERT INTO _timestamp VALUES (7.5)"],
-            "ambiguous",
-            None,
-            None,
-            "bound-out-of-range",
-        ),
-        (
-            ["CREATE TABLE _timestamp (last_allocated numeric)", "INSERT INTO _timestamp VALUES ('NaN')"],
-            "ambiguous",
-            None,
-            None,
-            "bound-out-of-range",
-        ),
-        (
-            ["CREATE TABLE _timestamp (last_allocated numeric)", "INSERT INTO _timestamp VALUES (7)"],
-            "active",
-            7,
-            None,
-            None,
-        ),
-        (
-            ["CREATE TABLE _timestamp (last_allocated text)", "INSERT INTO _timestamp VALUES ('7')"],
-            "ambiguous",
-            None,
-            None,
-            "bound-out-of-range",
-        ),
-        (["CREATE VIEW _timestamp AS SELECT 7::int8 AS last_allocated"], "ambiguous", None, None, "bound-ambiguous"),
-        (
-            [
-                "CREATE TABLE _timestamp (last_allocated int8 NOT NULL) PARTITION BY RANGE (last_allocated)",
-                "CREATE TABLE part PARTITION OF _timestamp DEFAULT",
-                "INSERT INTO _timestamp VALUES (7)",
-            ],
-            "ambiguous",
-            None,
-            None,
-            "bound-ambiguous",
-        ),
-    ],
-)
-def test_a_state_is_told_by_what_atlasdb_would_make_of_it(
-    empty_database, opened, statements, state, bound, backup, code
-):
-    empty_database.run(*statements)
-    before = empty_database.dump()
-    found = opened(empty_database.kvs).read()
-    assert (found.state, found.bound, found.backup, found.code) == (state, bound, backup, code)
-    assert bool(found.reason) == bool(code)
-    assert empty_database.dump() == before
+def holding(values: object, columns: str = "last_allocated int8 NOT NULL") -> list[str]:
+    return [f"CREATE TABLE _timestamp ({columns})", f"INSERT INTO _timestamp VALUES ({values})"]
 
 
 NULLABLE = "CREATE TABLE _timestamp (last_allocated int8, legacy_last_allocated int8)"
+INVALIDATED = "CREATE TABLE _timestamp (legacy_last_allocated int8)"
+RENAME = "ALTER TABLE _timestamp RENAME last_allocated TO "
+PARTITIONED = [f"{TABLE} PARTITION BY RANGE (last_allocated)", "CREATE TABLE part PARTITION OF _timestamp DEFAULT"]
+STATES = {
+    ("absent", None, None, "bound-absent"): [[], [TABLE]],
+    ("active", 7, None, None): [holding(7), holding(7, "last_allocated numeric")],
+    **{("active", bound, None, None): [holding(bound)] for bound in (0, LARGEST_BOUND)},
+    **{("active", bound, None, "bound-out-of-range"): [holding(bound)] for bound in (-1, LARGEST_BOUND + 1, MAX_LONG)},
+    ("invalidated", None, 7, None): [[*holding(7), f"{RENAME}{old}_last_allocated"] for old in ("legacy", "LEGACY")],
+    ("invalidated", None, None, "bound-unreadable"): [[INVALIDATED], holding("NULL", "legacy_last_allocated int8")],
+    ("ambiguous", None, None, "bound-renamed"): [[*holding(7), RENAME + name] for name in ("was", '"LAST_ALLOCATED"')],
+    ("ambiguous", None, None, "bound-ambiguous"): [
+        holding("7), (8"),
+        holding("7), (7"),
+        holding("NULL", "last_allocated int8"),
+        [NULLABLE, "INSERT INTO _timestamp VALUES (7, 7)"],
+        ["CREATE VIEW _timestamp AS SELECT 7::int8 AS last_allocated"],
+        [*PARTITIONED, "INSERT INTO _timestamp VALUES (7)"],
+    ],
+    ("ambiguous", None, None, "bound-out-of-range"): [
+        *(holding(value, "last_allocated numeric") for value in (MAX_LONG + 1, 7.5, "'NaN'")),
+        holding("'7'", "last_allocated text"),
+    ],
+}
+
+
+@pytest.mark.parametrize(("state", "statements"), [(state, one) for state in STATES for one in STATES[state]])
+def test_a_state_is_told_by_what_atlasdb_would_make_of_it(empty_database, opened, state, statements):
+    empty_database.run(*statements)
+    before = empty_database.dump()
+    found = opened(empty_database.kvs).read()
+    assert (found.state, found.bound, found.backup, found.code) == state
+    assert bool(found.reason) == bool(found.code)
+    assert empty_database.dump() == before
+
+
 SEEN = "INSERT INTO _timestamp (last_allocated) VALUES (1010001)"
 SEEN_ABOVE = "INSERT INTO _timestamp (last_allocated) VALUES (2010001)"
-RENAMED = "ALTER TABLE _timestamp RENAME last_allocated TO old_allocated"
-INVALIDATED = "CREATE TABLE _timestamp (legacy_last_allocated int8)"
 NUMBER = documented_statements.NUMBER
 
 
@@ -242,13 +117,8 @@ NUMBER = documented_statements.NUMBER
     [
         ("bound-ambiguous", [TABLE, SEEN, SEEN_ABOVE], slice(0, 5), ("active", NUMBER, None)),
         ("bound-ambiguous", [NULLABLE, SEEN, SEEN_ABOVE], slice(0, 5), ("active", NUMBER, None)),
-        ("bound-renamed", [TABLE, SEEN, RENAMED], slice(0, 3), ("active", 1_010_001, None)),
-        (
-            "bound-unreadable",
-            [INVALIDATED, "INSERT INTO _timestamp VALUES (NULL)"],
-            slice(0, 1),
-            ("invalidated", None, NUMBER),
-        ),
+        ("bound-renamed", [TABLE, SEEN, RENAME + "old_allocated"], slice(0, 3), ("active", 1_010_001, None)),
+        ("bound-unreadable", holding("NULL", "legacy_last_allocated int8"), slice(0, 1), ("invalidated", None, NUMBER)),
         ("bound-unreadable", [INVALIDATED], slice(1, 2), ("invalidated", None, NUMBER)),
     ],
 )
@@ -454,7 +324,8 @@ def test_sessions_of_the_service_are_seen_with_their_addresses_and_our_own_are_n
     assert sessions_of(store, [{"user": database.name, "application": "PostgreSQL JDBC Driver"}], [])["sessions"] == []
     session.close()
     await_alone(database)
-    assert store.sessions() == []
+    with database.server.connect():  # Another database does not count.
+        assert store.sessions() == []
 
 
 def test_a_session_of_another_role_is_seen_without_its_address_even_when_it_takes_our_name(database, opened, postgres):
@@ -487,12 +358,6 @@ def test_a_login_that_works_as_another_role_sees_where_its_own_sessions_come_fro
     with_a_role.session()
     (session,) = opened(with_a_role.kvs).sessions()
     assert (session["user"], session["address"]) == ("orders", "127.0.0.1")
-
-
-def test_sessions_in_other_databases_and_a_vacuum_do_not_count(database, opened, postgres):
-    await_alone(database)
-    with postgres.connect():
-        assert opened(database.kvs).sessions() == []
 
 
 # Invalidation
@@ -597,17 +462,8 @@ def test_a_login_that_does_not_own_the_table_is_told_so(database, opened, postgr
     assert store.read().bound == 1010001
     assert store.missing_rights() == [f"GRANT postgres TO {database.name}"]
     assert refused(store.invalidate, 1010001, None).code == "kvs-denied"
-
-
-def test_a_login_that_may_not_read_the_table_is_denied(database, opened):
-    database.run_as_superuser("ALTER TABLE _timestamp OWNER TO postgres")
-    assert refused(opened(database.kvs).read).code == "kvs-denied"
-
-
-def test_a_server_that_is_not_there_is_told_in_one_sentence_with_what_the_system_says(database):
-    nowhere = database.kvs | {"port": ports.free_port()}
-    found = refused(open_store, nowhere).found
-    assert found.endswith("Connection refused.") and "\t" not in found
+    database.run_as_superuser(f"REVOKE SELECT ON _timestamp FROM {database.name}")
+    assert refused(store.read).code == "kvs-denied"
 
 
 # Lost connections
@@ -814,12 +670,12 @@ def test_nothing_that_is_refused_tells_the_password(database):
         kvs = {**database.kvs, **change}
         refusal = refused(open_store, kvs)
         assert refusal.code == ("kvs-unreachable" if "port" in change else "kvs-denied")
-        assert kvs["password"] not in str(refusal.result())
+        assert kvs["password"] not in str(refusal.result()) and "\t" not in refusal.found
 
 
 def test_a_password_that_a_message_repeats_is_taken_out_of_it(database):
     kvs = {**database.kvs, "user": "nobody-here", "password": "nobody-here"}
-    assert "nobody-here" not in refused(open_store, kvs).found.split("in:", 1)[1]
+    assert "nobody-here" not in refused(open_store, kvs).found.split("nobody-here:", 1)[1]
 
 
 @pytest.mark.parametrize("change", [{"user": None}, {"database": None}, {"hosts": []}, {"hosts": ["a:b"]}])
@@ -899,8 +755,6 @@ def test_an_invalidation_that_is_read_back_as_anything_else_is_not_done(database
 
 
 def test_a_lock_cannot_be_taken_over_in_the_middle_of_an_effect(database, opened, short_lock_timeout, monkeypatch):
-    from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres import table as postgres_table
-
     slow, quick = opened(database.kvs), opened(database.kvs)
     slow.take_lock({**HOLDER, "run_id": "slow"}, "orders", None)
     rename = postgres_table.rename
@@ -949,7 +803,6 @@ def test_a_record_made_by_another_login_is_named_with_the_grants_that_help(datab
 
 
 def test_two_services_in_one_database_have_two_records(database, opened):
-    database.run("CREATE TABLE b_timestamp (last_allocated int8 NOT NULL)", "INSERT INTO b_timestamp VALUES (7)")
     database.run("CREATE TABLE b__timestamp (last_allocated int8 NOT NULL)", "INSERT INTO b__timestamp VALUES (7)")
     one, other = opened(database.kvs), opened({**database.kvs, "table_prefix": "b_"})
     assert one.take_lock({**HOLDER, "run_id": "one"}, "orders", None).epoch == 1

@@ -13,6 +13,7 @@ import os
 import pwd
 import shutil
 import tempfile
+from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -31,17 +32,18 @@ NAME = "orders"
 
 
 class Server:
-    """A server that lets nobody in without TLS; ``strict`` asks clients for a certificate as well."""
+    """A server that requires TLS. The database ``strict`` asks clients for a certificate too."""
 
-    def __init__(self, folder: Path, tls: Path, hba: str):
+    def __init__(self, folder: Path, tls: Path):
         self.server = Postgres(folder, {}, SYSTEMS[-1])
         self.server.create(20)
         settings = f"ssl = on\nssl_ca_file = '{tls / certificates.AUTHORITY}'\n"
         settings += f"ssl_cert_file = '{tls / certificates.CLIENT}'\nssl_key_file = '{tls / certificates.CLIENT_KEY}'\n"
         with open(self.server.data / "postgresql.conf", "a", encoding="utf-8") as file:
             file.write(settings)
-        lines = f"host all postgres 127.0.0.1/32 scram-sha-256\nhostssl all all 127.0.0.1/32 scram-sha-256 {hba}\n"
-        (self.server.data / "pg_hba.conf").write_text(lines)
+        rules = ("host all postgres {}", "hostssl strict all {} clientcert=verify-ca", "hostssl all all {}")
+        lines = [rule.format("127.0.0.1/32 scram-sha-256") for rule in rules]
+        (self.server.data / "pg_hba.conf").write_text("\n".join(lines))
         self.server.start()
         self.password = self.server.create_database(NAME)
         with self.server.connect(NAME) as session:
@@ -49,6 +51,8 @@ class Server:
             session.execute("INSERT INTO _timestamp VALUES (1010001)")
             session.execute(f"ALTER TABLE _timestamp OWNER TO {NAME}")
             session.execute(f"GRANT CREATE ON SCHEMA public TO {NAME}")
+        with self.server.connect() as session:
+            session.execute(f"CREATE DATABASE strict TEMPLATE {NAME} OWNER {NAME}")
 
     def kvs(self, **more) -> dict:
         return {
@@ -79,39 +83,25 @@ def tls(folder):
     return folder / "tls"
 
 
-def _started(folder: Path, tls: Path, hba: str):
-    folder.mkdir(mode=0o755)
-    made = Server(folder, tls, hba)
-    try:
-        yield made
-    finally:
-        made.server.stop()
-
-
 @pytest.fixture(scope="module")
 def server(folder, tls):
-    yield from _started(folder / "server", tls, "")
+    (folder / "server").mkdir(mode=0o755)
+    made = Server(folder / "server", tls)
+    yield made
+    made.server.stop()
 
 
 @pytest.fixture(scope="module")
-def strict(folder, tls):
-    yield from _started(folder / "strict", tls, "clientcert=verify-ca")
-
-
-@pytest.fixture
-def others(tmp_path):
+def others(folder):
     """Certificates of an authority that no server knows."""
-    certificates.write(tmp_path / "others", ["127.0.0.1"])
-    (tmp_path / "others" / certificates.CLIENT_KEY).chmod(0o600)
-    return tmp_path / "others"
+    certificates.write(folder / "others", ["127.0.0.1"])
+    (folder / "others" / certificates.CLIENT_KEY).chmod(0o600)
+    return folder / "others"
 
 
 def _bound(kvs: dict) -> int:
-    store = open_store(kvs)
-    try:
+    with closing(open_store(kvs)) as store:
         return store.read().bound
-    finally:
-        store.close()
 
 
 def _refused(kvs: dict) -> Refusal:
@@ -121,19 +111,12 @@ def _refused(kvs: dict) -> Refusal:
     return raised.value
 
 
-def test_a_server_is_trusted_by_its_authority_and_its_name_unless_nothing_is_to_be_checked(server, tls, others):
-    ours, theirs = (str(folder / certificates.AUTHORITY) for folder in (tls, others))
-    assert _bound(server.kvs(ca_path=ours)) == 1010001
-    refusal = _refused(server.kvs(ca_path=theirs))
-    assert refusal.code == "kvs-unreachable" and "certificate verify failed" in refusal.found
-    refusal = _refused(server.kvs(hosts=["localhost"], ca_path=ours))
-    assert refusal.code == "kvs-unreachable" and "localhost" in refusal.found and "certificate" in refusal.found
-    assert _bound(server.kvs(hosts=["localhost"], ca_path=theirs, validate_certs=False)) == 1010001
-
-
 @pytest.mark.parametrize(
     ("sslmode", "authority", "known_name", "let_in"),
     [
+        (None, "tls", True, True),
+        (None, "tls", False, False),
+        (None, "others", True, False),
         ("verify-full", "tls", False, False),
         ("verify-full", "tls", True, True),
         ("verify-ca", "tls", False, True),
@@ -151,9 +134,9 @@ def test_it_is_as_strict_as_the_service_itself(server, tls, others, sslmode, aut
         assert _bound(kvs) == 1010001
         return
     refusal = _refused(kvs)
-    assert "validate_certs" not in str(refusal) and "sslmode" not in refusal.do
-    if sslmode.startswith("verify"):
-        assert ("hosts in atlasdb_kvs_overrides" if sslmode == "verify-full" else "ca_path") in refusal.do
+    assert "validate_certs" not in str(refusal) and ("sslmode" not in refusal.do or not sslmode)
+    if sslmode != "disable":
+        assert refusal.code == "kvs-unreachable" and ("ca_path" if known_name else "hosts in") in refusal.do
         assert _bound({**kvs, "validate_certs": False}) == 1010001
 
 
@@ -163,14 +146,14 @@ def test_a_file_of_the_node_that_the_controller_does_not_have_is_named_with_its_
     refusal = _refused(server.kvs(sslmode="verify-ca", **{**here, option: "/opt/orders/rds.pem"}))
     assert "needs /opt/orders/rds.pem, " in refusal.found and "No such file" in refusal.found
     assert f"{option} in atlasdb_kvs_overrides" in refusal.do
-    assert "no certificate authority is named" in _refused(server.kvs(sslmode="verify-ca")).found
+    assert "ca_path" in _refused(server.kvs(sslmode="verify-ca")).do
 
 
-def test_a_server_that_asks_for_a_certificate_is_shown_one_and_takes_no_other(strict, tls, others):
+def test_a_server_that_asks_for_a_certificate_is_shown_one_and_takes_no_other(server, tls, others):
     def showing(folder: Path, key: str) -> dict:
         return {**kvs, "client_cert": str(folder / certificates.CLIENT), "client_key": str(folder / key)}
 
-    kvs = strict.kvs(ca_path=str(tls / certificates.AUTHORITY))
+    kvs = server.kvs(database="strict", ca_path=str(tls / certificates.AUTHORITY))
     assert _bound(showing(tls, "clients.key")) == 1010001
     refusal = _refused(kvs)
     assert refusal.code == "kvs-denied" and "client certificate" in refusal.found

@@ -22,7 +22,7 @@ from support.databases.stores import opened, refused, withheld
 
 __all__ = ["opened"]
 
-BOUND = 1010001
+START_TIME = "pg_postmaster_start_time"
 SOURCES = "".join(path.read_text() for path in sorted(Path(postgres.__file__).parent.glob("*.py")))
 WORDS = sorted(set(re.findall(r"\b(?:pg_[a-z_]+|[a-z_]+(?=\())", SOURCES)))
 SAID = {
@@ -61,9 +61,8 @@ def test_whatever_is_withheld_the_bound_moves_or_the_plan_names_the_grant_that_h
         f"SELECT proname FROM pg_proc WHERE proname = ANY(ARRAY{WORDS})"
         f" UNION SELECT relname FROM pg_class WHERE relname = ANY(ARRAY{WORDS}) ORDER BY 1"
     )
-    moved, told = set(), set()
+    accepted, told = set(), set()
     for (name,) in names:
-        database.run_as_superuser("DROP SCHEMA IF EXISTS atlasdb_timelock CASCADE")
         with withheld(database, name):
             store = opened(database.kvs)
             try:
@@ -72,18 +71,19 @@ def test_whatever_is_withheld_the_bound_moves_or_the_plan_names_the_grant_that_h
             except Refusal as refusal:
                 assert refusal.code == "kvs-denied" and f" {name} TO " in refusal.do, refusal
                 grants = [refusal.do]
-            if not grants:
-                there_and_back(store, plan)
-                moved.add(name)
-                told |= {name} if any(name in one["found"] for one in plan["replication"]) else set()
             assert all(name in grant for grant in grants)
+            if not grants:
+                accepted.add(name)
+                told |= {name} if any(name in one["found"] for one in plan["replication"]) else set()
+            if name in (*SAID, START_TIME):
+                there_and_back(store, plan)
+                database.run("DROP SCHEMA atlasdb_timelock CASCADE")
             store.close()
-    assert told == SAID and moved >= SPARED and "pg_stat_activity" not in moved
+    assert told == SAID and accepted >= SPARED and "pg_stat_activity" not in accepted
 
-
-def test_without_all_of_those_at_once_the_bound_moves_and_a_client_is_still_seen(database, opened):
+    # The start time stands in for what identifies the server.
     database.session("forgotten")
-    with withheld(database, *SAID, *SPARED - {"pg_postmaster_start_time"}):
+    with withheld(database, *accepted - {START_TIME}):
         store = opened(database.kvs)
         plan = planned(store)
         assert "forgotten" in [one["application"] for one in plan["sessions"]]

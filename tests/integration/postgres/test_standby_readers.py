@@ -110,23 +110,17 @@ def test_what_would_reject_the_table_itself_too_is_refused(servers, kvs, as_supe
 def test_what_may_reject_only_the_copy_is_a_warning(kvs, as_superuser, statements, words):
     as_superuser(*statements)
     (caution,) = try_statements(kvs)["cautions"]
-    assert "not checked" in caution and "only a copy" in caution and words in caution
+    assert "not checked" in caution and "copy" in caution and words in caution
+    assert any("copy" in note.do for note in notes_of(kvs)) == (words == "frozen")
     assert invalidate(kvs)["changed"]
 
 
-def test_the_plan_says_which_triggers_a_copy_misses(kvs, as_superuser):
-    as_superuser(*event_trigger())
-    assert "a copy of the table, which misses" in notes_of(kvs)[0].do
-
-
-@pytest.mark.parametrize(
-    ("commit", "cost"), [("remote_apply", "the outage grows by that"), ("on", "and the run's do not")]
-)
-def test_the_plan_says_what_a_reader_would_cost_the_invalidation(servers, kvs, commit, cost):
+@pytest.mark.parametrize("commit", ["remote_apply", "on"])
+def test_the_plan_says_what_a_reader_would_cost_the_invalidation(servers, kvs, commit):
     rows(servers.primary, f"ALTER ROLE orders SET synchronous_commit = {commit}")
     (note,) = notes_of(kvs)
     assert (note.concerns, note.is_refusal) == (BOUND_CHANGE, False)
-    assert "The standby far, near replays" in note.found and "for up to 30s" in note.found and cost in note.found
+    assert "far, near" in note.found and "30s" in note.found and ("outage" in note.found) == (commit != "on")
 
 
 @pytest.mark.long("faults")

@@ -133,21 +133,19 @@ def test_each_change_of_the_bound_tells_which_standbys_have_it(kvs):
     assert having(call(timestamp_info, kvs=kvs, await_standbys=True)) == {"far": (False, True), "near": (True, True)}
 
 
-@pytest.mark.parametrize("names", ["near", 'FIRST 2 (far, "NEAR")', "any 2 (near, far)", "2 (*)"])
-def test_nothing_is_changed_while_a_synchronous_standby_is_away(servers, kvs, names):
-    servers.primary.configure(synchronous_standby_names=names)
-    assert findings(kvs) == []
+def test_nothing_is_changed_while_a_synchronous_standby_is_away(servers, kvs):
+    settings = ("near", 'FIRST 2 (far, "NEAR")', "any 2 (near, far)", "2 (*)")
+    for names in settings:
+        servers.primary.configure(synchronous_standby_names=names)
+        assert findings(kvs) == []
     with away(servers, "near"):
-        (finding,) = findings(kvs)
-        for result in (finding, invalidate(kvs, check_mode=True), invalidate(kvs)):
-            assert result["code"] == "kvs-standby-away" and "fate_unknown" not in result
-            assert ("only far can" if "*" in names else "away: near.") in result["found"].lower()
-        assert columns(servers.primary) == LIVE
-
-
-def test_one_of_two_standbys_will_do_where_the_server_asks_for_one(servers, kvs):
-    servers.primary.configure(synchronous_standby_names="ANY 1 (near, far)")
-    with away(servers, "near"):
+        for names in settings:
+            servers.primary.configure(synchronous_standby_names=names)
+            for result in (*findings(kvs), invalidate(kvs, check_mode=True), invalidate(kvs)):
+                assert result["code"] == "kvs-standby-away" and "fate_unknown" not in result
+                assert ("only far can" if "*" in names else "unavailable: near.") in result["found"].lower()
+            assert len(findings(kvs)) == 1 and columns(servers.primary) == LIVE
+        servers.primary.configure(synchronous_standby_names="ANY 1 (near, far)")
         assert findings(kvs) == []
         assert having(invalidate(kvs)) == {"far": (True, True)}
 
@@ -178,7 +176,7 @@ def test_what_only_the_primary_has_is_not_done_and_no_later_run_takes_it_for_don
             assert "has not confirmed a commit: near." in result["found"]
             assert columns(servers.primary) == (LIVE if change is restore else INVALID)
     with away(servers, "near"):
-        assert "Away: near." in change(kvs)["found"]
+        assert "Unavailable: near." in change(kvs)["found"]
     result = change(kvs)
     assert (result["changed"], having(result)["near"]) == (False, (True, True))
 
@@ -253,7 +251,7 @@ def test_without_its_synchronous_standby_a_migration_stops_and_starts_no_node_an
         services.rest()
         with away(servers, "near"):
             (reason,) = services.refused().reasons
-        assert "kvs-standby-away" in reason and "Away: near." in reason
+        assert "kvs-standby-away" in reason and "Unavailable: near." in reason
         services.load()
         try:
             with services.paused("begin-invalidate") as run:

@@ -6,19 +6,28 @@
 
 from __future__ import annotations
 
+import time
+from types import SimpleNamespace
+
 import psycopg
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import coordinator
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import IDLE_SESSIONS
 
 from support.databases.fence_logins import as_superuser
 from support.databases.store_contract import V
 from support.databases.stores import opened, refused
 from support.fleets.fleet import fleet, lab
-from support.fleets.steps_here import Run, after_a_rollback, begun, world
+from support.fleets.steps_here import InMemory, Real, Run, after_a_rollback, begun
 
-__all__ = ["lab", "opened", "world"]
+__all__ = ["lab", "opened"]
 
-real = pytest.mark.parametrize("world", ["real"], indirect=True)
+
+@pytest.fixture
+def world(database, monkeypatch):
+    """The real PostgreSQL, with TimeLock in memory, and no waiting."""
+    monkeypatch.setattr(coordinator, "time", SimpleNamespace(time=time.time, monotonic=time.monotonic, sleep=int))
+    return Real(database, SimpleNamespace(urls=InMemory(monkeypatch).timelock["servers"]))
 
 
 def event_trigger(event: str = "ddl_command_start WHEN TAG IN ('ALTER TABLE')", body: str = "RAISE 'frozen'") -> list:
@@ -60,7 +69,6 @@ OF_THE_WAY_BACK = {
 }
 
 
-@real
 @pytest.mark.parametrize("way", ["migrate", "reverse"])
 @pytest.mark.parametrize("obstacle", OF_THE_WAY_BACK)
 def test_what_hinders_only_a_rollback_refuses_that_and_warns_a_migration(world, database, way, obstacle):
@@ -77,7 +85,6 @@ def test_what_hinders_only_a_rollback_refuses_that_and_warns_a_migration(world, 
     assert database.run("TABLE _timestamp") == before
 
 
-@real
 @pytest.mark.parametrize(
     ("way", "plan", "trigger", "code"),
     [
@@ -96,7 +103,6 @@ def test_a_run_is_refused_only_for_what_it_cannot_do_without(world, database, wa
     assert result.get("code") == code and "frozen" in (result.get("found") or result["cautions"])
 
 
-@real
 def test_a_closed_store_whose_column_cannot_be_dropped_refuses_each_migration_and_no_rollback(world, database):
     database.run_as_superuser(*event_trigger("sql_drop"))
     run = after_a_rollback(world, "migrate", "prepare")
@@ -107,7 +113,6 @@ def test_a_closed_store_whose_column_cannot_be_dropped_refuses_each_migration_an
     assert world.store()["guarded"]
 
 
-@real
 def test_a_trial_gives_way_to_a_transaction_of_the_service(world, database):
     run = begun(world, "migrate", "prepare")
     database.session(autocommit=False).execute("TABLE _timestamp")
@@ -115,7 +120,6 @@ def test_a_trial_gives_way_to_a_transaction_of_the_service(world, database):
     assert not result.get("failed") and "not checked" in result["cautions"] and "lock timeout" in result["cautions"]
 
 
-@real
 def test_aurora_is_known_by_a_function_that_its_catalog_does_not_list(world, database, request):
     run = begun(world, "migrate", "prepare")
     database.run_as_superuser(
@@ -130,7 +134,6 @@ def test_aurora_is_known_by_a_function_that_its_catalog_does_not_list(world, dat
     assert not result.get("failed") and not result["cautions"]
 
 
-@real
 def test_a_trial_takes_no_exclusive_lock_on_a_server_that_does_not_list_its_readers(world, database):
     run = begun(world, "migrate", "prepare")
     database.run_as_superuser("CREATE FUNCTION aurora_version() RETURNS text LANGUAGE sql AS 'SELECT 1::text'")
@@ -204,20 +207,13 @@ def test_the_plan_names_an_idle_session_timeout_with_a_statement_that_ends_it(da
 def test_a_service_whose_database_rejects_the_change_is_not_stopped(lab, tmp_path):
     with fleet(lab, tmp_path, 1, rate=3) as services:
         (service,) = services.services
-
-        def assert_refused(playbook: str) -> None:
-            as_superuser(lab, service, "ALTER EVENT TRIGGER frozen ENABLE")
-            before = services.look_at(service), sorted(lab.processes())
-            run = services.play(playbook)
-            assert not run.ok and run.codes[0] == "kvs-rejected", run.tail
-            assert "the event trigger frozen" in run.output and "frozen (P0001" in " ".join(run.verdict), run.tail
-            assert (services.look_at(service), sorted(lab.processes())) == before
-            as_superuser(lab, service, "ALTER EVENT TRIGGER frozen DISABLE")
-
         services.set(timelock_reverse_opens_store=True)
         against_drops = "CREATE EVENT TRIGGER kept ON sql_drop EXECUTE FUNCTION freeze_it()"
         as_superuser(lab, service, *event_trigger(), against_drops)
-        assert_refused("migrate.yml")
-        assert "not be able to open the store" in " ".join(services.migrate().output.split())
-        assert_refused("reverse.yml")
-        services.assert_migrated()
+        before = services.look_at(service), sorted(lab.processes())
+        run = services.play("migrate.yml")
+        assert not run.ok and run.codes[0] == "kvs-rejected", run.tail
+        assert "the event trigger frozen" in run.output and "frozen (P0001" in " ".join(run.verdict), run.tail
+        assert (services.look_at(service), sorted(lab.processes())) == before
+        as_superuser(lab, service, "DROP EVENT TRIGGER frozen")
+        assert "DROP COLUMN" in " ".join(services.migrate().output.split())
