@@ -1037,8 +1037,10 @@ def assert_both_certificates_count(kvs: dict, own: Path, others: Path) -> None:
     untrusted = {**kvs, **trusting(others), **showing(own)}
     for options in ({**untrusted, **trusting(own), "tls": False}, {**untrusted, "validate_certs": False}):
         open_store(options).close()
-    for options in (kvs, {**kvs, **trusting(own)}, {**kvs, **trusting(own), **showing(others)}):
-        assert kvs["hosts"][0] in unreachable(options).found
+    with pytest.MonkeyPatch.context() as hasty:  # The driver may sit out its timeout if the server hangs up.
+        hasty.setattr(cassandra_connection, "CONNECT_SECONDS", 1)
+        for options in (kvs, {**kvs, **trusting(own)}, {**kvs, **trusting(own), **showing(others)}):
+            assert kvs["hosts"][0] in unreachable(options).found
     for options in (untrusted, {**untrusted, "verify_names": False}, {**kvs, "tls": True}):
         refusal = unreachable(options)
         assert "certificate verify failed" in refusal.found

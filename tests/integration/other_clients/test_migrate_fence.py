@@ -85,9 +85,9 @@ def test_a_hidden_client_is_cut_off_and_the_service_goes_forward_and_back(lab, t
 
         # And back, but not while the old login's password is another than in the kept file.
         logins.superuser(f"ALTER ROLE {logins.old} PASSWORD 'rotated'")
-        (reason,) = services.refused(playbook="reverse.yml", asked=(node.service.name,)).reasons
-        assert ": node-would-not-start: " in reason and "leave the login disabled" in reason
-        logins.superuser(f"ALTER ROLE {logins.old} PASSWORD '{node.service.settings.password}'")
+        refused = services.play("reverse.yml")
+        assert refused.begun() == [] and ": node-would-not-start: " in str(refused.reasons), refused.tail
+        logins.superuser(f"ALTER ROLE {logins.old} PASSWORD '{node.service.password}'")
         run = services.play("reverse.yml")
         assert run.ok, run.tail
         assert logins.old_may_log_in() and node.config_path.read_bytes() == before
