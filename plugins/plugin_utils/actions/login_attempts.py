@@ -36,4 +36,4 @@ def try_login_sparingly(asked: Result, on_node: Callable[[], Result]) -> Result:
             if result.get("sessions") or result.get("wrong_password"):
                 json.dump({key: result[key] for key in LoginTestResult.__annotations__}, file)
             return result
-    return first if first["wrong_password"] else on_node()
+    return {**first, "is_of_another_node": True} if first["wrong_password"] else on_node()

@@ -100,7 +100,7 @@ def test_the_hosts_of_cassandra_show_the_pods_and_a_stranger_and_all_are_needed(
     with contextlib.closing(ThriftSession(address=cassandra.addresses[1], port=cassandra.thrift_port, **login)):
         reasons = " ".join(services.play("plan.yml").reasons)
 
-    assert f"Nobody has looked at the sockets of {cassandra.addresses[0]}," in reasons, reasons
+    assert f"to the Cassandra node {cassandra.addresses[0]}." in reasons, reasons
     assert "kvs-session-open" in reasons and "does not show a session of each pod" in reasons, reasons
 
     _write(services, inside, hosts)

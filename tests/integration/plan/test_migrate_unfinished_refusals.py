@@ -163,7 +163,7 @@ def test_staging_is_refreshed_from_production_before_and_after_its_own_migration
                 status = copy.play("status.yml", "-e", "timelock_fresh=true")
                 said = "\n".join(status.said())
                 assert not status.ok and "'The store is a copy'" in said and copy.look_at(staging) == before, said
-                assert (f"a copy of that of {production.name}" in said) == has_record, said
+                assert (f"a copy from the service {production.name}" in said) == has_record, said
                 assert production.nodes[0].name not in said and f"namespace {production.name}" not in said, said
                 for statement in re.findall("DELETE FROM .*?;", said):
                     session.execute(statement)
