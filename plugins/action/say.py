@@ -14,11 +14,12 @@ from ansible.utils.display import Display
 
 from ..module_utils.printable import printable
 from ..plugin_utils.output.command_line import find_invoked_playbook
-from ..plugin_utils.output.failed_tasks import omit_shown_evidence, shorten_failures, wrap_lines
+from ..plugin_utils.output.failed_tasks import omit_shown_evidence, shorten_failures
 from ..plugin_utils.output.last_screen import (
     save_success_summary_for_exit,
     save_summary_for_exit,
     uses_default_stdout_callback,
+    wrap_lines,
 )
 
 shorten_failures()

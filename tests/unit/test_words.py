@@ -36,7 +36,7 @@ RETIRED = {
     r"patience": "timeout",
     r"heritage": "saved environment",
 }
-STORED = "((on the )?way back|put back|shut out|reversed)"
+STORED = "((on the )?way back|(would be )?put back|shut out|reversed)"
 VALUES = re.compile(rf"^(\S+|{STORED})$|['\"]{STORED}['\"]|procedure: {STORED}|\b[CVO]\([^)]*\)|choices: \[[^\]]*\]")
 """Keys and values in JSON, in stored data and in modules' results keep their spelling."""
 

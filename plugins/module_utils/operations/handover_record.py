@@ -134,7 +134,7 @@ def _free(store: Store, before: HandoverRecord | None, dead: str, check_mode: bo
     if not holder_gone(holder):
         said += " This machine cannot see whether that run has ended."
     if after.document.get("unfinished"):
-        said += " Its work is unfinished, and held nodes stay held: status.yml says how to go on."
+        said += " Its work is unfinished, and held nodes stay held: status.yml says how to continue."
     return {**_result(before, after), "msg": said}
 
 

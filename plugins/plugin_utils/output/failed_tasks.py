@@ -10,8 +10,7 @@ passes it on. Only its output changes: registered results, other callbacks and -
 
 from __future__ import annotations
 
-import textwrap
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from contextlib import suppress
 from functools import cache
 from typing import TYPE_CHECKING, Any
@@ -22,13 +21,12 @@ from ...module_utils.printable import printable
 from ..ansible_insides.features import SHORT_FAILURES
 from ..ansible_insides.names import PrivateApiMissing
 from .call_secrets import mask_secrets_in_result
-from .last_screen import find_default_callback, get_failure_screen, save_failure_for_exit
+from .last_screen import find_default_callback, get_failure_screen, save_failure_for_exit, wrap_lines
 from .skipped_tasks import is_task_in
 
 if TYPE_CHECKING:
     from ansible.executor.task_result import CallbackTaskResult
 
-_WIDEST_LINE = 900
 _SEE_BELOW = "See the lines below the recap."
 
 _SHOWN: dict[str, str] = {}
@@ -101,16 +99,3 @@ def omit_shown_evidence(line: str) -> str:
     for found, cause in _SHOWN.items():
         line = line.replace(found, f"{cause} (details above).") if cause else line
     return line
-
-
-def wrap_lines(lines: Iterable[str]) -> list[str]:
-    """Return the ``lines`` with the very long ones broken at spaces. A command stays whole, to be copied."""
-    return [
-        part
-        for line in lines
-        for part in (
-            [line]
-            if len(line) <= _WIDEST_LINE or "ansible-playbook " in line
-            else textwrap.wrap(line, _WIDEST_LINE, subsequent_indent="  ", break_on_hyphens=False)
-        )
-    ]

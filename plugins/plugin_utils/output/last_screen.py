@@ -17,7 +17,8 @@ import json
 import mmap
 import os
 import sys
-from collections.abc import Mapping
+import textwrap
+from collections.abc import Iterable, Mapping
 from typing import Any
 
 from ansible import constants
@@ -39,6 +40,7 @@ from .run_reports import write_report_from_journal
 
 _UNFINISHED_HEADLINE = "The run ended before it was finished."
 _STATUS_HINT = "To see the state of the services"
+_WIDEST_LINE = 900
 _SERVERS_PLAYBOOK = "timelock_servers.yml"
 _PLAYBOOKS_WITHOUT_STATUS_HINT = (STATUS, _SERVERS_PLAYBOOK, "awx_workflow.yml")
 """The playbooks after whose interruption status.yml is not suggested, since it would show nothing new."""
@@ -167,12 +169,25 @@ def _write_report_and_describe_result(folder: str, lines: list[JournalLine]) -> 
     return [f"Its report: {page}"] if page else []
 
 
+def wrap_lines(lines: Iterable[str]) -> list[str]:
+    """Return the ``lines`` with the very long ones broken at spaces. A command stays whole, to be copied."""
+    return [
+        part
+        for line in lines
+        for part in (
+            [line]
+            if len(line) <= _WIDEST_LINE or "ansible-playbook " in line
+            else textwrap.wrap(line, _WIDEST_LINE, subsequent_indent="  ", break_on_hyphens=False)
+        )
+    ]
+
+
 def _print_error_lines(lines: list[str]) -> None:
     """Print ``lines`` in the colour of errors, and fall back to standard error if standard output cannot be written.
 
     That happens after Ctrl-C to ``| tee``, or on a full disk.
     """
-    text = "\n".join(map(printable, lines))
+    text = "\n".join(wrap_lines(map(printable, lines)))
     try:
         # Past the hiding of secrets: these lines have none, and a word that only may be one must stay in a command.
         type(Display()).display(Display(), text, color=constants.COLOR_ERROR)

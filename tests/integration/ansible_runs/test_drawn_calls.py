@@ -40,7 +40,7 @@ def test_the_printed_command_finishes_production_and_leaves_staging_alone(lab, s
         if call.moment != PLAN:
             run.wait_at(call.moment)
             run.process.send_signal(signal.Signals[call.signal])
-        command = re.search(r"(?m)^To (go on|migrate), type:\n(.*)", run.wait().output)
+        command = re.search(r"(?m)^To (continue|migrate), type:\n(.*)", run.wait().output)
         assert command, run.tail
         typed = team.type(command[2])
 

@@ -32,7 +32,7 @@ def test_two_services_move_to_timelock_whatever_happens_and_back(lab, tmp_path):
         assert services.look() == before
         services.load()
 
-        TELL("a client of one service takes a new block in the window: the service is put back as it was")
+        TELL("a client of one service takes a new block in the window: the service is restored")
         before = services.look_at(failing)
         run = services.begin("migrate.yml", breakpoints=("begin-fast_forward", "begin-restart_first"))
         try:

@@ -73,7 +73,7 @@ def _describe_manual_steps(service: ServiceFacts, repair: str | None) -> str | N
         listed = namespace in service.timelock.namespaces
         known = f"has a namespace {namespace}" if listed else f"has no namespace {namespace}"
         return (
-            f"the store was invalidated by hand at the bound {store['backup']}. No node is configured for TimeLock, "
+            f"the store was invalidated at the bound {store['backup']}. No node is configured for TimeLock, "
             f"and TimeLock {known}. repair.yml finishes the migration. Do not run it if the store is a copy of a "
             "migrated one, which can look the same."
         )

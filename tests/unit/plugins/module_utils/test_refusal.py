@@ -37,11 +37,10 @@ NAMES_A_RUN = re.compile(
     r"|\b([Rr]un|[Pp]lan) (the playbook |it )?again"
 )
 NO_ADVICE = (
-    "goes on or puts everything back", "status.yml says that the store", "status.yml says how to go on",
-    "Check them with status.yml",
+    "status.yml says how to continue", "Check them with status.yml", "Only status.yml can", "not even repair.yml",
     "run server_list.yml when this run has ended", "repair.yml moves it", "repair.yml finishes the migration",
-    "run migrate.yml before it starts", "resume.yml finishes the migration",
-    "rehearse.yml measures it", "rehearse.yml measures the", "another run has begun with it",
+    "resume.yml finishes the migration",
+    "rehearse.yml measures it", "rehearse.yml measures the", "skipped: another run is unfinished",
     "server_list.yml gives all the", "For TimeLock, run migrate.yml afterwards", "reverse.yml rolls it back",
 )  # fmt: skip
 """The sentences that name a playbook, and belong to no refusal: notes, results, and the text of a hold."""

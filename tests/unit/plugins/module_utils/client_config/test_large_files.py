@@ -132,7 +132,7 @@ def test_a_file_that_its_edit_would_bring_past_the_limit_is_refused_by_the_plan(
     """The node would not read what is staged, after the store is invalidated."""
     text = POSTGRES.ljust(CONFIG_LIMIT.max_bytes, "#")
     assert read_config(text).problems == []
-    with pytest.raises(Refusal, match=r"has 4194\d+ bytes, and a configuration may have 4 MiB"):
+    with pytest.raises(Refusal, match=r"has 4194\d+ bytes, but a configuration may have at most 4 MiB"):
         to_timelock(text, **ABOUT)
 
 

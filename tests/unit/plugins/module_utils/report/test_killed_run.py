@@ -59,7 +59,7 @@ def test_it_says_in_which_step_the_run_ended_and_which_nodes_are_down(tmp_path, 
 def test_the_page_of_a_killed_run_speaks_of_no_cause_and_no_failed_step(tmp_path):
     killed_in(tmp_path, "invalidate")
     (page,) = (Path(path).read_text(encoding="utf-8") for path in write_killed_runs_reports(str(tmp_path)))
-    assert "To go on, type this" in page and f"Last seen in step {get_step_title('invalidate')}" in page
+    assert "To continue, type this" in page and f"Last seen in step {get_step_title('invalidate')}" in page
     assert "cause is fixed" not in page and "Failed in step" not in page
 
 
