@@ -18,7 +18,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, TypedDict
 
-from .refusal import Refusal
+from .refusal import CODES, Refusal
 
 REASONS = ("accept_unproven", "accept_identity")
 """The options whose value must be a reason."""
@@ -109,7 +109,8 @@ class OperatorLocked(Refusal):
     """Another run has the lock: ``holder`` says which."""
 
     def __init__(self, found: str, holder: Mapping[str, Any]):
-        super().__init__("operator-locked", found)
+        do = CODES["operator-locked"].replace("RUN", str(holder.get("run_id")))
+        super().__init__("operator-locked", found, do)
         self.holder = holder
 
     def result(self) -> dict[str, Any]:

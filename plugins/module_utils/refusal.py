@@ -257,8 +257,8 @@ CODES = {
     ),
     "reason-missing": "Set the variable to a few words that say why the risk is acceptable, or leave it out.",
     "operator-locked": (
-        "If that run is alive, wait for it to end. If it has died, add -e timelock_take_over_run=RUN to the command,"
-        " where RUN is that run's name. To only release the lock, see 'A dead run left its lock' in the runbook."
+        "If that run is alive, wait for it to end. If it has died, add -e timelock_take_over_run=RUN to the command."
+        " To only release the lock, see 'A dead run left its lock' in the runbook."
     ),
     "operator-lock-lost": "Another run has taken over the lock. Let it finish.",
     "window-too-long": "Find the slow step in the output and fix the cause, or raise timelock_window_limit.",

@@ -9,6 +9,7 @@ from __future__ import annotations
 from ...findings import build_accepted_risk_note, build_note
 from ...identity import later_identity
 from ...node.files.epoch import SERVER_LIST
+from ...proofs import OperatorLocked
 from ...refusal import Refusal
 from ...stores.record import RunLockHolder
 from ..action_plan import MIGRATE, RENAME, ROLL_BACK, ActionPlan
@@ -79,7 +80,8 @@ def refuse_locked_service(service: ServiceFacts, holder: RunLockHolder) -> Refus
         f"The service {service.name} is locked by run {holder['run_id']} of {holder['user']} on {holder['host']} since "
         f"{holder['since']}."
     )
-    return service.request.refuse_suspended(holder, found) or Refusal("operator-locked", found)
+    do = OperatorLocked(found, holder).do
+    return service.request.refuse_suspended(holder, found) or Refusal("operator-locked", found, do)
 
 
 def check_store_matches_earlier_runs(service: ServiceFacts, action_plan: ActionPlan) -> Findings:

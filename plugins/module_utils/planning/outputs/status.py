@@ -188,8 +188,10 @@ def trouble(service: ServicePlan, now: dict, command_for: CommandFor) -> list:
         return []
     conditions = format_condition_lines(classify_nodes(service))
     if service.in_place and (do := _next(service).do):
-        when = "When the refusals are fixed, restore" if _next(service).refusals else "Restore"
-        return [f"Stop no pod. {when} the file for TimeLock. That costs no outage. Type: {command_for(do) or do}"]
+        when = "When the refusals are fixed" if _next(service).refusals else "To do that"
+        ((when, do),) = add_take_over(service, [Instruction(when, do)])
+        advice = "Stop no pod. Restore the file for TimeLock, which costs no outage."
+        return [f"{advice} {when}, type: {command_for(do) or do}"]
     if now["do"] == WAIT:
         return [f"{describe_service_nodes(service)}.", *conditions]
     if not (is_amiss or now["again"]):
