@@ -149,9 +149,9 @@ Where timestamps come from:
       Lists that share a server mean the same cluster, which is harmless: correct the inventory, or run
       `server_list.yml`. If the nodes' TimeLock is gone for good, see [TimeLock is lost](runbook.md#timelock-is-lost).
     - *A rollback is unfinished, and the list has none of the servers with which it began.* List them again.
-    - *A node has a different namespace than the record.* Stop it at once, give it the recorded namespace, and see [Timestamps
-      went back](runbook.md#timestamps-went-back). If the record is older than the node's last
-      run, check the reports for a later rename.
+    - *A node has a different namespace than the record.* Stop it at once, give it the recorded namespace, and see
+      [Timestamps went back](runbook.md#timestamps-went-back). If the record is older than the node's last run,
+      check the reports for a later rename.
   config-drifted: |
     *Status, end of a run.* A migrated node has an older configuration again, usually from configuration management, and
     will not serve after its next start. If the store is an old copy, or the node has its namespace from before a
