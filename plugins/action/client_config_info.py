@@ -50,7 +50,7 @@ def _require_known_options(timelock: object) -> None:
     """Refuse misspelt SSL options, which argument validation would not report under the inventory's name."""
     given = timelock.get("ssl") if isinstance(timelock, dict) else None
     known = TIMELOCK_BLOCK["options"]["ssl"]["options"]
-    names = f"The allowed keys are {', '.join(known)}. Each needs a colon and a space before its value."
+    names = f"Correct it. The allowed keys are {', '.join(known)}. Each needs a colon and a space before its value."
     if given is not None and not isinstance(given, dict):
         raise Refusal("config-tls-missing", "timelock_client_ssl is not a dictionary.", names)
     unknown = [key_name(key) for key in given or {} if key not in known]
@@ -117,7 +117,8 @@ class ActionModule(Rendering, NodeAction):
         are_sure = faults and has_all_variables(task_vars, self._task)
         look["hook_faults"] = [finding.found for finding in faults] if are_sure else []
         if look["hook_faults"] and self._would_stop(look, task_vars):
-            look["problems"] = [*look["problems"], *(one.copy_with(found=f"{one.found}.").as_data() for one in faults)]
+            failing = [one.copy_with(found=f"A hook would fail: {one.found}.").as_data() for one in faults]
+            look["problems"] = [*look["problems"], *failing]
         else:
             warnings = faults + warnings
         look["unseen_tasks"] = [finding.found for finding in hooks if finding.kind is UNCHECKED]
@@ -127,7 +128,8 @@ class ActionModule(Rendering, NodeAction):
             refusal = Refusal("controller-requirements", found, "Install an earlier release of ansible-core.")
             look["problems"] = [*look["problems"], refusal.as_data()]
         elif moved:
-            hook_warnings.append(f"{describe_missing_private_apis(moved)}, so its failure could end the run")
+            do = "To avoid that, install an earlier release of ansible-core"
+            hook_warnings.append(f"{describe_missing_private_apis(moved)}, so its failure could end the run. {do}")
         return {**look, "hook_warnings": hook_warnings, "has_stop_hook": hooked}
 
     def _is_resume_or_abort(self, task_vars: dict) -> bool:

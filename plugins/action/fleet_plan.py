@@ -102,7 +102,7 @@ class ActionModule(OperationAction):
             return plan
         found = f"timelock_side_by_side cannot be used, since {describe_missing_private_apis(moved)}."
         if self._task.args.get("way_out"):
-            warning = f"Warning: {found} The services move in waves."
+            warning = f"Warning: {found} The services move in waves. No action is needed."
             return {**plan, "in_waves": True, "table": [*plan["table"], warning]}
         refusal = Refusal("controller-requirements", found, "Add -e timelock_side_by_side=1.")
         return _refused({**plan, "in_waves": True}, refusal)

@@ -94,7 +94,7 @@ def _require_plan_file(path: str) -> None:
     expanded = os.path.expanduser(path)
     if not os.path.isfile(expanded):
         do = "Run the playbook plan with the same timelock_plan_file first, and review the plan."
-        raise Refusal("plan-stale", f"There is no file {path}.", do)
+        raise Refusal("plan-stale", f"There is no file {path}, which timelock_plan_file names.", do)
     require_readable_plan_file(expanded)
 
 

@@ -52,7 +52,7 @@ _PER_SIBLING_SETTINGS = ("path", "runtime_path", "container", "templates", "paus
 _NO_READINESS_PROBE_NOTE = Finding(
     "probe-blind",
     "The container has no readinessProbe, so it counts as serving as soon as it runs.",
-    "Add a readinessProbe. Without one, the run may mistake a slow start for a failed one.",
+    "Add a readinessProbe. A run works without one, but may mistake a slow start for a failed one.",
     NOTE,
 )
 

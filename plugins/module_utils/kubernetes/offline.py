@@ -31,10 +31,11 @@ _MAX_WATCH_FACTOR = 6
 _WATCH_POLL_SECONDS = 1.0
 _MAX_STOP_ROUNDS = 4
 """How many stop timeouts may pass before a stop that is undone again and again is refused."""
-_PAUSE_ADVICE = "Pause the tool that makes this change until the run has ended."
+PAUSE_ADVICE = "Pause the tool that makes this change until the run has ended."
 LOST_POD_ADVICE = (
     "Bring the pod's machine back, so that its kubelet can report. Or, for a migration, lock the pod out with a fence"
-    " (atlasdb_kvs_new_login). Or check that its processes are gone, and confirm that in timelock_accept_unproven."
+    " (atlasdb_kvs_new_login). Or check on that machine that the pod's processes are gone, and set"
+    " timelock_accept_unproven to a sentence that says what you checked."
 )
 
 
@@ -106,7 +107,7 @@ def _warn_if_hold_was_removed(workload: Workload, held: Hold) -> None:
     progress.has_hold_text, progress.has_gate = False, progress.has_gate and workload.is_gated
     if undoing:
         progress.undoings.append(undoing)
-        workload.warnings.append(f"{undoing} while the workload was held.")
+        workload.warnings.append(f"{undoing} while the workload was held. {PAUSE_ADVICE}")
         usual, lasted = workload.settings.watch_seconds, time.time() - parse_api_time(held.since)
         progress.next_watch_seconds = min(usual + lasted, usual * _MAX_WATCH_FACTOR)
 
@@ -117,7 +118,8 @@ def _build_hold_record(workload: Workload, run: Run, planned: Mapping[str, str])
         found = f"An earlier run has held {key}, but the original file is missing from {workload.state_secret}."
         raise Refusal("hold-impossible", found, "Restore that Secret from a backup.")
     if staged and staged.source != workload.current_config_hashes:
-        raise Refusal("config-changed", f"The configuration in {key.source} changed after the new file was staged.")
+        found = f"The configuration in {key.source} changed after the run had prepared its new version."
+        raise Refusal("config-changed", found, PAUSE_ADVICE)
     refuse_if_scaled_up_from_one(workload, planned)
     if not _may_skip_pod_exit_proof(workload):
         refuse_if_pods_replaced(workload, planned)
@@ -176,7 +178,7 @@ def stop_workload(workload: Workload, run: Run, planned: Mapping[str, str], insi
             again = progress.undoings[-1:] or [
                 f"{describe_last_writer(workload.manifest, 'replicas')} has scaled {workload.name} up"
             ]
-            raise Refusal("hold-impossible", f"{again[0]} repeatedly during the stop.", _PAUSE_ADVICE)
+            raise Refusal("hold-impossible", f"{again[0]} repeatedly during the stop.", PAUSE_ADVICE)
         workload.sleep_and_refresh()
     awaited = {**workload.pods_not_confirmed_ended, **{pod.uid: pod.name for pod in workload.live_pods}}
     workload.save_state(
@@ -206,7 +208,7 @@ def _place_and_watch_hold(workload: Workload, run: Run, planned: Mapping[str, st
             workload.save_state(replace(workload.saved, hold=None, staged=None))
             workload.prune_awaited_pods()
             undoing = progress.undoings[-1:] or [f"Something has overwritten {workload.install}"]
-            raise Refusal("config-changed", f"{undoing[0]} with a different configuration.", _PAUSE_ADVICE)
+            raise Refusal("config-changed", f"{undoing[0]} with a different configuration.", PAUSE_ADVICE)
         _refuse_if_hold_removed_twice(workload)
         if workload.read_at >= progress.watched_until:
             return
@@ -222,7 +224,7 @@ def _refuse_if_hold_removed_twice(workload: Workload) -> None:
         )
         paused = ", ".join(workload.settings.paused)
         check = f" Check that the tools in atlasdb_kubernetes_paused are really paused: {paused}." if paused else ""
-        raise Refusal("hold-impossible", found, _PAUSE_ADVICE + check)
+        raise Refusal("hold-impossible", found, PAUSE_ADVICE + check)
 
 
 def _advance_pod_shutdown(workload: Workload, run: Run, timeout: float) -> bool:
@@ -301,7 +303,7 @@ def prove_workload_stopped(workload: Workload) -> list[dict[str, Any]]:
     if not workload.is_hold_intact:
         _warn_if_hold_was_removed(workload, held)
         undoing = workload.stop_progress.undoings[-1:] or [f"The hold of {workload.name} is not in place"]
-        raise Refusal("hold-impossible", f"{undoing[0]}.", _PAUSE_ADVICE)
+        raise Refusal("hold-impossible", f"{undoing[0]}.", PAUSE_ADVICE)
     require_pods_ended(workload)
     require_replica_sets_gated(workload)
     require_no_other_config_reader(workload)
@@ -347,7 +349,7 @@ def verify_hold_blocks_start(workload: Workload, run: Run) -> None:
     stop_workload(workload, run, {})
     if symptom and workload.stop_progress.undoings:
         raise Refusal(
-            "hold-impossible", f"{workload.stop_progress.undoings[-1]} while the run tested the hold.", _PAUSE_ADVICE
+            "hold-impossible", f"{workload.stop_progress.undoings[-1]} while the run tested the hold.", PAUSE_ADVICE
         )
     if symptom:
         found = f"The hold of {workload.install} does not work: a test started a pod of {workload.name}, and {symptom}."

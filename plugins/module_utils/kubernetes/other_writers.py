@@ -94,7 +94,7 @@ def _collect_ownership_markers(metadata: ApiObject) -> set[str]:
 
 
 def describe_last_writer(manifest: ApiObject, field: str) -> str:
-    """Return who else last wrote an object's ``field``, as words for a message: "The field manager helm".
+    """Return who else last wrote an object's ``field``, as words for a message: "The tool helm".
 
     The field lies one level down in the object.
     """
@@ -105,4 +105,4 @@ def describe_last_writer(manifest: ApiObject, field: str) -> str:
         and any(f"f:{field}" in part for part in manager.get("fieldsV1", {}).values())
     ]
     last = max(managers, key=lambda manager: manager.get("time", ""), default=None)
-    return f"The field manager {last['manager']}" if last else "Something"
+    return f"The tool {last['manager']}" if last else "Something"

@@ -85,11 +85,12 @@ def _check_workload_and_config(workload: Workload, own_objects: Sequence[ApiObje
         found = f"The rollout of {workload.name} is paused. A run would resume it, and so deploy all pending changes."
         yield Refusal("workload-rollout", found, "Resume the rollout, and wait until it has finished.")
     if spec.get("updateStrategy", {}).get("rollingUpdate", {}).get("partition"):
-        found = f"The rollout of {workload.name} has a partition, so new pods would lack the run's scheduling gate."
+        found = f"The rollout of {workload.name} has a partition, so the run could not keep new pods from starting."
         yield Refusal("workload-rollout", found, "Set the partition to 0, and let the rollout finish.")
     if spec.get("persistentVolumeClaimRetentionPolicy", {}).get("whenScaled") == "Delete":
         found = f"Kubernetes would delete the volumes of {workload.name} when the run scales it to 0."
-        yield Refusal("workload-unsupported", found, "Set whenScaled to Retain until the run has ended.")
+        do = "In its persistentVolumeClaimRetentionPolicy, set whenScaled to Retain until the run has ended."
+        yield Refusal("workload-unsupported", found, do)
     if workload.settings.has_checker:
         found = "atlasdb_validate_command cannot be run in a pod."
         yield Refusal("workload-unsupported", found, "Unset it for this service.")

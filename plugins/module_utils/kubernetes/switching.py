@@ -35,7 +35,8 @@ def stage_config(
     """
     original = workload.original_config_hashes
     if original.install != source.install or (runtime is not None and original.runtime != source.runtime):
-        raise Refusal("config-changed", f"The configuration of {workload.name} has changed since the run read it.")
+        found = f"The configuration of {workload.name} has changed since the run read it."
+        raise Refusal("config-changed", found, offline.PAUSE_ADVICE)
     staged = Staged(
         original, Files(sha256(install), sha256(runtime) if runtime else original.runtime), embedded, from_timelock
     )
@@ -113,7 +114,7 @@ def _repair_drifted_config(workload: Workload, run: Run, inspected: Files, permi
         return
     if inspected != workload.current_config_hashes:
         found = f"The configuration of {workload.name} has changed since the run read it."
-        raise Refusal("config-changed", found)
+        raise Refusal("config-changed", found, offline.PAUSE_ADVICE)
     if staged is None or staged.source != inspected or staged.embedded or staged.from_timelock:
         return
     require_permit(permit, run.guard, staged.new.install, STAGED)
@@ -158,7 +159,8 @@ def _require_config_not_switched(workload: Workload, allow_timelock: bool) -> No
         workload.is_gated or not allow_timelock
     ):
         found = f"{workload.install} already has the new configuration, so it cannot be restored."
-        raise Refusal("config-mixed-active", found, "Do not change that file, and start no pod by hand.")
+        do = "Do not change that file, and start no pod by hand. Continue with the printed command."
+        raise Refusal("config-mixed-active", found, do)
 
 
 def _refuse_if_sole_pod_may_still_run(workload: Workload, allow_timelock: bool) -> None:

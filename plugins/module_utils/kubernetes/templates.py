@@ -20,7 +20,7 @@ from .mounts import MountedKey, find_keys_mounted_at, find_mount, find_volume, l
 
 _ABSOLUTE_PATH_PATTERN = re.compile(r"(?:/[\w.@+-]+)+")
 _NAME_TEMPLATE_ADVICE = (
-    "Name the template in atlasdb_kubernetes_templates, as {{{path}: ITS PATH IN THE INIT CONTAINER}}."
+    "Name the template in atlasdb_kubernetes_templates, as {{{path}: TEMPLATE PATH IN THE INIT CONTAINER}}."
 )
 
 
@@ -67,7 +67,7 @@ class ConfigTemplateFinder:
             found += f", and its template may be any of {', '.join(likely)}."
             raise Refusal("config-not-writable", found, _NAME_TEMPLATE_ADVICE.format(path=path))
         found += ", but mounts no template from a ConfigMap or a Secret that your Kubernetes login may read."
-        raise Refusal("config-not-writable", found, "Mount the template that way, and let the login read it.")
+        raise Refusal("config-not-writable", found, "Mount it from one of those, and let that login read it.")
 
     def _list_mounted_files(self, spec: ApiObject, container: ApiObject) -> Iterator[str]:
         """Yield the path of each file that the ``container`` has from a ConfigMap or a Secret."""

@@ -480,6 +480,7 @@ class Workload:
             spec["paused"] = None
             self.warnings.append(
                 f"{describe_last_writer(self.manifest, 'paused')} has paused {self.name}. The run resumes it."
+                " No action is needed."
             )
         self.patch_manifest({**spec, "replicas": replicas - skipped}, annotations={HELD_BY_ANNOTATION: held_by})
         return True

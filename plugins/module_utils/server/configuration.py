@@ -15,6 +15,8 @@ from .versions import CLUSTER_IN_RUNTIME, SQLITE_COUNTS, installable
 
 SMALLEST_CLUSTER = 3
 _HOST = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.-]*|\[[0-9A-Fa-f:.]+\]")
+_ADDRESS_ADVICE = "Correct timelock_server_address or timelock_port: each server needs a host name or IP of its own."
+_DIRECTORY_ADVICE = "Give timelock_server_data_directory and timelock_server_sqlite_directory separate absolute paths."
 TOPOLOGY = "enableNonstandardAndPossiblyDangerousTopology"
 
 _SWITCHES_OFF_CHECKS = frozenset(
@@ -91,7 +93,8 @@ def _http(cluster: dict, member: str, password: str) -> dict:
 def _port(member: str) -> int:
     host, _colon, port = member.rpartition(":")
     if not _HOST.fullmatch(host) or not re.fullmatch("[0-9]{1,5}", port) or not 0 < int(port) < 65536:
-        raise Refusal("server-config-invalid", f"The server address {member!r} is not of the form HOST:PORT.")
+        found = f"The server address {member!r} is not of the form HOST:PORT."
+        raise Refusal("server-config-invalid", found, _ADDRESS_ADVICE)
     return int(port)
 
 
@@ -100,9 +103,11 @@ def _require_members(cluster: dict, member: str) -> None:
     for one in members:
         _port(one)
     if len(set(members)) != len(members):
-        raise Refusal("server-config-invalid", f"A server is listed twice: {', '.join(sorted(members))}.")
+        found = f"A server is listed twice: {', '.join(sorted(members))}."
+        raise Refusal("server-config-invalid", found, _ADDRESS_ADVICE)
     if member not in members:
-        raise Refusal("server-config-invalid", f"{member} is not among the cluster's servers {', '.join(members)}.")
+        found = f"{member} is not among the cluster's servers {', '.join(members)}."
+        raise Refusal("server-config-invalid", found, _ADDRESS_ADVICE)
     if len(members) < SMALLEST_CLUSTER and not cluster["dangerous_topology"]:
         raise Refusal(
             "server-config-invalid",
@@ -123,17 +128,17 @@ def _require_directories(cluster: dict) -> None:
     temporary = posixpath.normpath(cluster["temporary_directory"]) if cluster.get("temporary_directory") else None
     for path in (data, sqlite):
         if not path.startswith("/"):
-            raise Refusal("server-config-invalid", f"The directory {path} is not absolute.")
+            raise Refusal("server-config-invalid", f"The directory {path} is not absolute.", _DIRECTORY_ADVICE)
         if temporary and _overlap(path, temporary):
             raise Refusal(
                 "server-config-invalid",
                 f"The directory {path} overlaps {temporary}, which TimeLock's launcher creates before each start. A"
                 " new server would mistake that for existing data, and not start.",
+                f"Set timelock_server_data_directory and timelock_server_sqlite_directory to paths beside {temporary}.",
             )
     if _overlap(data, sqlite):
-        raise Refusal(
-            "server-config-invalid", f"The directories {data} and {sqlite} are the same, or one contains the other."
-        )
+        found = f"The directories {data} and {sqlite} are the same, or one contains the other."
+        raise Refusal("server-config-invalid", found, _DIRECTORY_ADVICE)
 
 
 def _overlap(one: str, other: str) -> bool:

@@ -75,10 +75,8 @@ def _require_untouched(node: dict) -> None:
     """Refuse a server without a record if it has data or an empty data directory."""
     for directory in ("paxos", "sqlite"):
         if node[directory] == PRESENT:
-            raise Refusal(
-                "server-data-unknown",
-                f"{node['name']} has data in {node[f'{directory}_directory']}, and no record of the cluster.",
-            )
+            found = f"{node['name']} has data in {node[f'{directory}_directory']}, and no record of the cluster"
+            raise Refusal("server-data-unknown", f"{found} (cluster.json).")
     if node["paxos"] == EMPTY:
         raise Refusal(
             "server-data-precreated", f"{node['name']} already has an empty data directory, {node['paxos_directory']}."
@@ -97,8 +95,8 @@ def _require_never_configured(node: dict) -> None:
 
 
 _MOUNT_IT = (
-    "Check whether the server's data volume is mounted. A new cluster would issue every timestamp again. Remove those"
-    " files only if no remaining client has ever used these servers."
+    "Check whether the server's data volume is mounted, and mount it if not. A new cluster would issue every timestamp"
+    " again. Remove those files only if no remaining client has ever used these servers."
 )
 
 

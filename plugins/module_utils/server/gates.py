@@ -40,7 +40,7 @@ def may_stop(name: str, url: str, urls: list[str], cluster: dict) -> None:
 
 def answers(name: str, url: str, cluster: dict) -> None:
     """Refuse unless the server ``name`` at ``url`` answered as TimeLock and as a member of this cluster."""
-    _require_success(cluster, f"{name} was started")
+    _require_success(cluster, f"{name} was started, but the check of the cluster failed")
     node = next(node for node in cluster["nodes"] if node["url"] == url)
     if not node["reachable"]:
         raise Refusal("server-not-serving", f"{name} was started, but {url} {node['error']}.", _remedy(node))
@@ -49,7 +49,8 @@ def answers(name: str, url: str, cluster: dict) -> None:
 def package(found: dict, checksum: str, version: str) -> None:
     """Refuse unless the package was fetched and matches the given checksum and version."""
     if found.get("error"):
-        raise Refusal("server-package", f"The package could not be fetched: {found['error'].rstrip('.')}.")
+        do = "Correct timelock_server_distribution, or make the file or URL that it names accessible."
+        raise Refusal("server-package", f"The package could not be fetched: {found['error'].rstrip('.')}.", do)
     if checksum and found["checksum"] != checksum:
         raise Refusal(
             "server-package",
@@ -103,7 +104,8 @@ def proved(before: str, cluster: dict) -> str:
         if node["leader_seen"] != cluster["leader"]
     ]
     if apart:
-        raise Refusal("timelock-clusters-differ", f"{cluster['leader']} is the leader, but {' and '.join(apart)}.")
+        do = "Read the servers' logs, and check that each reaches the others at their timelock_server_address."
+        raise Refusal("timelock-clusters-differ", f"{cluster['leader']} is the leader, but {' and '.join(apart)}.", do)
     return fresh
 
 
@@ -141,4 +143,5 @@ def _require_success(cluster: dict, words: str) -> None:
     if "nodes" not in cluster:
         if cluster.get("code") in CODES:
             raise Refusal(cluster["code"], f"{words}: {cluster['found']}", _remedy(cluster))
-        raise Refusal("server-quorum", f"{words}: {cluster.get('msg', 'no reason given')}.")
+        do = "Fix that error, so that the run can query the TimeLock servers."
+        raise Refusal("server-quorum", f"{words}: {cluster.get('msg', 'no reason given')}.", do)

@@ -64,9 +64,9 @@ def require_lock(root: str, run_id: str) -> None:
     """Raise Refusal ``operator-lock-lost`` unless the run ``run_id`` holds the cluster's lock."""
     holder = read_lock(root).holder
     if not _is_held_by_run(holder, run_id):
-        raise Refusal(
-            "operator-lock-lost", f"{LOCK_SUBJECT} is no longer locked by run {run_id}, but by {describe(holder)}."
-        )
+        found = f"{LOCK_SUBJECT} is no longer locked by run {run_id}, but by {describe(holder)}."
+        do = "This run stops here. If another run has the lock, let it finish. If not, start a new run."
+        raise Refusal("operator-lock-lost", found, do)
 
 
 def release_lock(root: str, run_id: str, check_mode: bool) -> bool:

@@ -74,7 +74,7 @@ def plan(
     and ``timelock-too-old``.
     """
     if not group:
-        raise Refusal("inventory-empty", "No server is in the group timelock_servers.")
+        raise Refusal("inventory-empty", "No server is in the group timelock_servers.", "Add TimeLock's hosts to it.")
     require_hosts(group)
     absent = sorted(set(group) - {node["name"] for node in nodes})
     if absent:
@@ -150,6 +150,8 @@ def _require_silent(new: list[dict]) -> None:
             raise Refusal(
                 "server-data-unknown",
                 f"A process already listens at {node['member']}, but {node['name']} has no data of this cluster.",
+                "Find the process with ss -tlnp, as root on that server. If it is not TimeLock, free the port. If it"
+                " is, do not replace it, or timestamps would repeat: mount its data volume, or use other hosts.",
             )
 
 
@@ -160,13 +162,14 @@ def _require_package(node: dict, version: str, package: dict) -> None:
             "server-package",
             f"{node['name']} has version {version} from a package with the checksum {installed}, but"
             f" timelock_server_checksum is {package['checksum']}.",
-            "Give the new package a version of its own.",
+            "Give the new package a version of its own. If it is the same package, correct timelock_server_checksum.",
         )
     if installed is None and not (package["distribution"] and _CHECKSUM.match(package["checksum"])):
         raise Refusal(
             "server-package",
             f"{node['name']} does not have version {version}, and timelock_server_distribution or"
             " timelock_server_checksum (sha256:HEX) is not set.",
+            "Set both: the path or URL of that version's package, and its checksum.",
         )
 
 

@@ -23,6 +23,7 @@ SQLITE_COUNTS = (0, 224, 2)
 
 CLUSTER_IN_RUNTIME = (0, 409, 0)
 
+_TOO_OLD_ADVICE = "Set timelock_server_version to 0.643.0 or later, with the package and checksum of that version."
 _NOT_BELOW = (
     ((0, 218, 4), "that version moves the Paxos logs to SQLite, which an older server does not read"),
     (SQLITE_COUNTS, "an older server would continue from outdated files, and issue timestamps again"),
@@ -48,14 +49,14 @@ def installable(version: str) -> tuple:
     numbers = server_version(version)
     if numbers < OLDEST:
         found = f"TimeLock {version} cannot list its namespaces, so the role does not install it."
-        raise Refusal("timelock-too-old", found)
+        raise Refusal("timelock-too-old", found, _TOO_OLD_ADVICE)
     return numbers
 
 
 def require_trusted(version: str, accept_old: str) -> None:
     """Refuse a version that can issue a timestamp twice (``timelock-too-old``), unless ``accept_old`` has a reason."""
     if installable(version) < ISSUES_ONCE and not accept_old:
-        raise Refusal("timelock-too-old", f"TimeLock {version} can issue a timestamp twice.")
+        raise Refusal("timelock-too-old", f"TimeLock {version} can issue a timestamp twice.", _TOO_OLD_ADVICE)
 
 
 def change(before: str | None, after: str) -> str:

@@ -59,8 +59,8 @@ _HTTP_PROXY_ADVICE = (
     " stores and TimeLock through timelock_via."
 )
 _RBAC_ADVICE = (
-    "In each namespace of timelock_via_kubernetes, let it list services, endpointslices and pods, and get and create"
-    " pods/portforward."
+    "In each namespace of timelock_via_kubernetes, let that login list services, endpointslices and pods, and get and"
+    " create pods/portforward."
 )
 
 

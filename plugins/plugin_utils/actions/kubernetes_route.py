@@ -130,7 +130,8 @@ class KubernetesRoute(NetworkRoute):
 
         If none can be reached, the next connection reads the cluster anew.
         """
-        failure = ClusterRouteError(f"{host} has left the cluster.", f"Check {VIA_KUBERNETES_VARIABLE}.")
+        do = f"Check that its Service or pod exists, in a namespace that {VIA_KUBERNETES_VARIABLE} lists."
+        failure = ClusterRouteError(f"{host} has left the cluster.", do)
         for target in self._resolve_connection_targets(host, port):
             try:
                 if target.pod:

@@ -38,7 +38,7 @@ if TYPE_CHECKING:
 
 OPTIONS = ("atlasdb_before_stop_tasks", "atlasdb_after_start_tasks")
 
-_MEND_IT = "Correct that task, or give the node what it needs."
+_MEND_IT = "Correct that task, or give the node the variable or file that the task needs."
 
 _TURNS = 20
 """How many items of a loop are tried."""

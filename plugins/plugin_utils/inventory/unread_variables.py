@@ -195,7 +195,8 @@ class UnreadVariables:
             owners = abbreviate_names([entity.name for entity in self._origins.unreadable])
             self._warn(
                 f"{abbreviate_names(files)} cannot be decrypted or read, so the run ignores those variables of"
-                f" {owners}. Not checked: whether they name a node, a file, a unit or a server of this run."
+                f" {owners}. Not checked: whether they name a node, a file, a unit or a server of this run. If they"
+                " might, give the vault password or make the files readable. Otherwise no action is needed."
             )
 
     def _warn(self, text: str) -> None:
