@@ -74,7 +74,7 @@ def test_a_paused_owner_is_named_and_watched_and_pods_that_changed_since_the_pla
             after_the_eviction = evicted.processes()
 
         services.assert_serves(paused, "timelock")
-        assert "The field manager operator has overwritten" in _verdict(run, not_paused), run.tail
+        assert "The tool operator has overwritten" in _verdict(run, not_paused), run.tail
         assert "paused: configmap/" in _verdict(run, not_paused), run.tail
         assert "is up" in _verdict(run, not_paused) and "outage" not in _verdict(run, not_paused), run.tail
         assert f"replaced {pod} since the plan, by pod/" in _verdict(run, evicted), run.tail

@@ -96,7 +96,7 @@ def test_who_answers_each_hold_is_named_before_any_pod_has_stopped(monkeypatch, 
     answer(cluster, "writes the file back", late)
     before = run_of(1).info()["process"]["pids"]
     refusal, put_back = rehearse(run_of(1))
-    assert refusal["code"] == "hold-impossible" and "The field manager syncer has overwritten" in refusal["found"]
+    assert refusal["code"] == "hold-impossible" and "The tool syncer has overwritten" in refusal["found"]
     assert refusal["still_serves"] and put_back["proof"]["pids"] == before
     assert run_of(2).info()["hold"] is None
 
