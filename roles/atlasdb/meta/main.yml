@@ -4,7 +4,7 @@
 ---
 galaxy_info:
   author: the atlasdb.timelock authors
-  description: A node of an AtlasDB service - look at it, stop it, configure it, start it
+  description: A node of an AtlasDB service - check it, stop it, configure it, start it
   license: GPL-3.0-or-later
   min_ansible_version: "2.19"
 dependencies: []
