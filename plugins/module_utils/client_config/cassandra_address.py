@@ -48,7 +48,7 @@ EMPTY_LIST_COUNTS = (0, 616, 0)
 NO_TRANSLATION = (0, 582, 0)
 """From here on ``addressTranslation`` has no effect."""
 
-_ONE_PORT = "Only Cassandra hosts that all use the same port are supported. Nothing was changed."
+_ONE_PORT = "Give all Cassandra hosts the same port, or leave the service as it is: nothing else is supported."
 
 _SERVER = re.compile(r"(\[[^\]]+\]|[^:]+):\+?([0-9]{1,9})\Z", re.ASCII)
 
@@ -120,7 +120,7 @@ def _listed(block: Mapping, version: str | None) -> _Servers | None:
         return _Servers(untold)
     kind = text_of(found, "type", "servers") if isinstance(found, Mapping) else None
     if not isinstance(found, Mapping) or kind != "cqlCapable":
-        raise Refusal("config-invalid", f"servers is not a list, and has the unknown type {kind}{at(found)}.")
+        raise Refusal("config-invalid", f"The key servers is not a list, and has the unknown type {kind}{at(found)}.")
     if version and parse_version(version) < TWO_LISTS:
         return _Servers(
             texts_of(found, "hosts", "servers"),

@@ -182,7 +182,7 @@ def parse(text: str, name: str = "The file") -> Document:
     for more text than a configuration may have. Messages name lines and keys, never values.
     """
     if yaml is None:
-        raise Refusal("controller-requirements", "The Python library PyYAML is missing.", "pip install PyYAML")
+        raise Refusal("controller-requirements", "The Python library PyYAML is missing.", "Run: pip install PyYAML")
     size = len(text.encode(errors="replace"))
     if size > CONFIG_LIMIT.max_bytes:
         raise Refusal("config-invalid", f"{name} {CONFIG_LIMIT.describe_excess(size)}.", "Make the file smaller.")
@@ -273,8 +273,8 @@ class _Builder:
         """Whoever reads a list of aliases reads the value of each."""
         self._repeated += len(alias.target.value) if isinstance(alias.target, Scalar) else 0
         if self._repeated > CONFIG_LIMIT.max_bytes:
-            found = f"The aliases up to {alias.place} expand to more than {CONFIG_LIMIT.mebibytes} MiB of text."
-            raise Refusal("config-invalid", found, "Make the file smaller.")
+            found = f"The YAML aliases up to {alias.place} expand to more than {CONFIG_LIMIT.mebibytes} MiB of text."
+            raise Refusal("config-invalid", found, "Use fewer aliases in that file.")
 
     def _begin(self, node, event) -> None:
         if len(self._open) == DEEPEST:

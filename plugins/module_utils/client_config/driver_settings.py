@@ -90,7 +90,7 @@ _OVERRIDE_ADDRESS_ADVICE = (
     " if the URL has a currentSchema."
 )
 _PLACEHOLDER_AS_KEY = UnsupportedKey("is a placeholder that only the service itself can resolve", ("search_path",))
-_OVERRIDE_LOGIN_ADVICE = "Set user and password in atlasdb_kvs_overrides."
+_OVERRIDE_LOGIN_ADVICE = "Set user and password in atlasdb_kvs_overrides to the service's database login."
 
 
 @dataclass(frozen=True)
@@ -172,7 +172,7 @@ def _read_jdbc_url(connection: Mapping, masker: _PlaceholderMasker) -> JdbcUrl:
         port = told_number(connection, "port", "connection") or DEFAULT_PORT
         parts = told(connection, "host", "connection"), port, told(connection, "dbName", "connection")
         text = "{}//{}:{}/{}".format(JDBC_URL_PREFIX, *map(masker.mask_unknowns, parts))
-        problem = "host, port and dbName of the connection do not form a valid PostgreSQL JDBC URL."
+        problem = "host, port and dbName of the database connection do not form a valid PostgreSQL JDBC URL."
     else:
         text = masker.mask_unknowns(given)
         problem = "url of the connection is not a valid URL for the standard PostgreSQL JDBC driver."
@@ -239,7 +239,10 @@ def _read_login_parameters(
     if connection.get("hikariProperties") is None:
         return login
     if runtime_password is not None and (is_unresolved(runtime_password) or is_unresolved(password)):
-        found = "The service's login is unknown: it depends on whether two dbPasswords differ, and one is encrypted."
+        found = (
+            "The service's login is unknown. AtlasDB uses dbLogin if the install and the runtime dbPassword differ, and"
+            " otherwise hikariProperties. The run cannot compare the two passwords, because one is encrypted."
+        )
         return {
             name: DriverParameter(login[name].key, Finding("config-invalid", found, _OVERRIDE_LOGIN_ADVICE))
             for name in login

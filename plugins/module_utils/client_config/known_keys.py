@@ -139,6 +139,7 @@ def check_key_names(
 def build_unsupported_key_finding(key: str, unsupported: UnsupportedKey) -> ConfigKeyFinding:
     """Return the finding, with its advice, for a configuration ``key`` that the collection does not support."""
     do = f"If the key affects neither the store nor the namespace, add {key} to {HARMLESS_KEYS_VARIABLE}."
+    do += " Otherwise the collection does not support this configuration."
     if unsupported.decides:
         do = f"Set {' and '.join(unsupported.decides)} in atlasdb_kvs_overrides to what the service uses."
     problem = Finding(

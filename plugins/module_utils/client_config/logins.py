@@ -56,12 +56,14 @@ def put_login(install: Plan, block: Block, runtime: Plan | None, runtime_block: 
     Refusal ``config-secret-encrypted`` rather than replace an encrypted password with plain text.
     """
     if is_unresolved(new.username) or is_unresolved(new.password):
-        raise Refusal("fence-login", "The new login contains ${...}, which the service would read as a variable.")
+        do = "Give atlasdb_kvs_new_login a username and a password that do not contain ${."
+        raise Refusal("fence-login", "The new login contains ${...}, which the service would read as a variable.", do)
     kvs = _inner(block, "keyValueService")
     name, login, password = _PLACES.get(text_of(kvs.node, "type", "keyValueService") or "", (None, None, None))
     inner = _inner(kvs, name) if name else None
     if inner is None or inner.node.get(login) is None:
-        raise Refusal("config-invalid", f"{kvs.pointer} has no login for the fence to replace{at(kvs.node)}.")
+        do = "Write the service's login into that block. Or unset atlasdb_kvs_new_login, to migrate without a fence."
+        raise Refusal("config-invalid", f"{kvs.pointer} has no login for the fence to replace{at(kvs.node)}.", do)
     of_runtime = _of_runtime(runtime_block)
     secret_at = of_runtime if of_runtime and of_runtime.node.get(password) is not None else inner
     there = told(inner.node, login, name), told(secret_at.node, password, name)

@@ -73,12 +73,14 @@ def namespace_of(install: Mapping, overrides: dict | None = None) -> Namespace:
         problems.append(Finding("config-namespace-mismatch", found))
     if client not in (None, name) and not isinstance(client, Finding):
         found = f"namespace is {name!r}, but timelock.client is {client!r}."
-        problems.append(Finding("config-namespace-mismatch", found))
+        do = "Set both keys to the namespace that the service really uses: AtlasDB does not start if they differ."
+        problems.append(Finding("config-namespace-mismatch", found, do))
     illegal = why_illegal(name)
     if illegal is None and "-" in name and of_cassandra:
-        illegal = f"The namespace {name} contains a hyphen, which a Cassandra keyspace must not."
+        illegal = f"The namespace {name} contains a hyphen, which is not allowed for a service on Cassandra."
     if illegal:
-        problems.append(Finding("config-namespace-illegal", illegal))
+        do = "Choose a namespace of only letters, digits and _." if of_cassandra and "-" in name else None
+        problems.append(Finding("config-namespace-illegal", illegal, do))
     return Namespace(name, written is not None and told(install, "namespace", "the AtlasDB block") == name, problems)
 
 

@@ -374,7 +374,8 @@ def _of_tls_files(probe: NodeInfo) -> list[FindingData]:
     problems = []
     if probe["missing_files"]:
         found = f"{', '.join(probe['missing_files'])} does not exist on the node, or is not a file."
-        problems.append(Finding("config-tls-missing", found))
+        do = "Put the file on the node, or correct its path in timelock_client_ssl."
+        problems.append(Finding("config-tls-missing", found, do))
     if paths := probe["unreadable_files"]:
         uid = probe["process"]["user"]["uid"]
         found = f"{', '.join(paths)} cannot be read by the service, which runs as the user {uid}."

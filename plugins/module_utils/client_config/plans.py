@@ -12,12 +12,12 @@ from ..refusal import Refusal
 from .blocks import Block
 from .documents import Alias, Document, Entry, Mapping, Scalar, at
 
-_BY_HAND = "Write that part in plain block style, or supply the whole file in atlasdb_config_template."
+_BY_HAND = "Write the AtlasDB settings in plain YAML block style, or supply the whole file in atlasdb_config_template."
 
 
 def unsafe(reason: str) -> Refusal:
     """The refusal of a file that may well be right, but that cannot be changed without risk to the rest of it."""
-    return Refusal("config-invalid", f"The file cannot be edited safely: {reason}", _BY_HAND)
+    return Refusal("config-invalid", f"The configuration file cannot be edited safely: {reason}", _BY_HAND)
 
 
 @dataclass(eq=False)

@@ -97,7 +97,7 @@ def _server(settings: DriverSettings, given: dict) -> dict:
         untold = next((host for host in hosts if isinstance(host, Finding)), None)
         return {"hosts": untold or [host.strip("[]") for host in hosts], "port": ports[0]}
     if own:
-        found = "The hosts of the connection have several ports."
+        found = "The hosts of the database connection have several ports."
         return {"hosts": None, "port": Finding("config-invalid", found, _GIVE_PORT)}
     parts = [*hosts, *ports, *map(wrong_port, ports)]
     untold = next((part for part in parts if isinstance(part, Finding)), None)

@@ -167,9 +167,7 @@ def _explained(running: ClientConfig, of_files: ClientConfig, names: Collection[
     return replace(running, kvs=None, problems=[*problems, Finding("config-invalid", found, do)])
 
 
-def _read(
-    found: dict, texts, names, root, runtime_root, overrides, version, harmless_keys, java_options
-) -> None:
+def _read(found: dict, texts, names, root, runtime_root, overrides, version, harmless_keys, java_options) -> None:
     document = parse(texts[0], names[0])
     block = find_install(document, root)
     options = [name for name in java_options if name not in harmless_keys]
@@ -243,7 +241,8 @@ def _mode(found: dict, install: Mapping, runtime: Mapping | None, version: str |
 
     def objects(when: bool, sentence: str, block: Mapping | None) -> None:
         if when:
-            found["problems"].append(Finding("config-invalid", f"{sentence}{at(block)}."))
+            do = "Find out where the service really gets its timestamps, and make the node's file say only that."
+            found["problems"].append(Finding("config-invalid", f"{sentence}{at(block)}.", do))
 
     objects(leader is not None and remote, "The file has both a leader and a lock or timestamp block", leader)
     objects(leader is not None and timelock is not None, "The file has both a leader and a timelock block", timelock)

@@ -79,7 +79,7 @@ def _login(install_text: str, root: str | None) -> str | None:
 def refuse_new_login(username: str) -> Refusal:
     """Return the refusal for a file that would keep the fence's login after a rollback."""
     found = f"The fence's login {username} cannot be replaced: no kept file has the old login with a plain password."
-    do = "Write the old login and its password into the configuration file. Do not restart any node."
+    do = "Write the old login and its password into the node's configuration file. Do not restart any node."
     return Refusal("config-invalid", found, do)
 
 

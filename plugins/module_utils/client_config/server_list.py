@@ -71,7 +71,7 @@ def _plan_list_replacement(plan: Plan, block: Block, name: str, servers: list[st
 
 def _require_only_servers_changed(before: ClientConfig, after: ClientConfig, servers: list[str]) -> None:
     if after.problems:
-        raise Refusal(after.problems[0].code, after.problems[0].found)
+        raise Refusal(after.problems[0].code, after.problems[0].found, after.problems[0].do)
     listed = after.timelock.servers if after.timelock else []
     rest: SharedServiceSettings = {**after.shared(), "timelock_servers": before.shared()["timelock_servers"]}
     if in_order(listed) != in_order(servers) or rest != before.shared():

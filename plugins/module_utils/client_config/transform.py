@@ -100,7 +100,8 @@ def to_timelock(
     shape = shape_for(version)
     wanted = _servers_list(timelock)
     if is_hold(install_text.encode(errors="replace")):
-        raise Refusal("config-invalid", "A run has held this file. The real configuration is the kept file beside it.")
+        found = "A run has held this file to keep the node down. The real configuration is the kept file beside it."
+        raise Refusal("config-invalid", found, "Edit neither file by hand. See 'Nodes stay held' in the runbook.")
 
     def plan(install: Document, runtime: Document | None) -> _Work:
         return _Work(install, runtime, root, runtime_root, shape, wanted, login, overrides)
@@ -132,10 +133,11 @@ class _Work:
             raise Refusal(
                 "config-invalid",
                 f"{runtime_block.pointer} is named both as the install block and as the runtime block.",
+                "Correct atlasdb_config_root or atlasdb_runtime_config_root: they must name different blocks.",
             )
         namespace = namespace_of(self._block.node, overrides)
         for problem in namespace.problems:
-            raise Refusal(problem.code, problem.found)
+            raise Refusal(problem.code, problem.found, problem.do)
         for key in EMBEDDED_BLOCKS:
             if self._block.node.entry(key):
                 self.install.remove(self._block, key)
@@ -191,7 +193,8 @@ class _Work:
 def _servers_list(timelock: TimelockBlock) -> dict:
     servers = list(timelock.servers)
     if not servers:
-        raise Refusal("inventory-empty", "There is no TimeLock server to write into the configuration.")
+        do = "Put TimeLock's servers into the group timelock_servers, or list their URLs in timelock_server_urls."
+        raise Refusal("inventory-empty", "There is no TimeLock server to write into the configuration.", do)
     for number, server in enumerate(servers, start=1):
         if not _BASE_URL.match(server):
             found = f"{listed_as(number, server)} is not a base URL."
@@ -199,7 +202,8 @@ def _servers_list(timelock: TimelockBlock) -> dict:
     ssl = {key: value for key, value in timelock.ssl.items() if value is not None}
     unknown = sorted(set(ssl) - set(SSL_OPTIONS))
     if unknown:
-        raise Refusal("config-tls-missing", f"sslConfiguration has no option {', '.join(unknown)}.")
+        do = "Correct or remove that key in timelock_client_ssl."
+        raise Refusal("config-tls-missing", f"AtlasDB's sslConfiguration has no option {', '.join(unknown)}.", do)
     if not ssl.get("trust_store_path"):
         name = SSL_OPTIONS["trust_store_path"]
         raise Refusal(
@@ -209,7 +213,9 @@ def _servers_list(timelock: TimelockBlock) -> dict:
     needy = [key for key in ("key_store_password", "key_store_key_alias") if ssl.get(key)]
     if needy and not ssl.get("key_store_path"):
         found = f"timelock_client_ssl has {SSL_OPTIONS[needy[0]]}, but no {SSL_OPTIONS['key_store_path']}."
-        raise Refusal("config-tls-missing", found, "Name the key store in timelock_client_ssl, or remove that key.")
+        raise Refusal(
+            "config-tls-missing", found, "Add keyStorePath, or remove the other key from timelock_client_ssl."
+        )
     return {
         "servers": servers,
         "sslConfiguration": {SSL_OPTIONS[key]: str(ssl[key]) for key in SSL_OPTIONS if key in ssl},
@@ -227,7 +233,7 @@ def tls_problems(ssl: dict) -> list[Finding]:
             wrong[path] = f"is {said[path]}, and Java does not expand ~", "Write the absolute path."
     is_jks = said["key_store_type"] == "JKS" if said["key_store_type"] else said["key_store_path"].endswith(".jks")
     if said["key_store_path"] and is_jks and not said["key_store_password"]:
-        wrong["key_store_password"] = "is missing, and a JKS key store needs it", "Add it, from a vault."
+        wrong["key_store_password"] = "is missing, and a JKS key store needs it", "Add the password, from a vault."
     return [
         Finding("config-tls-missing", f"{SSL_OPTIONS[option]} in timelock_client_ssl {found}.", do)
         for option, (found, do) in wrong.items()
@@ -259,7 +265,7 @@ def _check_same(existing, wanted: dict, where: str) -> None:
         raise Refusal(
             "config-other-timelock",
             f"{where} has other TLS settings than timelock_client_ssl: {', '.join(different)}.",
-            "Remove that block from the file, or change timelock_client_ssl to match it.",
+            "Remove that block from the node's file, or change timelock_client_ssl to match it.",
         )
 
 

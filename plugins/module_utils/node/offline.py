@@ -284,7 +284,8 @@ def require_held(node: LocalNode, marker: HoldMarker | None) -> HoldMarker:
                 "hold-impossible",
                 f"{node.install.path} has been rewritten while the node was held: something restored the old file, and"
                 f" started the service (process {_list(look.pids)}).",
-                "Stop the node now, and pause whatever did that, usually configuration management.",
+                "Stop the node now, and pause whatever did that, usually configuration management. Then see 'Nodes stay"
+                " held' in the runbook.",
             )
     return hold.require_intact(node.install, marker)
 

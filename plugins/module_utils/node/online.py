@@ -121,8 +121,8 @@ def put_back(
         raise Refusal(
             "config-mixed-active",
             f"{node.install.path} cannot be restored: run {record['run_id']} has installed the new configuration.",
-            "If the store is invalidated, the new file is the right one. If the store is active, stop the service, and"
-            " find out why the node has the new file.",
+            "If the status shows the store as invalidated, keep the new file: it is the right one. If the store is"
+            " active, stop the service, and find out why the node has the new file.",
         )
     if marker is None:
         current = disk.read(node.install.path)
@@ -281,7 +281,7 @@ class Starting:
                 "node-still-running",
                 f"Process {', '.join(str(one.pid) for one in old)} of {self._node.service.name} started before its"
                 " configuration file last changed.",
-                "The process may still use the old configuration: stop it by hand, and check that it is gone.",
+                "The process may still use the old configuration: stop it by hand. The next run starts the node.",
             )
         self._cause.ignore_previous_exit(look)
         return not look.running

@@ -16,7 +16,7 @@ from .files.names import Beside
 from .files.plain_file import require_plain
 
 _KEYS = ("source_sha256", "sha256", "epoch", "run_id", "mode", "uid", "gid", "with_runtime")
-_STAGE_AGAIN = "Pause whatever changes or removes the dot files in that folder. The next run prepares the file again."
+STAGE_AGAIN = "Pause whatever changes or removes the dot files in that folder. The next run prepares the file again."
 
 
 @dataclass(frozen=True)
@@ -125,8 +125,8 @@ def require_staged(beside: Beside) -> StagedFileInfo:
     """The note of the staged file. Raises Refusal config-changed if nothing is staged, or the file is damaged."""
     about = read_about(beside)
     if about is None:
-        raise Refusal("config-changed", f"The prepared new file for {beside.path} is missing.", _STAGE_AGAIN)
+        raise Refusal("config-changed", f"The prepared new file for {beside.path} is missing.", STAGE_AGAIN)
     staged = disk.read(beside.staged)
     if staged is None or disk.sha256(staged) != about["sha256"]:
-        raise Refusal("config-changed", f"The prepared file {beside.staged} was changed or removed.", _STAGE_AGAIN)
+        raise Refusal("config-changed", f"The prepared file {beside.staged} was changed or removed.", STAGE_AGAIN)
     return about

@@ -22,8 +22,8 @@ from .epoch import MIGRATE, REHEARSE, REPAIR, Run
 from .names import HOLD_FIRST_LINE, Beside, is_hold
 from .plain_file import require_plain
 
-AGAIN = "Nothing needs fixing on the node: the next run repeats that step."
-_RESTORE = "Restore that file from a backup."
+AGAIN = "Nothing needs fixing on the node: the next run holds it again."
+_RESTORE = "Restore the kept file from a backup, under the same name. Do not start the node by hand."
 GIVE_BACK = (
     "Pause whatever wrote the file, usually configuration management. Then copy the kept file over it, but do not"
     " start the node: see 'Nodes stay held' in the runbook."
@@ -100,7 +100,7 @@ def refuse_rewritten(beside: Beside) -> Refusal:
 
 
 def refuse_missing_marker(beside: Beside) -> Refusal:
-    do = "Find out who removed the marker. The held file names the kept original, and says whether you may restore it."
+    do = "Find out who removed the marker. Then read the held file: it says whether and how you may restore the node."
     return Refusal("hold-impossible", f"{beside.path} is a held file, but its marker {beside.marker} is missing.", do)
 
 

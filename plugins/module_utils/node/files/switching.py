@@ -114,7 +114,7 @@ def _plan_runtime(node: LocalNode, about: StagedFileInfo) -> StagedFileInfo | No
         raise Refusal(
             "config-changed",
             f"The new configuration for {node.install.path} needs a runtime file, but the inventory names none.",
-            "Set atlasdb_runtime_config_path.",
+            "Set atlasdb_runtime_config_path to the path of the service's runtime file.",
         )
     current = disk.read(node.runtime.path)
     if current is not None and disk.sha256(current) == wanted:
@@ -124,6 +124,7 @@ def _plan_runtime(node: LocalNode, about: StagedFileInfo) -> StagedFileInfo | No
         raise Refusal(
             "config-changed",
             f"The new file prepared for {node.runtime.path} does not match the one prepared for {node.install.path}.",
+            staging.STAGE_AGAIN,
         )
     staging.require_source_unchanged(node.runtime, None)
     return runtime

@@ -166,7 +166,7 @@ class ContainerManager(Manager):
             " that process may then remove or restart the container."
         )
         do = "If supervisord or a script runs compose, set atlasdb_service_manager to supervisord or command."
-        return [report_slip(found, do, is_grave=False)]
+        return [report_slip(found, f"{do} If compose was started by hand, no action is needed.", is_grave=False)]
 
     def after_stop(self) -> StopConsequences:
         if (

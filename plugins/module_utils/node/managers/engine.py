@@ -160,7 +160,7 @@ def check_container_identifiable(manager: str, target: ContainerTarget | None) -
         return []
     if target.project is None:
         found = f"{manager} runs a container without a name, so the run cannot find its processes."
-        return [report_slip(found, "Add --name to its docker run, and restart it.", is_grave=True)]
+        return [report_slip(found, "Add --name to its docker run, and restart the service.", is_grave=True)]
     running = [member.name for member in list_compose_containers(target) if member.pid]
     found = f"{manager} runs several containers: {', '.join(running)}."
     do = "Set atlasdb_service_manager: docker, and name the service's container in atlasdb_service_unit."

@@ -40,7 +40,7 @@ class PidCommand(Manager):
         found = [slip for option, text in self._written.items() for slip in _of_a_shell(option, text)]
         if self.start == self.stop:
             same = "atlasdb_start_command and atlasdb_stop_command are the same."
-            found.append(report_slip(same, "Correct one of them.", is_grave=self.start[-1:] not in _STARTS))
+            found.append(report_slip(same, "Correct the one that is wrong.", is_grave=self.start[-1:] not in _STARTS))
         elif self.start[-1:] == ["stop"] and self.stop[-1:] == ["start"]:
             swapped = "atlasdb_start_command ends with stop, and atlasdb_stop_command with start."
             found.append(report_slip(swapped, "Swap them.", is_grave=True))

@@ -194,7 +194,10 @@ class Systemd(Manager):
         if account is None or os.path.exists(os.path.join(_LINGERING, account.pw_name)):
             return slips
         found = f"The service will stop when the user {account.pw_name} logs out, because lingering is off."
-        return [*slips, report_slip(found, f"Run: loginctl enable-linger {account.pw_name}.", is_grave=False)]
+        return [
+            *slips,
+            report_slip(found, f"Run on the node: loginctl enable-linger {account.pw_name}.", is_grave=False),
+        ]
 
     def _of_containers(self) -> list[Finding]:
         found = self._show()
@@ -223,7 +226,11 @@ class Systemd(Manager):
         elif found.get("CanStart") == "no":
             said = f"systemd would not start {self._unit} again: LoadState={found['LoadState']}, CanStart=no."
             unmask = shlex.join(["systemctl", "unmask", self._unit])
-            do = f"Run: {unmask}." if found["LoadState"] == "masked" else "Correct the unit (systemctl status)."
+            do = (
+                f"Run on the node: {unmask}."
+                if found["LoadState"] == "masked"
+                else "Correct the unit (systemctl status)."
+            )
             why_not = Finding("probe-blind", said, do).as_text_and_advice()
         stopped, started = (
             {name for key in keys for name in _listed(found, key)} for keys in (_STOP_ALONG, _START_ALONG)
@@ -303,7 +310,7 @@ class Systemd(Manager):
         self._call("daemon-reload")
         if not self.has_barrier(marker):
             found = f"systemd ignores {self._drop_in}, the drop-in with which a run holds {self._unit}."
-            do = f"Check which files systemd reads instead, with: systemctl cat {shlex.quote(self._unit)}"
+            do = f"Make systemd read that file. To see what it reads now, run: systemctl cat {shlex.quote(self._unit)}"
             raise Refusal("hold-impossible", found, do)
 
     def suspend_barrier(self) -> None:

@@ -286,7 +286,7 @@ class _TrustStoreReader(_TlsStoreReader):
                 f"Add the CA's certificate to {path} {self._store_files.location_phrase}, in PEM.",
             )
         message = f"{self._describe_missing_ca()}, or has it in a part of {passed_over[0]} that the client skips"
-        return TrustedCertificates(certificates, message, "Add the CA there, with nothing before -----BEGIN on a line.")
+        return TrustedCertificates(certificates, message, "Add the CA to it, with -----BEGIN at the start of a line.")
 
     def _parse_pem_certificates(self, path: str, content: bytes) -> list[bytes]:
         try:
@@ -295,7 +295,7 @@ class _TrustStoreReader(_TlsStoreReader):
             if parse_binary_store(content) is None:
                 raise
         found = f"{path} is a binary Java store, but the client reads it as PEM"
-        raise _StoreLoadError(REFUSAL, found, "Name it in trustStorePath, with trustStoreType: JKS.")
+        raise _StoreLoadError(REFUSAL, found, "Name that file in trustStorePath, with trustStoreType: JKS.")
 
 
 class _KeyStoreReader(_TlsStoreReader):
@@ -314,7 +314,7 @@ class _KeyStoreReader(_TlsStoreReader):
                 change = shlex.join(["keytool", "-keypasswd", "-alias", key.alias, "-keystore", path])
                 found = f"the key {key.alias} in {self._name} has a different password from the store"
                 raise _StoreLoadError(
-                    REFUSAL, found, f"Give it the store's password {self._store_files.location_phrase}: {change}"
+                    REFUSAL, found, f"Give the key the store's password {self._store_files.location_phrase}: {change}"
                 )
         return [key.pem for key in chosen if key.pem]
 
