@@ -41,7 +41,7 @@ def server_version(text: str) -> tuple:
         found = f"{text} is a version of Palantir's TimeLock package, which does not determine the format of its files."
         do = "Set timelock_server_version to the AtlasDB version in the name of the package's atlasdb-client jar."
         raise Refusal("config-version-unknown", found, do)
-    return parse_version(text, of="TimeLock")
+    return parse_version(text, "TimeLock", "Set timelock_server_version to a version such as 0.1175.0.")
 
 
 def installable(version: str) -> tuple:
