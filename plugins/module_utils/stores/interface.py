@@ -307,15 +307,16 @@ class Store:
         """The state of ``login``. Raises Refusal ``fence-login`` if it does not exist. Writes nothing."""
         state = self.login(login)
         if state is None:
-            raise Refusal("fence-login", f"The database has no login {login}.")
+            do = "If that login was dropped, create it again with its password and privileges. If not, check its name."
+            raise Refusal("fence-login", f"The database has no login {login}.", do)
         return state
 
     def require_told(self, login: str, enabled: bool) -> bool:
         """Whether ``login`` is enabled now. Raises Refusal ``fence-open`` if that differs from ``enabled``."""
         after = self.require_login(login).counts_as_enabled(enabled)
         if after != enabled:
-            verb = "enable" if enabled else "disable"
-            raise Refusal("fence-open", f"The run tried to {verb} the login {login}, but that had no effect.")
+            found = f"The run tried to {'enable' if enabled else 'disable'} the login {login}, but that had no effect."
+            raise Refusal("fence-open", found, "Find the tool or person that also changes that login, and stop them.")
         return after
 
     def missing_use(self, old: str, looker: str) -> list:
@@ -356,6 +357,11 @@ def unseen(refusal: Refusal) -> FateUnknown:
         f"{refusal.found} The run had sent a change, and it is unknown whether the database applied it.",
         "Start no node. Wait until the database answers. The next run reads its state, and continues from there.",
     )
+
+
+def describe_state(state: StoreState) -> str:
+    """``state`` as a sentence."""
+    return state.reason or f"The store is {state.state} at {state.backup if state.bound is None else state.bound}."
 
 
 def stray_space(password: str | None) -> tuple[str, str] | None:

@@ -30,7 +30,7 @@ def must_take(
     epoch = record.epoch if record else 0
     if planned is not None and epoch != planned:
         found = f"Another run has locked {service} since this run's plan (lock epoch {planned}, now {epoch})."
-        raise Refusal("plan-stale", found, "Nothing needs fixing. The next run makes a new plan.")
+        raise Refusal("plan-stale", found, "Nothing needs fixing: try again. The next run makes a new plan.")
     return True
 
 
@@ -59,7 +59,7 @@ def taken(record: HandoverRecord | None, holder: RunLockHolder, above: int, clai
         return HandoverRecord(epoch, holder, document)
     if document.get("sides") != claim.planned:
         found = "The run that had the lock has changed the service since this run's plan."
-        raise Refusal("plan-stale", found, "Check that no other run is active.")
+        raise Refusal("plan-stale", found, "Check that no other run is active. The next run makes a new plan.")
     sides: NodeTimestampSources = {**claim.sides, "epoch": epoch}
     require_transition(claim.planned or {}, sides)
     return HandoverRecord(epoch, holder, {**document, "sides": sides})

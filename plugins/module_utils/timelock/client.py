@@ -46,6 +46,12 @@ _REQUEST_SECONDS = 5.0
 _REQUEST_SHARE = 1 / 6
 """The part of the deadline that one request may take, if that is longer. So a longer deadline helps a slow server."""
 
+_AT_LIMIT = "TimeLock probably accepts no more namespaces, which it calls clients."
+_STUCK_ADVICE = (
+    "Find the error in the log of the server that answered 500, and fix its cause. If the error is a numeric overflow,"
+    " the namespace was fast-forwarded too far, and may never answer again: ask the AtlasDB team."
+)
+
 
 class ServerState(TypedDict, total=False):
     """What a server says of itself."""
@@ -198,15 +204,14 @@ class TimeLock:
         number = self._ask_leader(namespace, transport.Request("POST", path, 200, transport.parse_long))
         before = self._highest.get(namespace)
         if before is not None and number <= before:
-            raise Refusal(
-                "timelock-went-backwards",
-                f"TimeLock issued the timestamp {number} after {before} in namespace {namespace}.",
-            )
+            found = f"TimeLock issued the timestamp {number} after {before} in namespace {namespace}."
+            raise Refusal("timelock-went-backwards", found)
         if not 0 < number <= LARGEST_BOUND:
             raise Refusal(
                 "bound-out-of-range",
                 f"TimeLock issued the timestamp {number} in namespace {namespace}, outside the range 1 to"
                 f" {LARGEST_BOUND}.",
+                "Start no node. Find out whether somebody fast-forwarded that namespace, and ask the AtlasDB team.",
             )
         self._highest[namespace] = number
         return number
@@ -219,10 +224,8 @@ class TimeLock:
         the larger). A successful answer proves nothing: read a fresh timestamp afterwards.
         """
         if not 0 <= timestamp <= LARGEST_BOUND:
-            raise Refusal(
-                "bound-out-of-range",
-                f"TimeLock cannot be fast-forwarded to {timestamp}: the maximum is {LARGEST_BOUND}.",
-            )
+            found = f"TimeLock cannot be fast-forwarded to {timestamp}: the maximum is {LARGEST_BOUND}."
+            raise Refusal("bound-out-of-range", found)
         path = f"/{require_namespace(namespace)}/timestamp-management/fast-forward?currentTimestamp={timestamp:d}"
         self._ask_leader(namespace, transport.Request("POST", path, 204, transport.parse_nothing))
 
@@ -343,10 +346,8 @@ class TimeLock:
     def _require_listed(self, answers: list[transport.Answer]) -> None:
         for answer in answers:
             if answer.target and find_listed(self.servers, answer.target) is None:
-                raise Refusal(
-                    "timelock-clusters-differ",
-                    f"{answer.server.url} {answer.words}, which is not in the server list: {', '.join(self.urls)}.",
-                )
+                found = f"{answer.server.url} {answer.words}, which is not in the server list: {', '.join(self.urls)}."
+                raise Refusal("timelock-clusters-differ", found)
 
     def _below_quorum(self, answers: list[transport.Answer]) -> Refusal:
         found = f"Fewer than {self.quorum} of {len(self.servers)} TimeLock servers answer: {_words(answers)}."
@@ -368,8 +369,8 @@ class TimeLock:
         absent = len(listing) >= self.quorum and not any(namespace in names for names in listing)
         if any(answer.kind == transport.FAILED for answer in answers):
             if absent:
-                return Refusal("timelock-client-limit", f"{found} The namespace was not created.")
-            return Refusal("timelock-stuck", f"{found} The namespace seems to exist.")
+                return Refusal("timelock-client-limit", f"{found} The namespace was not created. {_AT_LIMIT}")
+            return Refusal("timelock-stuck", f"{found} The namespace seems to exist.", _STUCK_ADVICE)
         if any(answer.kind == transport.NOT_TIMELOCK and answer.status in (200, 204) for answer in answers):
             return Refusal("timelock-not-timelock", found)
         pings = [answer for answer in self._ask_who_leads(self._whole) if answer.kind == transport.ANSWERED]
@@ -381,7 +382,7 @@ class TimeLock:
         may_lead = {answer.server for answer in pings if answer.value is not False}
         silenced = [answer.kind == transport.NOT_LEADING for answer in answers if answer.server in may_lead]
         if absent and silenced and all(silenced):
-            return Refusal("timelock-client-limit", f"{found} The leader did not create the namespace.")
+            return Refusal("timelock-client-limit", f"{found} The leader did not create the namespace. {_AT_LIMIT}")
         found = f"{found} {' and '.join(leaders) or 'No server'} claims to be the leader."
         return Refusal("timelock-no-leader", found, SLOW_SERVER_REMEDY if any(map(has_timed_out, answers)) else None)
 

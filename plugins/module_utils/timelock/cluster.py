@@ -101,7 +101,7 @@ def fast_forward_past_timestamp(
     require_namespace(namespace)
     problem = out_of_range(timestamp)
     if problem:
-        raise Refusal("bound-out-of-range", problem)
+        raise Refusal("bound-out-of-range", f"TimeLock was not fast-forwarded, because {problem}")
     if check_mode:
         unknown = dict.fromkeys(("before", "fresh_timestamp", "taken"))
         return {"changed": True, "leader": inspect_cluster(timelock)["leader"], "asked": False, **unknown}
@@ -157,7 +157,7 @@ def sleep_for_rest_of_idle_period(earlier: ClusterSnapshot, seconds: float) -> N
     """
     passed = since(earlier["quiet_from"])
     if passed is None:
-        found = "The run cannot time the namespace's idle period: it began on another machine, or before a reboot."
+        found = "The check that no client uses the namespace began on another machine or before a reboot, so it failed."
         raise Refusal("timelock-not-quiet", found, "Nothing needs fixing: the next run checks again.")
     time.sleep(max(0.0, seconds - passed))
 

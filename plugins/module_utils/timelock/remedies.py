@@ -31,7 +31,7 @@ CLOSED_PORT_REMEDY = "Nothing listens there. Start TimeLock on those servers, or
 UNRESOLVED_NAME_REMEDY = "Correct the name in the server list, or make it resolve on the machine that queries TimeLock."
 NO_ROUTE_REMEDY = (
     "Check that those hosts are up at the listed addresses, and that no firewall drops the port. If only other hosts"
-    " may reach them, name one in timelock_via."
+    " may reach TimeLock, name one in timelock_via."
 )
 PROXY_REMEDY = "List the TimeLock servers by their own addresses, and not by that of a proxy or a login page."
 USE_HTTPS_REMEDY = "If the servers use TLS, list them with https. Otherwise check their port and their logs."
@@ -44,16 +44,20 @@ WRONG_PATH_REMEDY = (
     "Correct timelock_context_path, or the path in the server list. The port must not be the admin port."
 )
 CERTIFICATE_DATES_REMEDY = (
-    "Check the dates of the servers' certificates, and renew them. If they are valid, correct this machine's clock."
+    "Check the dates of the servers' certificates, and renew them. If they are valid, correct the controller's clock."
 )
 CERTIFICATE_NAME_REMEDY = (
     "List each server by a name that its certificate has, or give it a certificate for the listed name."
 )
 UNKNOWN_CA_REMEDY = "Set timelock_ca_path to the CA that signed the servers' certificates."
+WEAK_CERTIFICATE_REMEDY = (
+    "Give the servers new certificates, with SHA-256 and RSA keys of 2048 bits, also for their CA."
+)
 CLIENT_CERTIFICATE_REMEDY = "Set timelock_client_cert and timelock_client_key to a certificate that the servers trust."
 
 # The numbers are OpenSSL's X509_V_ERR_*.
 _REMEDY_BY_VERIFY_CODE = {
+    **dict.fromkeys((1, 66, 67, 68), WEAK_CERTIFICATE_REMEDY),
     **dict.fromkeys((9, 10), CERTIFICATE_DATES_REMEDY),
     **dict.fromkeys((62, 64), CERTIFICATE_NAME_REMEDY),
     **dict.fromkeys(UNTRUSTED_CHAIN_CODES, UNKNOWN_CA_REMEDY),

@@ -66,7 +66,8 @@ def parse_servers(urls: list) -> tuple[Server, ...]:
     ``timelock-clusters-differ`` for a server listed twice (it would count twice towards a quorum).
     """
     if not urls:
-        raise Refusal("inventory-empty", "No TimeLock server is listed.")
+        do = "Put the servers into the group timelock_servers, or their URLs into timelock_server_urls."
+        raise Refusal("inventory-empty", "No TimeLock server is listed.", do)
     servers = []
     for number, url in enumerate(urls, start=1):
         try:

@@ -135,16 +135,20 @@ def tls_context(
     Raises Refusal ``timelock-tls`` for files that are missing or cannot be used, among them a key under a
     passphrase: it would be asked for on the terminal of whoever runs Ansible.
     """
+    do = (
+        "Correct timelock_ca_path, timelock_client_cert or timelock_client_key. Each names a PEM file on the"
+        " controller. A key needs its certificate, and must have no passphrase."
+    )
     for option, path in (("ca_path", ca_path), ("client_cert", client_cert), ("client_key", client_key)):
         if path and not os.path.isfile(path):
-            raise Refusal("timelock-tls", f"The file {path} ({option}) is missing where the task runs.")
+            raise Refusal("timelock-tls", f"The file {path} ({option}) is missing where the task runs.", do)
     if client_key and not client_cert:
-        raise Refusal("timelock-tls", f"client_key {client_key} is given without client_cert.")
+        raise Refusal("timelock-tls", f"client_key {client_key} is given without client_cert.", do)
     files = [path for path in (ca_path, client_cert, client_key) if path]
     try:
         return _context(ca_path, client_cert, client_key, validate_certs, tuple(map(os.path.getmtime, files)))
     except OSError as error:
-        raise Refusal("timelock-tls", f"{', '.join(files)} cannot be used: {error.strerror or error}.") from error
+        raise Refusal("timelock-tls", f"{', '.join(files)} cannot be used: {error.strerror or error}.", do) from error
 
 
 @lru_cache(maxsize=1)

@@ -153,7 +153,8 @@ class CassandraConnection:
         hosts, route = self._kvs["hosts"], get_current_route()
         called = [(address, self.port, host) for host in hosts for address in route.resolve_host(host)]
         if not called:
-            nameless = Refusal("kvs-unreachable", f"No Cassandra host name can be resolved: {', '.join(hosts)}.")
+            do = "Make those names resolve on the controller, or set hosts in atlasdb_kvs_overrides."
+            nameless = Refusal("kvs-unreachable", f"No Cassandra host name can be resolved: {', '.join(hosts)}.", do)
             raise add_route_diagnosis(nameless, [(host, self.port) for host in hosts])
         by_address = [_EndPoint(route, address, port) for address, port, _name in called]
         by_name = [_Named(route, *one) for one in called]

@@ -247,9 +247,9 @@ class CassandraLogins:
             time.sleep(PAUSE_SECONDS)
             statements = needed()
             if statements and time.monotonic() > deadline:
-                raise Refusal(
-                    "fence-open", f"These statements of the fence had no effect on Cassandra: {'; '.join(statements)}."
-                )
+                found = f"These statements of the fence had no effect on Cassandra: {'; '.join(statements)}."
+                do = "Check that all Cassandra nodes are up, that their clocks agree, and that no tool resets logins."
+                raise Refusal("fence-open", found, do)
 
     def _trial(self, login: str) -> CassandraTrial:
         return CassandraTrial(self._kvs, login, cassandra_cluster.tables(self._connection, self._keyspace))
@@ -259,7 +259,8 @@ class CassandraLogins:
             return self._trial(login)
         except Refusal as refusal:
             found = f"The run cannot log in as {login} to test that the fence works: {refusal.found}"
-            raise Refusal("fence-open", found, "Check the password in the service's configuration.") from None
+            do = "Check the password in the service's configuration." if refusal.code == "kvs-denied" else refusal.do
+            raise Refusal("fence-open", found, do) from None
 
     def _require_kept_out(self, login: str) -> None:
         """Wait until ``login`` cannot log in. Since 4.0, nodes also cache that permission briefly."""
@@ -272,7 +273,9 @@ class CassandraLogins:
                     return
                 raise
             if time.monotonic() > deadline:
-                raise Refusal("fence-open", f"The run has disabled the login {login}, but Cassandra still accepts it.")
+                found = f"The run has disabled the login {login}, but Cassandra still accepts it."
+                do = "Stop any tool that enables it again. If there is none, lower Cassandra's roles_validity_in_ms."
+                raise Refusal("fence-open", found, do)
             time.sleep(PAUSE_SECONDS)
 
     def _wait_until_served(self, login: str) -> None:

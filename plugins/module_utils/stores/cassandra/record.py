@@ -122,11 +122,8 @@ class CassandraRecord:
         """Raises Refusal ``kvs-denied``, ``bound-absent``, and ``kvs-record-at-risk``."""
         missing = self.missing_rights()
         if missing:
-            raise Refusal(
-                "kvs-denied",
-                "The run's database login lacks the privileges to write the handover record.",
-                f"As a database administrator, run: {'; '.join(missing)}.",
-            )
+            found = "The run's database login lacks the privileges to write the handover record."
+            raise Refusal("kvs-denied", found, f"As a database administrator, run: {'; '.join(missing)}.")
         replication = cassandra_cluster.replication(self._connection, self._keyspace)
         if replication is None:
             raise Refusal("bound-absent", f"There is no keyspace {self._keyspace}.")
@@ -203,7 +200,8 @@ class CassandraRecord:
                 after = attempt(self._read())
                 if after is not None:
                     return after
-                problem = Refusal("operator-locked", "Another run keeps changing the service's handover record.")
+                do = "Wait until the other run has ended, and try again."
+                problem = Refusal("operator-locked", "Another run keeps changing the service's handover record.", do)
             except Refusal as refusal:
                 if refusal.code != "kvs-unreachable":
                     raise

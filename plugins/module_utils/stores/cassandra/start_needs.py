@@ -22,14 +22,14 @@ def check_keyspace_for_start(connection: CassandraConnection, keyspace: str, fac
     # The tables do not say which nodes are down, and AtlasDB does not count those.
     if len({row["schema_version"] for row in own + others} - {None}) > 1:
         found = "The Cassandra nodes have different schema versions, and a starting AtlasDB waits until they agree."
-        findings.append(Finding(WOULD_NOT_START, found, "Check that with nodetool describecluster.", NOTE))
+        do = "Before a run, check with nodetool describecluster that all reachable nodes have one schema version."
+        findings.append(Finding(WOULD_NOT_START, found, do, NOTE))
     copies = {name: str(settings[name]) for row in own + others if (name := row["data_center"]) in settings}
     for factor in sorted(factor for factor in factors if {*copies.values()} - {str(factor)}):
         listed = ", ".join(f"{number} in {name}" for name, number in sorted(copies.items()))
         found = f"The configuration has replicationFactor {factor}, but the keyspace {keyspace} has {listed}."
         # Later versions accept a second data centre that is being filled.
         kind = NOTE if str(factor) in copies.values() else REFUSAL
-        findings.append(
-            Finding(WOULD_NOT_START, found, "Correct replicationFactor in every node's configuration.", kind)
-        )
+        do = "Correct replicationFactor in every node's configuration. AtlasDB may not start unless it matches."
+        findings.append(Finding(WOULD_NOT_START, found, do, kind))
     return findings

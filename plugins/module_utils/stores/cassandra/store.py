@@ -39,6 +39,7 @@ from ..interface import (
     Store,
     Trial,
     Untried,
+    describe_state,
     unseen,
 )
 from ..record import HandoverRecord, RecordedRunState, RunLockHolder
@@ -204,7 +205,7 @@ class CassandraStore(Store):
             except Refusal as refusal:
                 raise unseen(refusal) if sent else refusal from None
             if time.monotonic() > deadline:
-                problem = problem or Refusal("bound-moved", f"The bound keeps changing: {state}.")
+                problem = problem or Refusal("bound-moved", f"The bound keeps changing. {describe_state(state)}")
                 raise unseen(problem) if sent else problem
             try:
                 if self._connection.compare_and_set(statement):

@@ -60,7 +60,8 @@ def check_same_cluster(connection: CassandraConnection, hosts: Sequence[str], po
         f"{NOT_CHECKED_PREFIX}whether Thrift on port {port} and CQL on port {connection.port} belong to the"
         f" same Cassandra cluster: {reason}."
     )
-    do = "If these hosts run several clusters, set port in atlasdb_kvs_overrides to the service's CQL port."
+    found += " If these hosts run only one cluster, no action is needed."
+    do = "If they run several clusters, set port in atlasdb_kvs_overrides to the service's CQL port."
     return [] if (connection.port, port) == (CQL_PORT, THRIFT_PORT) else [Finding("", found, do, UNCHECKED, ANY_RUN)]
 
 

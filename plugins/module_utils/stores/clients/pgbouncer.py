@@ -81,7 +81,8 @@ def _run_show_commands(kvs: Kvs, server: str, *lists: str) -> list[list[DictRow]
 
 def _build_no_client_list_refusal(server: str, reason: str, concerns: str = "") -> Refusal:
     found = f"The run cannot list the clients of the connection pooler at {server}: {reason}."
-    return Refusal("kvs-unreachable", found, concerns=concerns)
+    do = "Check that this pooler runs, that the controller reaches it, and that it is PgBouncer 1.18 or later."
+    return Refusal("kvs-unreachable", found, f"{do} Its setting so_reuseport must be off.", concerns)
 
 
 def _parse_connect_time(client: DictRow) -> datetime:

@@ -120,7 +120,8 @@ class PostgresConnection:
             raise Refusal("controller-requirements", found, "Run: pip install 'psycopg[binary]'.")
         for name in ("hosts", "user", "database"):
             if not kvs.get(name):
-                raise Refusal("config-invalid", f"The PostgreSQL connection setting kvs.{name} is missing.")
+                do = f"Set {name} in {_OVERRIDES}, or in the option kvs of your own task."
+                raise Refusal("config-invalid", f"The PostgreSQL connection setting kvs.{name} is missing.", do)
         self._kvs = kvs
         self._watched = (watched, record_schema)
         self.user = kvs["user"]
@@ -353,7 +354,7 @@ class PostgresConnection:
         found = f"{self.where} answers with an error: {reason} ({error.sqlstate}{source})."
         awaits_promotion = on_standby and isinstance(error, errors.FeatureNotSupported)
         if awaits_promotion or (error.sqlstate or "").startswith(_PASSING):
-            return Refusal("kvs-unreachable", found, "Fix that on the database server.")
+            return Refusal("kvs-unreachable", found, "That may be temporary. If not, fix it on the database server.")
         return Refusal(REJECTED, found, _FREE_SPACE if isinstance(error, errors.DiskFull) else None)
 
     def _told(self, reason: str) -> str:
@@ -386,6 +387,7 @@ class PostgresConnection:
             "kvs-lock-held",
             f"The run waited {LOCK_TIMEOUT_SECONDS} s for a database lock on {table} or the handover record in"
             f" {self.where}. It is blocked by {found}.",
+            None if holders else "Try again. If it recurs, have an administrator check pg_locks and pg_prepared_xacts.",
         )
 
 

@@ -195,10 +195,10 @@ def check_triggers(cursor: Cursor, oid: int | None) -> list[Finding]:
     names = ", ".join(name for (name,) in (event_triggers or []) + (table_triggers or []))
     if not names:
         return []
-    do = "A run or a rehearsal tests its statements before it stops a node."
-    if may_standby_replay_locks(cursor):
-        do += (
-            " To avoid blocking standbys, that test uses a copy of the table. It misses triggers that are on the"
-            " table or depend on its name: check that they allow ALTER TABLE and UPDATE."
-        )
+    do = "A run or a rehearsal tests its statements before it stops a node." + (
+        " To avoid blocking standbys, that test uses a copy of the timestamp table. It misses triggers that are on the"
+        " table or depend on its name: check that they allow ALTER TABLE and UPDATE."
+        if may_standby_replay_locks(cursor)
+        else " No action is needed."
+    )
     return [Finding("", f"The run's statements may fire {brief(names)}.", do, NOTE, ANY_RUN)]

@@ -169,21 +169,22 @@ def check_publications(cursor: Cursor, oid: int | None, is_empty: bool = False) 
     findings = []
     idle = [slot for slot in unprepared if not slots[slot]]
     if record_publications and idle:
-        found = f"{_RECORD_TABLE} is published, and {_describe_subscribers(idle)} is not connected."
+        found = f"The run's table {_RECORD_TABLE} is published, and {_describe_subscribers(idle)} is not connected."
         findings.append(Finding("", f"{found} It may have stopped because it lacks that table.", do, NOTE, THE_STORE))
     if table and table_publications and unprepared:
         found = (
             f"The publication {_join_publication_names(table_publications)} sends {table.name} to"
-            f" {_describe_subscribers(unprepared)}. A rollback gives that table both columns {LIVE} and {LEGACY},"
+            f" {_describe_subscribers(unprepared)}. A rollback would give that table both columns {LIVE} and {LEGACY},"
             " and replication stops if a subscriber lacks either."
         )
         findings.append(Finding(PUBLISHED_CODE, found, do, concerns=WAY_BACK))
     if record_publications and not record and not slots:
         found = (
             f"The publication {_join_publication_names(record_publications)} has no subscriber on this server, but"
-            " may have one on a standby."
+            f" may have one on a standby. Such a subscriber needs the table {_RECORD_TABLE}, which the run creates."
+            " If there is none, no action is needed."
         )
-        findings.append(Finding("", f"{found} Such a subscriber needs the table {_RECORD_TABLE}.", do, NOTE, ANY_RUN))
+        findings.append(Finding("", found, do, NOTE, ANY_RUN))
     return findings + (_report_missing_replica_identity(table) if table and table.needs_replica_identity else [])
 
 
@@ -192,7 +193,7 @@ def _report_missing_replica_identity(table: _PublishedTable) -> list[Finding]:
     if table.drop_column_lists_sql:
         do = f"Run: {'; '.join([*table.drop_column_lists_sql, table.replica_identity_sql])}."
         return [Finding(PUBLISHED_CODE, found, do, concerns=WAY_BACK)]
-    do = f"You need do nothing: a run that needs it executes {table.replica_identity_sql}."
+    do = f"No action is needed: a run that needs one executes {table.replica_identity_sql}."
     return [Finding("", found, do, NOTE, ANY_RUN)]
 
 

@@ -76,11 +76,8 @@ def missing_rights(cursor) -> list:
 def _require_rights(cursor) -> None:
     missing = missing_rights(cursor)
     if missing:
-        raise Refusal(
-            "kvs-denied",
-            "The run's database login lacks the privileges to write the handover record.",
-            f"As a database administrator, run: {'; '.join(missing)}.",
-        )
+        found = "The run's database login lacks the privileges to write the handover record."
+        raise Refusal("kvs-denied", found, f"As a database administrator, run: {'; '.join(missing)}.")
 
 
 def read(cursor, key: str, keep: bool = False) -> HandoverRecord | None:

@@ -94,11 +94,11 @@ def check_record_access(cursor: Cursor, oid: int | None) -> list[Finding]:
         do += " The next run that takes the service's lock tries that itself." if access.may_grant else ""
         findings.append(Finding("", found, do, NOTE, THE_STORE))
     if access.needs_owner:
-        found = f"{access.owner} cannot restore a dump of this database, because it does not own the schema {SCHEMA}."
+        found = f"The login {access.owner} cannot restore a dump of this database: it does not own the schema {SCHEMA}."
         do = f"As a database administrator, while no backup runs, run: {'; '.join(access.change_owner_sql)}."
         findings.append(Finding("", found, do, NOTE, THE_STORE))
     if not access.may_owner_make_schema:
         found = f"A run adds the schema {SCHEMA}, which {access.owner} may not create when it restores a dump."
         do = f"If that login restores dumps, run: GRANT CREATE ON DATABASE {access.database} TO {access.owner}."
         findings.append(Finding("", found, do, NOTE, ANY_RUN))
-    return findings
+    return [one.copy_with(found=f"{one.found} The run is not affected.") for one in findings]

@@ -62,8 +62,9 @@ def check_standby_lock_replay(cursor: Cursor, place: Place, name: str) -> list[F
     ((commit, delay),) = cursor.fetchall()
     how_long = "until it ends" if delay == _UNLIMITED_DELAY else f"for up to {delay}, and is then cancelled"
     found = (
-        f"The invalidation or a rollback locks the table {name}, also on the standby {names}. A long query on it"
-        f" there, such as pg_dump, delays replication {how_long} (if {_DELAY_SETTING} is the same as on the primary)."
+        f"The invalidation or a rollback locks the table {name}, also on the standby {names}. A long query on that"
+        f" table on the standby, such as pg_dump, then delays replication {how_long} (if {_DELAY_SETTING} is the same"
+        " as on the primary)."
     )
     if standbys.has_synchronous_commits and commit == "remote_apply":
         found += (
@@ -73,7 +74,7 @@ def check_standby_lock_replay(cursor: Cursor, place: Place, name: str) -> list[F
     elif standbys.has_synchronous_commits:
         found += " The run does not wait for that. Only sessions with synchronous_commit = remote_apply do."
     do = "Choose a time when no such query runs on the standby." + "".join(
-        f" A run takes the same lock for {statement}, in step 1 if the bound is live."
+        f" A run takes the same lock for {statement}, at its start if the store is active."
         for statement in postgres_publications.plan_replica_identity(cursor, place.oid)
     )
     return [Finding("", found, do, NOTE, BOUND_CHANGE)]

@@ -125,7 +125,7 @@ class ReplicationStatus:
             receiver.name for receiver in self.list_standby_states(self.position) if receiver.has_it is None
         )
         found = f"{NOT_CHECKED_PREFIX}whether a change of the bound reaches the standby {hidden}."
-        do = f"To let the run wait for that standby, run: GRANT pg_read_all_stats TO {self.login}."
+        do = f"The run continues. To let the run wait for that standby, run: GRANT pg_read_all_stats TO {self.login}."
         return [Finding("", found, do, UNCHECKED, ANY_RUN)] if hidden and self.position is not None else []
 
 

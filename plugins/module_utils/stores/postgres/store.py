@@ -35,6 +35,7 @@ from ..interface import (
     StartingClients,
     Store,
     Trial,
+    describe_state,
     unseen,
 )
 from ..record import HandoverRecord, RecordedRunState, RunLockHolder
@@ -284,7 +285,9 @@ class PostgresStore(Store):
             return Change(changed, before, after, self._standbys_that_have_it(confirmed=changed and not lost))
         if lost:
             raise Refusal("kvs-unreachable", f"{lost.found} The change was not made.", "Check that the database is up.")
-        raise Refusal("bound-moved", f"The run changed the bound, but then read back something else: {after}.")
+        raise Refusal(
+            "bound-moved", f"The run changed the bound, but read back something else. {describe_state(after)}"
+        )
 
     def _record_key(self, place) -> str:
         """The record's key. There is one per bound, so two services that share a bound share its lock."""
@@ -351,7 +354,7 @@ class PostgresStore(Store):
             found = (
                 f"The table {place.schema}.{self._table} was replaced during the run (oid {known}, now {place.oid})."
             )
-            raise Refusal("kvs-identity", found)
+            raise Refusal("kvs-identity", found, postgres_table.REPLACED_ADVICE)
 
     def _end_sessions(self, login: str, guard: Guard) -> list:
         """End the sessions of ``login`` until several checks find none: a new session takes a moment to appear."""
@@ -368,9 +371,8 @@ class PostgresStore(Store):
             ended += [session for session in found if session not in ended]
             quiet = 0 if found else quiet + 1
             if found and time.monotonic() > deadline:
-                raise Refusal(
-                    "fence-open", f"The fence could not end the sessions of {login}: {describe_sessions(found)}."
-                )
+                left = describe_sessions(found)
+                raise Refusal("fence-open", f"The fence could not end the sessions of {login}: {left}.")
             time.sleep(0.1)
         return ended
 

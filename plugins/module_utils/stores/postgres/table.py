@@ -30,6 +30,7 @@ LEGACY = "legacy_last_allocated"
 MIRROR_KEY = "closed_by_a_rollback_drop_no_column_read_its_comment"
 CLOSED_COMMENT = "atlasdb.timelock: a rollback has closed this store."
 """The foreign key of a closed table, and how the comment on its second column begins: see mirror.py. Since 1.0.0."""
+REPLACED_ADVICE = "Start no node. Find out who changed the table, and see 'The store was replaced' in the runbook."
 _PREFIX = re.compile(r"^([A-Za-z_][A-Za-z0-9_$]*)?\Z")
 
 
@@ -112,7 +113,7 @@ def choose(name: str, found: list, schemas: list | None, login: str) -> Place:
             " create an empty table in that first schema, and repeat timestamps from 10000."
         )
     elif kind != "r":
-        reason = f"{schema}.{name} is not a plain table."
+        reason = f"{schema}.{name} is not a plain table, but for example a view."
     others = tuple(row[0] for row in found if row[0] != schema)
     return Place(schema, oid, reason and _ambiguous("bound-ambiguous", reason), others)
 
@@ -127,7 +128,7 @@ def require_same(cursor, place: Place, name: str) -> None:
     now = cursor.fetchone()
     if now != (place.oid,):
         what = f"replaced (oid {place.oid}, now {now[0]})" if now else "dropped or renamed"
-        raise Refusal("kvs-identity", f"The table {place.schema}.{name} was {what} during the run.")
+        raise Refusal("kvs-identity", f"The table {place.schema}.{name} was {what} during the run.", REPLACED_ADVICE)
 
 
 def state(cursor, place: Place, name: str) -> StoreState:
@@ -173,10 +174,8 @@ def classify(table: str, columns: list, rows: list, is_marked: bool = False) -> 
         return _both(table, columns, rows, is_marked)
     if not kept:
         names = ", ".join(columns) or "none"
-        return _ambiguous(
-            "bound-renamed",
-            f"{table} has neither the column {LIVE} nor {LEGACY}, only: {names}. AtlasDB sees no bound.",
-        )
+        reason = f"{table} has neither the column {LIVE} nor {LEGACY}, only: {names}. AtlasDB sees no bound."
+        return _ambiguous("bound-renamed", reason)
     live = kept[0] == LIVE
     values = [row[columns.index(kept[0])] for row in rows]
     if len(values) > 1:

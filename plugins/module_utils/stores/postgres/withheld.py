@@ -34,9 +34,9 @@ _WITHHELD_SQLSTATES = ("42501", "42883", "42P01", "0A000", _WRONG_STATE_SQLSTATE
 """The SQLSTATEs for: no right, no such function, no such view, not supported, not in this state of the server."""
 
 _START_TIME_FALLBACK = "The run identifies the server by its start time instead, so do not restart it during the run"
-_STANDBY_FALLBACK = "The run still waits for synchronous standbys, but not for asynchronous ones"
-_SUBSCRIBER_FALLBACK = "If the database has a logical subscriber, prepare it as the manual's page on replication says"
-_SEARCH_PATH_FALLBACK = "The run uses the timestamp table only if no other schema has a table of that name"
+_STANDBY_FALLBACK = "The run still waits for synchronous standbys, but not for asynchronous ones: promote none of those"
+_SUBSCRIBER_FALLBACK = "If the database has a logical subscriber, prepare it first: see docs/replication.md"
+_SEARCH_PATH_FALLBACK = "No action is needed: the run refuses if it cannot identify the timestamp table"
 
 _OPTIONAL_CHECKS = {
     ("the database server's identity", _START_TIME_FALLBACK): {"pg_control_system()": SYSTEM_IDENTIFIER_SQL},
@@ -53,7 +53,7 @@ _OPTIONAL_CHECKS = {
         "pg_publication": "SELECT FROM pg_publication",
         "pg_publication_rel": "SELECT FROM pg_publication_rel",
     },
-    ("who has a lock on the timestamp table", "If a lock blocks the run, it restores the nodes"): {
+    ("who has a lock on the timestamp table", "No action is needed: a blocked run restores the nodes"): {
         "pg_locks": "SELECT FROM pg_locks LIMIT 1",
     },
     ("the service's search path", _SEARCH_PATH_FALLBACK): {
