@@ -52,7 +52,7 @@ def with_number(state: str, number: int) -> StoreState:
     problem = out_of_range(number)
     code = "bound-out-of-range" if problem else None
     kept = {"bound": number} if state == ACTIVE else {"backup": number}
-    return StoreState(state, code=code, reason=problem, **kept)
+    return StoreState(state, code=code, reason=problem and f"The store's bound {problem}", **kept)
 
 
 def parse_number(text: str, name: str) -> int:
