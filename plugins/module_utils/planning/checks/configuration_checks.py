@@ -64,15 +64,14 @@ def note_harmless_config_keys(service: ServiceFacts, _action_plan: ActionPlan) -
 
     Either atlasdb_config_harmless_keys names them, or they cannot matter.
     """
-    remarks = dict.fromkeys(
-        remark.rstrip(".") for node in service.readable_nodes for remark in node.config.get("remarks", [])
-    )
+    do = "The run does not use this setting. No action is needed, unless it is misspelt or the run cannot connect"
+    remarks = {f"{remark} {do}": None for node in service.readable_nodes for remark in node.config.get("remarks", [])}
     names_by_key = group_by_key(
         (key, node.name) for node in service.readable_nodes for key in node.config.get("harmless_keys", [])
     )
     harmless = [
         f"{key} in the configuration of {', '.join(names)} is ignored, because atlasdb_config_harmless_keys lists it. "
-        "It must not change the store or the namespace"
+        "No action is needed if that key changes neither the store nor the namespace"
         for key, names in names_by_key.items()
     ]
     return [build_note(text) for text in (*harmless, *remarks)]
@@ -261,7 +260,7 @@ def _refuse_unknown_namespace(
         f"with the namespace {now}."
     )
     do = _choose_namespace_advice(do, others, record)
-    return [Refusal("config-other-timelock", f"{found}, but the service's record has the namespace {now}.", do)]
+    return [Refusal("config-other-timelock", f"{found}, but the service's recorded namespace is {now}.", do)]
 
 
 def _choose_namespace_advice(do: str, nodes: Sequence[Node], record: StoredRunHistory) -> str:
@@ -275,6 +274,6 @@ def _choose_namespace_advice(do: str, nodes: Sequence[Node], record: StoredRunHi
 
 
 _FIND_NAMESPACE_ADVICE = (
-    "Stop it now, and change no file yet. A later run than the handover record knows may have renamed the service. "
-    "Find the current namespace in the reports of the last runs, and give the node that one."
+    "Stop it now, and change no file yet. A run that the store has no record of may have renamed the service. "
+    "Find the current namespace in the reports of the last runs, and give the node a file with that namespace."
 )

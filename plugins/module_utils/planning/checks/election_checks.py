@@ -125,7 +125,9 @@ def check_restore_has_one_election(service: ServiceFacts, action_plan: ActionPla
         code = _WORKLOAD_CODE if has_workload else SECOND_SERVICE_CODE
         return [Refusal(code, reason, scale or _STOP_ADVICE, ELECTION)]
     held = f" If the migration fails, {', '.join(left_out)} stays held." if left_out else ""
-    return [build_note(f"{reason}{held} Timestamps may have gone back already: {_SEE_RUNBOOK.rstrip('.')}")]
+    return [
+        build_note(f"{reason}{held} The run goes on. Timestamps may have gone back already: {_SEE_RUNBOOK.rstrip('.')}")
+    ]
 
 
 def _advise_scaling(nodes: Sequence[Node]) -> str | None:
@@ -167,4 +169,5 @@ def _check_autoscalers(service: ServiceFacts, voters: Sequence[Voter]) -> Findin
 def _note_doubt(voters: Sequence[Voter]) -> Findings:
     """Return a note if the blocks that were read leave a doubt. The plan names a node that was not read elsewhere."""
     doubt = judge_election([voter for voter in voters if voter.block != LeaderBlock()]).doubt.rstrip(".")
-    return [build_unchecked_note(f"whether one election covers all embedded nodes. {doubt}")] if doubt else []
+    do = "Check that all nodes list the same leaders, with a quorumSize above half of them"
+    return [build_unchecked_note(f"whether one election covers all embedded nodes. {doubt}. {do}")] if doubt else []

@@ -220,8 +220,9 @@ def _from_the_nodes(service: ServiceFacts, new: str) -> list:
 def _untried(service: ServiceFacts, new: str) -> list[Finding]:
     """Notes on the nodes that could not try the ``new`` login."""
     trials = {node.name: node.facts.get("login_tried") for node in service.nodes}
+    do = "Test that login from the node yourself"
     return [
-        build_unchecked_note(f"whether {name} can log in to the database as {new}: {'; '.join(tried['untried'])}")
+        build_unchecked_note(f"whether {name} can log in to the database as {new}: {'; '.join(tried['untried'])}. {do}")
         for name, tried in trials.items()
         if tried and tried["untried"] and not tried["sessions"]
     ]
@@ -269,13 +270,14 @@ def _announced(service: ServiceFacts, look: LoginFenceSnapshot) -> list[Finding]
         f" {look['old']}, give it another login first"
     )
     cut_off = f"the fence will also lock out these sessions, which belong to no node: {describe_sessions(others)}"
+    cut_off += ". Stop any AtlasDB client among them, and give other programs another login first"
     return [build_note(found), *_untried(service, look["new"]), *([build_note(cut_off)] if others else [])]
 
 
 def _weakened(look: LoginFenceSnapshot, fence: FenceOldAndNewLogins | None) -> list[Finding]:
     """A note if the fence has weakened since the handover, or cannot be checked."""
     if fence and look.get("refusal"):
-        reason = look["refusal"].found
+        reason = f"{look['refusal'].found} Check that login in the database yourself"
         return [build_note(f"the run cannot check whether the old login {fence['old']} is still disabled: {reason}")]
     if not fence or not look.get("state") or look["state"]["shut_out"]:
         return []

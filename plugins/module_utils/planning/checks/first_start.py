@@ -78,5 +78,6 @@ def check_regenerated_configs(service: ServiceFacts, _action_plan: ActionPlan) -
         for problem in node.anew["problems"]
     ]
     if names := ", ".join(node.name for node in find_nodes_to_reconfigure(service)):
-        found.append(build_note(f"{names}: on TimeLock, but not serving. The run rewrites the file from the inventory"))
+        do = "The run rewrites the file from the inventory, and restarts the node. No action is needed"
+        found.append(build_note(f"{names}: configured for TimeLock, but not serving. {do}"))
     return found

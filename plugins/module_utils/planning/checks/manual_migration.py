@@ -19,6 +19,7 @@ from ..action_plan import ActionPlan
 from ..facts import Findings, ServiceFacts
 from ..service_state import MISPLACED_BACKUP_CODE, REPAIR_BACKUP, REPAIR_HANDOVER
 
+CONFIRM_ADVICE = "set timelock_accept_unproven to a sentence that says what you checked."
 RUN_REPAIR_ADVICE = (
     "Start nothing. If no client ever ran on TimeLock, a repair can finish the migration: see 'A service was migrated "
     "by hand' in the runbook."
@@ -57,7 +58,7 @@ def refuse_nodes_never_seen_running(service: ServiceFacts, names: list[str]) -> 
     if not names:
         return []
     found = f"No run has seen {', '.join(names)} running, so this run cannot prove that the service has stopped there."
-    do = "Check that no process of the service is left on any host, and confirm this in timelock_accept_unproven."
+    do = f"Check that no process of the service is left on any host. Then {CONFIRM_ADVICE}"
     return [service.request.refuse_unless_accepted(Refusal("proof-missing", found, do))]
 
 

@@ -61,8 +61,8 @@ def check_nodes_ready(service: ServiceFacts, action_plan: ActionPlan, store_ok: 
 
 def refuse_broken_node(name: str) -> Refusal:
     """Return why a migration does not start a node that was confirmed to be down before it began."""
-    do = "Repair the node and migrate the service again, or remove the node from the inventory."
-    return Refusal(UNHEALTHY_CODE, f"{name} is confirmed to be down, so it stays held.", do)
+    do = "Once the others are migrated, repair the node and migrate again, or remove the node from the inventory."
+    return Refusal(UNHEALTHY_CODE, f"{name} is confirmed to be down (timelock_confirmed_down), so it stays held.", do)
 
 
 def _check_restart_is_safe(node: Node, action_plan: ActionPlan) -> list[Refusal]:
@@ -267,7 +267,7 @@ def note_nodes_not_to_be_started(action_plan: ActionPlan) -> list[Finding]:
     outcome = (
         "The run cannot prove that this node has stopped, so it restores the other nodes"
         if action_plan.only_back
-        else "The run continues without this node"
+        else "The run continues without this node, and starts the others only if that is safe. Let the run end"
     )
     return [
         build_note(f"{reason.found} {outcome}. {reason.do.rstrip('.')}") for reason in action_plan.left_out.values()
@@ -283,8 +283,9 @@ def note_held_nodes_with_old_config(service: ServiceFacts, _action_plan: ActionP
     names = [node.name for node in held if not node.probe["hold_intact"] and node.probe["hold_undone"]]
     if not names:
         return []
-    found = f"{', '.join(names)} is marked as held, but has its previous file again, so it can start. The next run"
-    return [build_note(f"{found} holds it again, and stops it if it runs")]
+    found = f"{', '.join(names)} is marked as held, but has its previous file again, so it can start."
+    do = "Do not start it. Resume or abort the unfinished run now: that holds it again, and stops it if it runs"
+    return [build_note(f"{found} {do}")]
 
 
 def note_held_but_running(service: ServiceFacts) -> list[Finding]:
@@ -294,7 +295,7 @@ def note_held_but_running(service: ServiceFacts) -> list[Finding]:
         if node.mode != HELD or not node.running or not node.probe["hold_intact"]:
             continue
         pids = " ".join(str(process["pid"]) for process in node.probe["process"].get("pids", []))
-        outcome = "the node cannot start again once that process ends"
+        outcome = "the node cannot start again once that process ends. Stop it only if another message says so"
         if node.process.suspended:
             outcome = f"it is suspended. To end it, run kill -CONT {pids}, or kill -KILL {pids}"
         notes.append(build_note(f"{node.name} is held, but its process {pids} still runs: {outcome}"))

@@ -16,6 +16,8 @@ from ...stores.record import FlatHandoverRecord
 from ..service_record import StoredRunHistory
 from ..store_snapshot import StoreSnapshot
 
+_SOURCE_WORDS = {PUNCH_TABLE: "table _punch, where clients record their timestamps,"}
+
 
 def issued(
     backup: int | None, corroboration: Sequence[IssuedTimestampEvidence], record: FlatHandoverRecord | None
@@ -62,9 +64,9 @@ def witness_above(
         by_clock, known = one["source"] == PUNCH_TABLE and fresh is not None, int(one["number"])
         if known > number and not (by_clock and known < fresh):
             more = f" and TimeLock's fresh timestamp {fresh}" if by_clock else ""
-            return Refusal(
-                "bound-contradicted", f"The {one['source']} has the timestamp {known}, above the bound {number}{more}."
-            )
+            where = _SOURCE_WORDS.get(one["source"], one["source"])
+            found = f"The {where} has the timestamp {known}, above the bound {number}{more}."
+            return Refusal("bound-contradicted", found)
     return None
 
 
@@ -120,10 +122,8 @@ def behind(
         reached = max(fresh, backup + 1) if repairing else fresh
         for source in state["corroboration"]:
             if reached <= int(source["number"]):
-                found = (
-                    f"The {source['source']} has the timestamp {source['number']}, but TimeLock's fresh timestamp is "
-                    f"only {fresh}."
-                )
+                where, known = _SOURCE_WORDS.get(source["source"], source["source"]), source["number"]
+                found = f"The {where} has the timestamp {known}, but TimeLock's fresh timestamp is only {fresh}."
                 return Refusal("timelock-behind-backup", found)
     before = int(((record or {}).get("numbers") or {}).get("fresh", 0))
     if reached <= before and state["state"] != ACTIVE:

@@ -27,7 +27,7 @@ from ..grouping import group_by_key
 from ..nodes import Node
 
 _SKIP_CHECK_ADVICE = (
-    "If the service connects through a proxy, or a hook opens the route, skip this check with timelock_reach_unchecked."
+    "If the service connects through a proxy, or a hook opens the route, set timelock_reach_unchecked to that reason."
 )
 
 
@@ -44,7 +44,7 @@ def check_nodes_reach_timelock(service: ServiceFacts, action_plan: ActionPlan) -
 def _add_node_names_to_finding(finding: Finding, nodes: str) -> Finding:
     """Return a ``finding`` of the TimeLock connection test, reworded to name the ``nodes`` that it concerns."""
     if finding.kind is UNCHECKED:
-        return build_unchecked_note(f"on {nodes}, {finding.found}", NODE_REACH)
+        return build_unchecked_note(f"on {nodes}, {finding.found}. Test it yourself before the run", NODE_REACH)
     if finding.is_refusal:
         do = f"{finding.do} {_SKIP_CHECK_ADVICE}" if finding.code == ROUTE_FINDING_CODE else finding.do
         return Refusal(finding.code, f"{nodes} would not start: {finding.found}.", do, NAMED_NODE)
@@ -64,7 +64,7 @@ def _collect_node_findings(node: Node, service: ServiceFacts) -> list[Finding]:
     of_servers = _summarize_server_failures(reach["servers"], service.timelock.silent)
     if not reach["detours"]:
         return of_tls_stores + of_servers
-    detour = f"the service's own route to TimeLock, which uses {', '.join(reach['detours'])}. Test it yourself"
+    detour = f"the service's own route to TimeLock, which uses {', '.join(reach['detours'])}"
     return [*of_tls_stores, *map(Finding.as_note, of_servers), Finding("", detour, kind=UNCHECKED)]
 
 

@@ -19,6 +19,7 @@ from ..procedure import get_procedure
 from ..service_state import ServiceState
 from .configuration_checks import COPY_PEER_CONFIG_ADVICE
 
+OLDER_STORE_ADVICE = "Nodes on TimeLock can keep running. See 'Somebody restored a backup' in the runbook"
 _UNFINISHED_RUN_REFUSALS = {
     MIGRATE: ("rename-not-migrated", "A migration of {} began", "Finish that migration first, or abort it."),
     ROLL_BACK: ("reverse-unfinished", "The rollback of {} to its embedded timestamps began", None),
@@ -97,7 +98,7 @@ def check_store_matches_earlier_runs(service: ServiceFacts, action_plan: ActionP
     if refusal and reason:
         return [*findings, build_accepted_risk_note(reason, refusal.found)]
     if refusal and service.is_fully_on_timelock:
-        return [*findings, build_note(refusal.found)]
+        return [*findings, build_note(f"{refusal.found} {OLDER_STORE_ADVICE}")]
     is_repeat = refusal and refusal.code in [finding.code for finding in findings]
     return [*findings, refusal] if refusal and not is_repeat else [*findings]
 
@@ -126,8 +127,10 @@ def check_no_orphaned_holds(service: ServiceFacts) -> list[Refusal]:
     return refusals
 
 
-_RELEASE_ADVICE = "Let a run release the hold. That restores the workload's file and replicas."
-_FINISH_SERVER_LIST_ADVICE = "Finish that change of the server list. It gives the node the new list, and starts it."
+_RELEASE_ADVICE = "Use abort to release the hold. That restores the workload's file and replicas."
+_FINISH_SERVER_LIST_ADVICE = (
+    "That run changed the TimeLock servers. Finish that change of the server list: that also starts the node."
+)
 
 
 def _check_store_identity(service: ServiceFacts) -> Refusal | None:
@@ -155,4 +158,4 @@ def check_no_node_epoch_above_record(service: ServiceFacts) -> Refusal | None:
         f"The store has lost writes, or is an older copy: a run with epoch {max(obeyed.values())} has worked on"
         f" {', '.join(ahead)}, but the store has recorded no run{f' after epoch {on_record}' if on_record else ''}."
     )
-    return Refusal("kvs-identity", found)
+    return Refusal("kvs-identity", f"{found} The epoch counts a service's runs.")

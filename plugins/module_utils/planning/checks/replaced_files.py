@@ -40,7 +40,9 @@ def find_reverted_workloads(service: ServiceFacts) -> list[Refusal]:
 
 def note_config_fix_without_outage(action_plan: ActionPlan) -> list[Finding]:
     """Return a note on the workloads that get their TimeLock configuration back without being stopped."""
-    message = "a run restores the file for TimeLock, and deletes only the pods that have the old file"
+    message = (
+        "a run restores the file for TimeLock, and deletes only the pods that have the old file. Fix the chart too"
+    )
     return [build_note(f"{', '.join(action_plan.in_place)}: {message}")] if action_plan.in_place else []
 
 

@@ -42,6 +42,10 @@ _ADDRESS_ADVICE = (
     "Correct the database's address in the node's configuration file, or make that address reachable from the node. If"
     " the route opens only later, give the reason in timelock_reach_unchecked."
 )
+_OTHER_DATABASE_ADVICE = (
+    "If the service's data is at that address, set hosts, port and database in atlasdb_kvs_overrides to it. If not,"
+    " correct the address in the node's configuration file."
+)
 _REJECTED_PASSWORD = re.compile("password authentication failed for user|password are incorrect")
 """The words of PostgreSQL and Cassandra themselves. A pooler may reject any password of a disabled login."""
 
@@ -109,7 +113,7 @@ def _judge_login(service: ServiceFacts, node: Node, trial: StartTrial, do: str) 
         if not all(is_other_database(session, service.store.get("identity", {})) for session in tried["sessions"]):
             return None
         found = f"The configuration leads to another database (at {tried['sessions'][0]['at']}) than the plan has read."
-        return Finding(WOULD_NOT_START, found, "Correct the database's address there, or in atlasdb_kvs_overrides.")
+        return Finding(WOULD_NOT_START, found, _OTHER_DATABASE_ADVICE)
     denied, reasons = tried["denied"], "; ".join((*tried["denied"], *tried["untried"]))
     # A hook may open the route before the start.
     is_sure = set(tried["untried"]) == set(() if node.facts.get("has_stop_hook") else tried["unreached"])
@@ -133,9 +137,8 @@ def is_other_database(session: Mapping[str, object], identity: Mapping[str, obje
 
 def _name_nodes(obstacle: Finding, nodes: str) -> Finding:
     if obstacle.kind is UNCHECKED:
-        return build_unchecked_note(
-            f"whether {nodes} can log in to the database after a restart. {obstacle.found.rstrip('.')}"
-        )
+        found = f"whether {nodes} can log in to the database after a restart. {obstacle.found.rstrip('.')}"
+        return build_unchecked_note(f"{found}. Test the service's login yourself before the run")
     if obstacle.is_refusal:
         return Refusal(obstacle.code, f"{nodes} would not start again. {obstacle.found}", obstacle.do, NAMED_NODE)
     return build_note(f"{nodes} may not start again. {obstacle.found} {obstacle.do}".rstrip("."))

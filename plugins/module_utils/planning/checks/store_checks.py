@@ -18,7 +18,7 @@ from ..store_snapshot import list_replication_findings
 from .closed_store import check_closure_is_from_rollback, is_closed_mid_rollback, note_closed_store
 from .manual_migration import get_requested_repair
 from .numbers import contradiction
-from .record_checks import check_no_other_unfinished_run
+from .record_checks import OLDER_STORE_ADVICE, check_no_other_unfinished_run
 
 
 def check_store_was_read(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
@@ -55,7 +55,8 @@ _MOVE_BACKUP_ADVICE = (
 
 def note_never_ran_embedded(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
     """Return a note if the service has used TimeLock from its first start, so that its store never had a bound."""
-    return [build_note("it began on TimeLock, so its store has no bound")] if service.never_ran_embedded else []
+    found = "the service began on TimeLock, so its store has no bound. No action is needed"
+    return [build_note(found)] if service.never_ran_embedded else []
 
 
 def check_not_rolled_back_by_hand(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
@@ -133,10 +134,13 @@ def check_replication(service: ServiceFacts, action_plan: ActionPlan) -> Finding
         if concerned and finding.is_refusal and not deferred:
             findings.append(Refusal(finding.code, finding.found, finding.do))
         elif concerned or finding.concerns == THE_STORE:
-            before = "fix this first: a failed start triggers a rollback. " if procedure.starts_embedded else ""
+            before = _ROLLBACK_WARNING if procedure.starts_embedded else ""
             text = printable(f"{before if of_rollback else ''}{finding.found} {finding.do}")
             findings.append(Finding("", text, kind=NOTE if finding.is_refusal else finding.kind))
     return findings
+
+
+_ROLLBACK_WARNING = "the run is not refused, but fix this first: if the start on TimeLock fails, the run rolls back. "
 
 
 def list_rollback_prerequisites(service: ServiceFacts) -> list[str]:
@@ -164,7 +168,7 @@ def check_no_timestamp_above_bound(service: ServiceFacts, _action_plan: ActionPl
     if refusal.code == "bound-below-record" and (
         service.is_fully_on_timelock or service.state is ServiceState.RENAMING
     ):
-        return [build_note(f"{refusal.found} The store was reset to an older state, but its nodes use TimeLock.")]
+        return [build_note(f"{refusal.found} The store was reset to an older state. {OLDER_STORE_ADVICE}")]
     return [refusal]
 
 

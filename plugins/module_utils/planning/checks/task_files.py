@@ -60,18 +60,16 @@ def check_no_task_file_missing(plan: ServicePlan, nodes: Sequence[FleetNode], is
         return plan
     if lacking := _find_missing_task_files(nodes, record):
         named = (f"{option} ({abbreviate_names(sorted({*paths.values()}))})" for option, paths in lacking.items())
-        found = f"unfinished run had task files that this one lacks: {'; '.join(named)}"
+        found = f"unfinished run had task files that this run lacks: {'; '.join(named)}"
         options = [_format_extra_var(option, paths, nodes) for option, paths in lacking.items()]
         added = f", or add{''.join(options)}" if all(options) else ""
     elif fault := _find_failing_hook_task(nodes, record):
-        found, added = (
-            f"unfinished run had a hook that would fail in this one: {fault}",
-            ", or pass them with -e",
-        )
+        found, added = f"unfinished run had a hook that would fail in this run: {fault}", ", or pass them with -e"
     else:
         return plan
     if not is_resume_or_abort:
-        return plan.copy_with_notes([*plan.notes_as_findings, build_note(printable(f"its {found}"))])
+        do = f"This run is not refused. If you need those tasks, give it the variables of the unfinished run{added}"
+        return plan.copy_with_notes([*plan.notes_as_findings, build_note(printable(f"its {found}. {do}"))])
     without = " ".join(
         f"-e {option}=" for option in lacking or sorted({*_get_recorded_files(record)} - {_CLEANUP_OPTION})
     )

@@ -10,13 +10,13 @@ from ...findings import build_note
 from ...refusal import Refusal
 from ..action_plan import RUN_ACTIONS, ActionPlan
 from ..facts import Findings, ServiceFacts
+from .manual_migration import CONFIRM_ADVICE
 
 _ALLOW_POD_READ_ADVICE = (
-    "Give the login the right to create pods/exec, and check that the image has cat. Or compare the pod's file with "
-    "the template yourself, and confirm in timelock_accept_unproven that they have the same store, namespace and "
-    "timestamp source."
+    "Give the login the right to create pods/exec, and check that the image has cat. Or check yourself that the "
+    f"pod's file and the template have the same store, namespace and timestamp source, and {CONFIRM_ADVICE}"
 )
-_OVERRIDE_ADVICE = "Give the real value in atlasdb_kvs_overrides."
+_OVERRIDE_ADVICE = "Give the value from the pod's file in atlasdb_kvs_overrides."
 _TEMPLATE_ADVICE = (
     "Write the real value into the template, or ${NAME} for a variable of the container, and deploy that. If the pod is"
     " older than the template, use kubectl rollout restart, and delete no pod. If this is the wrong template, name"
@@ -56,5 +56,5 @@ def check_pods_match_templates(service: ServiceFacts, action_plan: ActionPlan) -
                 )
             )
         else:
-            findings.append(build_note(f"{made}. The run changes that template"))
+            findings.append(build_note(f"{made}. The run changes that template. No action is needed"))
     return findings

@@ -105,6 +105,7 @@ def note_unresponsive_servers(service: ServiceFacts) -> list[Finding]:
         return []
     verb = "does" if len(silent) == 1 else "do"
     errors = "; ".join(f"{url} {error}" for url, error in silent.items())
+    errors += ". A run needs only a majority of the servers. Check these addresses, and that the servers there run"
     return [build_note(f"TimeLock: {len(silent)} of {len(listed)} servers {verb} not answer: {errors}", WHOLE_FLEET)]
 
 

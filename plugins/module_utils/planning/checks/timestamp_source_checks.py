@@ -21,7 +21,7 @@ from ..nodes import EMBEDDED_MODES, TIMELOCK, Node
 from ..service_state import ServiceState
 from .closed_store import find_unrecorded_invalidation, is_closed_mid_rollback, was_timelock_blocked_since_rollback
 from .configuration_checks import is_on_another_timelock
-from .manual_migration import refuse_nodes_never_seen_running
+from .manual_migration import CONFIRM_ADVICE, refuse_nodes_never_seen_running
 from .record_checks import check_no_node_epoch_above_record
 
 
@@ -90,8 +90,8 @@ _SELF_MIGRATION_NOTE = (
     "none with its old configuration. resume.yml finishes the migration."
 )
 _STOP_OLD_NODE_ADVICE = (
-    "Stop it now, and check that its process is gone. Then confirm this in timelock_accept_unproven: see 'Nodes use "
-    "both sources' in the runbook."
+    f"Stop it now, and check that its process is gone. Then {CONFIRM_ADVICE} See 'Nodes use both sources' in the "
+    "runbook."
 )
 
 
@@ -249,11 +249,11 @@ _CLOSED_STORE_ADVICE = (
 )
 _LOST_INVALIDATION_ADVICE = (
     "Start nothing. The store still has the final bound, so no client has used it since the migration. Check on every "
-    "host that only nodes on TimeLock run. Then confirm this in timelock_accept_unproven."
+    f"host that only nodes on TimeLock run. Then {CONFIRM_ADVICE}"
 )
 _STOP_UNTIL_INVALIDATED_ADVICE = (
-    "Stop it now: it may still issue embedded timestamps. Start it, with its current file, only after the store is "
-    "invalidated again."
+    "Stop it now: it may still issue embedded timestamps. The store has become active again: follow 'Somebody restored "
+    "a backup' in the runbook. Start the node, with its current file, only after the store is invalidated again."
 )
 _RESTORE_CONFIG_ADVICE = (
     "Do not restart these nodes with this configuration: they would use TimeLock while the store is active. Give each "
@@ -296,7 +296,7 @@ def note_config_rewritten_at_start(service: ServiceFacts) -> list[Finding]:
 
     It is no refusal, since only a start shows that it is mended.
     """
-    do = "make the start keep the file or write the new configuration, or it will undo the run's change"
+    do = "make the start script or unit keep the file or write the new configuration, or it will undo the run's change"
     return [build_note(f"{found}: {do}") for found, _alarms in _list_rewritten_files(service)]
 
 
@@ -338,7 +338,7 @@ def _refuse_reverted_nodes(nodes: Iterable[Node], do: str | None = None) -> list
             "config-drifted",
             f"{node.name} was switched to TimeLock by run {node.switched['run_id']}, but has an embedded configuration "
             f"({node.mode}) again.",
-            do,
+            do or _REVERTED_ADVICE,
         )
         for node in nodes
         if node.was_switched_back
@@ -352,6 +352,10 @@ def _refuse_embedded_on_restored_store(service: ServiceFacts) -> list[Refusal]:
     return _refuse_reverted_nodes([node for node in service.readable_nodes if node.runs_old], _RESTORED_BACKUP_ADVICE)
 
 
+_REVERTED_ADVICE = (
+    "Stop the node if it runs. Find what changed its configuration, and keep it from doing so again. Then migrate the "
+    "service again: that run gives the node its file for TimeLock, and starts it."
+)
 _RESTORED_BACKUP_ADVICE = (
     "Stop it now: the store is an older copy, and its bound may be below TimeLock's timestamps. See 'Somebody restored "
     "a backup' in the runbook."
@@ -378,5 +382,6 @@ def _refuse_mixed_timestamp_sources(service: ServiceFacts, has_left_store: bool)
     if len(set(new.values())) > 1:
         found = ", ".join(f"{name} runs with the namespace {namespace}" for name, namespace in new.items())
         do = "Stop these nodes now: the two namespaces issue the same timestamps. Find what restored an old file."
+        do += " See 'Timestamps went back' in the runbook."
         refusals.append(Refusal("config-drifted", f"{found}.", do))
     return refusals

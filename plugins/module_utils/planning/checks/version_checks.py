@@ -98,7 +98,8 @@ def check_client_server_compatible(service: ServiceFacts, action_plan: ActionPla
     if not unmet:
         unknown = server.is_packaged and server.numbers < _FIRST_SAFE_PACKAGE
         race = f"whether TimeLock {version} is built from AtlasDB {_format_version(ISSUES_ONCE)} or later"
-        return [build_unchecked_note(f"{race}. Older ones can issue a timestamp twice")] if unknown else []
+        do = f"Ask its supplier, or upgrade TimeLock to {PACKAGED}{_format_version(_FIRST_SAFE_PACKAGE)} or later"
+        return [build_unchecked_note(f"{race}. Older ones can issue a timestamp twice. {do}")] if unknown else []
     wanted = f"{PACKAGED if server.is_packaged else ''}{_format_version(max(unmet)[0])}"
     intro = f"The client of {service.name} is AtlasDB {_format_version(client)}"
     if any(sure for _oldest, sure in unmet):

@@ -21,6 +21,7 @@ from ..action_plan import RUN_ACTIONS, ActionPlan
 from ..facts import Findings, ServiceFacts
 from ..nodes import EMBEDDED_MODES, Node
 from ..store_snapshot import PunchedTimestamp
+from .manual_migration import CONFIRM_ADVICE
 
 IDLE_PUNCH_MIN_VERSION = (0, 158, 6)
 """The first AtlasDB version whose client writes punches even while it is idle (release notes)."""
@@ -38,11 +39,10 @@ def check_nodes_write_to_store(service: ServiceFacts, action_plan: ActionPlan) -
         return []
     silent = _list_nodes_missing_punches(service)
     if not silent:
-        question, reason = (
-            "whether the service really uses the database that the run has read",
-            explain_why_no_write_was_seen(service),
-        )
-        return [build_unchecked_note(f"{question}. {reason}", STORE_USE)] if reason else []
+        question = "whether the service really uses the database that the run has read"
+        reason = explain_why_no_write_was_seen(service)
+        do = "Check yourself that atlasdb_config_path and any atlasdb_kvs_overrides match the service"
+        return [build_unchecked_note(f"{question}. {reason} {do}", STORE_USE)] if reason else []
     identity, version = service.store["identity"], service.config["version"]
     table = f"{identity.get('schema') or identity.get('keyspace')}.{identity['table']}"
     snapshot = service.store["punches"]
@@ -56,7 +56,7 @@ def check_nodes_write_to_store(service: ServiceFacts, action_plan: ActionPlan) -
 
 _FIND_TABLE_ADVICE = (
     "Find the right database and table in the service's configuration and log, and set them in atlasdb_kvs_overrides. "
-    "If you are sure that this table is right, confirm it in timelock_accept_unproven. The run cannot check that."
+    f"The run cannot check the table. If you are sure that it is already right, {CONFIRM_ADVICE}"
 )
 
 
@@ -200,7 +200,8 @@ def check_timestamps_rose(service: ServiceFacts, _action_plan: ActionPlan) -> Fi
         messages += moved
     if messages:
         return [Refusal("timestamps-went-back", " ".join(messages))]
-    return [build_note(f"run {run['run_id']} used another timestamp table: {run['table']}") for run in elsewhere]
+    do = "Check which table the service uses. If this run reads the wrong one, correct atlasdb_kvs_overrides"
+    return [build_note(f"run {run['run_id']} used another timestamp table: {run['table']}. {do}") for run in elsewhere]
 
 
 def _find_current_timestamp_regression(service: ServiceFacts) -> tuple[PunchedTimestamp, PunchedTimestamp] | None:
@@ -293,14 +294,15 @@ def note_timestamp_history(service: ServiceFacts, _action_plan: ActionPlan) -> F
         return []
     punches = sorted(snapshot["punches"], key=itemgetter("timestamp"))
     if snapshot["unread"] or len(punches) < 2:
-        reason = snapshot["unread"] or "The table _punch has too few timestamps."
+        reason = snapshot["unread"] or "Clients have recorded too few timestamps in the table _punch."
+        reason += " If you suspect a fault, see 'Timestamps went back' in the runbook. Otherwise no action is needed"
         return [build_unchecked_note(f"whether timestamps only rose in the last {snapshot['hours']} hours. {reason}")]
     first, last = punches[0], punches[-1]
     return [
         build_note(
             f"timestamps only rose, from {first['timestamp']} at {_format_utc(first['at'])} to {last['timestamp']} at "
             f"{_format_utc(last['at'])}. The check compared {len(punches)} timestamps that clients have recorded in "
-            "the table _punch"
+            "the table _punch. No action is needed"
         )
     ]
 

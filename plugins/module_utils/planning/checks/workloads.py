@@ -19,12 +19,13 @@ from ..facts import Findings, ServiceFacts
 from ..nodes import TIMELOCK, Node
 from ..store_snapshot import is_login_fence_requested, will_fence_old_login
 from .client_migration import AUTOMATED
+from .manual_migration import CONFIRM_ADVICE
 
 _UNSUPPORTED_CODE = "workload-unsupported"
 _LOOPBACK_HOST = re.compile(r"localhost|::1|127(\.[0-9]+){3}")
 _AWAIT_DELETION_ADVICE = (
     "Wait until the pod is gone. If its machine is lost, use a fence for a migration (atlasdb_kvs_new_login), or"
-    " check that its processes are gone and confirm that in timelock_accept_unproven."
+    f" check that its processes are gone and {CONFIRM_ADVICE}"
 )
 _MAY_NEED_DEPLOYMENT = (
     "config-", "workload-", "node-unhealthy", "kvs-rejected", "probe-blind", "inventory-node", "fence-shared",
@@ -73,7 +74,7 @@ def _note_server_list_outage(service: ServiceFacts, node: Node) -> Finding:
     """
     cost = "the service's other nodes serve meanwhile" if len(service.nodes) > 1 else "the service is down meanwhile"
     reason = f"all pods of {node.workload['name']} restart together, and {cost}"
-    return build_note(f"the new server list costs {node.name} an outage: {reason}")
+    return build_note(f"the new server list costs {node.name} an outage: {reason}. Choose the time accordingly")
 
 
 def _has_unfinished_run(service: ServiceFacts) -> bool:
@@ -130,7 +131,7 @@ def _check_no_lost_pods(service: ServiceFacts, node: Node) -> Iterator[Finding]:
         yield service.request.refuse_unless_accepted(Refusal("workload-rollout", found, _AWAIT_DELETION_ADVICE))
     if node.workload["lost"]:
         found = f"{node.name}: {', '.join(node.workload['lost'])} vanished from Kubernetes, and may still be running."
-        vouch = "check that the pod's processes are gone, and confirm that in timelock_accept_unproven."
+        vouch = f"check that the pod's processes are gone, and {CONFIRM_ADVICE}"
         do = (
             f"{_FENCE_ADVICE}. Or {vouch}"
             if service.request.procedure.may_fence_old_login
