@@ -676,7 +676,7 @@ def test_a_node_that_is_broken_before_the_first_run_stays_held_and_the_others_mo
     assert simulation.screen.refused
     simulation.type(f"migrate.yml {confirmed}")
     assert simulation.screen.text.startswith("orders: migrated,"), simulation.screen.text
-    assert f"{name} is confirmed to be down, so it stays held" in simulation.screen.text
+    assert f"{name} is confirmed to be down (timelock_confirmed_down), so it stays held" in simulation.screen.text
     assert simulation.world.host(name).marker and set(serving(simulation)) == {ONE, TWO, THREE} - {name}
     simulation.type(f"migrate.yml {confirmed}")
     assert "before this run" in simulation.screen.text

@@ -137,7 +137,7 @@ def test_a_server_of_timelock_that_does_not_answer_is_named_once():
     stores = {"orders": fleets.store(), "users": fleets.store()}
     planned = plan(nodes, stores, silent, playing=[node["name"] for node in nodes])
     said = "TimeLock: 1 of 3 servers does not answer: http://127.0.0.1:9 gave no answer"
-    assert planned["table"].count(said) == fleet_status(planned)["lines"].count(said) == 1
+    assert all("\n".join(lines).count(said) == 1 for lines in (planned["table"], fleet_status(planned)["lines"]))
     assert all("1 of 3" in service["notes"][-1] for service in planned["services"].values())
 
 
@@ -482,7 +482,7 @@ def test_nodes_on_timelock_with_a_namespace_that_is_not_on_record_alarm_and_noth
     assert codes(planned) == ["config-other-timelock"]
     now = fleet_status(planned)
     assert now["alarming"] == ["orders"] and now["services"]["orders"]["agree"] == "no"
-    said = "orders-3 uses the namespace shop, but the service's record has the namespace orders. Stop it now: "
+    said = "orders-3 uses the namespace shop, but the service's recorded namespace is orders. Stop it now: "
     assert any(said in line for line in now["lines"])
 
 

@@ -18,7 +18,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface 
 )
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
-BEFOREHAND = "fix this first: a failed start triggers a rollback."
+BEFOREHAND = "the run is not refused, but fix this first: if the start on TimeLock fails, the run rolls back."
 FINDINGS = [
     Finding("kvs-standby-away", "Any.", "Do.", concerns=ANY_RUN),
     Finding("kvs-published", "Back.", "Do.", concerns=WAY_BACK),

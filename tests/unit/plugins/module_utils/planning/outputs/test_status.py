@@ -64,7 +64,7 @@ def test_a_service_that_serves_on_timelock_and_never_had_a_table_is_migrated():
     """As clients leave it that make none on TimeLock, or took their timestamps from another service."""
     status, told = now(ABSENT, LISTED, ("timelock",) * 3)
     assert (status["state"], status["do"], status["codes"], told["alarming"]) == ("migrated", "nothing", [], [])
-    assert any("it began on TimeLock" in line for line in told["lines"])
+    assert any("began on TimeLock" in line for line in told["lines"])
     emptied = fleets.store(**{**ABSENT, "empty_table": True})
     ended = fleets.store(**{**ABSENT, "record": fleets.record(unfinished=False, holder=None)})
     for store, modes in ((emptied, ("timelock",) * 3), (ended, ("timelock",) * 3), (ABSENT, ("timelock", "leader"))):
@@ -225,7 +225,7 @@ def test_a_service_that_began_on_timelock_is_migrated():
     store = fleets.store(state="invalidated", bound=None, code="bound-unreadable", reason="No row.", empty_table=True)
     status, told = now(store, LISTED, ("timelock",) * 3)
     assert (status["state"], status["do"], told["alarming"]) == ("migrated", "nothing", [])
-    assert "orders: note: it began on TimeLock, so its store has no bound" in told["lines"]
+    assert any("note: the service began on TimeLock" in line for line in told["lines"])
     status, _told = now({**store, "empty_table": False}, LISTED, ("timelock",) * 3)
     assert status["codes"] == ["bound-unreadable"]
 
@@ -241,7 +241,7 @@ def test_timestamps_that_clients_wrote_down_since_they_are_on_timelock_speak_not
         (fleets.invalidated(), "2000000, the bound at which"),
         (fleets.invalidated(corroboration=[{"source": "punch table", "number": 1_500}]), "2000000, the bound at which"),
         (fleets.store(state="invalidated", bound=None, backup=900,
-                      corroboration=[{"source": "punch table", "number": 1_500}]), "table has the timestamp 1500"),
+                      corroboration=[{"source": "punch table", "number": 1_500}]), "has the timestamp 1500"),
         (fleets.store(state="invalidated", bound=None, backup=900,
                       record=fleets.record(unfinished=False, holder=None, numbers={"bound": "900", "fresh": "1200"})),
          "gave an earlier run the timestamp 1200"),
