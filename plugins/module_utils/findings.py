@@ -177,4 +177,5 @@ def build_unchecked_note(what: str, concerns: str = "") -> Finding:
 
 def build_accepted_risk_note(reason: str | None, what: str) -> Finding:
     """Return the finding that the operator has accepted ``what`` without a proof, for this ``reason``."""
-    return Finding("", f"accepted unproven ({reason}): {what}", kind=ACCEPTED)
+    do = "The run continues on your confirmation. If that is right, no action is needed"
+    return Finding("", f"accepted unproven ({reason}): {what.rstrip('.')}. {do}", kind=ACCEPTED)

@@ -77,7 +77,7 @@ def same_kvs(one: Identity, other: Identity) -> str | None:
         return f"type is {other.get('type')}, and was {kind}"
     started = one.get("started"), other.get("started")
     if all(started) and started[0] != started[1]:
-        return "the server has restarted, and hides whether it is the same server with the same data"
+        return "the server has restarted, and the run cannot read whether it is the same one with the same data"
     if any(started) and not all(started):
         return "the server showed its identifier, timeline and position in only one of two checks"
     implied = _OF_A_START if all(started) else ()

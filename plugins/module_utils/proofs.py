@@ -28,6 +28,8 @@ _ANSWERS = ("true", "yes", "on", "y", "t", "1", "false", "no", "off", "n", "f", 
 
 TAKE_AGAIN = "Nothing needs fixing: the next run repeats the check."
 """The advice where timelock_accept_unproven would not help."""
+ONE_RUN = "If another run is active, let it finish. Otherwise the next run repeats the checks."
+NAME_NODES = "List every node of the service in it."
 
 
 def require_reason(variable: str, said: str | None) -> None:

@@ -46,10 +46,8 @@ CODES = {
         "Report this message as a bug in the collection, with its version and the run's journal. Until it is fixed,"
         " start no node of this service by hand."
     ),
-    "inventory-vars-internal": (
-        "Remove or rename that variable: the roles use the name themselves, and it is not an option."
-    ),
-    "delegate-elsewhere": "Name that host in timelock_via, and leave timelock_delegate out.",
+    "inventory-vars-internal": "Remove or rename that variable: the collection's roles use the name themselves.",
+    "delegate-elsewhere": "Set timelock_via to that host, and remove timelock_delegate.",
     "inventory-changed": (
         "Add that node to the service's group again. If it is gone for good, name it in timelock_confirmed_down: see"
         " 'A node is gone for good' in the runbook."
@@ -64,14 +62,14 @@ CODES = {
     ),
     "config-invalid": "Correct that in the service's configuration file on the node.",
     "config-nodes-disagree": (
-        "Make the nodes' configuration files agree. Stop all nodes before you change a leader block or a timestamp"
-        " source."
+        "Find out which node's value is right, and correct the other nodes' configuration files. Stop all nodes before"
+        " you change a leader block or a timestamp source."
     ),
     "config-namespace-illegal": (
         "Choose another namespace: at most 100 letters, digits, _ and -, and no name that TimeLock reserves."
     ),
     "config-mixed-active": (
-        "Stop the service. Then find out whether those nodes have served on TimeLock, before you change any file: see"
+        "Stop the service on all nodes. Before you change any file, find out whether a node has served on TimeLock: see"
         " 'Nodes use both sources' in the runbook."
     ),
     "config-changed": (
@@ -90,11 +88,11 @@ CODES = {
         "Give their nodes one atlasdb_service_name in the inventory: they share one store, so they are one service."
     ),
     "config-namespace-mismatch": (
-        "Make the namespace equal to dbName, keyspace or sid: AtlasDB does not start otherwise."
+        "In the configuration file, set namespace to the value of dbName, keyspace or sid, or AtlasDB does not start."
     ),
     "config-remote-timestamps": (
-        "Move this service by hand, before its provider of timestamps: see 'A service takes its timestamps from"
-        " another one' in the runbook."
+        "Migrate this service by hand, before the service that gives it timestamps: see 'A service takes its timestamps"
+        " from another one' in the runbook."
     ),
     "config-has-dependents": (
         "Move the services that take their timestamps from this one first: see 'A service takes its timestamps from"
@@ -105,7 +103,7 @@ CODES = {
         " other list. Never move nodes to another cluster this way: its timestamps may be lower."
     ),
     "config-store-unsupported": "Leave the service as it is. Only PostgreSQL and Cassandra are supported.",
-    "config-secret-encrypted": "Give the credential with atlasdb_kvs_overrides, kept in a vault.",
+    "config-secret-encrypted": "Set the unencrypted value in atlasdb_kvs_overrides, and keep it in Ansible Vault.",
     "config-tls-missing": (
         "Set timelock_client_ssl, with the trustStorePath of a trust store that exists on every node."
     ),
@@ -114,7 +112,7 @@ CODES = {
         " existing file."
     ),
     "config-client-too-old": (
-        "Upgrade the AtlasDB client of the service first. If the client is newer than that, correct atlasdb_version."
+        "Upgrade the AtlasDB client of the service first. If it is already newer, correct atlasdb_version."
     ),
     "kvs-unreachable": (
         "Check host, port and TLS of the store, and that it runs. To connect with other settings than the service's,"
@@ -125,7 +123,7 @@ CODES = {
     "kvs-record-at-risk": "Give the keyspace atlasdb_timelock the same replication as the service's keyspace.",
     "kvs-standby-away": (
         "Reconnect the standby. If it is gone for good, put another one in its place in synchronous_standby_names."
-        " Without a standby there, a failover may lose what the run writes."
+        " Without a synchronous standby, a failover may lose what the run writes."
     ),
     "kvs-published": "Run the statements in this message, first on each subscriber and then on the publisher.",
     "kvs-identity": (
@@ -135,8 +133,8 @@ CODES = {
     "kvs-lock-held": "If that database session is not needed, end it; otherwise wait for it.",
     "store-copied": "Stop the service's nodes, and see 'The store is a copy' in the runbook.",
     "store-reactivated": (
-        "Start no node with an old configuration. Find out how the store became active, and see 'Somebody restored a"
-        " backup' in the runbook."
+        "Start no node with an embedded configuration. Find out how the store became active, and follow 'Somebody"
+        " restored a backup' in the runbook."
     ),
     "timestamps-went-back": (
         "Stop every node of the service now, and start none: each new timestamp may have been issued before. See"
@@ -145,8 +143,8 @@ CODES = {
     "new-but-not-empty": "Remove atlasdb_service_is_new: this service has data.",
     "bound-absent": (
         "Check database, login, search path and table prefix, in the service's configuration and in"
-        " atlasdb_kvs_overrides. If the service has never run, set atlasdb_service_is_new. If its table is lost, see"
-        " 'Repair the bound by hand' in the runbook."
+        " atlasdb_kvs_overrides. If the service has never run, set atlasdb_service_is_new to true. If its table is"
+        " lost, see 'Repair the bound by hand' in the runbook."
     ),
     "bound-ambiguous": "Change nothing, and restart no node. See 'Repair the bound by hand' in the runbook.",
     "bound-unreadable": (
@@ -161,15 +159,18 @@ CODES = {
     ),
     "bound-length": "AtlasDB 0.32.0 wrote the bound in an old format. See 'Repair the bound by hand' in the runbook.",
     "bound-out-of-range": (
-        "AtlasDB does not issue such a number. Find out where it comes from before you do anything else."
+        "AtlasDB does not issue such a number. Find out who wrote or set it, before you start or change anything."
     ),
     "bound-below-record": (
         "The store was reset to an older state. Start nothing, and see 'Somebody restored a backup' in the runbook."
     ),
     "bound-contradicted": (
-        "Find out which client issued timestamps above the store's bound, before you start or change anything."
+        "Start and change nothing yet. Find out which client issued timestamps above the bound, or whether the database"
+        " was restored: see 'Status says wrong' in the runbook."
     ),
-    "bound-moved": "Find what changed the bound, and stop it. Usually it is an AtlasDB client that still runs.",
+    "bound-moved": (
+        "Find what changed the store (usually an AtlasDB client that still runs), and stop it. Start no node by hand."
+    ),
     "timelock-unreachable": (
         "Check addresses, ports and http or https in the server list, and that a majority of the servers run."
     ),
@@ -191,20 +192,25 @@ CODES = {
         " certificates. If the servers have no TLS, list them with http."
     ),
     "timelock-namespace-used": (
-        "If you are sure that no other service uses this namespace, set timelock_adopt_namespace for this service. The"
-        " run cannot check that."
+        "If you are sure that no other service uses this namespace, set timelock_adopt_namespace to true for this"
+        " service. The run cannot check that."
     ),
     "timelock-behind-backup": (
         "Start nothing. If the inventory names another cluster than the service's, correct it. If the store was filled"
         " from another installation, see 'The store is a copy' in the runbook. If TimeLock once had these timestamps,"
-        " restore it first. If no client ever ran on it, see step 4 of 'Timestamps went back' in the runbook."
+        " restore TimeLock's data first. If no client ever used it, see step 4 of 'Timestamps went back' in the"
+        " runbook."
     ),
     "timelock-too-old": "Upgrade TimeLock to 0.643.0 or later first.",
     "timelock-client-limit": "Raise max-number-of-clients, or allow new clients, on every TimeLock server.",
     "timelock-stuck": (
-        "Read the TimeLock servers' logs. A namespace that was fast-forwarded too far never answers again."
+        "Find this namespace's error in the TimeLock servers' logs, and fix its cause. Only a namespace that somebody"
+        " fast-forwarded to nearly 2^63 cannot be repaired: then contact the AtlasDB team."
     ),
-    "timelock-behind": "Start nothing. Find out first, from the TimeLock servers' logs, why TimeLock is behind.",
+    "timelock-behind": (
+        "Start nothing: timestamps could repeat. Check that the server list names the right cluster, and look in the"
+        " TimeLock servers' logs for lost data or a failed fast-forward."
+    ),
     "timelock-not-quiet": "Find the client that still takes timestamps from this namespace, and stop it.",
     "timelock-went-backwards": (
         "Start nothing. This TimeLock issues timestamps out of order. Check that the server list names one cluster. If"
@@ -213,14 +219,14 @@ CODES = {
     "node-unreachable": (
         "Fix the cause, so that Ansible can check the node. Leave the node in its group: it may be running."
     ),
-    "node-unhealthy-before": "Bring the node into service first.",
-    "node-would-not-start": "Fix the cause now, and do not restart the node before that.",
+    "node-unhealthy-before": "Bring the node into service first: start it, and check that it serves.",
+    "node-would-not-start": "Fix the cause now, and do not restart the node before that: it would stay down.",
     "node-lost": "Make the node reachable for Ansible again.",
     "node-still-running": (
         "Check the node's log for why the process does not end. If it is only slow, raise atlasdb_stop_timeout."
         " Otherwise end it with kill."
     ),
-    "port-still-open": "As root on the node, ss -tlnp shows which process listens there. Stop it.",
+    "port-still-open": "As root on the node, find the process that listens on that port with ss -tlnp, and stop it.",
     "kvs-client-waiting": (
         "Find the process that logs 'Failed to initialize TimeLockMigrator', also on hosts and in pods that are not in"
         " the inventory. Stop it, or restart it with its embedded file: it keeps waiting if only its file changes."
@@ -237,7 +243,7 @@ CODES = {
     "fence-denied": (
         "Set an administrator's login in atlasdb_kvs_overrides. It needs the right to disable the service's login."
     ),
-    "fence-shared": "Give the service a database login of its own in its configuration, and restart it.",
+    "fence-shared": "Give the service a database login of its own in its configuration, and restart its nodes.",
     "fence-changed": (
         "Set atlasdb_kvs_new_login to the username and password of the new login that the earlier run gave the service."
     ),
@@ -245,24 +251,24 @@ CODES = {
         "Unset atlasdb_kvs_new_login. The run then makes the same checks, but a client that they miss can still use"
         " the old login."
     ),
-    "fence-open": "Find what keeps those sessions open or enables the old login again, and stop it.",
+    "fence-open": "Find what enables the old login again or keeps its sessions open, and stop it.",
     "probe-blind": (
         "Correct atlasdb_service_manager, atlasdb_service_unit, atlasdb_service_ports or the store's address. The run"
         " must detect the node while it runs, to prove later that it has stopped."
     ),
     "proof-missing": (
-        "The next run repeats the check. If it fails again, check on every host that no unknown process of the service"
-        " is left, and confirm this in timelock_accept_unproven. The run then continues without the proof, and would"
-        " not notice such a process."
+        "The next run repeats the check. If it fails again, check on every host that no process of the service is left,"
+        " and set timelock_accept_unproven to a sentence that says what you checked. The run then skips the check, and"
+        " would not notice such a process."
     ),
     "reason-missing": "Set the variable to a few words that say why the risk is acceptable, or leave it out.",
     "operator-locked": (
         "If that run is alive, wait for it to end. If it has died, add -e timelock_take_over_run=RUN to the command."
         " To only release the lock, see 'A dead run left its lock' in the runbook."
     ),
-    "operator-lock-lost": "Another run has taken over the lock. Let it finish.",
+    "operator-lock-lost": "Another run has taken over the service, so this run has stopped. Let the other run finish.",
     "window-too-long": "Find the slow step in the output and fix the cause, or raise timelock_window_limit.",
-    "hook-missing": "Set those options to the task files in this message, or set each to an empty value with -e.",
+    "hook-missing": "Set those variables to the task files in this message, or to '' with -e to skip the hooks.",
     "plan-stale": "Make a new plan, and review it before you apply it.",
     "node-unhealthy": "Read the node's log, and fix the cause on the node or in the inventory.",
     "node-not-on-timelock": "Read the node's log and configuration, and fix the cause on the node or in the inventory.",
@@ -281,24 +287,28 @@ CODES = {
     ),
     "hook-failed": "Fix the task that failed. The next run repeats the task file on every node.",
     "config-drifted": (
-        "Find what changed the node's configuration after the migration, and keep it from doing so again."
+        "Find what changed the node's configuration after the migration, and keep it from doing so again. Do not"
+        " restart the node by hand: the next migration gives it its file for TimeLock, and restarts it."
     ),
     "invalidated-after-rollback": (
         "Find in the nodes' logs whether one served with embedded timestamps after the first start on TimeLock. See"
         " 'The store was invalidated after a rollback' in the runbook."
     ),
-    "node-on-old-service": "Stop that node now: it still issues embedded timestamps from memory.",
+    "node-on-old-service": (
+        "Stop that node now: it still issues embedded timestamps from memory. Do not start it by hand: the next"
+        " migration switches it to TimeLock."
+    ),
     "second-timestamp-service": (
         "Stop that client now, and start no node until it has stopped: together they would issue timestamps out of"
         " order, which corrupts the service's data."
     ),
-    "reverse-unfinished": "Finish that rollback first.",
+    "reverse-unfinished": "Finish the service's unfinished rollback first.",
     "server-cluster-split": "Run without --limit: the run must check all servers of the cluster before it changes one.",
-    "server-config-invalid": "Correct the variables of the role timelock_server.",
+    "server-config-invalid": "Correct that value in the inventory's variables for the role timelock_server.",
     "server-tls-missing": (
-        "Set timelock_server_keystore and timelock_server_truststore. For a lab, set timelock_server_lab_ca."
+        "Set timelock_server_keystore and timelock_server_truststore. For a lab, set timelock_server_lab_ca to true."
     ),
-    "server-java-missing": "Install Java there, or name its folder with timelock_server_java_home.",
+    "server-java-missing": "Install Java on that server, or set timelock_server_java_home to its folder.",
     "server-package": "Correct timelock_server_distribution, timelock_server_checksum or timelock_server_version.",
     "server-downgrade": (
         "Keep the newer version in timelock_server_version. To use the older version, roll the services back, and"
@@ -309,8 +319,8 @@ CODES = {
         " data directories exactly as they were when it last ran."
     ),
     "server-data-unknown": (
-        "Find out which installation that data belongs to. The role does not take over a cluster that it did not"
-        " install."
+        "Find out which installation that belongs to, and delete nothing. The role does not take over a cluster that it"
+        " did not install, so use other hosts, or other directories and ports."
     ),
     "server-data-precreated": (
         "Remove the empty directory: TimeLock treats any existing directory as data, and would not start as new. Mount"
@@ -321,7 +331,7 @@ CODES = {
         " If you need other members, roll the services back, and migrate them to another cluster."
     ),
     "server-clusters-differ": "Put the servers of one cluster into timelock_servers, and only those.",
-    "server-quorum": "Bring the other servers into service first.",
+    "server-quorum": "Repair and start the other TimeLock servers first: the cluster needs a majority to serve.",
     "server-not-serving": "Read that server's log, and fix the cause. The next run resumes at that server.",
     "server-bootstrap-unfinished": (
         "Remove nothing from the servers, and migrate no service yet. Fix the failure above: the next run finishes the"
@@ -330,7 +340,7 @@ CODES = {
     "workload-denied": "Log in to the cluster, and give that login the Role under 'Kubernetes' in docs/privileges.md.",
     "workload-managed": "Pause that operator or tool during the run, and name it in atlasdb_kubernetes_paused.",
     "workload-rollout": "Wait until the rollout has ended, or undo it.",
-    "workload-unsupported": "See the limits in docs/kubernetes.md for an alternative.",
+    "workload-unsupported": "Leave the workload as it is, and see the limits in docs/kubernetes.md for an alternative.",
     "config-shared": (
         "Delete the other pod or workload that mounts the file until the run has ended. If it never reads the file,"
         " have its volume list only the items that it needs."
@@ -338,11 +348,11 @@ CODES = {
     "rehearsal-needs-outage": (
         "Rehearse without timelock_rehearse_rolling, at a time when an outage of this service is acceptable."
     ),
-    "reverse-not-migrated": "There is nothing to roll back.",
+    "reverse-not-migrated": "There is nothing to roll back, so no action is needed.",
     "reverse-timelock-lost": "Restore TimeLock first. If it is gone for good, see 'TimeLock is lost' in the runbook.",
     "rename-unclear": "Name one service with --limit, and its new namespace with timelock_rename_to.",
     "rename-not-migrated": "Migrate the service first: only a service on TimeLock can be renamed.",
-    "rename-unfinished": "Finish that rename first, or abort it.",
+    "rename-unfinished": "Finish the service's unfinished rename first, or abort it.",
     "reverse-multi-node": "Stay on TimeLock: this AtlasDB version cannot run several nodes with embedded timestamps.",
 }
 

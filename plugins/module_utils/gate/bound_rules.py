@@ -64,7 +64,7 @@ def require_restorable(state: StoreState, raise_only: bool = False, guarded: boo
         raise Refusal(
             "bound-moved",
             f"The store was active when the run read it, and is {state.state} now. The run does not reactivate it.",
-            "Start nothing. The next run migrates it.",
+            "Start nothing. The next run finishes the migration.",
         )
 
 
@@ -118,8 +118,8 @@ def require_reactivation(store: StoreReading, proofs: Proofs, at_least: int, is_
             sources._replace(used=()) if is_timelock_lost else sources, store, proofs, EMBEDDED
         )
         if at_least < issued:
-            found = f"The bound would be {at_least}, but the timestamp {issued} was issued."
-            raise Refusal("reverse-timelock-lost", found)
+            found = f"The rollback would set the bound to {at_least}, but TimeLock has already issued {issued}."
+            raise Refusal("reverse-timelock-lost", found, "Start nothing. The next run sets a higher bound.")
     return guard
 
 

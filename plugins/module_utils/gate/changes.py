@@ -189,12 +189,12 @@ def require_transition(before: Mapping[str, Any], after: Mapping[str, Any]) -> N
     """
     nodes, permitted = after.get("nodes", {}), after.get("permitted", {})
     if lost := set(before.get("nodes", ())) - set(nodes) - set(after.get("confirmed_down", ())):
-        found = f"The run would drop {', '.join(sorted(lost))} from the record, but it is not confirmed to be down."
+        found = f"An earlier run has recorded {', '.join(sorted(lost))}, which the service's group now lacks."
         raise Refusal("inventory-changed", found)
     earlier = before.get("permitted", {}) if before.get("epoch") == after.get("epoch") else {}
     revoked = [name for name, source in earlier.items() if source != permitted.get(name)]
     if wrong := revoked or [name for name, source in permitted.items() if nodes.get(name) not in (source, UNKNOWN)]:
-        found = f"The run would record the wrong timestamp source for {', '.join(wrong)}, which may still start."
+        found = f"The run stopped, because {', '.join(wrong)} may still start with another timestamp source."
         raise Refusal("proof-missing", found, "Nothing needs fixing: the next run cancels that start.")
     for source in {permitted[name] for name in permitted if name not in earlier}:
         require_one_source(Sources(nodes, (), {}, after.get("retired", ())), source)

@@ -47,10 +47,9 @@ def require_guard(record: Record | None, guard: Guard | None) -> None:
             raise OperatorLocked(f"The service is locked by {describe(holder)}.", holder)
     elif not (record and holder) or Guard(holder.get("run_id", ""), record.epoch) != guard:
         now = f"the current epoch is {record.epoch}" if record else "there is no record"
-        raise Refusal(
-            "operator-lock-lost",
-            f"Run {guard.run_id} (epoch {guard.epoch}) has lost the service's lock: {describe(holder)} has it; {now}.",
-        )
+        found = f"Run {guard.run_id} (epoch {guard.epoch}) has lost the service's lock: {describe(holder)} has it"
+        do = None if holder else "This run has stopped. Check the service's status, and start no node by hand."
+        raise Refusal("operator-lock-lost", f"{found}; {now}.", do)
 
 
 def require_latest(obeyed: Guard, guard: Guard) -> None:
@@ -68,8 +67,8 @@ def require_handover(handover: Mapping[str, Any], guard: Guard) -> None:
     if str(handover.get("epoch")) != str(guard.epoch) or handover.get("run_id") != guard.run_id:
         raise Refusal(
             "proof-missing",
-            f"This run ({guard.run_id}, epoch {guard.epoch}) has not permitted the node to use its file. The node's "
-            f"permit is from run {handover.get('run_id')}, epoch {handover.get('epoch')}.",
+            f"This run ({guard.run_id}, epoch {guard.epoch}) has not permitted the node to start with its file. That"
+            f" permission came from another run ({handover.get('run_id')}, epoch {handover.get('epoch')}).",
             _NEXT_RUN,
         )
 

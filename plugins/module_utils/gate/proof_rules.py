@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
 from ..identity import Identity, later_identity
-from ..proofs import NODE_KINDS, SERVICE_KIND, TAKE_AGAIN, UNCONNECTED, Guard, Stamp, age
+from ..proofs import NAME_NODES, NODE_KINDS, ONE_RUN, SERVICE_KIND, TAKE_AGAIN, UNCONNECTED, Guard, Stamp, age
 from ..refusal import Refusal
 
 Proof = Mapping[str, Any]
@@ -49,25 +49,25 @@ def guard_of(proofs: Sequence[Proof]) -> Guard | None:
         try:
             guards.add(Guard(str(proof["run_id"]), int(proof["epoch"])))
         except (KeyError, TypeError, ValueError):
-            found = f"{_name(proof)} does not say which run took it."
+            found = f"{_name(proof)} does not say which run made it."
             raise Refusal("proof-missing", found, TAKE_AGAIN) from None
     if len(guards) > 1:
         runs = ", ".join(sorted(f"{guard.run_id} (epoch {guard.epoch})" for guard in guards))
-        raise Refusal("operator-lock-lost", f"The proofs belong to several runs: {runs}.")
+        raise Refusal("operator-lock-lost", f"The safety checks were made by several runs: {runs}.", ONE_RUN)
     return guards.pop() if guards else None
 
 
 def _name(proof: Proof) -> str:
     kind = str(proof.get("kind"))
     meaning = f" ({_MEANINGS[kind]})" if kind in _MEANINGS else ""
-    return f"The proof '{kind}' of {proof.get('node') or 'the service'}{meaning}"
+    return f"The check '{kind}' of {proof.get('node') or 'the service'}{meaning}"
 
 
 def _require_young(proof: Proof, proofs: Proofs) -> None:
     try:
         seconds = age(proof["taken"], proofs.now)
     except (KeyError, TypeError):
-        raise Refusal("proof-missing", f"{_name(proof)} does not say when it was taken.", TAKE_AGAIN) from None
+        raise Refusal("proof-missing", f"{_name(proof)} does not say when it was made.", TAKE_AGAIN) from None
     if seconds < 0:
         found = f"{_name(proof)} is from another machine or boot, or a clock went back since."
         raise Refusal("proof-missing", found, TAKE_AGAIN)
@@ -99,8 +99,8 @@ def require_after_holds(proof: Proof, proofs: Proofs) -> None:
     holds = [proofs.find("hold", node) for node in proofs.nodes if proof.get("node") in (None, node)]
     if any(hold and proof["taken"]["boot"] < hold["taken"]["boot"] for hold in holds):
         whose = "node's hold" if proof.get("node") else "last hold of a node"
-        found = f"{_name(proof)} is older than the {whose}, and must be taken again."
-        raise Refusal("proof-missing", found)
+        found = f"{_name(proof)} is older than the {whose}, and must be repeated."
+        raise Refusal("proof-missing", found, TAKE_AGAIN)
 
 
 def require_offline(proofs: Proofs, identity: Identity) -> None:
@@ -110,13 +110,13 @@ def require_offline(proofs: Proofs, identity: Identity) -> None:
     what it now misses proves nothing.
     """
     if not proofs.nodes and not proofs.accept_unproven:
-        raise Refusal("proof-missing", "No node is named, so none is proved offline.")
+        raise Refusal("proof-missing", "The option nodes is empty, so no node is known to be stopped.", NAME_NODES)
     by_nodes = proofs.nodes and not proofs.find(SERVICE_KIND) and proofs.find(UNCONNECTED)
     wanted: list[tuple[str, str | None]] = [(kind, node) for node in proofs.nodes for kind in NODE_KINDS]
     wanted += [(UNCONNECTED, node) for node in proofs.nodes] if by_nodes else [(SERVICE_KIND, None)]
     for proof in filter(None, (require_proof(proofs, kind, node) for kind, node in wanted)):
         if proof["kind"] != "hold" and not (proof.get("seen_before") or proofs.accept_unproven):
-            found = f"{_name(proof)} does not count: the check never saw the node running."
+            found = f"{_name(proof)} does not count: it never saw the node running."
             raise Refusal("proof-missing", found)
         if proof["kind"] == SERVICE_KIND:
             later_identity(proof.get("kvs_identity") or {}, identity)
@@ -128,11 +128,11 @@ def require_timelock(proofs: Proofs, identity: Identity, above: int) -> Proof:
     """Return the proof that TimeLock is ``above`` a number, for the store with this ``identity``; or refuse."""
     proof = proofs.timelock
     if not proof:
-        raise Refusal("proof-missing", "There is no proof that TimeLock is above the bound.", TAKE_AGAIN)
+        raise Refusal("proof-missing", "The run has not checked that TimeLock is above the bound.", TAKE_AGAIN)
     try:
         fresh = int(proof["fresh_timestamp"])
     except (KeyError, TypeError, ValueError):
-        raise Refusal("proof-missing", "The proof of TimeLock has no fresh timestamp.", TAKE_AGAIN) from None
+        raise Refusal("proof-missing", "The check of TimeLock returned no fresh timestamp.", TAKE_AGAIN) from None
     if fresh <= above:
         raise Refusal("timelock-behind", f"TimeLock's fresh timestamp {fresh} is not above the bound {above}.")
     _require_young(proof, proofs)

@@ -47,10 +47,10 @@ def check_start(sources: Sources, store: StoreReading, nodes: Readings, source: 
     if not is_in_use(sources, store, nodes, source):
         if source == EMBEDDED:
             found = "The store is active, but a node was given its file for TimeLock, and may have used it."
-            do = "Finish the migration. It can be rolled back then."
+            do = "It is too late to abort. Finish the migration: you can roll it back afterwards."
             return Refusal("reverse-not-migrated", found, do, LEFT_SOURCE)
         found = f"Nothing shows that the namespace {source.partition(':')[2]} is above every timestamp issued so far."
-        return Refusal("proof-missing", found, "Finish the run that has begun.", LEFT_SOURCE)
+        return Refusal("proof-missing", found, "Start no node by hand, and resume the unfinished run.", LEFT_SOURCE)
     if source == EMBEDDED and store.number < (highest := max(store.highest, sources.bound)):
         found = f"The store's bound is {store.number}, but the timestamp {highest} may have been issued."
         return Refusal("bound-contradicted", found, None, OLDER_STORE)
@@ -72,7 +72,7 @@ def require_last_timestamps(sources: Sources, store: StoreReading, proofs: Proof
     by_source, highest = {format_timelock_source(proof["namespace"]): proof for proof in given}, store.highest
     for left in set(list_namespaces(sources.used)) - {source}:
         if left not in by_source:
-            found = f"There is no proof that the namespace {left.partition(':')[2]} is not used any more."
+            found = f"The run has not checked that the namespace {left.partition(':')[2]} is no longer in use."
             raise Refusal("proof-missing", found, TAKE_AGAIN)
         last = require_timelock(proofs._replace(timelock=by_source[left]), store.identity, -1)
         require_after_holds(last, proofs)
@@ -154,7 +154,7 @@ def check_fenced_service(store: StoreReading) -> Refusal | None:
         return None
     login = (store.record.get("fence") or {}).get("old")
     found = f"Enabling the login {login} again could revive a second timestamp service. A run found: {seen}"
-    do = "Stop that client, check that its process is gone, and confirm this in timelock_accept_unproven."
+    do = "Stop that client, check that its process is gone, and say so in a sentence in timelock_accept_unproven."
     return Refusal("proof-missing", found, do, SECOND_SERVICE_CODE)
 
 

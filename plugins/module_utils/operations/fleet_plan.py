@@ -243,7 +243,7 @@ def _with_way_into_cluster(refusal: Refusal, nodes: Sequence[Mapping]) -> Refusa
     """What pods reach and the controller does not may be in their cluster, unless the route has found it there."""
     if refusal.code not in _UNREACHED or not viewpoint_of(nodes) or refusal.concerns == CLUSTER_ROUTE:
         return refusal
-    do = f"If it runs in the cluster, where only pods reach it, add its namespace to {VIA_KUBERNETES_VARIABLE}."
+    do = f"If only pods can reach that server, add its Kubernetes namespace to {VIA_KUBERNETES_VARIABLE}."
     return Refusal(refusal.code, refusal.found, f"{refusal.do} {do}")
 
 

@@ -113,7 +113,7 @@ def _free(store: Store, before: HandoverRecord | None, dead: str, check_mode: bo
         return {**_result(nothing, nothing), "msg": "No run has the lock."}
     holder, who = before.holder, describe(before.holder)
     if holder.get("run_id") != dead:
-        do = "Check the name of the run. If that is another service's lock, leave the service out with --limit."
+        do = "Correct timelock_take_over_run. If you meant another service, leave this one out with --limit."
         raise Refusal("operator-locked", f"The service is locked by {who}, not by run {dead}.", do)
     if suspended := refuse_suspended(holder, f"The service is locked by {who}."):
         raise suspended

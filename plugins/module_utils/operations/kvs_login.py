@@ -13,7 +13,7 @@ from ..arguments import KVS
 from ..gate.bound_rules import require_embedded_service
 from ..gate.epochs import require_guard
 from ..gate.proof_rules import Proofs, guard_of, require_each
-from ..proofs import NODE_KINDS, Guard, stamp_now
+from ..proofs import NODE_KINDS, ONE_RUN, Guard, stamp_now
 from ..refusal import Refusal
 from ..run.operation import Caller, Result, operation
 from ..stores.bound_changes import read_for_gate
@@ -74,7 +74,7 @@ def kvs_login(
 def _require_gone(nodes: Sequence[str], proofs: Sequence[Result], max_age: float, guard: Guard) -> None:
     """A login is not disabled while nodes still use it."""
     if guard_of(proofs) not in (None, guard):
-        raise Refusal("operator-lock-lost", "The proofs that the nodes have stopped come from another run.")
+        raise Refusal("operator-lock-lost", "Another run made the checks that the nodes have stopped.", ONE_RUN)
     require_each(Proofs(nodes, proofs, None, None, max_age, stamp_now()), *NODE_KINDS)
 
 

@@ -115,10 +115,10 @@ def _start_and_await_service(
         result[WARNINGS].append(warning)
     if starting.withheld:
         variables = f"its previous process's {', '.join(starting.withheld)}, which may be out of date"
-        result[WARNINGS].append(f"{node.service.name} was started without {variables}. It serves.")
+        result[WARNINGS].append(f"{node.service.name} was started without {variables}. It serves: nothing to do.")
     for file in starting.rewritten:
         rewritten = f"has rewritten {file['path']}, with {REWRITE_ADJECTIVES[file['how']]} settings"
-        result[WARNINGS].append(f"The start of {node.service.name} {rewritten}.")
+        result[WARNINGS].append(f"The start of {node.service.name} {rewritten}. Check what rewrites it.")
     result["elapsed_at_proof"] = moment - began
     result["proofs"] = [result["proof"]]
 

@@ -21,7 +21,7 @@ from ..gate.bound_rules import (
 )
 from ..gate.epochs import require_guard
 from ..gate.proof_rules import Proofs, guard_of, require_each
-from ..proofs import CONFIGURED, SERVING, Guard, has_each, stamp_now
+from ..proofs import CONFIGURED, NAME_NODES, ONE_RUN, SERVING, Guard, has_each, stamp_now
 from ..refusal import Refusal
 from ..run.operation import Caller, Result, operation
 from ..stores.bound_changes import already_made, change_result, read_for_gate, require_standbys
@@ -94,7 +94,7 @@ def timestamp_restore(
         else:
             guard = require_reactivation(read_for_gate(store, before), proofs, minimum, timelock_lost)
         if guarded and guard_of(node_proofs) not in (None, guard):
-            raise Refusal("operator-lock-lost", "The proofs of the nodes belong to another run.")
+            raise Refusal("operator-lock-lost", "Another run made the checks of the nodes' files.", ONE_RUN)
         if timelock_proof:
             minimum = max(minimum, int(timelock_proof["fresh_timestamp"]))
         if caller.check_mode:
@@ -110,6 +110,6 @@ def _require_serving(before: StoreState, at_least: int, proofs: Proofs) -> Guard
     if before.bound < at_least:
         raise Refusal("bound-moved", f"The store's bound is {before.bound}, below the required minimum {at_least}.")
     if not proofs.nodes and not proofs.accept_unproven:
-        raise Refusal("proof-missing", "No node is named, so none is proved to serve.")
+        raise Refusal("proof-missing", "The option nodes is empty, so no node is known to serve.", NAME_NODES)
     require_each(proofs, SERVING)
     return guard_of(proofs.offline)

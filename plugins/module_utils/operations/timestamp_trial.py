@@ -61,13 +61,13 @@ def timestamp_trial(
             obstacle = store.try_changes(Trial(pending, min(bound, LARGEST_BOUND), login)) if should_test else None
     except Untried as untried:
         caution = f"{service}: not checked: whether the store accepts the run's statements. {untried.found}"
-        return {"changed": False, "cautions": [caution]}
+        return {"changed": False, "cautions": [f"{caution} The run continues, and no action is needed."]}
     if obstacle is None:
         return {"changed": False, "cautions": []}
     if obstacle.change in needed:
         raise obstacle.refusal
     caution = f"{service}: a run would not be able to {_CHANGE_DESCRIPTIONS[obstacle.change]}. {obstacle.refusal.found}"
-    return {"changed": False, "cautions": [caution]}
+    return {"changed": False, "cautions": [f"{caution} This does not stop the run. {obstacle.refusal.do}"]}
 
 
 def _select_pending_changes(changes: Sequence[str], state: StoreState, login: str | None) -> tuple[str, ...]:

@@ -76,7 +76,7 @@ def describe_confirmed_down(confirmed: Collection[str], nodes: Collection[str]) 
     Confirmed nodes that are not among ``nodes`` were not read, and leave the record.
     """
     dropped = ", ".join(name for name in confirmed if name not in nodes)
-    leaving = f", so {dropped} leaves the record" if dropped else ""
+    leaving = f", so {dropped} leaves the record of the service's nodes" if dropped else ""
     return f"the operator confirms that {', '.join(confirmed)} is down{leaving}"
 
 

@@ -105,7 +105,7 @@ def explain_copy(service: ServiceFacts, plan: ServicePlan) -> ServicePlan:
         )  # fmt: skip
         return plan.copy_as_refused(refusals).copy_with_notes([])
     plan = plan._replace(rehearsed=None, record={**record.document, "released": None})
-    do = "check that TimeLock is above all its timestamps" if service.timelock_node_names else "delete that record"
+    do = "check that TimeLock is above the copied timestamps" if service.timelock_node_names else "delete that record"
     return _add_notes(
         plan, [build_note(f"{found} Unless you moved this service here on purpose, {do}: see {_SECTION}")]
     )
@@ -161,5 +161,5 @@ def _note_signs_of_copy(service: ServiceFacts, is_amiss: bool) -> list[Finding]:
         found = f"the store is {'closed' if is_closed else 'invalidated'}, but has no record of a run that did that"
     else:
         return []
-    do = f"If so, run no other playbook, not even repair.yml, and follow {_SECTION}"
+    do = f"If so, run no other playbook, not even repair.yml, and follow {_SECTION}. If not, no action is needed"
     return [build_note(f"{found}. The database may be a copy from another installation, such as production. {do}")]

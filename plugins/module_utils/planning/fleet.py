@@ -96,7 +96,7 @@ def _plan_services(nodes: list[FleetNode], stores: StoreSnapshots, timelock: dic
     binding = None if way_out and "kind" in (kept or {}) else kept
     fleet = inventory.whole_fleet(nodes, settings["servers"], settings["server_version"])
     if binding is not None and binding.get("servers") != settings["servers"]:
-        fleet.append(Refusal("plan-stale", "The plan that is being applied is one for other TimeLock servers."))
+        fleet.append(Refusal("plan-stale", "The saved plan was made for other TimeLock servers than the inventory's."))
     playing = [name for name, members in services.items() if _plays(members, settings)]
     if settings["direction"] == RENAME and (unclear := wrong_request(settings["rename_to"], playing)):
         fleet.append(unclear)
@@ -236,7 +236,7 @@ def _as_way_out(service: ServiceFacts, plan: ServicePlan, settings: Settings) ->
     is_at_rest = service.store_state and not (service.is_locked_by_live_run or status_of(plan)["alarming"])
     if choice is None and (service.record.has_unfinished_run or not is_at_rest):
         found = f"The store of {service.name} was invalidated, but not by its unfinished run."
-        overtaken = Refusal("plan-stale", found, "Find out who did that, and if a node has started since.")
+        overtaken = Refusal("plan-stale", found, "Start no node. Find out who did that, and whether one has started.")
         refusals = plan.refusals or plan.drifted or [overtaken.result()]
         return plan.copy_as_refused(refusals)
     if choice is None and service.request.starts_only and plan.todo == NOTHING:
@@ -245,7 +245,7 @@ def _as_way_out(service: ServiceFacts, plan: ServicePlan, settings: Settings) ->
         notes = note_on_choice(way_out, service, None)
         return plan._replace(todo=LEFT_ALONE, refusals=[], nodes_to_stop=[], diffs={}).copy_with_notes(notes)
     if plan.choice != settings["choices"].get(service.name):
-        stale = Refusal("plan-stale", f"{service.name} changed during the plan.", "Check that no other run is active.")
+        stale = Refusal("plan-stale", f"{service.name} changed during the plan.", "Wait until no other run is active.")
         return plan.copy_as_refused([stale.result()])
     return plan.copy_with_notes([*note_on_choice(way_out, service, choice), *plan.notes_as_findings])
 

@@ -192,9 +192,12 @@ def _describe_choice(way_out: str, service: ServiceFacts, choice: Choice | None)
         may_roll_back = way_out == ABORT and service.is_fully_on_timelock
         return [f"{said}. It is on TimeLock: reverse.yml rolls it back" if may_roll_back else said]
     if service.request_abandons_blocked_undo:
-        return ["it cannot be undone: an unavailable node may use its namespace on TimeLock. The others move there too"]
+        return [
+            "the unfinished run cannot be undone: an unavailable node may already use the namespace on TimeLock. This"
+            " run moves the other nodes to that namespace too. No action is needed"
+        ]
     if choice.procedure.keeps_namespace and choice != Choice(NEW_SERVER_LIST) and _list_begun(service):
-        return ["each node keeps its current list of TimeLock servers. server_list.yml gives all the inventory's list"]
+        return ["each node keeps its current list of TimeLock servers. server_list.yml gives all nodes the new list"]
     finishes_rollback = choice.procedure.reactivates_bound and not choice.puts_back
     if way_out == ABORT and service.state is ServiceState.ROLLING_BACK and finishes_rollback:
         return ["its rollback cannot be undone, so this run finishes it. For TimeLock, run migrate.yml afterwards"]

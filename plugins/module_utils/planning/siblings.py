@@ -23,7 +23,7 @@ _UNLISTED_WORKLOAD_ADVICE = (
     "If that workload is part of the service, add it to the service's group in the inventory. If it never reads the"
     " file, list only the items that it needs in its volume."
 )
-_PARTLY_SHARED_FILES_ADVICE = "Let the two share both files (install and runtime) or neither, and deploy that."
+_PARTLY_SHARED_FILES_ADVICE = "Make the two share both files (install and runtime) or neither, and deploy that."
 _DIFFERING_NEW_FILES_ADVICE = "Set the variables for the new file, such as timelock_client_ssl, on the service's group."
 
 

@@ -63,7 +63,7 @@ def check_way_back(service: ServiceFacts, procedure: Procedure, ignored: Collect
     return check_start(service.foresee_stop([*held, *ignored]), service.store_reading, service.readings, origin)
 
 
-_FINISH = "Finish the unfinished run."
+_FINISH = "It is too late to abort. Finish the unfinished run."
 
 
 def may_start_on_target_source(service: ServiceFacts) -> bool:

@@ -33,7 +33,8 @@ def check_restorable(caller: StepModuleCaller, inputs: StepInput) -> RecoveryDec
     decision = decide(caller, replace(inputs, failure=StepFailure(step=_STOP_STEP)))
     if decision.way != RESTORE:
         reason = describe_left(decision.way, context.nodes, inputs.offline, []).words
-        raise Refusal("plan-stale", f"The service has changed since the plan: {reason}.", "Check the service's status.")
+        do = "Start no node by hand. Check the service's status, and do what it says."
+        raise Refusal("plan-stale", f"The service has changed since the plan: {reason}.", do)
     return permit_restore(caller, inputs, decision)
 
 

@@ -17,7 +17,7 @@ from ..planning.checks.client_migration import require_done, require_told, said_
 from ..planning.procedure import MIGRATION, get_procedure
 from ..planning.service_plan import ServicePlan
 from ..planning.service_state import MISPLACED_BACKUP_CODE
-from ..proofs import Guard, stamp_now
+from ..proofs import ONE_RUN, Guard, stamp_now
 from ..readings import StoreReading
 from ..refusal import Refusal
 from ..run.operation import Caller, Result, operation
@@ -60,7 +60,8 @@ def _prove_start(plan: ServicePlan, params: dict, is_offline: bool, ts: int) -> 
     given = params["proofs"], params["timelock_proof"], params["accept_unproven"], params["max_proof_age"]
     proofs = Proofs(plan.nodes, *given, stamp_now())
     if guard_of([*filter(None, [proofs.timelock]), *proofs.offline]) != guard:
-        raise Refusal("operator-lock-lost", f"The proofs are not of run {guard.run_id}, epoch {guard.epoch}.")
+        found = f"The checks of TimeLock and the nodes were not made by this run ({guard.run_id}, epoch {guard.epoch})."
+        raise Refusal("operator-lock-lost", found, ONE_RUN)
     if is_offline:
         require_offline(proofs, store.identity)
     require_above(proofs, store, format_timelock_source(plan.namespace), ts)
@@ -172,9 +173,7 @@ _CHECKS = {
     "left": _left,
     "one_way": lambda _plan, params: rollback.require_same_procedure(params["lock"]["document"], params["direction"]),
     "retreat": _retreat,
-    "reverse_to": lambda plan, params: {
-        "at_least": str(rollback.reverse_to(plan, _fresh(params), params["margin"]))
-    },
+    "reverse_to": lambda plan, params: {"at_least": str(rollback.reverse_to(plan, _fresh(params), params["margin"]))},
     "given_back": _given_back,
     "uses_bound": _uses_bound,
     "rename_at": _rename_at,

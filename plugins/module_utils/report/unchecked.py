@@ -56,7 +56,7 @@ def _of_numbers(end: dict) -> list:
     read = "read" in [step["step"] for step in end["steps"]]
     if not read or end["witnesses"]:
         return []
-    return ["Whether the bound is plausible: the store has no other timestamp to compare it with, as in _punch."]
+    return ["Whether the bound is plausible: the store has no other timestamp to compare it with (table _punch)."]
 
 
 def _of_nodes(end: dict) -> list:

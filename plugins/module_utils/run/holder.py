@@ -84,9 +84,8 @@ def holder_of_worker(run_id: str) -> RunLockHolder:
     run = forked_by.pid if forked_by else os.getpid()
     holder = holder_of(run_id, run)
     if forked_by and os.getppid() != run:
-        raise Refusal(
-            "operator-lock-lost", f"The run {run_id} has ended: its process {run} is gone.", "Nothing needs fixing."
-        )
+        found = f"The run {run_id} has ended: its process {run} is gone."
+        raise Refusal("operator-lock-lost", found, "This leftover task stops. No action is needed.")
     return holder
 
 

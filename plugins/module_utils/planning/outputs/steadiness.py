@@ -86,5 +86,5 @@ def check_nodes_serve_steadily(states: Mapping[str, NodeState], seconds: float) 
     if restarted := [node for node, state in states.items() if state.has_restarted_within(seconds)]:
         names = abbreviate_names(restarted)
         found = f"The process of {names} exited after it began to serve, and something has restarted it."
-        return Refusal("node-unhealthy", found, "Check in its log why it exits.")
+        return Refusal("node-unhealthy", found, "Read in the node's log why it exits, and fix the cause.")
     return None

@@ -190,7 +190,7 @@ def _confirmed(service: ServicePlan, voice: dict, end: dict, now: ServicePlan | 
     """What the last reading, ``now``, changes of the ``end`` that the steps have come to."""
     was_moved = end["outcome"] in _done(service)
     if now is None:
-        wrong: Refusal | None = Refusal("node-lost", "The final check has failed.", "See Ansible's error above.")
+        wrong: Refusal | None = Refusal("node-lost", "The final check has failed.", "Fix Ansible's error above.")
     else:
         wrong = _elsewhere(service, now, was_moved) or check_stayed_up(now, voice)
     if was_moved and wrong:
@@ -218,7 +218,8 @@ def _elsewhere(service: ServicePlan, now: ServicePlan, was_moved: bool) -> Refus
     if is_there or not was_moved or None in now.modes.values():
         return None
     found = f"The store is {now.store}, and the nodes' configurations are: {count_modes(now.modes)}."
-    return Refusal("config-drifted", found, "Find out who has changed the service since the run's last step.")
+    do = "Somebody has changed the service since the run's last step. Find out who, and do what its status says."
+    return Refusal("config-drifted", found, do)
 
 
 def _namespace(service: ServicePlan) -> str | None:

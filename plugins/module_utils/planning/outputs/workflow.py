@@ -156,14 +156,14 @@ def require_usable_awx_setup(found: AwxObject, settings: WorkflowSettings) -> No
     name = settings["job_template"]
     if not found["templates"]:
         missing = f"The organization {settings['organization']} has no job template {name}."
-        raise Refusal("inventory-vars-invalid", missing, "Name a job template that runs the migration.")
+        raise Refusal("inventory-vars-invalid", missing, "Set timelock_workflow_job_template to one that migrates.")
     template = found["templates"][0]
     needed = {"ask_limit_on_launch": True, "ask_variables_on_launch": True, "job_slice_count": 1}
     if _read_positive_int(settings, "jobs_at_once") > 1:
         needed["allow_simultaneous"] = True
     if wrong := [key for key, value in needed.items() if template[key] != value]:
         has, wants = (", ".join(f"{key}: {json.dumps(values[key])}" for key in wrong) for values in (template, needed))
-        raise Refusal("inventory-vars-invalid", f"The job template {name} has {has}.", f"Give it {wants}.")
+        raise Refusal("inventory-vars-invalid", f"The job template {name} has {has}.", f"In AWX, set {wants}.")
     for other in found["workflows"]:
         if other["description"] != DESCRIPTION:
             taken = f"The workflow {other['name']} is somebody else's: its description is '{other['description']}'."

@@ -125,8 +125,8 @@ def new_namespace(service: ServiceFacts, course: ActionPlan) -> list:
     if unseen and course.todo != NOTHING:
         found.append(
             build_unchecked_note(
-                f"whether one of {len(unseen)} other services, which this run did not read, uses the namespace "
-                f"{target}. To find out, run the status for all services"
+                f"whether one of {len(unseen)} other services, which this run did not read, uses the namespace"
+                f" {target}. Two services must not share one. To find out, run the status for all services"
             )
         )
     shared = [name for name, namespace in namespaces.items() if target and namespace == target]

@@ -216,6 +216,7 @@ def _can_tell(service: ServiceFacts) -> list:
             Refusal(
                 "config-other-timelock",
                 f"The unfinished rollback of {service.name} began with the TimeLock servers {servers}.",
+                "The inventory now lists another cluster. Set timelock_server_urls to those servers again.",
             )
         ]
     if namespace not in service.timelock.namespaces:
@@ -261,7 +262,8 @@ def _number(service: ServiceFacts) -> list:
         found = f"timelock_highest_issued is {number}, which is too low: {', '.join(above)}."
         return [Refusal("reverse-timelock-lost", found, _NAME_IT)]
     if proved_highest(service):
-        return [build_note(f"no node has used TimeLock, so the highest timestamp is known: at most {number - 1}")]
+        known = f"no node has used TimeLock, so the highest timestamp is known: at most {number - 1}"
+        return [build_note(f"{known}. No action is needed")]
     return [build_accepted_risk_note("timelock_lost", f"TimeLock never issued a timestamp above {number}")]
 
 
@@ -274,7 +276,7 @@ _BRING_IT_ABOVE = (
     "TimeLock may have lost data. Fast-forward it above that number: see 'TimeLock is lost' in the runbook."
 )
 _AS_STATUS_SAYS = "Do not roll back yet: the store may be outdated. First fix what the status reports."
-_GIVE_UP = "Its migration is unfinished. Finish that first, or abort it."
+_GIVE_UP = "The service's migration is unfinished. Finish that first, or abort it."
 _NO_COPY = "There is no copy of the configuration file that the node {} had before it was switched to TimeLock."
 _GIVE_IT_ONE = (
     "It stays held. When the others serve, give it a file like theirs with its own localServer, or take it out of the"

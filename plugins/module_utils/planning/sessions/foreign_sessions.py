@@ -131,7 +131,7 @@ def note_ignored_sessions(service: ServiceFacts, action_plan: ActionPlan) -> lis
         messages.append(
             f"the check for other clients ignores connections from {', '.join(known)} (timelock_kvs_known_clients)"
         )
-    return [build_note(text) for text in messages]
+    return [build_note(f"{text}. No action is needed, unless an AtlasDB client is among them") for text in messages]
 
 
 def _will_stop_postgres_service(service: ServiceFacts, action_plan: ActionPlan) -> bool:

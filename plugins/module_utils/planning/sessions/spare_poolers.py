@@ -290,7 +290,8 @@ def note_checks_of_unused_poolers(service: ServiceFacts, action_plan: ActionPlan
     spare, unasked = view.get("pooler", {}).get("spare", {}), view.get("unasked", [])
     asked = [f"{host}:{port}" for host, ports in spare.get("ports", {}).items() for port in ports]
     asked += spare.get("consoles", [])
-    notes = [build_note(f"the run also checks the pooler {abbreviate_names(asked)} for clients")] if asked else []
+    checked = f"the run also checks the pooler {abbreviate_names(asked)} for clients. No action is needed"
+    notes = [build_note(checked)] if asked else []
     if unasked:
         fence = ", or use a fence (atlasdb_kvs_new_login)" if service.request.procedure.may_fence_old_login else ""
         notes.append(

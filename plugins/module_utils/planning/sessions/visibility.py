@@ -159,11 +159,11 @@ def _note_indirect_connection(service: ServiceFacts, action_plan: ActionPlan) ->
         found = "the nodes reach the database through NAT or a proxy. The run still sees their sessions: nothing to do"
         return [build_note(found)]
     if "consoles" in pooler:
-        check = f"The run checks its list of clients at {', '.join(pooler['consoles'])}"
+        check = f"The run checks its list of clients at {', '.join(pooler['consoles'])}. No action is needed"
     elif pooler["ports"]:
-        check = f"The run checks for its clients on {', '.join(pooler['ports'])}"
+        check = f"The run checks for its clients on {', '.join(pooler['ports'])}. No action is needed"
     elif service.request.procedure.may_fence_old_login:
-        check = "The fence locks out all its clients, so they need no check"
+        check = "The fence locks out all its clients, so no action is needed"
     else:
         check = (
             "The run cannot see its clients, and checks only that the namespace stays idle for timelock_idle_seconds."
@@ -211,9 +211,8 @@ def _advise_on_uninspected_hosts(service: ServiceFacts) -> str:
     if unanswered:
         do = unanswered.do if unanswered.code == "kvs-denied" else _SPARE_POOLER_ADVICE
         return f"{do} {_OR_FENCE_HINT}" if service.request.procedure.may_fence_old_login else do
-    return (
-        _POOLER_ACCESS_ADVICE if collect_pooler_ports(pooler) else "Restore the fence or pooler of the unfinished run."
-    )
+    do = "Set atlasdb_kvs_new_login and the pooler's settings as they were in the unfinished run."
+    return _POOLER_ACCESS_ADVICE if collect_pooler_ports(pooler) else do
 
 
 def _refuse_nodes_without_session(service: ServiceFacts, hidden: list[str]) -> Refusal:
@@ -421,7 +420,7 @@ _ACCEPT_UNPROVEN_HINT = "give a reason in timelock_accept_unproven. The run may 
 _IDENTIFY_SERVICE_ADVICE = (
     "Fix what the plan reports for {0}. If --limit leaves it out, save a plan of all services (timelock_plan_file), "
     "and apply that. Or confirm, without any check, that it is a separate service: for the refused service, list the "
-    "node addresses of {0} in timelock_kvs_known_clients, or set timelock_accept_unproven."
+    "node addresses of {0} in timelock_kvs_known_clients, or set timelock_accept_unproven to a sentence that says so."
 )
 _LIST_CLUSTER_HOSTS_ADVICE = (
     "Put every host of the cluster into cassandra_nodes, and make it reachable for Ansible. If you cannot, "
@@ -457,8 +456,8 @@ _SAME_ROUTE_ADVICE = (
     " nodes do."
 )
 _NO_SESSION_ADVICE = {
-    STORE: "Correct hosts, port and database in atlasdb_kvs_overrides. If they are right, and it sets a user, GRANT "
-    "pg_read_all_stats to that user.",
+    STORE: "Correct hosts, port and database in atlasdb_kvs_overrides. If they are right, and that variable sets a "
+    "user, GRANT pg_read_all_stats to that user.",
     HOSTS: "Put the machines on which Cassandra itself runs into cassandra_nodes, and correct the store's address.",
     NODES: "Correct the store's address, or name Cassandra's hosts in cassandra_nodes.",
 }

@@ -25,7 +25,7 @@ _WHY_HELD = {
     decision.OLD_LOGIN_DISABLED: "the old database login could not be enabled again",
     decision.HALF_ROLLED_BACK: "the rollback has begun",
     decision.HALF_RENAMED: "nodes may have the new namespace",
-    decision.NODE_MAY_USE_OTHER_SOURCE: "a node that is not proved stopped may take timestamps from another source",
+    decision.NODE_MAY_USE_OTHER_SOURCE: "a node may still run, and take timestamps from another source",
     decision.RECORD_NOT_WRITTEN: "the handover record, which lists them as held, could not be updated",
     decision.HAS_SECOND_SERVICE: "another timestamp service uses the store, and the two would corrupt its data",
     decision.UNKNOWN: "the state of the store is unknown",
