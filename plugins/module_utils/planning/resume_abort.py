@@ -197,7 +197,7 @@ def _describe_choice(way_out: str, service: ServiceFacts, choice: Choice | None)
             " run moves the other nodes to that namespace too. No action is needed"
         ]
     if choice.procedure.keeps_namespace and choice != Choice(NEW_SERVER_LIST) and _list_begun(service):
-        return ["each node keeps its current list of TimeLock servers. server_list.yml gives all nodes the new list"]
+        return ["each node keeps its current list of TimeLock servers. server_list.yml gives all the inventory's list"]
     finishes_rollback = choice.procedure.reactivates_bound and not choice.puts_back
     if way_out == ABORT and service.state is ServiceState.ROLLING_BACK and finishes_rollback:
         return ["its rollback cannot be undone, so this run finishes it. For TimeLock, run migrate.yml afterwards"]
