@@ -488,7 +488,7 @@ def test_whether_such_nodes_may_go_back_their_logs_tell(monkeypatch):
     _status, _told, (refusal,) = pushed(monkeypatch, ("down",) * 3, timelock=LISTED)
     assert "whether one has served on TimeLock with this file" in refusal["do"]
     _status, _told, (refusal,) = pushed(monkeypatch, ("served",) * 3, timelock=LISTED)
-    assert refusal["do"].startswith("Start no node with an old configuration")
+    assert refusal["do"].startswith("Start no node with an embedded configuration")
 
 
 @pytest.mark.parametrize(("as_switched", "refused"), [(True, []), (False, ["node-on-old-service"])])

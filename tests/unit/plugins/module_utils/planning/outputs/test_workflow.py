@@ -61,8 +61,8 @@ def test_only_a_plan_that_can_be_applied_becomes_a_workflow(tmp_path, content):
     ("found", "words"),
     [
         ({"templates": []}, "Ops has no job template Migrate"),
-        ({"templates": [{**FIT, "job_slice_count": 3}]}, "has job_slice_count: 3. Give it job_slice_count: 1"),
-        *(({"templates": [{**FIT, key: False}]}, f"Give it {key}: true") for key in FIT if FIT[key] is True),
+        ({"templates": [{**FIT, "job_slice_count": 3}]}, "has job_slice_count: 3. In AWX, set job_slice_count: 1"),
+        *(({"templates": [{**FIT, key: False}]}, f"set {key}: true") for key in FIT if FIT[key] is True),
         ({"workflows": [{"name": "Deploy", "description": ""}]}, "Deploy is somebody else's"),
     ],
 )

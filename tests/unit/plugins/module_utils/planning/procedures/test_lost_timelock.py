@@ -54,7 +54,7 @@ def test_no_number_is_wanted_where_every_node_is_held_since_before_the_invalidat
     _fleet, service = plan()
     assert (service["refusals"], service["todo"]) == ([], "reverse")
     assert (service["highest_issued"], service["highest_proved"]) == (str(TS + 1), True)
-    assert any(note.endswith(f"at most {TS}") for note in service["notes"])
+    assert any(f"at most {TS}." in note for note in service["notes"])
 
 
 def test_a_number_that_is_named_all_the_same_counts_and_is_its_operators():

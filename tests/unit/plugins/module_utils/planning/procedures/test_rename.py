@@ -247,7 +247,7 @@ def test_a_timelock_that_was_lost_amid_a_rename_is_brought_above_all_and_the_ren
 
 def test_a_way_back_without_a_loss_is_told_only_to_end_the_rename():
     planned = plan(nodes(*MIGRATED), record=BEGUN, direction="reverse")
-    assert refusal(planned, "rename-unfinished")["do"].startswith("Finish that rename first")
+    assert refusal(planned, "rename-unfinished")["do"].startswith("Finish the service's unfinished")
 
 
 def test_nor_is_it_renamed_in_the_middle_of_its_way_back():
