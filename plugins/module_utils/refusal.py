@@ -66,7 +66,8 @@ CODES = {
         " you change a leader block or a timestamp source."
     ),
     "config-namespace-illegal": (
-        "Choose another namespace: at most 100 letters, digits, _ and -, and no name that TimeLock reserves."
+        "Before the migration, set another namespace in the service's configuration file: at most 100 letters, digits,"
+        " _ and -."
     ),
     "config-mixed-active": (
         "Stop the service on all nodes. Before you change any file, find out whether a node has served on TimeLock: see"
@@ -185,7 +186,8 @@ CODES = {
         "Check address and port of that TimeLock server in the inventory, and timelock_context_path."
     ),
     "timelock-clusters-differ": (
-        "List each server of one TimeLock cluster exactly once, by the address that the servers use for each other."
+        "In timelock_server_urls or the group timelock_servers, list each server of one TimeLock cluster exactly once,"
+        " by the address that the servers use for each other."
     ),
     "timelock-tls": (
         "Check timelock_ca_path, timelock_client_cert and timelock_client_key, and the names in the servers'"

@@ -182,7 +182,8 @@ def parse(text: str, name: str = "The file") -> Document:
     for more text than a configuration may have. Messages name lines and keys, never values.
     """
     if yaml is None:
-        raise Refusal("controller-requirements", "The Python library PyYAML is missing.", "Run: pip install PyYAML")
+        do = "Run pip install PyYAML on the controller, with the pip of the Python that runs ansible-playbook."
+        raise Refusal("controller-requirements", "The controller lacks the Python library PyYAML.", do)
     size = len(text.encode(errors="replace"))
     if size > CONFIG_LIMIT.max_bytes:
         raise Refusal("config-invalid", f"{name} {CONFIG_LIMIT.describe_excess(size)}.", "Make the file smaller.")

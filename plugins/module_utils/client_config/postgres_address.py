@@ -59,7 +59,7 @@ def postgres_address(
 ) -> StoreAddress:
     """``runtime`` is the runtime configuration's ``keyValueService``; ``version`` the client's, None for the newest."""
     if overrides.get("sslmode") not in (None, *MODES):
-        found = f"sslmode in atlasdb_kvs_overrides is {overrides['sslmode']}, which PostgreSQL does not know."
+        found = f"sslmode in atlasdb_kvs_overrides is '{overrides['sslmode']}', which PostgreSQL does not know."
         return StoreAddress(None, [Finding("config-invalid", found, f"Use one of {', '.join(MODES)}.")])
     settings = read_driver_settings(connection, runtime, version)
     user, tls = settings.get("user"), _tls(settings, overrides)

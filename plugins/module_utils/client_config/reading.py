@@ -281,7 +281,7 @@ def _mode(found: dict, install: Mapping, runtime: Mapping | None, version: str |
     servers = texts_of(listed, "servers", "serversList") if listed is not None else []
     found["timelock"] = ConfiguredTimelock(servers, client, shape)
     if not servers:
-        do = None if runtime else "If the servers are in a runtime file, name it in atlasdb_runtime_config_path."
+        do = "Add the servers there" + ("." if runtime else ", or name their file in atlasdb_runtime_config_path.")
         said = f"The configuration is for TimeLock, but names no server{at(source)}."
         found["problems"].append(Finding("config-invalid", said, do))
     return TIMELOCK

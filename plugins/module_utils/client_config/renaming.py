@@ -57,7 +57,7 @@ def to_namespace(
     before = read_config(install_text, runtime_text, **where)
     illegal = why_illegal(namespace)
     if illegal:
-        raise Refusal("config-namespace-illegal", illegal)
+        raise Refusal("config-namespace-illegal", illegal, "Set timelock_rename_to to a name that TimeLock accepts.")
     if before.mode != TIMELOCK or before.namespace == namespace:
         return Transformed(install_text, runtime_text, [], "", [])
     numbers = parse_version(version)

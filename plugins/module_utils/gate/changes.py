@@ -195,6 +195,6 @@ def require_transition(before: Mapping[str, Any], after: Mapping[str, Any]) -> N
     revoked = [name for name, source in earlier.items() if source != permitted.get(name)]
     if wrong := revoked or [name for name, source in permitted.items() if nodes.get(name) not in (source, UNKNOWN)]:
         found = f"The run stopped, because {', '.join(wrong)} may still start with another timestamp source."
-        raise Refusal("proof-missing", found, "Nothing needs fixing: the next run cancels that start.")
+        raise Refusal("proof-missing", found, "Nothing needs fixing: the printed command cancels that start.")
     for source in {permitted[name] for name in permitted if name not in earlier}:
         require_one_source(Sources(nodes, (), {}, after.get("retired", ())), source)

@@ -15,7 +15,7 @@ from ..refusal import Refusal
 OWN, STAGED = "own", "staged"
 """The files of a node: the one that it has, or had before its hold, and the one that the run has staged."""
 
-_NEXT_RUN = "Nothing needs fixing on the node: the next run repeats this step."
+_NEXT_RUN = "Nothing needs fixing on the node: type the printed command, which repeats this step."
 
 
 class Permit(TypedDict):

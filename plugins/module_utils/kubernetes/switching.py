@@ -66,7 +66,7 @@ def switch_to_staged_config(workload: Workload, run: Run, inspected: Files | Non
     staged = workload.saved.staged
     if staged is None or staged.source != workload.original_config_hashes:
         found = f"The run has prepared no new configuration for the current files of {workload.name}."
-        raise Refusal("config-changed", found, "Nothing needs fixing: the next run prepares it again.")
+        raise Refusal("config-changed", found, "Nothing needs fixing: the printed command prepares it again.")
     require_permit(permit, run.guard, staged.new.install, STAGED)
     earlier = workload.saved.switch
     leaves_embedded = not (staged.embedded or staged.from_timelock)

@@ -236,8 +236,8 @@ def _as_way_out(service: ServiceFacts, plan: ServicePlan, settings: Settings) ->
     is_at_rest = service.store_state and not (service.is_locked_by_live_run or status_of(plan)["alarming"])
     if choice is None and (service.record.has_unfinished_run or not is_at_rest):
         found = f"The store of {service.name} was invalidated, but not by its unfinished run."
-        overtaken = Refusal("plan-stale", found, "Start no node. Find out who did that, and whether one has started.")
-        refusals = plan.refusals or plan.drifted or [overtaken.result()]
+        do = "Start no node by hand. Check that nobody else is migrating the service, and do what the status says."
+        refusals = plan.refusals or plan.drifted or [Refusal("plan-stale", found, do).result()]
         return plan.copy_as_refused(refusals)
     if choice is None and service.request.starts_only and plan.todo == NOTHING:
         return plan  # The nodes have come up meanwhile.

@@ -55,7 +55,8 @@ def check_way_back(service: ServiceFacts, procedure: Procedure, ignored: Collect
         ]
         code = "rename-unfinished" if procedure.enters_new_namespace else "reverse-unfinished"
         if changed or service.may_have_used_rename_target:
-            return Refusal(code, f"{', '.join(changed) or 'A node'} may have its new file.", _FINISH, LEFT_SOURCE)
+            found = f"The run may have given {', '.join(changed) or 'a node'} the new file."
+            return Refusal(code, found, _FINISH, LEFT_SOURCE)
         if not has_served_on_timelock(service):
             found = f"No node of {service.name} is known to have served with its previous namespace."
             return Refusal(code, found, _FINISH, LEFT_SOURCE)

@@ -158,7 +158,7 @@ def sleep_for_rest_of_idle_period(earlier: ClusterSnapshot, seconds: float) -> N
     passed = since(earlier["quiet_from"])
     if passed is None:
         found = "The check that no client uses the namespace began on another machine or before a reboot, so it failed."
-        raise Refusal("timelock-not-quiet", found, "Nothing needs fixing: the next run checks again.")
+        raise Refusal("timelock-not-quiet", found, "Nothing needs fixing: the printed command checks again.")
     time.sleep(max(0.0, seconds - passed))
 
 
@@ -180,7 +180,7 @@ def require_namespace_idle(earlier: ClusterSnapshot, later: ClusterSnapshot) -> 
             f"TimeLock's leader changed from {earlier['leader']} to {later['leader']} during the check that no client"
             " uses the namespace."
         )
-        raise Refusal("timelock-not-quiet", found, "Nothing needs fixing: the next run checks again.")
+        raise Refusal("timelock-not-quiet", found, "Nothing needs fixing: the printed command checks again.")
     taken = later["fresh_timestamp"] - earlier["fresh_timestamp"] - 1
     if taken:
         found = f"The namespace should be unused now, but a client took {taken} timestamps from it between two checks."

@@ -22,7 +22,7 @@ from .epoch import MIGRATE, REHEARSE, REPAIR, Run
 from .names import HOLD_FIRST_LINE, Beside, is_hold
 from .plain_file import require_plain
 
-AGAIN = "Nothing needs fixing on the node: the next run holds it again."
+AGAIN = "Nothing needs fixing on the node: type the printed command, which holds it again."
 _RESTORE = "Restore the kept file from a backup, under the same name. Do not start the node by hand."
 GIVE_BACK = (
     "Pause whatever wrote the file, usually configuration management. Then copy the kept file over it, but do not"

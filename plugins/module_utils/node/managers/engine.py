@@ -142,8 +142,8 @@ def list_compose_containers(target: ContainerTarget) -> list[ComposeContainer]:
             and (details["State"]["Status"], details["State"]["ExitCode"]) != ("exited", 0)
         )
     except (ValueError, LookupError, TypeError, AttributeError):
-        found = "The output of 'container inspect' for the compose project cannot be parsed."
-        raise Refusal("probe-blind", found, "Correct atlasdb_service_manager or atlasdb_manager_command.") from None
+        found = "'container inspect' printed something other than the JSON of the compose project's containers."
+        raise Refusal("probe-blind", found, "Set atlasdb_manager_command to the real docker or podman.") from None
 
 
 def list_container_names(target: ContainerTarget) -> list[str]:

@@ -16,11 +16,11 @@ from .closed_store import is_closed_to_timelock_starts
 
 _WRONG_CONFIG_CODES = ("config-mixed-active", "config-drifted", "config-other-timelock")
 _PATCH_CHART_ADVICE = (
-    "Apply the run's patch to the workload's chart, or the next deployment brings the wrong file back."
+    "Apply the last run's patch, from its report folder, to the chart, or each deployment brings the wrong file back."
 )
 _ONE_ELECTION_ADVICE = (
-    "In the chart, also set the replica count of the rollback, and the strategy Recreate for a single-pod Deployment. "
-    "First remove any autoscaler that may add pods."
+    "In the chart, also keep the present number of replicas, and set the strategy Recreate for a single-pod "
+    "Deployment. Before anything else, remove any autoscaler that may add pods."
 )
 
 
@@ -41,7 +41,8 @@ def find_reverted_workloads(service: ServiceFacts) -> list[Refusal]:
 def note_config_fix_without_outage(action_plan: ActionPlan) -> list[Finding]:
     """Return a note on the workloads that get their TimeLock configuration back without being stopped."""
     message = (
-        "a run restores the file for TimeLock, and deletes only the pods that have the old file. Fix the chart too"
+        "a deployment has brought the embedded file back. The printed command restores the file for TimeLock, and "
+        "deletes only the pods that have the old file. Put the file for TimeLock into the chart too"
     )
     return [build_note(f"{', '.join(action_plan.in_place)}: {message}")] if action_plan.in_place else []
 

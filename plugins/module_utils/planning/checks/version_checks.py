@@ -106,7 +106,7 @@ def check_client_server_compatible(service: ServiceFacts, action_plan: ActionPla
         found = f"{intro}, and needs endpoints that TimeLock {version} does not have."
         return [Refusal("timelock-too-old", found, f"Upgrade TimeLock to {wanted} or later first. {_NUMBERING_HINT}.")]
     found = f"{intro}, and may use endpoints that TimeLock {version} does not have."
-    return [build_note(f"{found} Upgrade TimeLock to {wanted} or later")]
+    return [build_note(f"{found} The run continues, but it is safer to upgrade TimeLock to {wanted} first")]
 
 
 def _format_version(numbers: tuple[int, ...]) -> str:

@@ -80,8 +80,9 @@ def check_no_third_namespace(service: ServiceFacts, _course: ActionPlan) -> list
     """Refuse nodes that have neither the old nor the new namespace of an unfinished rename."""
     leaving, target = former(service), service.request.rename_to
     found = "The node {} has the namespace {}, but the rename is from {} to {}."
+    do = f"Stop that node. If it belongs to this service, set the namespace in its file to {leaving}."
     return [
-        Refusal("config-nodes-disagree", found.format(node.name, node.namespace, leaving, target))
+        Refusal("config-nodes-disagree", found.format(node.name, node.namespace, leaving, target), do)
         for node in service.readable_nodes
         if service.state is ServiceState.RENAMING and node.namespace not in (leaving, target)
     ]

@@ -258,9 +258,9 @@ class CassandraLogins:
         try:
             return self._trial(login)
         except Refusal as refusal:
-            found = f"The run cannot log in as {login} to test that the fence works: {refusal.found}"
-            do = "Check the password in the service's configuration." if refusal.code == "kvs-denied" else refusal.do
-            raise Refusal("fence-open", found, do) from None
+            found = f"The old login {login} fails before it is disabled, so the fence cannot be tested: {refusal.found}"
+            do = "Put that login's present password into the service's configuration file."
+            raise Refusal("fence-open", found, do if refusal.code == "kvs-denied" else refusal.do) from None
 
     def _require_kept_out(self, login: str) -> None:
         """Wait until ``login`` cannot log in. Since 4.0, nodes also cache that permission briefly."""
