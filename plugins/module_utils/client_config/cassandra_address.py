@@ -120,7 +120,7 @@ def _listed(block: Mapping, version: str | None) -> _Servers | None:
         return _Servers(untold)
     kind = text_of(found, "type", "servers") if isinstance(found, Mapping) else None
     if not isinstance(found, Mapping) or kind != "cqlCapable":
-        raise Refusal("config-invalid", f"The key servers is not a list, and has the unknown type {kind}{at(found)}.")
+        raise Refusal("config-invalid", f"servers must be a list or have the type cqlCapable, not {kind}{at(found)}.")
     if version and parse_version(version) < TWO_LISTS:
         return _Servers(
             texts_of(found, "hosts", "servers"),

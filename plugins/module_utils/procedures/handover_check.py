@@ -60,7 +60,7 @@ def _prove_start(plan: ServicePlan, params: dict, is_offline: bool, ts: int) -> 
     given = params["proofs"], params["timelock_proof"], params["accept_unproven"], params["max_proof_age"]
     proofs = Proofs(plan.nodes, *given, stamp_now())
     if guard_of([*filter(None, [proofs.timelock]), *proofs.offline]) != guard:
-        found = f"The checks of TimeLock and the nodes were not made by this run ({guard.run_id}, epoch {guard.epoch})."
+        found = f"Run {guard.run_id} (epoch {guard.epoch}) was given another run's checks of TimeLock and the nodes."
         raise Refusal("operator-lock-lost", found, ONE_RUN)
     if is_offline:
         require_offline(proofs, store.identity)

@@ -145,8 +145,8 @@ def _check_container_uses_config(processes: Processes, pid: int, own: set[int], 
         ):
             found = f"The service's container reads {name}, which is neither {path} nor generated from it at the start."
             on_host = view.find_host_path(name)
-            do = f"Set atlasdb_config_path to {on_host}." if on_host else _format_mount_advice(name)
-            return Refusal("hold-impossible", found, do)
+            do = f"Set atlasdb_config_path to {on_host}, its path on the host."
+            return Refusal("hold-impossible", found, do if on_host else _format_mount_advice(name))
     return None
 
 

@@ -28,8 +28,9 @@ _KEYS_OF_A_NAMESPACE = ("namespace", "timelock_client")
 
 COPY_PEER_CONFIG_ADVICE = (
     "Do not follow the steps in the held file: the node's kept file may be outdated. Give the node the configuration "
-    "file that the others have, and remove its hold. An embedded file needs a leader block that lists all nodes, with "
-    "this node's own localServer. See 'A node is gone for good' in the runbook."
+    "file that the others have, and remove its hold by deleting the .timelock-held file beside it. An embedded file "
+    "needs a leader block that lists all nodes, with this node's own localServer. See 'A node is gone for good' in "
+    "the runbook."
 )
 
 

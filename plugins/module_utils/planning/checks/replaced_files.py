@@ -19,8 +19,8 @@ _PATCH_CHART_ADVICE = (
     "Apply the last run's patch, from its report folder, to the chart, or each deployment brings the wrong file back."
 )
 _ONE_ELECTION_ADVICE = (
-    "In the chart, also keep the present number of replicas, and set the strategy Recreate for a single-pod "
-    "Deployment. Before anything else, remove any autoscaler that may add pods."
+    "First remove any autoscaler that may add pods. In the chart, keep the present number of replicas, and set the "
+    "strategy Recreate for a single-pod Deployment. "
 )
 
 
@@ -71,8 +71,8 @@ def add_pod_details_to_refusals(service: ServiceFacts, refusals: list[Refusal]) 
     commands = " && ".join(replaced["command"] for node in wrong if (replaced := node.workload["replaced"]))
     costs_outage = any(replaced.get("costs_outage") for node in wrong if (replaced := node.workload["replaced"]))
     how = "with an outage so that two embedded pods never run" if costs_outage else "and delete only the wrong pods"
-    limits = f" {_ONE_ELECTION_ADVICE}" if service.is_bound_live else ""
-    do = f"{_PATCH_CHART_ADVICE}{limits} To restore the right file now, {how}, type: {commands}"
+    limits = _ONE_ELECTION_ADVICE if service.is_bound_live else ""
+    do = f"{limits}{_PATCH_CHART_ADVICE} To restore the right file now, {how}, type: {commands}"
     return [
         Refusal(refusal.code, f"{refusal.found} {pods}", do) if refusal.code in _WRONG_CONFIG_CODES else refusal
         for refusal in refusals
