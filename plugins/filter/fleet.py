@@ -484,30 +484,18 @@ class FilterModule:
     """The filters of the collection."""
 
     def filters(self):
+        by_own_name = (
+            server_urls, base_urls, beside_inventory, endpoints, fleet_nodes, fleet_stores, released_locks, host_looks,
+            known_so_far, node_results, service_waves, expected_times, failed_services, run_verdict, last_reading,
+            fleet_status, run_document, server_configuration,
+        )  # fmt: skip
         return {
-            "server_urls": server_urls,
-            "base_urls": base_urls,
-            "beside_inventory": beside_inventory,
-            "endpoints": endpoints,
-            "fleet_nodes": fleet_nodes,
-            "fleet_stores": fleet_stores,
-            "released_locks": released_locks,
-            "host_looks": host_looks,
-            "known_so_far": known_so_far,
-            "node_results": node_results,
+            **{function.__name__: function for function in by_own_name},
             "registered_results": select_registered_results,
-            "service_waves": service_waves,
-            "expected_times": expected_times,
-            "failed_services": failed_services,
             "handover_steps": get_task_file_and_step_titles,
             "service_ways": choose_service_procedures,
             "called_as": get_playbook_name,
             "get_procedure": get_procedure_attributes,
             "plan_lines": partial(format_plan_lines, to_type=_format_command_of_plan),
-            "run_verdict": run_verdict,
-            "last_reading": last_reading,
-            "fleet_status": fleet_status,
             "to_type": format_command_hint,
-            "run_document": run_document,
-            "server_configuration": server_configuration,
         }

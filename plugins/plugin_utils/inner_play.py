@@ -230,15 +230,11 @@ class _WorkerCallReceiver:
             self._last_started = get_task_id(call.args[0])
             self._task_starts[self._last_started] = call
         # The polls of an async task are results of a task that never starts.
-        elif "async" not in call.method and (task := _get_task_of_result_event(call)):
+        elif "async" not in call.method and call.args and (task := getattr(call.args[0], "task", None)):
             start = _ForwardedCall(_CALLBACKS, _TASK_START, (task,), {"is_conditional": False})
             if get_task_id(task) != self._last_started:
                 self._notify_callbacks(self._task_starts.get(get_task_id(task), start))
         self._send_callback(call.method, *call.args, **call.kwargs)
-
-
-def _get_task_of_result_event(call: _ForwardedCall) -> Task | None:
-    return getattr(call.args[0], "task", None) if call.args else None
 
 
 def install_worker_call_receiver() -> None:

@@ -84,8 +84,7 @@ class NodeConfig:
         self._environment = probe.get("environment") or {}
         self._is_template = bool((probe.get("workload") or {}).get("template"))
         self._unread_sources = (probe.get("workload") or {}).get("unread_sources", [])
-        as_written = Transformed(self.install, self.runtime, [], "", [])
-        filled = self.read(_fill_in(as_written, self._environment)) if self._environment else None
+        filled = self.read_as_service() if self._environment else None
         self._problems_when_filled = filled.problems if filled else []
         self.filled = None if self._problems_when_filled else filled
         if self.filled and self.filled.kvs:

@@ -6,16 +6,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from typing import Any
 
 from ..refusal import Refusal
 from ..timelock.namespace import why_illegal
 from .blocks import find_install
 from .documents import Document, parse
-from .edits import edited
 from .namespaces import OVERRIDE
 from .plans import Plan, unsafe
-from .proofs import proved
+from .proofs import carried_out
 from .reading import FILE_NAMES, TIMELOCK, read_config
 from .transform import Transformed, diff
 from .values import flag_of, mapping_of
@@ -35,25 +34,17 @@ def to_namespace(
     *,
     version: str,
     root: str | None = None,
-    runtime_root: str | None = None,
-    overrides: dict | None = None,
-    harmless_keys: Collection[str] = (),
     names: tuple[str, str] = FILE_NAMES,
+    **options: Any,
 ) -> Transformed:
     """The files of a node on TimeLock with ``namespace`` as its namespace there, and the same key-value service.
 
     A relational store is told the name too, since AtlasDB wants both to be the same. A service on Cassandra keeps the
     name of its keyspace. Nothing else changes, and nothing for a node that has that namespace, or is not on TimeLock.
     Raises Refusal: ``config-namespace-illegal``, ``config-namespace-mismatch``, ``config-client-too-old``,
-    ``config-version-unknown``, ``config-invalid``.
+    ``config-version-unknown``, ``config-invalid``. ``options`` are as for read_config.
     """
-    where = {
-        "root": root,
-        "runtime_root": runtime_root,
-        "version": version or None,
-        "overrides": overrides,
-        "harmless_keys": harmless_keys,
-    }
+    where = {"root": root, "version": version or None, **options}
     before = read_config(install_text, runtime_text, **where)
     illegal = why_illegal(namespace)
     if illegal:
@@ -64,11 +55,10 @@ def to_namespace(
     if numbers < NAMESPACE_SINCE:
         raise Refusal("config-client-too-old", f"AtlasDB {version} has no namespace in its configuration.")
     plan = _planned(parse(install_text, names[0]), root, namespace, before.store, numbers)
-    text = edited(plan)
-    after = proved(plan, text)
+    text = carried_out(plan)
     _require_same_store(before, read_config(text, runtime_text, **where), namespace)
     summary = [f"namespace {namespace} instead of {before.namespace}."]
-    return Transformed(text, runtime_text, ["install"], diff("install", plan.document, after), summary)
+    return Transformed(text, runtime_text, ["install"], diff("install", plan.document, parse(text)), summary)
 
 
 def _planned(document: Document, root: str | None, namespace: str, store: str | None, version: tuple) -> Plan:

@@ -17,7 +17,7 @@ from .plans import Plan, unsafe
 from .proofs import carried_out
 from .reading import FILE_NAMES, TIMELOCK, ClientConfig, read_config
 from .transform import Transformed
-from .values import mapping_of, texts_of
+from .values import find_servers_list, texts_of
 
 
 def replace_servers(
@@ -63,8 +63,7 @@ def _plan_server_edits(
 
 def _plan_list_replacement(plan: Plan, block: Block, name: str, servers: list[str]) -> None:
     """Add an edit to ``plan`` that replaces the server list under ``name`` in ``block``, if there is one."""
-    inner = mapping_of(block.node, name, name) if block.node is not None else None
-    listed = mapping_of(inner, "serversList", "serversList") if inner is not None else None
+    listed = find_servers_list(block.node, name)
     if listed is not None and texts_of(listed, "servers", "serversList"):
         plan.replace(block, listed, "servers", servers)
 

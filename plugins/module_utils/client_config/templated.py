@@ -8,10 +8,11 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterator
+from typing import Any
 
 from ..refusal import Refusal
 from .differences import build_unified_diff
-from .documents import Document, DocumentNode, Mapping, Scalar, Sequence, parse
+from .documents import DocumentNode, Mapping, Scalar, Sequence, parse
 from .logins import NewLogin
 from .reading import TIMELOCK, ClientConfig, read_config
 from .redaction import mask, masked
@@ -28,52 +29,32 @@ def templated(
     rendered: str,
     runtime_text: str | None,
     *,
-    version: str,
     timelock: TimelockBlock,
-    root: str | None = None,
-    runtime_root: str | None = None,
-    overrides: dict | None = None,
     harmless_keys: Collection[str] = (),
     login: NewLogin | None = None,
+    **options: Any,
 ) -> Transformed:
     """The files of a node with ``rendered`` for its install configuration; a runtime file of its own is edited.
 
     ``before`` is what ``old_text`` and ``runtime_text`` say now. Raises Refusal: ``config-template`` where ``rendered``
     is for another service or store, or lacks what an edited file would have; else as to_timelock does.
+    ``options`` are those that to_timelock and read_config share.
     """
     try:
-        new = to_timelock(
-            rendered,
-            runtime_text,
-            version=version,
-            timelock=timelock,
-            root=root,
-            runtime_root=runtime_root,
-            login=login,
-            overrides=overrides,
-        )
+        new = to_timelock(rendered, runtime_text, timelock=timelock, login=login, **options)
     except Refusal as refusal:
         raise Refusal("config-template", f"The template's result gives {refusal.code}: {refusal.found}") from None
     if "install" in new.changed_files:
         raise Refusal("config-template", f"The template's result still needs these edits: {' '.join(new.summary)}")
-    after = read_config(
-        rendered,
-        new.runtime_text,
-        root=root,
-        runtime_root=runtime_root,
-        overrides=overrides or {},
-        version=version,
-        harmless_keys=harmless_keys,
-    )
+    after = read_config(rendered, new.runtime_text, harmless_keys=harmless_keys, **options)
     _require_usable(after)
     _require_same(before, after, () if login else ("service_user",))
     changed = [*(["install"] if rendered != old_text else []), *new.changed_files]
-    document = parse(rendered)
     return Transformed(
         rendered,
         new.runtime_text,
         changed,
-        _diff(old_text, document) + new.diff_redacted,
+        build_unified_diff("install", mask(old_text), masked(parse(rendered))) + new.diff_redacted,
         [*(["The install configuration comes from the template."] if rendered != old_text else []), *new.summary],
     )
 
@@ -98,10 +79,6 @@ def _scalars(node: DocumentNode | None) -> Iterator[Scalar]:
         for entry in node.entries:
             yield from _scalars(entry.key)
             yield from _scalars(entry.value)
-
-
-def _diff(old_text: str, new: Document) -> str:
-    return build_unified_diff("install", mask(old_text), masked(new))
 
 
 def _require_usable(after: ClientConfig) -> None:

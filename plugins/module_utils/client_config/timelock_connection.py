@@ -11,7 +11,7 @@ from typing import NamedTuple
 from .blocks import find_install, find_runtime
 from .documents import Mapping, Scalar, parse
 from .transform import SSL_OPTIONS
-from .values import mapping_of, text_of, text_read
+from .values import find_servers_list, mapping_of, text_of, text_read
 
 
 class TimelockClientSettings(NamedTuple):
@@ -32,9 +32,9 @@ def read_timelock_client_settings(
         return None
     document = parse(install)
     runtime_block = find_runtime(document if runtime is None else parse(runtime), runtime_root, runtime is not None)
-    listed = _find_servers_list(runtime_block.node if runtime_block else None, "timelockRuntime")
+    listed = find_servers_list(runtime_block.node if runtime_block else None, "timelockRuntime")
     if listed is None:
-        listed = _find_servers_list(find_install(document, root).node, "timelock")
+        listed = find_servers_list(find_install(document, root).node, "timelock")
     if listed is None:
         return None
     proxy = mapping_of(listed, "proxyConfiguration", "proxyConfiguration")
@@ -42,11 +42,6 @@ def read_timelock_client_settings(
     return TimelockClientSettings(
         _read_ssl_settings(mapping_of(listed, "sslConfiguration", "sslConfiguration")), has_proxy
     )
-
-
-def _find_servers_list(block: Mapping | None, name: str) -> Mapping | None:
-    inner = mapping_of(block, name, name) if block is not None else None
-    return mapping_of(inner, "serversList", "serversList") if inner is not None else None
 
 
 def _read_ssl_settings(ssl: Mapping | None) -> dict[str, str]:

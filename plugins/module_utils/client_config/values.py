@@ -32,6 +32,11 @@ def mapping_of(block: Mapping, key: str, name: str) -> Mapping | None:
     return value
 
 
+def find_servers_list(block: Mapping | None, name: str) -> Mapping | None:
+    inner = mapping_of(block, name, name) if block is not None else None
+    return mapping_of(inner, "serversList", "serversList") if inner is not None else None
+
+
 def text_of(block: Mapping, key: str, name: str) -> str | None:
     """The single value under ``key`` as it is written, None where it is absent; ``name`` is the block's, for the
     message.

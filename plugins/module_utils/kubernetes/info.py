@@ -87,7 +87,7 @@ def inspect_workload(workload: Workload) -> NodeInfo:
         },
         "same_file": _build_file_id(workload, workload.install),
         "same_runtime_file": workload.runtime and _build_file_id(workload, workload.runtime),
-        "kept_content_b64": _encode_saved_file(workload, hold.sha256 if hold else None),
+        "kept_content_b64": _encode_base64(workload.get_file_by_hash(hold.sha256)) if hold and hold.sha256 else None,
         "embedded": embedded,
         "in_pod": in_pod,
         "environment": {name: value for name, value in variables.items() if f"${{{name}".encode() in texts},
@@ -168,10 +168,6 @@ def _build_file_info(path: str, content: bytes) -> ConfigFileInfo:
         "path": path, "exists": True, "content_b64": _encode_base64(content), "sha256": sha256(content),
         "is_symlink": False, "is_mount": False, "writable": {"ok": True, "detail": ""},
     }  # fmt: skip
-
-
-def _encode_saved_file(workload: Workload, digest: str | None) -> str | None:
-    return _encode_base64(workload.get_file_by_hash(digest)) if digest else None
 
 
 def _find_saved_embedded_config(workload: Workload, shared_with: Sequence[str]) -> PreMigrationFiles | None:

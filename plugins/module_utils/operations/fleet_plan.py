@@ -144,25 +144,11 @@ def fleet_plan(caller: Caller, **params: Any) -> Result:
         fresh = _fresh_timestamps(params, stores, _listed(params, timelock))
         timelock["fresh"] = subtract_timestamps_used_by_plans(fresh, stores)
     settings: Settings = {
-        "playing": params["playing"],
-        "servers": params["servers"],
-        "take_over": params["take_over"],
+        **cast(Settings, {name: params[name] for name in Settings.__annotations__ if name in params}),
         "holder_gone": lambda holder: holder["run_id"] == params["own_run"] or holder_gone(holder),
         "holder_lives": holder_lives,
         "is_young": is_young,
         "refuse_suspended": refuse_suspended,
-        "known_clients": params["known_clients"],
-        "kept": params["kept"],
-        "skip_refused": params["skip_refused"],
-        "server_version": params["server_version"],
-        "repair": params["repair"],
-        "direction": params["direction"],
-        "rename_to": params["rename_to"],
-        "rehearsal": params["rehearsal"],
-        "highest_issued": params["highest_issued"],
-        "way_out": params["way_out"],
-        "choices": params["choices"],
-        "own_run": params["own_run"],
         "is_automatic": params["automatic"],
         "resolve": lru_cache(maxsize=None)(get_current_route().resolve_host),
     }

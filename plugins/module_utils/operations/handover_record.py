@@ -139,9 +139,4 @@ def _free(store: Store, before: HandoverRecord | None, dead: str, check_mode: bo
 
 
 def _result(before: HandoverRecord | None, after: HandoverRecord) -> dict:
-    return {
-        "changed": after != before,
-        "epoch": after.epoch,
-        "holder": after.holder,
-        "document": after.document,
-    }
+    return {"changed": after != before, **vars(after)}

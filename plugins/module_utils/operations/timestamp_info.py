@@ -93,13 +93,7 @@ def describe_store(store: Store) -> dict:
     state = store.read()
     record, risk = store.record(), store.record_at_risk()
     return {
-        "state": state.state,
-        "bound": state.bound,
-        "backup": state.backup,
-        "guarded": state.guarded,
-        "code": state.code,
-        "reason": state.reason,
-        "empty_table": state.empty_table,
+        **asdict(state),
         "corroboration": corroboration,
         "identity": store.identity(),
         "missing_rights": store.missing_rights(),

@@ -74,7 +74,8 @@ def plan_service(service: ServiceFacts, inventory_refusals: Iterable[Finding]) -
     findings += check_nodes_would_start(present, course)
     findings += _shown_by_absent(service, present, procedure, findings)
     by_inventory = list(inventory_refusals)
-    sound = service.store_state is not None and not _unsound([*by_inventory, *findings])
+    unsound = any(isinstance(one, Refusal) and one.code.startswith(_UNSOUND) for one in [*by_inventory, *findings])
+    sound = service.store_state is not None and not unsound
     refusals = _once([*by_inventory, *node_checks.check_nodes_ready(present, course, sound), *findings])
     # The gate refuses this after the stop. The other checks have better advice, if they see it too.
     refusals = refusals or _once([check_one_source(find_nodes_elsewhere(present, course))])
@@ -127,10 +128,6 @@ def _todo(request: OperatorRequest, course: ActionPlan) -> str:
     if request.puts_back or request.starts_only:
         return RESTORE_NODES if request.puts_back else START
     return REHEARSE if course.todo == MIGRATE and request.rehearsal else course.todo
-
-
-def _unsound(findings: list) -> bool:
-    return any(isinstance(one, Refusal) and one.code.startswith(_UNSOUND) for one in findings)
 
 
 def _once(findings: list) -> list:

@@ -56,8 +56,8 @@ def ended(lines: list[JournalLine], plan: ServicePlan, earlier: Sequence[Journal
     if not effects:
         return {}
     part = JournaledServiceRun(plan, own)
-    last = part.procedure_steps[-1]
-    well = _at(own, last, "handover_record", SUCCESS_OUTCOMES)
+    last = part.procedure_steps[-1], journal.EFFECTS["handover_record"]
+    well = any((line["step"], line["effect"]) == last and line["came"] in SUCCESS_OUTCOMES for line in effects)
     failed = effects[-1]["came"] not in SUCCESS_OUTCOMES or any(line["step"] == RECOVERY_STEP for line in effects)
     told: dict = {"outcome": plan.procedure.outcome if well else FAILED if failed else None}
     read = _seen(own, "read", journal.LOOKS["timestamp_info"])
@@ -98,14 +98,6 @@ def left_down(lines: list[JournalLine]) -> dict:
 def _found_down(lines: list[JournalLine], service: str) -> bool:
     part = parse_service_run(lines, service)
     return part.began_with_nodes_down if part else did_outage_begin_earlier(lines)
-
-
-def _at(lines: list[JournalLine], step: str, module: str, came: tuple) -> list:
-    """The times, in order, at which the effect of ``module`` in ``step`` had an outcome in ``came``."""
-    effect = journal.EFFECTS[module]
-    return [
-        line["time"] for line in lines if (line["step"], line.get("effect")) == (step, effect) and line["came"] in came
-    ]
 
 
 def _seen(lines: list[JournalLine], step: str, look: str) -> JournalLine | None:

@@ -10,6 +10,8 @@ import hashlib
 import json
 import os
 
+from ..node.files.disk import flush_folder
+
 NAME = "cluster.json"
 """The record's file in the server's root, outside the data directories."""
 
@@ -72,11 +74,7 @@ def write(root: str, record: dict, name: str = NAME) -> None:
         file.flush()
         os.fsync(file.fileno())
     os.replace(partial, path)
-    folder = os.open(root, os.O_RDONLY)
-    try:
-        os.fsync(folder)
-    finally:
-        os.close(folder)
+    flush_folder(root)
 
 
 def changed(record: dict | None, files: list[str]) -> list[str]:

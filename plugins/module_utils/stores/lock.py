@@ -14,6 +14,13 @@ from ..refusal import Refusal
 from .record import HandoverRecord, NodeTimestampSources, PastLockHolder, RecordedRunState, RunLockHolder
 
 
+def require_rights(missing: list[str]) -> None:
+    """Raise Refusal ``kvs-denied`` if the login needs the ``missing`` statements before it can write the record."""
+    if missing:
+        found = "The run's database login lacks the privileges to write the handover record."
+        raise Refusal("kvs-denied", found, f"As a database administrator, run: {'; '.join(missing)}.")
+
+
 def must_take(
     record: HandoverRecord | None, service: str, run_id: str, take_over: str | None, planned: int | None = None
 ) -> bool:

@@ -28,10 +28,6 @@ def _instantiate(factory: Callable[[], object]) -> object:
     return factory()
 
 
-def _get_current_worker(_kind: type) -> object:
-    return multiprocessing.current_process()
-
-
 def _declare_private_attributes(
     module: str, owner: str, *attributes: str, find_instance: Callable[[Any], object] | None = None
 ) -> list[PrivateApiName]:
@@ -131,7 +127,7 @@ STATE_CHANGES = {
 
 START_WORKER = PrivateApiName(_WORKER, "WorkerProcess.start")
 WORKER_QUEUE, WORKER_PLAY_CONTEXT = _declare_private_attributes(
-    _WORKER, "WorkerProcess", "_final_q", "_play_context", find_instance=_get_current_worker
+    _WORKER, "WorkerProcess", "_final_q", "_play_context", find_instance=lambda _kind: multiprocessing.current_process()
 )
 RUN_QUEUE_MANAGER = PrivateApiName(_STRATEGY, "StrategyBase._tqm", find_in_call_stack)
 SIDE_BY_SIDE = FeatureApiRequirements([

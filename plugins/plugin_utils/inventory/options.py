@@ -90,7 +90,7 @@ def _fault(name: str, variables: Mapping, value_of: Callable) -> Finding | None:
     if (value is False and name in _MAY_BE_FALSE) or (value == [] and name in _MAY_BE_EMPTY):
         return None
     if not kind.accepts(value):
-        shown = f"{value!r}, which is " if kind.may_show_value and not _has_password(value) else ""
+        shown = f"{value!r}, which is " if kind.may_show_value and "password" not in repr(value).lower() else ""
         return Finding(_INVALID, f"{name} is {shown}not {kind.description}", _AS_JSON if kind.is_nested else None)
     if name in _WRITTEN and value and _is_inventory(str(value), variables, value_of):
         return Finding(_INVALID, f"{name} is {value}, which is the inventory itself", "Name another file.")
@@ -141,10 +141,6 @@ def version_warnings(places: list[VariableOrigin]) -> list[str]:
         # No version has a second part of 2000 or more.
         if isinstance(version, float) and re.fullmatch(r"0\.1?[0-9]{1,2}", str(version))
     ]
-
-
-def _has_password(value: object) -> bool:
-    return "password" in repr(value).lower()
 
 
 def _needs_value(name: str, variables: Mapping, value_of: Callable) -> bool:

@@ -14,7 +14,7 @@ import re
 from typing import TYPE_CHECKING
 
 from ansible.errors import AnsibleError
-from ansible.inventory.group import Group, to_safe_group_name
+from ansible.inventory.group import to_safe_group_name
 from ansible.template import Templar
 
 from ...module_utils.planning.grouping import group_by_key
@@ -150,10 +150,6 @@ def _find_conflicting_service_groups(host: Host, groups: dict[str, str]) -> list
         for group in host.get_groups()
         if group.name in groups and FLEET_GROUP in {ancestor.name for ancestor in group.get_ancestors()}
     ]
-    found = {groups[group.name]: f"group {group.name}" for group in _drop_ancestor_groups(service_groups)}
+    ancestors = {ancestor for group in service_groups for ancestor in group.get_ancestors()}
+    found = {groups[group.name]: f"group {group.name}" for group in service_groups if group not in ancestors}
     return list(found.items()) if len(found) > 1 else []
-
-
-def _drop_ancestor_groups(groups: list[Group]) -> list[Group]:
-    ancestors = {ancestor for group in groups for ancestor in group.get_ancestors()}
-    return [group for group in groups if group not in ancestors]

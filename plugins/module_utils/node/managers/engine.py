@@ -193,7 +193,8 @@ def merge_container_state(state: State, container: ContainerTarget | None, proce
         return state
     try:
         found = list_compose_containers(container)
-        name = container.name or _get_name_if_single([member for member in found if member.pid] or found)
+        candidates = [member for member in found if member.pid] or found
+        name = container.name or (candidates[0].name if len(candidates) == 1 else "")
         inner = inspect_container(container.get_engine_client(), name, processes).state if name else None
     except Refusal:  # the client has not made it yet, or has removed it
         inner = None
@@ -209,7 +210,3 @@ def merge_container_state(state: State, container: ContainerTarget | None, proce
         restarts=state.restarts or inner.restarts,
         ended=inner.ended or state.ended,
     )
-
-
-def _get_name_if_single(found: list[ComposeContainer]) -> str:
-    return found[0].name if len(found) == 1 else ""

@@ -83,8 +83,8 @@ def build_awx_workflow(plan: SavedPlan, settings: WorkflowSettings) -> AwxWorkfl
     for names in rounds_without_shared_files({name: services[name] for name in rest}, [size * at_once]):
         rounds.append(
             [
-                _build_job_node(f"group-{next(numbers)}", group, plan, settings)
-                for group in _split_into_groups(names, size)
+                _build_job_node(f"group-{next(numbers)}", names[start : start + size], plan, settings)
+                for start in range(0, len(names), size)
             ]
         )
     nodes: list[AwxObject] = []
@@ -122,10 +122,6 @@ def _read_positive_int(settings: WorkflowSettings, name: str) -> int:
     if not text.isdecimal() or int(text) < 1:
         raise Refusal("inventory-vars-invalid", f"timelock_workflow_{name} is {text}, but must be 1 or more.")
     return int(text)
-
-
-def _split_into_groups(names: list[str], size: int) -> list[list[str]]:
-    return [names[start : start + size] for start in range(0, len(names), size)]
 
 
 def _build_job_node(identifier: str, services: list[str], plan: SavedPlan, settings: WorkflowSettings) -> AwxObject:

@@ -120,10 +120,7 @@ class CassandraRecord:
 
     def _create(self) -> None:
         """Raises Refusal ``kvs-denied``, ``bound-absent``, and ``kvs-record-at-risk``."""
-        missing = self.missing_rights()
-        if missing:
-            found = "The run's database login lacks the privileges to write the handover record."
-            raise Refusal("kvs-denied", found, f"As a database administrator, run: {'; '.join(missing)}.")
+        lock.require_rights(self.missing_rights())
         replication = cassandra_cluster.replication(self._connection, self._keyspace)
         if replication is None:
             raise Refusal("bound-absent", f"There is no keyspace {self._keyspace}.")

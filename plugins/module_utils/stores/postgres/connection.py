@@ -21,14 +21,9 @@ from ...refusal import Refusal
 from ...route import add_route_diagnosis
 from ..interface import REJECTED, FateUnknown, Untried, stray_space
 from . import standbys as postgres_standbys
+from .driver import errors, psycopg
 from .parameters import build_connection_parameters, parse_kvs_hosts, pg_variable_hider
 from .withheld import START_TIME_SQL, SYSTEM_IDENTIFIER_SQL, TIMELINE_SQL, query_rows_if_allowed, query_value_if_allowed
-
-try:
-    import psycopg
-    from psycopg import errors
-except ImportError:
-    psycopg = None
 
 LOCK_TIMEOUT_SECONDS = 5
 ANSWER_SECONDS = 20

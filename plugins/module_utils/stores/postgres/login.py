@@ -11,12 +11,8 @@ blocks connections for replication.
 from __future__ import annotations
 
 from ..interface import LoginState
+from .driver import sql
 from .withheld import query_rows_if_allowed
-
-try:
-    from psycopg import sql
-except ImportError:
-    sql = None
 
 _ALTERS_REPLICATION_SINCE = 160000
 """Before that version, only a superuser may alter a role that has REPLICATION."""

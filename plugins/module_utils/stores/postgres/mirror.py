@@ -13,18 +13,9 @@ is closed without all that too, so a statement that the database rejects is skip
 
 from __future__ import annotations
 
-from contextlib import suppress
-from typing import TYPE_CHECKING
-
+from .driver import Cursor, sql
 from .table import CLOSED_COMMENT, LEGACY, LIVE, MIRROR_KEY, Place, has_mirror_key, state
 from .withheld import execute_if_accepted
-
-if TYPE_CHECKING:
-    from psycopg import Cursor
-
-# The store was opened before, which refuses without the library.
-with suppress(ImportError):
-    from psycopg import sql
 
 _EXPLANATION = (
     f"{CLOSED_COMMENT} While this table has both {LIVE} and {LEGACY}, AtlasDB's own migration to TimeLock refuses it,"

@@ -11,8 +11,7 @@ tried on a temporary copy of the table, which nobody reads.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from contextlib import suppress
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
 from ...bound import INVALIDATED
 from ...findings import NOTE, Finding
@@ -33,17 +32,10 @@ from ..interface import (
 )
 from . import login as postgres_login, publications as postgres_publications, table as postgres_table
 from .connection import PostgresConnection
+from .driver import Cursor, psycopg, sql
 from .replayed_locks import may_standby_replay_locks
 from .table import LEGACY, LIVE, Place
 from .withheld import query_rows_if_allowed
-
-if TYPE_CHECKING:
-    from psycopg import Cursor
-
-# The store was opened before, which refuses without the library.
-with suppress(ImportError):
-    import psycopg
-    from psycopg import sql
 
 _TEMPORARY_SCHEMA = Place("pg_temp")
 _NO_OP_ALTER_SQL = f"ALTER TABLE IF EXISTS pg_temp._timestamp RENAME {LIVE} TO {LEGACY}"

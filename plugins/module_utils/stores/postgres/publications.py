@@ -12,16 +12,13 @@ on the bound's column. The comment stays with the column through its renames.
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
 
 from ...findings import NOTE, Finding
 from ..interface import ANY_RUN, THE_STORE, WAY_BACK
 from . import record as postgres_record
+from .driver import Cursor
 from .table import LEGACY, LIVE
 from .withheld import query_rows_if_allowed
-
-if TYPE_CHECKING:
-    from psycopg import Cursor
 
 PUBLISHED_CODE = "kvs-published"
 

@@ -10,14 +10,10 @@ It lies beside the timestamp table.
 from __future__ import annotations
 
 import time
-from typing import TYPE_CHECKING
 
 from ..punch import encode_time_as_punch_key
-from .table import Place, sql
-
-if TYPE_CHECKING:
-    from psycopg import Cursor
-    from psycopg.sql import Identifier
+from .driver import Cursor, sql
+from .table import Place
 
 MAX_ROWS_SCANNED = 10_000
 
@@ -68,7 +64,7 @@ def read_punch_rows_up_to(
     return rows_by_time
 
 
-def _find_punch_table(cursor: Cursor, place: Place, name: str) -> Identifier | None:
+def _find_punch_table(cursor: Cursor, place: Place, name: str) -> sql.Identifier | None:
     schema, punch = place.schema or "", name[: -len("_timestamp")] + "_punch"
     cursor.execute("SELECT to_regclass(format('%%I.%%I', %s::text, %s::text)) IS NOT NULL", (schema, punch))
     return sql.Identifier(schema, punch) if cursor.fetchone() == (True,) else None

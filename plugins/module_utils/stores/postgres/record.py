@@ -13,7 +13,6 @@ import json
 
 from ...gate.epochs import require_guard
 from ...proofs import Guard
-from ...refusal import Refusal
 from .. import lock
 from ..record import HandoverRecord, RecordedRunState, RunLockHolder
 from .withheld import query_rows_if_allowed
@@ -73,13 +72,6 @@ def missing_rights(cursor) -> list:
     return missing
 
 
-def _require_rights(cursor) -> None:
-    missing = missing_rights(cursor)
-    if missing:
-        found = "The run's database login lacks the privileges to write the handover record."
-        raise Refusal("kvs-denied", found, f"As a database administrator, run: {'; '.join(missing)}.")
-
-
 def read(cursor, key: str, keep: bool = False) -> HandoverRecord | None:
     """The record of the bound ``key``; with ``keep`` nobody else changes it before this transaction ends.
 
@@ -87,7 +79,7 @@ def read(cursor, key: str, keep: bool = False) -> HandoverRecord | None:
     """
     if not oid(cursor):
         return None
-    _require_rights(cursor)
+    lock.require_rights(missing_rights(cursor))
     statement = f"SELECT epoch, holder, document FROM {_TABLE} WHERE bound = %s"
     cursor.execute(statement + (" FOR UPDATE" if keep else ""), (key,))
     row = cursor.fetchone()
@@ -112,7 +104,7 @@ def take_lock(
 ) -> HandoverRecord:  # fmt: skip
     """See Store.take_lock."""
     if not oid(cursor):
-        _require_rights(cursor)
+        lock.require_rights(missing_rights(cursor))
         # Concurrent creation of the table would fail.
         query_rows_if_allowed(cursor, "SELECT pg_advisory_xact_lock(hashtext(%s))", (_TABLE,))
         # CREATE SCHEMA IF NOT EXISTS needs the CREATE right even if the schema exists.
@@ -120,7 +112,7 @@ def take_lock(
         if cursor.fetchone()[0]:
             cursor.execute(f"CREATE SCHEMA {SCHEMA}")
         cursor.execute(_MAKE_TABLE)
-    _require_rights(cursor)
+    lock.require_rights(missing_rights(cursor))
     cursor.execute(
         f"INSERT INTO {_TABLE} (bound, epoch, document) VALUES (%s, 0, '{{}}') ON CONFLICT (bound) DO NOTHING", (key,)
     )

@@ -11,17 +11,15 @@ would miss those that are made later, and keep the others from being dropped.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from ...findings import NOTE, Finding
 from ...printable import brief
 from ..interface import ANY_RUN, THE_STORE
+from .driver import Cursor
 from .record import LET_ALL_READ, SCHEMA
 from .replayed_locks import may_standby_replay_locks
 from .withheld import execute_if_accepted, query_rows_if_allowed
-
-if TYPE_CHECKING:
-    from psycopg import Cursor
 
 _ACCESS_SQL = """
 SELECT ARRAY(

@@ -11,18 +11,14 @@ reads on a standby.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from ...findings import NOTE, Finding
 from ..interface import BOUND_CHANGE
 from . import publications as postgres_publications
 from .connection import ANSWER_SECONDS, as_itself
+from .driver import Cursor
 from .standbys import ReplicationStatus, read_replication_status
 from .table import Place
 from .withheld import execute_if_accepted, query_value_if_allowed
-
-if TYPE_CHECKING:
-    from psycopg import Cursor
 
 _DELAY_SETTING = "max_standby_streaming_delay"
 _UNLIMITED_DELAY = "-1"

@@ -10,12 +10,9 @@ The server derives them from settings and from the rights of the service's role.
 from __future__ import annotations
 
 import re
-from typing import TYPE_CHECKING
 
+from .driver import Cursor
 from .settings import read_login_settings, read_server_setting
-
-if TYPE_CHECKING:
-    from psycopg import Cursor
 
 _SEARCH_PATH_ENTRY = re.compile(r'\s*(?:"((?:[^"]|"")*)"|([^\s",]+))\s*(?:,|\Z)')
 

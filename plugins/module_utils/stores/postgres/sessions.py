@@ -6,8 +6,6 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from ...addresses import joined, spelled
 from ...route import get_current_route
 from ..session_names import (
@@ -18,11 +16,9 @@ from ..session_names import (
     strip_pgbouncer_suffix,
 )
 from .connection import as_itself
+from .driver import Cursor
 from .parameters import APPLICATION_NAME
 from .withheld import query_rows_if_allowed
-
-if TYPE_CHECKING:
-    from psycopg import Cursor
 
 
 def read_endpoints_and_table_locks(

@@ -6,14 +6,10 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from ...findings import NOTE, Finding
 from ..interface import ANY_RUN, IDLE_SESSIONS, REJECTED
+from .driver import Cursor
 from .withheld import query_rows_if_allowed
-
-if TYPE_CHECKING:
-    from psycopg import Cursor
 
 _READ_ONLY_SETTING = "default_transaction_read_only"
 _IDLE_TIMEOUT_SETTING = "idle_session_timeout"

@@ -12,14 +12,11 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
 
 from ...findings import NOT_CHECKED_PREFIX, UNCHECKED, Finding
 from ..interface import ANY_RUN, Standby
+from .driver import Cursor
 from .withheld import WAL_POSITION_SQL, query_rows_if_allowed, query_value_if_allowed
-
-if TYPE_CHECKING:
-    from psycopg import Cursor
 
 STANDBY_UNAVAILABLE_CODE = "kvs-standby-away"
 

@@ -10,16 +10,12 @@ the error that these exist already (PostgresTableInitializer, InDbTimestampBound
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
 from ...findings import WOULD_NOT_START, Finding
 from ...node.postgres.client import APPLICATION_NAME
+from .driver import Cursor
 from .search_path import find_effective_role
 from .settings import read_login_settings
 from .withheld import query_rows_if_allowed
-
-if TYPE_CHECKING:
-    from psycopg import Cursor
 
 _MISSING = """
 WITH login AS (

@@ -91,9 +91,11 @@ class PostgresStore(Store):
         postgres_table.require_same(cursor, self._found, self._table)
         return self._found
 
+    def _read_at_place(self, look):
+        return self._connection.read(lambda cursor: look(cursor, self._place(cursor)))
+
     def identity(self) -> Identity:
-        def look(cursor) -> Identity:
-            place = self._place(cursor)
+        def look(cursor, place: Place) -> Identity:
             return {
                 **postgres_server.identity(cursor),
                 "schema": place.schema,
@@ -101,27 +103,25 @@ class PostgresStore(Store):
                 "table_oid": place.oid,
             }
 
-        return self._connection.read(look)
+        return self._read_at_place(look)
 
     def read(self) -> StoreState:
-        return self._connection.read(lambda cursor: postgres_table.state(cursor, self._place(cursor), self._table))
+        return self._read_at_place(lambda cursor, place: postgres_table.state(cursor, place, self._table))
 
     def corroboration(self) -> list:
-        def look(cursor) -> list:
-            place = self._place(cursor)
+        def look(cursor, place: Place) -> list:
             number = postgres_punch.read_highest_timestamp(cursor, place, self._table) if place.schema else None
             return [] if number is None else [{"source": PUNCH_TABLE, "number": number}]
 
-        return self._connection.read(look)
+        return self._read_at_place(look)
 
     def rows_at(self, times: list, count: int) -> list:
-        def look(cursor) -> list:
-            place = self._place(cursor)
+        def look(cursor, place: Place) -> list:
             if place.schema is None:
                 raise Refusal(place.problem.code, place.problem.reason)
             return postgres_punch.read_punch_rows_up_to(cursor, place, self._table, times, count)
 
-        return self._connection.read(look)
+        return self._read_at_place(look)
 
     def records_elsewhere(self, nodes: list) -> list:
         def look(cursor) -> list:
@@ -136,15 +136,14 @@ class PostgresStore(Store):
         return [] if self._found and not self._found.others else self._connection.read(look)
 
     def missing_rights(self) -> list:
-        def look(cursor) -> list:
-            place = self._place(cursor)
+        def look(cursor, place: Place) -> list:
             return (
                 postgres_table.missing_rights(cursor, place, self._table)
                 + postgres_record.missing_rights(cursor)
                 + postgres_server.missing_rights(cursor)
             )
 
-        return self._connection.read(look)
+        return self._read_at_place(look)
 
     def replication(self) -> list[Finding]:
         of_standbys, read = self._connection.standbys().check_standbys(), self._connection.read
@@ -156,8 +155,7 @@ class PostgresStore(Store):
         return postgres_publications.check_publications(cursor, place.oid, is_empty)
 
     def hindrances(self) -> list[Finding]:
-        def look(cursor) -> list[Finding]:
-            place = self._place(cursor)
+        def look(cursor, place: Place) -> list[Finding]:
             return [
                 *postgres_preflight.check_triggers(cursor, place.oid),
                 *postgres_settings.check_session_settings(cursor, self._login, self._service_settings),
@@ -165,13 +163,12 @@ class PostgresStore(Store):
                 *postgres_record_access.check_record_access(cursor, place.oid),
             ]
 
-        return self._connection.read(look)
+        return self._read_at_place(look)
 
     def check_start(self, clients: StartingClients) -> list[Finding]:
-        def look(cursor) -> list[Finding]:
-            return check_rights_for_start(cursor, self._login, self._place(cursor).schema, self._table, clients.count)
-
-        return self._connection.read(look)
+        return self._read_at_place(
+            lambda cursor, place: check_rights_for_start(cursor, self._login, place.schema, self._table, clients.count)
+        )
 
     def try_changes(self, trial: Trial) -> Obstacle | None:
         def look(cursor) -> list[postgres_preflight.PreflightStatement]:
@@ -204,11 +201,9 @@ class PostgresStore(Store):
         return self._connection.read(postgres_sessions.list_other_sessions)
 
     def session_view(self) -> SessionVisibility:
-        def look(cursor) -> SessionVisibility:
-            table = self._place(cursor).oid
-            return postgres_sessions.read_endpoints_and_table_locks(cursor, self._hosts, table)
-
-        return self._connection.read(look)
+        return self._read_at_place(
+            lambda cursor, place: postgres_sessions.read_endpoints_and_table_locks(cursor, self._hosts, place.oid)
+        )
 
     def invalidate(self, expected_bound: int, guard: Guard | None) -> Change:
         def decide(cursor, place, state: StoreState) -> bool:
@@ -324,10 +319,7 @@ class PostgresStore(Store):
         return self._connection.read(lambda cursor: postgres_login.state(cursor, login))
 
     def missing_use(self, old: str, looker: str) -> list:
-        def look(cursor) -> list:
-            return postgres_login.missing_use(cursor, self._place(cursor).schema, old, looker)
-
-        return self._connection.read(look)
+        return self._read_at_place(lambda cursor, place: postgres_login.missing_use(cursor, place.schema, old, looker))
 
     def put_login(self, login: str, enabled: bool, guard: Guard) -> LoginChange:
         before = self.require_login(login).enabled

@@ -17,13 +17,9 @@ from decimal import Decimal
 
 from ...bound import ABSENT, ACTIVE, AMBIGUOUS, INVALIDATED, MAX_LONG, StoreState, out_of_range, with_number
 from ...refusal import Refusal
+from .driver import sql
 from .search_path import resolve_search_path
 from .withheld import query_rows_if_allowed
-
-try:
-    from psycopg import sql
-except ImportError:
-    sql = None
 
 LIVE = "last_allocated"
 LEGACY = "legacy_last_allocated"

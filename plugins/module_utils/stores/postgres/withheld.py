@@ -9,18 +9,11 @@ A server withholds one by a missing right, by not having it, or by an error of i
 
 from __future__ import annotations
 
-from contextlib import suppress
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ...findings import NOT_CHECKED_PREFIX, UNCHECKED, Finding
 from ..interface import ANY_RUN
-
-if TYPE_CHECKING:
-    from psycopg import Cursor
-
-# The store was opened before, which refuses without the library.
-with suppress(ImportError):
-    import psycopg
+from .driver import Cursor, psycopg
 
 SYSTEM_IDENTIFIER_SQL = "SELECT system_identifier::text FROM pg_control_system()"
 TIMELINE_SQL = "SELECT ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::bigint"
