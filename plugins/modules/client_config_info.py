@@ -57,7 +57,7 @@ options:
     type: dict
     version_added: 0.4.0
   reach_unchecked:
-    description: Why the node cannot test TimeLock now. O(reach) then only reads its trust store and key store.
+    description: Why the node cannot reach TimeLock or its store now. O(reach) then only reads its TLS files.
     type: str
     version_added: 0.3.0
 extends_documentation_fragment:

@@ -391,7 +391,7 @@ class Starting:
             raise failure
         limit = launch.Doubt.LIKELY if look.running else launch.Doubt.POSSIBLE
         suspects = [name for name, doubt in command.launch.supplied if doubt >= limit]
-        if not suspects or (look.running and not may_hang):
+        if not suspects or (look.running and not may_hang) or is_wanted(self._node.install, self._epoch):
             raise failure
         if look.running:
             try:
@@ -400,11 +400,12 @@ class Starting:
                 raise _with_advice(failure, "The run could not stop the process for a second start.") from None
             command.kill()
         self._doubt_limit = limit
+        self.mark_logs()
         try:
             return self.await_service(self.start() if self.is_needed() else None)
         except FailedStart as second:
-            # The gate must hear of a process that runs, and is not on TimeLock.
-            failure = second if self._node.probe.look(self._seen).running else failure
+            # The gate must hear of a process that runs, and is not on TimeLock. A stopped one is no longer there.
+            failure = second if look.running or self._node.probe.look(self._seen).running else failure
         raise _with_advice(failure, f"A second start without {launch.list_names(suspects)} failed too.")
 
     def _prove(self, look: Look, answer: HealthCheckResult | None, is_last: bool) -> tuple[dict, _Missing | None]:

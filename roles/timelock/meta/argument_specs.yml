@@ -157,7 +157,7 @@ argument_specs:
         type: str
         default: ""
         description:
-          - The reason why a node cannot test its connection to TimeLock during the plan, such as V(a hook opens the
+          - The reason why a node cannot reach TimeLock or its store during the plan, such as V(a hook opens the
             firewall). Set it for a node, a service or all.
           - The node then connects to no server, and a fault in its key store or trust store is only a warning. Plan and
             report list that as not checked, with this reason.

@@ -303,8 +303,7 @@ class Systemd(Manager):
         return written and self._drop_in in _listed(self._show(), "DropInPaths")
 
     def install_barrier(self, marker: str) -> None:
-        if os.path.lexists(self._override):
-            disk.discard(self._override)
+        self._discard_override()
         self._make_folder(os.path.dirname(self._drop_in))
         disk.write(self._drop_in, _drop_in_text(marker), disk.Ownership(0o644, self._uid, self._gid))
         self._call("daemon-reload")
@@ -322,6 +321,10 @@ class Systemd(Manager):
         if self._drop_in in _listed(self._show(), "DropInPaths"):
             raise Refusal("config-not-writable", f"This systemd does not let {self._override} override its drop-in.")
 
+    def _discard_override(self) -> None:
+        if os.path.lexists(self._override):
+            disk.discard(self._override)
+
     def _make_folder(self, folder: str) -> None:
         if os.path.isdir(folder):
             return
@@ -338,6 +341,7 @@ class Systemd(Manager):
 
     def remove_barrier(self) -> bool:
         removed = disk.discard(self._drop_in)
+        self._discard_override()
         with contextlib.suppress(OSError):  # the folder has other drop-ins
             disk.remove_folder(os.path.dirname(self._drop_in))
         if self._drop_in in _listed(self._show(), "DropInPaths"):

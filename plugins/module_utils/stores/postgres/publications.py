@@ -186,7 +186,7 @@ def check_publications(cursor: Cursor, oid: int | None, is_empty: bool = False) 
 
 
 def _report_missing_replica_identity(table: _PublishedTable) -> list[Finding]:
-    found = f"{table.name} is published without a replica identity, which embedded nodes need after a rollback."
+    found = f"{table.name} is published without a replica identity, so embedded nodes cannot update the bound in it."
     if table.drop_column_lists_sql:
         do = f"Run: {'; '.join([*table.drop_column_lists_sql, table.replica_identity_sql])}."
         return [Finding(PUBLISHED_CODE, found, do, concerns=WAY_BACK)]
