@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import difflib
+import gc
 import json
 import sys
 from collections.abc import Callable
@@ -42,8 +43,8 @@ SHAPES: dict[str, Callable[[int], str]] = {
     "a wide AtlasDB block": lambda n: USUAL + each(n, "  keyN: N\n"),
     "a wide leader block": lambda n: USUAL + each(n, "    keyN: N\n"),
     "a long list": lambda n: USUAL + "more:\n" + each(n, "  - itemN\n"),
-    "lines that recur": lambda n: USUAL + "more:\n" + each(120, "  - itemN\n") * (n // 120),
-    "deep nesting": lambda n: USUAL + each(n // 90, "keyN: " + "{a: " * 90 + "1" + "}" * 90 + "\n"),
+    "lines that recur": lambda n: USUAL + "more:\n" + each(n // 2, "  - itemN\n") * 4,
+    "deep nesting": lambda n: USUAL + each(n // 20, "keyN: " + "{a: " * 90 + "1" + "}" * 90 + "\n"),
     "blocks below a long key": lambda n: USUAL + f"? {'k' * n}\n:\n" + each(n, "  keyN: {atlas: {}}\n"),
     "a chain of aliases": lambda n: USUAL + "a0: &a0 [x]\n" + each(n, "aM: &aM [*aN, *aN]\n") + f"token: *a{n}\n",
     "comments": lambda n: (USUAL + each(n, "    # below N\n")).replace("atlasdb:\n", "atlasdb:\n" + "  # above\n" * n),
@@ -74,19 +75,22 @@ def lines_run(work: Callable[[str], None], text: str) -> int:
         return trace
 
     other = sys.gettrace()
+    gc.disable()  # A collection would run the lines of other tests' finalizers.
     sys.settrace(trace)
     try:
         work(text)
     finally:
         sys.settrace(other)
+        gc.enable()
     return count
 
 
 @pytest.mark.parametrize("shape", SHAPES)
-def test_three_times_the_text_is_three_times_the_work_on_every_way(shape, monkeypatch):
+def test_twenty_more_entries_are_the_same_work_on_every_way_however_many_there_are(shape, monkeypatch):
     monkeypatch.setattr(differences, "_MAX_LINE_PAIRS", 100)
-    small, large = (lines_run(every_way, SHAPES[shape](count)) for count in (240, 720))
-    assert large < 4 * small
+    every_way(SHAPES[shape](20))  # Patterns are compiled at their first use.
+    small, middle, large = (lines_run(every_way, SHAPES[shape](count)) for count in (10, 30, 50))
+    assert large - middle < 1.02 * (middle - small)
 
 
 MEGABYTE = 1 << 20
@@ -166,4 +170,4 @@ def test_the_diff_of_a_long_file_shows_the_edit_and_nothing_else():
     def changed(text: str) -> list[str]:
         return [line for line in to_timelock(text, **ABOUT).diff_redacted.splitlines() if line[0] in "+-"]
 
-    assert changed(SHAPES["lines that recur"](2400)) == changed(USUAL)
+    assert changed(SHAPES["lines that recur"](600)) == changed(USUAL)
