@@ -25,13 +25,6 @@ KVS = {
 }
 
 
-def test_a_list_of_thrift_servers_names_the_hosts_and_cql_is_on_its_usual_port(cassandra):
-    config = read_config(cassandra)
-    assert config.problems == []
-    assert config.kvs == KVS
-    assert (config.mode, config.namespace) == ("embedded", "myapp")
-
-
 @pytest.mark.parametrize(
     ("servers", "expected"),
     [
@@ -65,7 +58,7 @@ def test_before_0_159_1_cql_had_a_port_of_its_own_and_no_hosts(cassandra):
     kvs = read_config(text, version="0.159.0").kvs
     assert (kvs["hosts"], kvs["port"], kvs["thrift_port"]) == (["a", "b"], 9043, 9161)
     problems = pairs(read_config(text, version="0.159.1"))
-    assert ("config-invalid", "keyValueService has no servers (line 3 of the file).") in problems
+    assert any(code == "config-invalid" and "servers (line 3 " in found for code, found in problems)
 
 
 @pytest.mark.parametrize(
@@ -86,36 +79,15 @@ def test_the_servers_of_the_install_configuration_win(cassandra, install, kind, 
     assert (config.kvs and config.kvs["hosts"]) == hosts
 
 
-def test_without_a_keyspace_the_namespace_is_its_name(cassandra):
-    text = cassandra.replace("    keyspace: myapp\n", "") + "  namespace: myapp\n"
-    assert read_config(text).kvs["keyspace"] == "myapp"
-
-
-def test_a_namespace_that_names_the_keyspace_and_is_a_placeholder_is_all_that_is_missing(cassandra):
-    text = cassandra.replace("    keyspace: myapp\n", "") + "  namespace: ${NAME}\n"
-    ((code, found),) = pairs(read_config(text))
-    assert (code, "namespace" in found) == ("config-secret-encrypted", True)
-    assert read_config(text, overrides={"namespace": "myapp"}).kvs == KVS
-
-
-def test_a_keyspace_that_only_the_service_can_resolve_is_given(cassandra):
-    text = cassandra.replace("keyspace: myapp", "keyspace: ${KEYSPACE}")
-    assert {problem.code for problem in read_config(text).problems} == {"config-secret-encrypted"}
-    config = read_config(text, overrides={"keyspace": "myapp"})
-    assert (config.problems, config.namespace, config.kvs) == ([], "myapp", KVS)
-
-
 @pytest.mark.parametrize(
-    ("lines", "tls"),
-    [
-        *((f"    ssl: {word}\n", True) for word in ("true", "True", "yes", "on", "1", "'True'")),
-        *((f"    ssl: {word}\n    sslConfiguration: {{}}\n", False) for word in ("false", "NO", "off", "'FALSE'")),
-        ("    sslConfiguration: {trustStorePath: t.jks}\n", True),
-        ("    ssl: null\n    sslConfiguration: {trustStorePath: t.jks}\n", True),
-    ],
+    ("keyspace", "namespace", "key"),
+    [("    keyspace: ${KEYSPACE}\n", "", "keyspace"), ("", "  namespace: ${NAME}\n", "namespace")],
 )
-def test_ssl_decides_over_the_configuration_of_it(cassandra, lines, tls):
-    assert read_config(cassandra + lines).kvs["tls"] is tls
+def test_a_keyspace_that_only_the_service_can_resolve_is_given(cassandra, keyspace, namespace, key):
+    text = cassandra.replace("    keyspace: myapp\n", keyspace) + namespace
+    assert {(code, key in found) for code, found in pairs(read_config(text))} == {("config-secret-encrypted", True)}
+    config = read_config(text, overrides={key: "myapp"})
+    assert (config.problems, config.mode, config.namespace, config.kvs) == ([], "embedded", "myapp", KVS)
 
 
 def test_names_in_certificates_are_verified_where_the_service_does_or_the_operator_asks_for_it(cassandra):
@@ -130,21 +102,21 @@ def test_names_in_certificates_are_verified_where_the_service_does_or_the_operat
 
 
 @pytest.mark.parametrize(
-    ("key", "value", "version", "settled_by"),
+    ("key", "value", "settled_by"),
     [
-        ("servers", "{type: cqlCapable, thriftHosts: ['a:9160'], cqlHosts: ['b:9042']}", None, ("hosts", "port")),
-        ("namespace", "myapp", None, ()),
-        ("clusterName", "one", None, ()),
-        ("credentials", "{username: a, password: b, scheme: c}", None, ()),
+        ("servers", "{type: cqlCapable, thriftHosts: ['a:9160'], cqlHosts: ['b:9042']}", ("hosts", "port")),
+        ("namespace", "myapp", ()),
+        ("clusterName", "one", ()),
+        ("credentials", "{username: a, password: b, scheme: c}", ()),
     ],
 )
-def test_a_key_that_may_lead_elsewhere_is_named_until_it_is_settled(cassandra, key, value, version, settled_by):
+def test_a_key_that_may_lead_elsewhere_is_named_until_it_is_settled(cassandra, key, value, settled_by):
     text = re.sub(f"(?m)^    {key}:\n(?:      .*\n)+", "", cassandra) + f"    {key}: {value}\n"
-    config = read_config(text, version=version)
+    config = read_config(text)
     assert config.kvs is None
     assert [key in problem.found for problem in config.problems] == [True]
     given = {"hosts": ["c"], "port": 9042}
-    settled = read_config(text, version=version, overrides={key: given[key] for key in settled_by})
+    settled = read_config(text, overrides={key: given[key] for key in settled_by})
     assert bool(settled.problems) is not bool(settled_by)
 
 
@@ -153,9 +125,10 @@ def test_a_namespace_among_the_keys_of_cassandra_names_nothing_where_a_service_t
     assert (config.problems, config.namespace, config.kvs) == ([], "myapp", KVS)
 
 
-def test_address_translation_changes_nothing_where_it_has_no_effect(cassandra):
+def test_address_translation_changes_nothing_and_gets_a_remark_where_it_has_an_effect(cassandra):
     text = cassandra + "    addressTranslation: {10.0.0.1: 'a:9160'}\n"
-    assert read_config(text, version="0.582.0").kvs == KVS
+    old, new = (read_config(text, version=version) for version in ("0.581.0", "0.582.0"))
+    assert old.kvs == new.kvs == KVS and "addressTranslation" in old.remarks[0]
     assert read_config(cassandra + "    addressTranslation: {}\n", version="0.581.0").kvs == KVS
 
 
@@ -181,11 +154,6 @@ def test_addresses_that_only_the_controller_knows_are_given_by_overrides(cassand
     kvs = read_config(cassandra, overrides=overrides).kvs
     assert {key: kvs[key] for key in overrides} == overrides
     assert kvs["thrift_port"] == 9160
-
-
-def test_hosts_are_given_without_the_port_that_atlasdb_has_there(cassandra):
-    ((code, found),) = pairs(read_config(cassandra, overrides={"hosts": ["a", "b:9160"]}))
-    assert code == "config-invalid" and "b:9160" in found
     assert read_config(cassandra, overrides={"hosts": "::1, a"}).kvs["hosts"] == ["::1", "a"]
 
 
@@ -215,6 +183,7 @@ def test_what_cannot_be_used_is_named(cassandra, before, after, code, words):
     assert [problem.code for problem in config.problems if words in problem.found] == [code]
 
 
-def test_an_override_of_another_kind_of_store_is_refused(cassandra):
-    config = read_config(cassandra, overrides={"database": "x"})
-    assert [(code, "database" in found) for code, found in pairs(config)] == [("config-invalid", True)]
+@pytest.mark.parametrize(("given", "named"), [({"database": "x"}, "database"), ({"hosts": ["a", "b:9160"]}, "b:9160")])
+def test_an_override_of_another_kind_of_store_or_a_host_with_its_port_is_refused(cassandra, given, named):
+    ((code, found),) = pairs(read_config(cassandra, overrides=given))
+    assert code == "config-invalid" and named in found

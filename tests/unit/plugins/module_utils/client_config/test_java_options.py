@@ -6,57 +6,36 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reading import read_config
-from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.client_config.problems import pairs
 
 STORE = "dw.atlasdb.keyValueService."
 @pytest.mark.parametrize(
-    ("option", "overrides"),
+    ("store", "option", "overrides"),
     [
-        ("connection.host", {"host": "db-2"}),
-        ("connection.port", {"port": 5434}),
-        ("connection.dbPassword", {"password": "other"}),
-        ("connection.dbLogin", {"user": "other", "service_user": "other"}),
-        ("ddl.tablePrefix", {"table_prefix": "x_"}),
-        ("connection.dbName", {"database": "orders"}),
+        ("postgres", "connection.host", {"host": "db-2"}),
+        ("postgres", "connection.port", {"port": 5434}),
+        ("postgres", "connection.dbPassword", {"password": "other"}),
+        ("postgres", "connection.dbLogin", {"user": "other", "service_user": "other"}),
+        ("postgres", "ddl.tablePrefix", {"table_prefix": "x_"}),
+        ("postgres", "connection.dbName", {"database": "orders"}),
+        ("postgres", "connection.url", {"hosts": ["db-2"], "port": 5434, "database": "other"}),
+        ("cassandra", "servers", {"hosts": ["b"]}),
+        ("cassandra", "servers[0]", {"hosts": ["b"]}),
+        ("cassandra", "credentials.username", {"user": "b"}),
+        ("cassandra", "credentials.password", {"password": "b"}),
+        ("cassandra", "keyspace", {"keyspace": "myapp"}),
+        ("cassandra", "ssl", {"tls": True}),
+        ("cassandra", "enableEndpointVerification", {"verify_names": True}),
     ],
 )
-def test_an_option_that_replaces_a_value_is_named_until_that_is_given(postgres, option, overrides):
-    config = read_config(postgres, java_options=[STORE + option])
-    assert config.kvs is None
-    assert {STORE + option in problem.found for problem in config.problems} == {True}
-    settled = read_config(postgres, java_options=[STORE + option], overrides=overrides)
-    assert settled.problems == []
-    assert settled.kvs == read_config(postgres, overrides=overrides).kvs | {"service_user": settled.kvs["service_user"]}
-
-
-@pytest.mark.parametrize(
-    ("option", "overrides"),
-    [
-        ("servers", {"hosts": ["b"]}),
-        ("servers[0]", {"hosts": ["b"]}),
-        ("credentials.username", {"user": "b"}),
-        ("credentials.password", {"password": "b"}),
-        ("keyspace", {"keyspace": "myapp"}),
-        ("ssl", {"tls": True}),
-        ("enableEndpointVerification", {"verify_names": True}),
-    ],
-)
-def test_so_is_one_for_cassandra(cassandra, option, overrides):
-    config = read_config(cassandra, java_options=[STORE + option])
-    assert config.kvs is None
-    assert {STORE + option in problem.found for problem in config.problems} == {True}
-    settled = read_config(cassandra, java_options=[STORE + option], overrides=overrides)
-    assert settled.problems == []
-    assert settled.kvs | overrides == settled.kvs
-
-
-def test_one_that_gives_the_url_is_named_with_all_that_a_url_may_decide(postgres):
-    option = f"{STORE}connection.url"
-    ((code, found),) = pairs(read_config(postgres, java_options=[option]))
-    assert (code, found) == ("config-invalid", f"The Java option {option} replaces url in connection.")
-    given = {"hosts": ["db-2"], "port": 5434, "database": "other"}
-    config = read_config(postgres, java_options=[option], overrides=given)
-    assert (config.problems, given.items() <= config.kvs.items()) == ([], True)
+def test_an_option_that_replaces_a_value_is_named_until_that_is_given(request, store, option, overrides):
+    text = request.getfixturevalue(store)
+    config = read_config(text, java_options=[STORE + option])
+    assert config.kvs is None and {STORE + option in problem.found for problem in config.problems} == {True}
+    settled = read_config(text, java_options=[STORE + option], overrides=overrides)
+    given = {"hosts": [overrides["host"]]} if "host" in overrides else overrides
+    assert settled.problems == [] and given.items() <= settled.kvs.items()
+    others = read_config(text).kvs.keys() - {*given, "service_login"}
+    assert all(settled.kvs[key] == read_config(text).kvs[key] for key in others)
 
 
 def test_one_that_gives_another_namespace_than_the_file_is_not_settled(cassandra, postgres):

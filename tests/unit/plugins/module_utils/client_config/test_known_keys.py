@@ -15,24 +15,16 @@ RUNTIME = "atlasdb: {keyValueService: {type: relational, dbPassword: new, dbLogi
 
 
 @pytest.mark.parametrize(
-    ("before", "after", "key"),
-    [
-        ("    type: relational\n", "    type: relational\n    schema: z\n", "keyValueService.schema"),
-        ("ddl:\n", "ddl:\n      timestampTable: z\n", "keyValueService.ddl.timestampTable"),
-        ("connection:\n", "connection:\n      db-name: z\n", "keyValueService.connection.db-name"),
-    ],
-)  # fmt: skip
-def test_an_unknown_key_is_refused_until_it_is_declared_harmless(postgres, before, after, key):
-    text = postgres.replace(before, after, 1)
+    ("before", "key"),
+    [("    ddl:", "schema"), ("      type: postgres", "ddl.timestampTable"), ("      host", "connection.db-name")],
+)
+def test_an_unknown_key_is_refused_until_it_is_declared_harmless(postgres, before, key):
+    indent, name, key = before.removesuffix(before.lstrip()), key.rpartition(".")[2], f"keyValueService.{key}"
+    text, line = postgres.replace(before, f"{indent}{name}: z\n{before}", 1), postgres.split(before)[0].count("\n") + 1
     config = read_config(text)
-    found = f"The configuration has {key}, a key that the collection does not know"
-    line = text[: text.index(f"{key.rpartition('.')[2]}:")].count("\n") + 1
-    assert pairs(config) == [("config-invalid", f"{found} (line {line} of the file).")]
-    assert (
-        config.kvs is None
-        and key in config.problems[0].do
-        and known_keys.HARMLESS_KEYS_VARIABLE in config.problems[0].do
-    )
+    (problem,) = config.problems
+    assert problem.code == "config-invalid" and key in problem.found and f"(line {line} " in problem.found
+    assert config.kvs is None and key in problem.do and known_keys.HARMLESS_KEYS_VARIABLE in problem.do
     config = read_config(text, harmless_keys=[key, "another"])
     assert (config.problems, config.harmless_keys, config.kvs["database"]) == ([], [key], "orders")
 
@@ -58,11 +50,6 @@ def test_a_parameter_that_cannot_lead_to_another_store_gets_a_remark(postgres, l
     assert (config.problems, config.kvs["database"], config.kvs.get("search_path")) == ([], "orders", None)
 
 
-def test_so_does_a_translation_of_the_addresses_that_cassandra_names(cassandra):
-    config = read_config(f"{cassandra}    addressTranslation: {{10.0.0.1: 'a:9160'}}\n", version="0.581.0")
-    assert config.problems == [] and "addressTranslation" in config.remarks[0]
-
-
 def test_a_parameter_whose_name_is_a_placeholder_may_be_any(postgres):
     config = read_config(f"{postgres}      connectionParameters: {{'${{NAME}}': z}}\n")
     assert (config.kvs, config.remarks, len(config.problems)) == (None, [], 1)
@@ -85,7 +72,7 @@ def test_a_null_is_a_text_for_old_clients(postgres):
     assert read_config(text.replace("null", ""), version="0.106.0").problems == []
 
 
-def test_so_is_one_of_the_runtime_configuration(postgres):
+def test_an_unknown_key_of_the_runtime_configuration_is_refused(postgres):
     assert "keyValueService.dbLogin," in read_config(postgres, RUNTIME).problems[0].found
     assert read_config(postgres, RUNTIME.replace("relational", "ours")).problems == []
 

@@ -13,6 +13,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.rev
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.templated import templated
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.transform import to_timelock
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 NEW = NewLogin("orders_2", 'new: "secret"')
 POSTGRES = """\
@@ -40,6 +41,7 @@ atlasdb:
     credentials: {username: orders, password: old secret}
 """
 WRITTEN = '"new: \\"secret\\""'
+RUNTIME = "atlasDbRuntime:\n  keyValueService:\n    type: relational\n    dbPassword: runtime secret\n"
 
 
 def migrated(install, timelock, runtime=None, login=NEW):
@@ -54,8 +56,10 @@ def test_it_stands_where_the_old_one_stood_and_the_rest_is_as_without_it_and_no_
     got = migrated(POSTGRES, timelock)
     with_login = plain.replace("dbLogin: orders ", 'dbLogin: "orders_2" ').replace("'old secret'", WRITTEN)
     assert got.install_text == with_login
-    assert "/atlasdb/keyValueService/connection: the login orders_2 in place of orders." in got.summary
+    assert any("/atlasdb/keyValueService/connection" in line and "orders_2" in line for line in got.summary)
     assert "orders_2" in got.diff_redacted and "secret" not in f"{got.diff_redacted} {got.summary} {NEW!r}"
+    back = to_embedded(got.install_text, None, Former(POSTGRES), version="0.905.0", timelock=timelock, login=NEW)
+    assert back.install_text == POSTGRES
 
 
 @pytest.mark.parametrize("text", [POSTGRES, CASSANDRA])
@@ -72,39 +76,32 @@ def test_a_login_that_the_service_would_read_otherwise_is_refused(login, timeloc
         migrated(POSTGRES, timelock, login=login)
 
 
+TEMPLATE = "atlasdb_config_template"
+ELSEWHERE = [
+    "hikariProperties: {user: orders, password: a}",
+    "url: jdbc:postgresql://db:5432/orders?user=orders",
+    "url: jdbc:postgresql://db:5432/orders?password=a",
+    "url: ${URL}",
+]
+
+
 @pytest.mark.parametrize(
-    "line",
+    ("text", "code", "named"),
     [
-        "hikariProperties: {user: orders, password: a}",
-        "url: jdbc:postgresql://db:5432/orders?user=orders",
-        "url: jdbc:postgresql://db:5432/orders?password=a",
-        "url: ${URL}",
+        *((POSTGRES.replace("dbName", f"{line}\n      dbName"), "config-invalid", TEMPLATE) for line in ELSEWHERE),
+        (POSTGRES.replace("old secret", "${enc:abc}"), "config-secret-encrypted", TEMPLATE),
+        (POSTGRES.replace("connection:", "connection: &db") + "other: *db\n", "config-invalid", "&db"),
     ],
 )
-def test_it_is_refused_where_the_service_has_its_login_from_elsewhere(line, timelock):
-    text = POSTGRES.replace("      dbName", f"      {line}\n      dbName")
-    with pytest.raises(Refusal, match="config-invalid.*atlasdb_config_template"):
-        migrated(text, timelock)
+def test_a_login_that_stands_elsewhere_is_encrypted_or_is_shared_is_not_replaced(timelock, text, code, named):
+    refusal = refused(migrated, text, timelock)
+    assert refusal.code == code and named in str(refusal)
 
 
 def test_a_password_in_the_runtime_block_which_wins_is_the_one_that_is_replaced(timelock):
-    runtime = "atlasDbRuntime:\n  keyValueService:\n    type: relational\n    dbPassword: old secret\n"
-    got = migrated(POSTGRES, timelock, runtime)
+    got = migrated(POSTGRES, timelock, RUNTIME)
     assert f"dbPassword: {WRITTEN}" in got.runtime_text and "'old secret'" in got.install_text
     assert 'dbLogin: "orders_2"' in got.install_text
-
-
-def test_no_password_is_written_in_the_open_where_an_encrypted_one_stood(timelock):
-    with pytest.raises(Refusal) as raised:
-        migrated(POSTGRES.replace("old secret", "${enc:abc}"), timelock)
-    assert raised.value.code == "config-secret-encrypted" and "atlasdb_config_template" in raised.value.do
-
-
-def test_what_others_share_by_an_anchor_is_not_changed(timelock):
-    shared = POSTGRES.replace("connection:", "connection: &db") + "other: *db\n"
-    with pytest.raises(Refusal) as raised:
-        migrated(shared, timelock)
-    assert raised.value.code == "config-invalid" and "&db" in raised.value.found
 
 
 def test_a_configuration_says_its_own_login_whatever_the_controller_uses():
@@ -115,19 +112,10 @@ def test_a_configuration_says_its_own_login_whatever_the_controller_uses():
     assert read_config(CASSANDRA).login == "orders"
 
 
-def test_the_way_back_has_the_old_login_and_every_byte_of_before(timelock):
-    there = migrated(POSTGRES, timelock).install_text
-    about = {"version": "0.905.0", "timelock": timelock, "login": NEW}
-    assert to_embedded(there, None, Former(POSTGRES), **about).install_text == POSTGRES
-
-
 def test_a_login_that_is_not_the_migration_s_stays_on_the_way_back(timelock):
     there = migrated(POSTGRES, timelock, login=None).install_text.replace("dbLogin: orders", "dbLogin: rotated")
     back = to_embedded(there, None, Former(POSTGRES), version="0.905.0", timelock=timelock, login=NEW).install_text
     assert "dbLogin: rotated" in back and "timelock" not in back
-
-
-RUNTIME = "atlasDbRuntime:\n  keyValueService:\n    type: relational\n    dbPassword: runtime secret\n"
 
 
 @pytest.mark.parametrize(
@@ -153,9 +141,8 @@ def test_a_rollback_brings_the_old_login_into_files_that_have_changed_since(inst
 def test_a_rollback_that_cannot_read_the_old_login_is_refused_until_it_is_written_by_hand(former, timelock):
     there = migrated(POSTGRES, timelock).install_text
     about = {"version": "0.905.0", "timelock": timelock, "login": NEW}
-    with pytest.raises(Refusal) as raised:
-        to_embedded(there, None, former, **about)
-    assert raised.value.code == "config-invalid" and "orders_2" in raised.value.found
+    refusal = refused(to_embedded, there, None, former, **about)
+    assert refusal.code == "config-invalid" and "orders_2" in refusal.found
     by_hand = there.replace('"orders_2"', "orders")
     assert read_config(to_embedded(by_hand, None, former, **about).install_text).login == "orders"
 
@@ -185,6 +172,5 @@ def test_a_template_has_to_have_it_and_may_have_its_password_encrypted(timelock)
     assert templated(before, POSTGRES, right, None, **about).install_text == right
     encrypted = right.replace(WRITTEN, '"${enc:abc}"')
     assert templated(before, POSTGRES, encrypted, None, **about).install_text == encrypted
-    with pytest.raises(Refusal) as raised:
-        templated(before, POSTGRES, migrated(POSTGRES, timelock, login=None).install_text, None, **about)
-    assert raised.value.code == "config-template" and "orders_2 in place of orders" in raised.value.found
+    refusal = refused(templated, before, POSTGRES, migrated(POSTGRES, timelock, login=None).install_text, None, **about)
+    assert refusal.code == "config-template" and "orders_2" in refusal.found

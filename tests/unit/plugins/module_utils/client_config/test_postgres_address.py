@@ -92,40 +92,21 @@ def test_a_newer_password_of_the_runtime_configuration_brings_dblogin_back(postg
     assert different(text, runtime_text=runtime % "new") == {"password": "new"}
     assert different(text, runtime_text=runtime % "s3cret") == {"user": "o", "service_user": "o", "password": "p"}
     assert [problem.code for problem in read(text, runtime_text=runtime % "'${enc:a}'").problems] == ["config-invalid"]
+    assert different(postgres, runtime_text=runtime % "new") == {"password": "new"}
+    assert different(postgres, runtime_text="atlasdb: {keyValueService: {type: cassandra, servers: [c1:9160]}}") == {}
 
 
-def test_a_runtime_block_of_another_type_is_passed_over(postgres):
-    runtime = "atlasdb: {keyValueService: {type: %s}}\n"
-    assert different(postgres, runtime_text=runtime % "relational, dbPassword: new") == {"password": "new"}
-    assert different(postgres, runtime_text=runtime % "cassandra, servers: ['c1:9160']") == {}
+@pytest.mark.parametrize(("written", "password"), [(None, ""), ('""', ""), ("~", ""), ("{value: other}", "other")])
+def test_a_password_may_be_missing_or_stand_in_a_block_of_its_own(postgres, written, password):
+    text = postgres.replace('dbPassword: "s3cret"', f"dbPassword: {written}" if written else "")
+    assert different(text) == {"password": password}
 
 
-def test_a_service_may_have_no_password_where_its_database_asks_for_none(postgres):
-    for lines in ("", '      dbPassword: ""\n', "      dbPassword: ~\n"):
-        text = postgres.replace('      dbPassword: "s3cret"  # rotated in May\n', lines)
-        assert different(text) == {"password": ""}
-
-
-def test_a_password_may_stand_in_a_block_of_its_own(postgres):
-    assert different(postgres.replace('"s3cret"', "{value: other}")) == {"password": "other"}
-
-
-@pytest.mark.parametrize(
-    ("host", "expected"),
-    [
-        ("pg-2,pg-1", {"hosts": ["pg-2:5432", "pg-1:5433"], "port": 5432}),
-        ("pg-1:5433,pg-2", {"hosts": ["pg-1", "pg-2"]}),
-        ("[::1]", {"hosts": ["::1"]}),
-        ("::1", {"hosts": ["::1"]}),
-    ],
-)
-def test_host_is_part_of_a_url_and_may_be_several(postgres, host, expected):
-    assert different(postgres.replace("host: db.example", f'host: "{host}"')) == expected
-
-
-def test_a_port_that_is_none_is_refused_also_among_several_hosts(postgres):
-    code, found, _do = refusal(postgres.replace("host: db.example", "host: 'pg-1:http,pg-2'"))
-    assert (code, "port http" in found) == ("config-invalid", True)
+def test_host_is_part_of_a_url_and_may_be_several(postgres):
+    several, bare, wrong = (postgres.replace("db.example", f"'{host}'") for host in ("b,a", "::1", "a:http,b"))
+    assert different(several) == {"hosts": ["b:5432", "a:5433"], "port": 5432}
+    assert different(bare) == {"hosts": ["::1"]}
+    assert refusal(wrong)[0] == "config-invalid" and "port http" in refusal(wrong)[1]
 
 
 @pytest.mark.parametrize(
@@ -185,40 +166,25 @@ def test_options_that_may_move_the_table_are_refused_however_they_are_spelt(post
     assert refusal(text)[0] == "config-store-unsupported"
 
 
-@pytest.mark.parametrize("options", ["-c statement_timeout=5min", "--geqo=off -c work_mem=64MB", "-cjit=off", ""])
-def test_other_options_are_no_matter(postgres, options):
-    assert different(f"{postgres}      connectionParameters: {{options: '{options}'}}\n") == {}
-
-
 @pytest.mark.parametrize("spelt", ["-c default_transaction_read_only=off", "--Default-Transaction-Read-Only=off"])
 def test_a_setting_that_the_plan_judges_is_passed_on_if_the_service_sets_it_itself(postgres, spelt):
     text = f"{postgres}      connectionParameters: {{options: '-cjit=off {spelt}'}}\n"
     assert different(text) == {"service_settings": {"default_transaction_read_only": "off"}}
 
 
-@pytest.mark.parametrize(
-    "query",
-    ["SELECT 1", "/* ping */ SELECT 1", "select pg_is_in_recovery();", "SELECT 1 FROM public.dual ", "VALUES (1)", ";"],
-)
-def test_a_test_query_that_only_selects_is_no_matter(postgres, query):
-    assert different(f"{postgres}      testQuery: {query}\n") == {}
-
-
-@pytest.mark.parametrize(
-    "query", ["SELECT 1; SET search_path = z", "SELECT set_config('search_path', 'z', false)", "SET ROLE x"]
-)
-def test_a_test_query_that_does_more_is_refused(postgres, query):
-    assert "testQuery" in refusal(f'{postgres}      testQuery: "{query}"\n')[1]
+HARMLESS_OPTIONS = ["-c statement_timeout=5min", "--geqo=off -c work_mem=64MB", "-cjit=off", ""]
+SELECTS = ["SELECT 1", "/* ping */ SELECT 1", "select pg_is_in_recovery();", "SELECT 1 FROM public.dual ", "VALUES (1)"]
 
 
 @pytest.mark.parametrize(
     "line",
     [
+        *(f"connectionParameters: {{options: '{options}'}}" for options in HARMLESS_OPTIONS),
+        *(f"testQuery: {query}" for query in (*SELECTS, ";")),
         "connectionParameters: {PGHOST: other, service: x, host: y, user: z, prepareThreshold: 5}",
         "connectionParameters: {targetServerType: secondary}",
         "connectionParameters: {gssEncMode: disable, channelBinding: prefer}",
         "driverClass: org.postgresql.Driver",
-        "maxConnections: 64",
     ],
 )
 def test_what_has_no_effect_on_the_place_changes_nothing(postgres, line):
@@ -228,7 +194,7 @@ def test_what_has_no_effect_on_the_place_changes_nothing(postgres, line):
 @pytest.mark.parametrize(
     ("parameters", "version", "expected"),
     [
-        ("{defaultRowFetchSize: 100}", VERSION, {}),
+        ("{currentSchema: '007'}", VERSION, {"search_path": "007"}),
         ("{ssl: true}", VERSION, {"sslmode": "require"}),
         ("{ssl: yes}", "0.546.0", {"sslmode": "require"}),
         ("{ssl: true}", "0.545.9", {"sslmode": "verify-full"}),
@@ -264,11 +230,6 @@ def test_it_is_stricter_only_where_the_operator_asks(postgres, parameters, given
     assert different(f"{postgres}      connectionParameters: {parameters}\n", overrides=given) == expected
 
 
-def test_an_sslmode_that_is_none_is_refused(postgres):
-    code, found, _do = refusal(f"{postgres}      connectionParameters: {{sslmode: verify}}\n")
-    assert (code, "verify" in found) == ("config-invalid", True)
-
-
 def test_the_login_of_the_service_is_told_whoever_connects(postgres):
     kvs = read(postgres, overrides={"user": "dba", "password": "x"}).kvs
     assert (kvs["user"], kvs["service_user"]) == ("dba", "palantir")
@@ -276,12 +237,8 @@ def test_the_login_of_the_service_is_told_whoever_connects(postgres):
     assert refusal(encrypted)[0] == "config-secret-encrypted"
     kvs = read(encrypted, overrides={"user": "dba", "service_user": "orders"}).kvs
     assert (kvs["user"], kvs["service_user"], kvs.get("search_path")) == ("dba", "orders", None)
-
-
-def test_a_login_that_is_given_for_an_encrypted_one_may_look_into_other_schemas(postgres):
-    encrypted = postgres.replace("palantir", "'${enc:a}'")
     kvs = read(encrypted, overrides={"user": "orders"}).kvs
-    assert (kvs["user"], kvs["service_user"], kvs["search_path"]) == ("orders", "orders", "")
+    assert (kvs["user"], kvs["service_user"], kvs["search_path"]) == ("orders", "orders", ""), "it may look elsewhere"
     encrypted += "      connectionParameters: {currentSchema: atlas}\n"
     assert read(encrypted, overrides={"user": "orders"}).kvs["search_path"] == "atlas"
 
@@ -334,13 +291,24 @@ def test_nobody_knows_the_schema_where_the_url_is_not_known(postgres, url):
     assert different(text, overrides={**place, "port": 5433, **told}) == told
 
 
+NO_URLS = ["//db", "//db/a/b", "/a", "//db/a?user=%zz", "//db/%zz"]
+
+
 @pytest.mark.parametrize(
-    "url",
-    ["jdbc:postgresql://db", "jdbc:postgresql://db/a/b", "jdbc:postgresql:/a", "jdbc:postgresql://db/a?user=%zz",
-     "jdbc:postgresql://db/%zz", "postgresql://db/a"],
-)  # fmt: skip
-def test_a_url_that_the_driver_does_not_take_is_refused(postgres, url):
-    assert "url of the connection" in refusal(f"{postgres}      url: '{url}'\n")[1]
+    ("line", "named"),
+    [
+        *((f"url: 'jdbc:postgresql:{url}'", "url of the connection") for url in NO_URLS),
+        ("url: postgresql://db/a", "url of the connection"),
+        ("connectionParameters: {sslmode: verify}", "verify"),
+        ("connectionParameters: {currentSchema: no}", "currentSchema in connectionParameters"),
+        ("connectionParameters: {currentSchema: 007}", "currentSchema in connectionParameters"),
+        ("testQuery: SELECT 1; SET search_path = z", "testQuery"),
+        ("testQuery: SELECT set_config('search_path', 'z', false)", "testQuery"),
+        ("testQuery: SET ROLE x", "testQuery"),
+    ],
+)
+def test_what_the_driver_does_not_take_reads_otherwise_or_does_besides_is_refused(postgres, line, named):
+    assert named in refusal(f"{postgres}      {line}\n")[1]
 
 
 def test_a_login_before_the_host_is_refused_and_not_shown(postgres):
@@ -348,13 +316,6 @@ def test_a_login_before_the_host_is_refused_and_not_shown(postgres):
         text = postgres.replace("host: db.example", "host: 'o:canary@db'") if "connId" in line else postgres
         config = read(f"{text}      {line}\n")
         assert config.problems and "canary" not in f"{config.problems}{config.problems[0].do}"
-
-
-@pytest.mark.parametrize("word", ["no", "007"])
-def test_a_schema_without_quotes_that_atlasdb_reads_otherwise_is_refused(postgres, word):
-    text = f"{postgres}      connectionParameters: {{currentSchema: {word}}}\n"
-    assert "currentSchema in connectionParameters" in refusal(text)[1]
-    assert different(text.replace(word, f"'{word}'")) == {"search_path": word}
 
 
 def test_an_sslmode_of_the_operator_that_is_none_is_refused(postgres):

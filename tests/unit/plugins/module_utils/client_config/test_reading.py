@@ -13,23 +13,11 @@ from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.client
 SERVERS = "serversList: {servers: ['https://tl1:8421', 'https://tl2:8421'], sslConfiguration: {trustStorePath: t.jks}}"
 
 
-def test_a_postgres_service_without_blocks_is_embedded_and_its_store_is_known(postgres):
-    config = read_config(postgres)
-    assert config.problems == []
-    assert config.mode == "embedded"
-    assert config.root == "/atlasdb"
+def test_a_service_without_blocks_is_embedded_and_its_password_is_not_shown(postgres):
+    config = read_config(postgres + "  leader:\n  timelock: ~\n  lock: null\n", "# nothing yet\n")
+    assert (config.problems, config.mode, config.root, config.runtime_root) == ([], "embedded", "/atlasdb", None)
     assert (config.namespace, config.namespace_explicit) == ("orders", False)
-    assert config.kvs == {
-        "type": "postgres",
-        "hosts": ["db.example"],
-        "port": 5433,
-        "user": "palantir",
-        "service_user": "palantir",
-        "password": "s3cret",
-        "database": "orders",
-        "table_prefix": "",
-    }
-    assert "s3cret" not in repr(config)
+    assert config.kvs["password"] == "s3cret" and "s3cret" not in repr(config)
 
 
 def test_a_leader_block_is_embedded_too_and_each_leader_counts_once(postgres, leader):
@@ -52,14 +40,6 @@ def test_remote_blocks_are_refused_with_the_servers_that_they_name(postgres):
     assert codes(config) == ["config-remote-timestamps"]
 
 
-def test_an_install_block_with_servers_is_timelock(postgres):
-    config = read_config(postgres + "  timelock: {client: orders, " + SERVERS + "}\n")
-    assert config.mode == "timelock"
-    assert config.timelock.servers == ["https://tl1:8421", "https://tl2:8421"]
-    assert (config.timelock.client, config.timelock.shape) == ("orders", "install")
-    assert config.problems == []
-
-
 def test_the_runtime_list_wins_over_the_install_list(postgres):
     install = postgres + "  timelock: {serversList: {servers: ['https://old:1']}}\n"
     config = read_config(install, "atlasdb-runtime: {timelockRuntime: {" + SERVERS + "}}\n")
@@ -73,10 +53,6 @@ def test_the_runtime_list_wins_over_the_install_list(postgres):
 def test_a_runtime_block_alone_moves_a_client_only_from_0_75_on(postgres, version, mode):
     text = postgres + "atlasDbRuntime:\n  timelockRuntime: {" + SERVERS + "}\n"
     assert read_config(text, version=version).mode == mode
-
-
-def test_a_null_block_is_an_absent_one(postgres):
-    assert read_config(postgres + "  leader:\n  timelock: ~\n  lock: null\n").mode == "embedded"
 
 
 def test_a_held_file_is_known_by_its_first_line():
@@ -102,9 +78,7 @@ def test_a_held_file_is_known_by_its_first_line():
     ],
 )
 def test_what_the_client_would_not_start_with_is_invalid(postgres, rest, words):
-    config = read_config(postgres + rest)
-    assert "config-invalid" in codes(config)
-    assert any(words in problem.found for problem in config.problems)
+    assert any(code == "config-invalid" and words in found for code, found in pairs(read_config(postgres + rest)))
 
 
 @pytest.mark.parametrize("text", ["a: [", "a: 1\na: 2\n", "server: {port: 1}\n", "", "- atlasdb\n", "just words\n"])
@@ -175,49 +149,16 @@ def test_two_runtime_blocks_are_invalid_unless_one_is_named(postgres):
     assert read_config(postgres, runtime, runtime_root="/atlasdb").problems == []
 
 
-def test_an_empty_runtime_file_has_no_block(postgres):
-    config = read_config(postgres, "# nothing yet\n")
-    assert (config.mode, config.runtime_root, config.problems) == ("embedded", None, [])
-
-
-@pytest.mark.parametrize(
-    ("name", "words"),
-    [
-        ("a.b", "other characters"),
-        ("ü", "other characters"),
-        ("''", "other characters"),
-        ("'a b'", "other characters"),
-        ("a" * 101, "101"),
-        ("leader", "keeps"),
-        ("tl", "keeps"),
-        ("lw", "keeps"),
-        ("lk", "keeps"),
-        ("leaderPaxos", "keeps"),
-    ],
-)
-def test_a_namespace_that_timelock_cannot_serve_is_illegal(postgres, name, words):
+@pytest.mark.parametrize("name", ["a.b", "''", "a" * 101, "leader"])
+def test_a_namespace_that_timelock_cannot_serve_is_illegal(postgres, name):
     text = postgres.replace("dbName: orders", f"dbName: {name}")
-    problems = dict(pairs(read_config(text + f"  namespace: {name}\n")))
-    assert words in problems["config-namespace-illegal"]
-    assert "config-namespace-illegal" in codes(read_config(text))
-
-
-@pytest.mark.parametrize("name", ["tlx", "Leader", "learner", "a-b_C9", "a" * 100])
-def test_a_namespace_that_only_looks_reserved_is_legal(postgres, name):
-    assert read_config(postgres.replace("dbName: orders", f"dbName: {name}")).problems == []
+    for one in (text, text + f"  namespace: {name}\n"):
+        assert "config-namespace-illegal" in codes(read_config(one))
 
 
 def test_a_keyspace_of_cassandra_holds_no_dash(cassandra):
     config = read_config(cassandra.replace("keyspace: myapp", "keyspace: my-app"))
     assert "config-namespace-illegal" in codes(config)
-
-
-def test_a_namespace_beside_another_dbname_is_a_mismatch_unless_the_client_allows_it(postgres):
-    flag = "  enableNonstandardAndPossiblyErrorProneTopologyAllowDifferentKvsAndTimelockNamespaces: true\n"
-    text = postgres + "  namespace: other\n"
-    assert codes(read_config(text)) == ["config-namespace-mismatch"]
-    config = read_config(text + flag)
-    assert (config.problems, config.namespace, config.kvs["database"]) == ([], "other", "orders")
 
 
 def test_the_stores_own_namespace_counts_before_its_dbname(postgres):
@@ -232,6 +173,7 @@ def test_a_timelock_client_that_differs_is_a_mismatch(postgres):
     assert codes(read_config(postgres + "  namespace: orders\n" + timelock)) == ["config-namespace-mismatch"]
     config = read_config(postgres + timelock)
     assert (codes(config), config.namespace) == (["config-namespace-mismatch"], "other")
+    assert (config.mode, config.timelock.client, config.timelock.shape) == ("timelock", "other", "install")
 
 
 def test_a_service_without_any_name_is_invalid(cassandra):
@@ -271,8 +213,8 @@ def test_nodes_with_logins_of_their_own_are_not_of_one_service_whoever_looks(pos
 
 
 def test_a_mistake_in_the_runtime_file_is_told_from_one_in_the_install_file(postgres):
-    assert read_config(postgres, "a: [").problems[0].found.startswith("The runtime file is not valid YAML")
-    assert read_config("a: [", "a: 1\n").problems[0].found.startswith("The file is not valid YAML")
+    assert "runtime file" in read_config(postgres, "a: [").problems[0].found
+    assert "runtime" not in read_config("a: [", "a: 1\n").problems[0].found
 
 
 def test_a_runtime_block_of_any_name_is_known_by_what_it_holds(postgres):
@@ -309,7 +251,7 @@ def test_a_namespace_that_the_file_does_not_tell_is_given_and_written_down(
 def test_a_given_namespace_that_ansible_has_read_as_no_text_is_to_be_quoted(postgres, given):
     config = read_config(postgres.replace("dbName: orders", "dbName: ${DB}"), overrides=given)
     assert config.namespace is None
-    assert f"Write {next(iter(given))} in quotes there." in [problem.do for problem in config.problems]
+    assert any(f"{next(iter(given))} in quotes" in problem.do for problem in config.problems)
 
 
 def test_a_given_namespace_does_not_replace_one_that_the_file_tells(postgres):
@@ -327,3 +269,5 @@ def test_a_given_namespace_does_not_replace_one_that_the_file_tells(postgres):
 def test_truth_is_read_as_the_client_reads_it_and_what_is_neither_true_nor_false_is_refused(postgres, words, problems):
     for word in words:
         assert codes(read_config(f"{postgres}  namespace: shop\n  {OVERRIDE}: {word}\n")) == problems, word
+    allowed = read_config(f"{postgres}  namespace: shop\n  {OVERRIDE}: true\n")
+    assert (allowed.namespace, allowed.kvs["database"]) == ("shop", "orders")

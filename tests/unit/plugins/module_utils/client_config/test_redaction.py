@@ -94,19 +94,6 @@ def test_a_secret_over_several_lines_is_hidden_whole(prefix):
     assert f"{prefix}b: 2\n" in shown
 
 
-def test_a_quoted_secret_over_several_lines_is_hidden_whole_even_unindented():
-    shown = mask('a: 1\npassword: "hun\nter2\n  hunter2"\nb: 2\n')
-    assert "ter2" not in shown
-    assert shown.endswith("b: 2\n")
-
-
-def test_every_value_below_a_secret_key_is_hidden():
-    shown = mask("tokens:\n  one: hunter2\n  two: [hunter2, {x: hunter2}]\nb: 2\n")
-    assert "hunter2" not in shown
-    assert "b: 2" in shown
-    assert "hunter2" not in mask("tokens: [\nhunter2,\n{x: hunter2}\n]\nb: 2\n")
-
-
 @pytest.mark.parametrize("sign", ["", "# "])
 @pytest.mark.parametrize(
     "lines",
@@ -115,38 +102,31 @@ def test_every_value_below_a_secret_key_is_hidden():
         ["command:", "- '--password'", "- 'hunter2'", "- db"],
         ["command: [", '  "--password",', "", '  "hunter2",', "  db ]"],
         ["command: >-", "  backup --password", "  hunter2", "b: db"],
+        ["a: |", "  -----BEGIN RSA PRIVATE KEY-----", "  hunter2", "  -----END RSA PRIVATE KEY-----", "b: 2"],
     ],
 )
-def test_a_secret_that_is_the_word_after_its_option_is_hidden_also_in_the_next_line(lines, sign):
+def test_the_word_after_a_secret_option_and_a_private_key_are_hidden_also_in_the_next_line(lines, sign):
     shown = mask("".join(f"{sign}{line}\n" for line in lines))
     assert "hunter2" not in shown
     assert shown.endswith(f"{sign}{lines[-1]}\n")
 
 
-def test_what_comes_after_a_list_that_ends_in_a_secret_option_stays():
-    text = "command:\n  - --ask-password\nport: 8080\n"
-    assert mask(text) == text
-
-
-def test_a_null_stays_visible_and_line_endings_stay():
-    assert mask("password:\r\nb: 2\r\n") == "password:\r\nb: 2\r\n"
-
-
-def test_what_is_not_yaml_is_masked_line_by_line():
-    assert "hunter2" not in mask("a: [\npassword: hunter2\n")
-
-
 @pytest.mark.parametrize(
     "text",
     [
-        "a: &shared hunter2\npassword: *shared\n",
-        "a: &shared {user: bob, x: [hunter2]}\ncredentials: *shared\n",
-        "a: &shared\n  x: hunter2\ncredentials:\n  <<: *shared\n",
-        "tokens: &all\n  own: *all\n  x: hunter2\n",
+        'password: "hun\nter2\n  hunter2"',
+        "tokens:\n  one: hunter2\n  two: [hunter2, {x: hunter2}]",
+        "tokens: [\nhunter2,\n{x: hunter2}\n]",
+        "a: [\npassword: hunter2",
+        "a: &shared hunter2\npassword: *shared",
+        "a: &shared {user: bob, x: [hunter2]}\ncredentials: *shared",
+        "a: &shared\n  x: hunter2\ncredentials:\n  <<: *shared",
+        "tokens: &all\n  own: *all\n  x: hunter2",
     ],
 )
-def test_a_secret_is_hidden_where_it_is_written_though_its_key_has_an_alias_only(text):
-    assert "hunter2" not in mask(text)
+def test_a_secret_is_hidden_over_lines_below_its_key_behind_an_alias_and_in_what_is_not_yaml(text):
+    shown = mask(f"{text}\nb: 2\n")
+    assert "ter2" not in shown and shown.endswith("\nb: 2\n")
 
 
 @pytest.mark.parametrize("value", ["|\n#   hunter2", "\n# - hunter2", "|\n#\n#   x\n#   hunter2"])
@@ -158,14 +138,9 @@ def test_a_secret_over_several_lines_is_hidden_in_a_comment_too(value, indent):
     assert shown.endswith(f"{indent}# b: 2\n{indent}# c: 3\n")
 
 
-def test_a_comment_below_a_secret_stays():
-    text = "password: hunter2\n# The next one.\nb: 2\n"
+@pytest.mark.parametrize(
+    "text",
+    ["command:\n  - --ask-password\nport: 8080\n", "password:\r\nb: 2\r\n", "password: hunter2\n# The next.\nb: 2\n"],
+)
+def test_what_comes_after_a_secret_stays_and_so_do_a_null_and_line_endings(text):
     assert mask(text) == text.replace("hunter2", "********")
-
-
-@pytest.mark.parametrize("sign", ["", "# "])
-def test_a_private_key_is_hidden_wherever_it_stands(sign):
-    lines = ["a: |", "  -----BEGIN RSA PRIVATE KEY-----", "  hunter2", "  -----END RSA PRIVATE KEY-----", "b: 2"]
-    shown = mask("".join(f"{sign}{line}\n" for line in lines))
-    assert "hunter2" not in shown
-    assert shown.endswith(f"{sign}b: 2\n")

@@ -12,7 +12,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.nam
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reading import read_config
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.renaming import to_namespace
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.transform import to_timelock
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 VERSION = "0.905.0"
 
@@ -23,12 +23,6 @@ def migrated(text, timelock, version=VERSION):
 
 def renamed(text, namespace="shop", version=VERSION):
     return to_namespace(text, None, namespace, version=version)
-
-
-def refused(text, namespace="shop", version=VERSION):
-    with pytest.raises(Refusal) as refusal:
-        renamed(text, namespace, version)
-    return refusal.value.code
 
 
 def test_a_relational_service_has_the_new_name_in_both_places_and_the_same_database_and_can_go_back(postgres, timelock):
@@ -65,22 +59,20 @@ def test_a_client_that_is_named_is_renamed_too(postgres, timelock):
 def test_a_service_on_cassandra_keeps_the_name_of_its_keyspace_whatever_may_differ(cassandra, timelock, keyspace, flag):
     text = migrated(cassandra, timelock).replace("    keyspace: myapp\n", keyspace)
     text = text.replace("atlasdb:\n", f"atlasdb:\n{flag}", 1)
-    with pytest.raises(Refusal, match="The keyspace is myapp, and AtlasDB requires the namespace") as refusal:
-        renamed(text)
-    assert refusal.value.code == "config-namespace-mismatch"
+    refusal = refused(renamed, text)
+    assert refusal.code == "config-namespace-mismatch" and "keyspace is myapp" in refusal.found
 
 
-def test_a_client_whose_store_cannot_be_given_a_name_needs_leave_to_differ(postgres, timelock):
-    assert refused(migrated(postgres, timelock, "0.574.9"), version="0.574.9") == "config-namespace-mismatch"
-
-
-@pytest.mark.parametrize("namespace", ["a b", "tl", "leader"])
-def test_a_name_that_timelock_cannot_serve_is_refused(postgres, timelock, namespace):
-    assert refused(migrated(postgres, timelock), namespace) == "config-namespace-illegal"
-
-
-def test_a_client_without_namespaces_is_refused(postgres, timelock):
-    assert refused(migrated(postgres, timelock, "0.54.0"), version="0.54.0") == "config-client-too-old"
+@pytest.mark.parametrize(
+    ("namespace", "version", "code"),
+    [
+        ("shop", "0.574.9", "config-namespace-mismatch"),  # its store cannot be given a name
+        ("shop", "0.54.0", "config-client-too-old"),
+        ("leader", VERSION, "config-namespace-illegal"),
+    ],
+)
+def test_a_name_that_the_client_or_timelock_cannot_take_is_refused(postgres, timelock, namespace, version, code):
+    assert refused(renamed, migrated(postgres, timelock, version), namespace, version).code == code
 
 
 def test_an_embedded_service_is_left_as_it_is(postgres):

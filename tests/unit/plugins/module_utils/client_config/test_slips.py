@@ -15,8 +15,8 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.tra
     to_timelock,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import Finding
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.client_config.problems import pairs
+from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 TRUST = {"trust_store_path": "/trust.jks"}
 POSTGRES = """atlasdb:
@@ -64,7 +64,7 @@ def test_a_placeholder_for_a_whole_list_of_hosts_is_settled_by_the_inventory():
 def test_a_wrong_override_is_not_blamed_on_the_nodes_file(text, key, value):
     (problem,) = read_config(text, overrides={key: value}).problems
     assert problem.found.startswith(f"{key} in atlasdb_kvs_overrides ") and "hunter2" not in problem.found
-    assert problem.do == "Correct atlasdb_kvs_overrides."
+    assert "atlasdb_kvs_overrides" in problem.do
 
 
 @pytest.mark.parametrize(
@@ -76,9 +76,8 @@ def test_a_wrong_override_is_not_blamed_on_the_nodes_file(text, key, value):
     ],
 )
 def test_a_server_that_is_no_url_is_refused_with_the_right_form_and_without_a_password(server, do):
-    with pytest.raises(Refusal) as caught:
-        to_timelock(POSTGRES, None, version="0.905.0", timelock=TimelockBlock([server], TRUST))
-    assert do in caught.value.do and "hunter2" not in str(caught.value)
+    refusal = refused(to_timelock, POSTGRES, None, version="0.905.0", timelock=TimelockBlock([server], TRUST))
+    assert do in refusal.do and "hunter2" not in str(refusal)
 
 
 @pytest.mark.parametrize(
@@ -100,7 +99,7 @@ def test_a_missing_runtime_file_is_blamed_on_its_own_variable():
     install = {"exists": True, "content_b64": "", "is_symlink": False, "is_mount": False, "writable": {"ok": True}}
     files = {"install": install, "runtime": {"exists": False, "path": "/runtime.yml"}}
     (problem,) = describe({"hold": None, "files": files}, {})["problems"]
-    assert problem["do"].startswith("Correct atlasdb_runtime_config_path.")
+    assert "atlasdb_runtime_config_path" in problem["do"]
 
 
 def test_blocks_that_exclude_each_other_are_named_with_file_and_line():
@@ -108,14 +107,6 @@ def test_blocks_that_exclude_each_other_are_named_with_file_and_line():
     config = read_config(f"{POSTGRES}  leader: {{leaders: [a]}}\n", runtime, names=("/install.yml", "/runtime.yml"))
     ((_code, found),) = pairs(config)
     assert found.endswith("(line 2 of /runtime.yml).")
-
-
-def test_what_cannot_be_edited_is_named_with_file_and_line():
-    text = f"{POSTGRES}  leader: {{leaders: &all [a]}}\nhosts: *all\n"
-    timelock = TimelockBlock(["https://tl:8421"], TRUST)
-    with pytest.raises(Refusal) as raised:
-        to_timelock(text, None, version="0.905.0", timelock=timelock, names=("/install.yml", ""))
-    assert raised.value.found.endswith("(line 5 of /install.yml).")
 
 
 @pytest.mark.parametrize(

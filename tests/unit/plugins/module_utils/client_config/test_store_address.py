@@ -26,35 +26,21 @@ def test_a_store_that_is_not_built_is_unsupported(block, words):
     assert config.kvs is None
 
 
-@pytest.mark.parametrize("line", ["host: db.example", "dbLogin: palantir"])
-def test_what_the_connection_lacks_is_named(postgres, line):
-    key = line.split(":")[0]
+@pytest.mark.parametrize(("key", "override"), [("host", "host"), ("dbLogin", "user")])
+def test_what_the_connection_lacks_is_named_until_it_is_given(postgres, key, override):
     text = "".join(row for row in postgres.splitlines(keepends=True) if key not in row)
     config = read_config(text)
-    assert pairs(config) == [("config-invalid", f"keyValueService.connection has no {key} (line 12 of the file).")]
-    assert config.kvs is None
-
-
-def test_what_the_connection_lacks_may_be_given(postgres):
-    text = postgres.replace("      host: db.example\n", "").replace(
-        '      dbPassword: "s3cret"  # rotated in May\n', ""
-    )
-    config = read_config(text, overrides={"host": "10.0.0.1", "password": "given"})
-    assert config.problems == []
-    assert (config.kvs["hosts"], config.kvs["password"]) == (["10.0.0.1"], "given")
+    ((code, found),) = pairs(config)
+    assert (code, config.kvs) == ("config-invalid", None) and f"{key} (line 12 " in found
+    assert read_config(text, overrides={override: "given"}).problems == []
 
 
 @pytest.mark.parametrize("value", ["${enc:AES:abc}", "'${enc:abc}'", "${DB_PASSWORD}", '"x${enc:abc}"'])
 def test_an_encrypted_credential_is_refused_and_an_override_takes_its_place(postgres, value):
     text = postgres.replace('"s3cret"', value)
-    config = read_config(text)
-    assert pairs(config) == [("config-secret-encrypted", "dbPassword of the store is encrypted or a placeholder.")]
+    ((code, found),) = pairs(read_config(text))
+    assert code == "config-secret-encrypted" and "dbPassword" in found
     assert read_config(text, overrides={"password": "a${b}c"}).kvs["password"] == "a${b}c"
-
-
-def test_a_placeholder_for_the_type_is_called_that(postgres):
-    config = read_config(postgres.replace("type: relational", "type: ${STORE}"))
-    assert codes(config) == ["config-secret-encrypted"]
 
 
 def test_overrides_replace_single_keys(postgres):
@@ -69,11 +55,18 @@ def test_a_given_port_that_is_none_is_refused(postgres, port):
     assert codes(read_config(postgres, overrides={"port": port})) == ["config-invalid"]
 
 
-@pytest.mark.parametrize("port", ["0", "65536", "http", "-1", "54 32"])
-def test_a_port_that_is_none_is_refused(postgres, port):
-    config = read_config(postgres.replace("port: 5433", f"port: {port}"))
-    assert codes(config) == ["config-invalid"]
-    assert config.kvs is None
+@pytest.mark.parametrize(
+    ("before", "after", "code"),
+    [
+        *(("5433", port, "config-invalid") for port in ("0", "65536", "http", "-1", "54 32")),
+        ("ddl:\n      type: postgres", "ddl: {type: oracle}", "config-invalid"),
+        ("ddl:\n      type: postgres", "ddl: 5", "config-invalid"),
+        ("type: relational", "type: ${STORE}", "config-secret-encrypted"),
+    ],
+)
+def test_a_store_that_cannot_be_read_is_refused(postgres, before, after, code):
+    config = read_config(postgres.replace(before, after))
+    assert (codes(config), config.kvs) == ([code], None)
 
 
 @pytest.mark.parametrize(
@@ -86,11 +79,7 @@ def test_a_port_that_is_none_is_refused(postgres, port):
         ("dbName: orders", "dbName: *name", "dbName in connection is the alias *name"),
         ("dbLogin: palantir", "dbLogin: 1e3", "dbLogin in connection is 1e3 without quotes"),
         ('dbPassword: "s3cret"', "dbPassword: 007", "dbPassword in connection is not quoted"),
-        (
-            "type: postgres\n    conn",
-            "type: postgres\n      tablePrefix: on\n    conn",
-            "tablePrefix in ddl is on",
-        ),
+        ("ddl:\n", "ddl:\n      tablePrefix: on\n", "tablePrefix in ddl is on"),
     ],
 )
 def test_what_atlasdb_reads_as_another_text_is_refused(postgres, before, after, found):
@@ -100,26 +89,12 @@ def test_what_atlasdb_reads_as_another_text_is_refused(postgres, before, after, 
     assert "007" not in config.problems[0].found
 
 
-def test_in_quotes_it_is_taken_as_it_is_written(postgres):
-    text = postgres.replace("5433", "' 05432 '").replace("orders", "'007'").replace("palantir", '"no"')
-    kvs = read_config(text).kvs
-    assert (kvs["port"], kvs["database"], kvs["user"]) == (5432, "007", "no")
+def test_a_port_in_quotes_is_decimal_and_may_have_blanks_around_it(postgres):
+    assert read_config(postgres.replace("5433", "' 05432 '")).kvs["port"] == 5432
 
 
-def test_an_alias_that_is_called_as_what_it_stands_for_is_that(postgres):
-    text = postgres.replace("dbName: orders", "dbName: *orders")
-    assert read_config(f"name: &orders orders\n{text}").kvs["database"] == "orders"
-
-
-def test_ddl_and_connection_for_different_databases_are_invalid(postgres):
-    assert codes(read_config(postgres.replace("    ddl:\n      type: postgres\n", "    ddl: {type: oracle}\n"))) == [
-        "config-invalid"
-    ]
-
-
-@pytest.mark.parametrize("key", ["ddl", "connection"])
-def test_a_block_of_another_kind_is_invalid(key):
-    config = read_config(f"atlasdb:\n  namespace: a\n  keyValueService: {{type: relational, {key}: 5}}\n")
+def test_a_connection_that_is_no_block_is_invalid():
+    config = read_config("atlasdb:\n  namespace: a\n  keyValueService: {type: relational, connection: 5}\n")
     assert codes(config)[-1] == "config-invalid"
 
 

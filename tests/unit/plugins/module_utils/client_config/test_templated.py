@@ -18,6 +18,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.tem
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.transform import TimelockBlock
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 TIMELOCK = TimelockBlock(["https://tl-1:8421"], {"trust_store_path": "/etc/trust.jks"})
 KVS = """\
@@ -77,15 +78,14 @@ def test_a_runtime_file_of_its_own_is_edited():
     ],
 )
 def test_what_is_not_this_service_on_timelock_is_refused(old, new, found):
-    with pytest.raises(Refusal) as refused:
-        render(NEW.replace(old, new, 1))
-    assert refused.value.code == "config-template" and found in refused.value.found
-    assert "s3cret" not in str(refused.value) and "another:" not in str(refused.value)
+    refusal = refused(render, NEW.replace(old, new, 1))
+    assert refusal.code == "config-template" and found in refusal.found
+    assert "s3cret" not in str(refusal) and "another" not in refusal.found
 
 
 def test_a_template_that_changes_the_service_s_login_is_refused_whoever_the_collection_is():
     about = {"version": "0.905.0", "overrides": {"user": "dba", "password": "p"}}
-    with pytest.raises(Refusal, match="config-template: The template gives service_user as other"):
+    with pytest.raises(Refusal, match="config-template: .*service_user .*other"):
         changed = NEW.replace("dbLogin: orders", "dbLogin: other")
         templated(read_config(OLD, **about), OLD, changed, None, timelock=TIMELOCK, **about)
 

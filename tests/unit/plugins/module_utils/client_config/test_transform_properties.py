@@ -145,8 +145,8 @@ def rest_of(text):
     strategies.sampled_from(["0.50.0", "0.60.0", "0.70.0", "0.905.0"]),
     strategies.sampled_from([None, f"/{RUNTIME}", f"/{RUNTIME}/atlas"]),
 )
-def test_every_key_that_is_not_of_the_migration_stays_and_a_second_time_changes_nothing(file, version, runtime_root):
-    text = file[0]
+def test_every_key_and_line_that_is_not_of_the_migration_stays_also_a_second_time(file, version, runtime_root):
+    text, cut, count = file
     hypothesis.assume(distinct(text))
     got = transformed(text, version, runtime_root)
     again = transformed(got.install_text, version, runtime_root)
@@ -159,14 +159,8 @@ def test_every_key_that_is_not_of_the_migration_stays_and_a_second_time_changes_
     assert (config.mode, config.namespace, config.timelock.servers) == ("timelock", "my_app", TIMELOCK.servers)
     assert config.problems == []
 
-
-@hypothesis.given(files())
-def test_every_line_that_is_not_of_the_migration_stays_byte_for_byte(file):
-    text, cut, count = file
-    hypothesis.assume(distinct(text))
     new = transformed(text).install_text
     assert new == transformed(cut).install_text
-
     old_lines, new_lines = cut.splitlines(keepends=True), new.splitlines(keepends=True)
     remaining = iter(new_lines)
     assert all(any(line == candidate for candidate in remaining) for line in old_lines)

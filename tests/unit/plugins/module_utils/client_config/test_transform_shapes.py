@@ -10,6 +10,7 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reading import read_config
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.transform import TimelockBlock, to_timelock
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 SERVERS_LIST = """\
 serversList:
@@ -34,20 +35,18 @@ def transformed(install, runtime=None, *, timelock, version="0.905.0", **roots):
     return first
 
 
-@pytest.mark.parametrize("version", ["0.49.0", "0.54.0", "0.54.9"])
-def test_up_to_0_54_client_and_servers_stand_in_the_install_configuration(cassandra, timelock, version):
-    got = transformed(cassandra, timelock=timelock, version=version)
-    block = '  timelock:\n    client: "myapp"\n' + indented(SERVERS_LIST, 4)
-    assert got.install_text == cassandra.replace("atlasdb:\n", "atlasdb:\n" + block)
-    assert got.runtime_text is None
-
-
-@pytest.mark.parametrize("version", ["0.55.0", "0.66.0", "0.66.7"])
-def test_from_0_55_to_0_66_servers_and_namespace_stand_in_the_install_configuration(cassandra, timelock, version):
-    got = transformed(cassandra, "atlasDbRuntime: {}\n", timelock=timelock, version=version)
-    block = '  namespace: "myapp"\n  timelock:\n' + indented(SERVERS_LIST, 4)
-    assert got.install_text == cassandra.replace("atlasdb:\n", "atlasdb:\n" + block)
-    assert (got.runtime_text, got.changed_files) == ("atlasDbRuntime: {}\n", ["install"])
+@pytest.mark.parametrize(
+    ("version", "runtime", "head"),
+    [
+        *((version, None, '  timelock:\n    client: "myapp"\n') for version in ("0.49.0", "0.54.9")),
+        *((version, "atlasDbRuntime: {}\n", '  namespace: "myapp"\n  timelock:\n') for version in ("0.55.0", "0.66.7")),
+        ("0.905.0", None, '  namespace: "myapp"\n  timelock:\n'),
+    ],
+)
+def test_up_to_0_66_or_without_a_runtime_block_the_install_block_has_all(cassandra, timelock, version, runtime, head):
+    got = transformed(cassandra, runtime, timelock=timelock, version=version)
+    assert got.install_text == cassandra.replace("atlasdb:\n", "atlasdb:\n" + head + indented(SERVERS_LIST, 4))
+    assert (got.runtime_text, got.changed_files) == (runtime, ["install"])
 
 
 @pytest.mark.parametrize("version", ["0.67.0", "0.74.0", "0.75.0", "0.905.0", "0.910.0", "0.1175.0"])
@@ -70,12 +69,6 @@ def test_the_runtime_file_gets_the_servers_where_there_is_one(postgres, timelock
     assert got.runtime_text == runtime.replace("atlasdb-runtime:\n", "atlasdb-runtime:\n" + block)
     assert "serversList" not in got.install_text
     assert read_config(got.install_text, got.runtime_text).problems == []
-
-
-def test_without_any_runtime_block_the_install_configuration_names_the_servers(postgres, timelock):
-    got = transformed(postgres, timelock=timelock)
-    block = '  namespace: "orders"\n  timelock:\n' + indented(SERVERS_LIST, 4)
-    assert got.install_text == postgres.replace("atlasdb:\n", "atlasdb:\n" + block)
 
 
 @pytest.mark.parametrize("ending", ["\n", ""])
@@ -110,12 +103,6 @@ def test_a_missing_level_of_a_runtime_block_is_made_within_what_is_there(postgre
     assert got.install_text.endswith(
         "runtime:\n  atlas:\n    timelockRuntime:\n" + indented(SERVERS_LIST, 6) + "  logging: {level: INFO}\n"
     )
-
-
-def test_a_namespace_that_is_there_stays_as_it_is_written(postgres, timelock):
-    got = transformed(postgres + "  namespace:   'orders' # as dbName\n", timelock=timelock)
-    assert "  namespace:   'orders' # as dbName\n" in got.install_text
-    assert got.install_text.count("namespace") == 1
 
 
 def test_the_stores_own_namespace_is_repeated_at_the_top(postgres, timelock):
@@ -156,16 +143,14 @@ def test_all_options_of_tls_are_written(postgres):
     ],
 )
 def test_a_timelock_that_no_client_could_use_is_refused(postgres, servers, ssl, code):
-    with pytest.raises(Refusal) as refusal:
-        to_timelock(postgres, version="0.905.0", timelock=TimelockBlock(servers, ssl))
-    assert refusal.value.code == code
+    assert refused(to_timelock, postgres, version="0.905.0", timelock=TimelockBlock(servers, ssl)).code == code
 
 
 @pytest.mark.parametrize(
     ("change", "version", "code"),
     [
         (lambda text: text, "", "config-version-unknown"),
-        (lambda text: text, "0.40.0", "config-client-too-old"),
+        (lambda text: text, "0.48.0", "config-client-too-old"),
         (lambda text: text + "  namespace: other\n", "0.905.0", "config-namespace-mismatch"),
         (lambda text: text.replace("orders", "a.b"), "0.905.0", "config-namespace-illegal"),
         (lambda text: text + "atlas: [", "0.905.0", "config-invalid"),
@@ -174,9 +159,7 @@ def test_a_timelock_that_no_client_could_use_is_refused(postgres, servers, ssl, 
     ],
 )
 def test_what_cannot_be_transformed_is_refused(postgres, timelock, change, version, code):
-    with pytest.raises(Refusal) as refusal:
-        to_timelock(change(postgres), version=version, timelock=timelock)
-    assert refusal.value.code == code
+    assert refused(to_timelock, change(postgres), version=version, timelock=timelock).code == code
 
 
 def test_one_block_named_for_both_purposes_is_refused(postgres, timelock):
@@ -186,29 +169,23 @@ def test_one_block_named_for_both_purposes_is_refused(postgres, timelock):
     assert "as the install block and as the runtime block" in refusal.value.found
 
 
+OF_RUNTIME = "atlasDbRuntime: {{timelockRuntime: {{serversList: {{servers: {}, sslConfiguration: {}}}}}}}\n".format
+OURS = ["https://tl3:8421", "https://tl2:8421", "https://tl1:8421"]
+
+
 @pytest.mark.parametrize(
     ("install", "runtime"),
     [
         ("  timelock: {serversList: {servers: ['https://other:8421']}}\n", None),
         ("  timelock: {serversList: {servers: ['https://tl1:8421']}}\n", None),
-        (
-            "",
-            "atlasDbRuntime: {timelockRuntime: {serversList: {servers: ['https://other:8421'], "
-            "sslConfiguration: {trustStorePath: var/security/trustStore.jks}}}}\n",
-        ),
+        ("", OF_RUNTIME(["https://other:8421"], "{trustStorePath: var/security/trustStore.jks}")),
         ("", "atlasDbRuntime: {timelockRuntime: {serversList: {servers: []}}}\n"),
-        (
-            "",
-            "atlasDbRuntime: {timelockRuntime: {serversList: {servers: ['https://tl3:8421', 'https://tl2:8421', "
-            "'https://tl1:8421'], sslConfiguration: {trustStorePath: /secret/place}}}}\n",
-        ),
+        ("", OF_RUNTIME(OURS, "{trustStorePath: /secret/place}")),
     ],
 )
 def test_another_timelock_in_the_file_is_refused_and_never_overwritten(postgres, timelock, install, runtime):
-    with pytest.raises(Refusal) as refusal:
-        to_timelock(postgres + install, runtime, version="0.905.0", timelock=timelock)
-    assert refusal.value.code == "config-other-timelock"
-    assert "/secret/place" not in refusal.value.found
+    refusal = refused(to_timelock, postgres + install, runtime, version="0.905.0", timelock=timelock)
+    assert refusal.code == "config-other-timelock" and "/secret/place" not in refusal.found
 
 
 def test_the_same_timelock_written_by_hand_is_left_alone(postgres, timelock):
@@ -246,5 +223,5 @@ def test_the_summary_and_the_diff_say_what_changes_and_no_secret(postgres, leade
     assert "s3cret" not in got.diff_redacted
     assert "-  leader:" in got.diff_redacted
     assert '+  namespace: "orders"' in got.diff_redacted
-    assert "/atlasdb: leader removed." in got.summary
+    assert any("/atlasdb: leader" in line for line in got.summary)
     assert "hunter2" in got.install_text

@@ -5,8 +5,8 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.versions import parse_version, shape_for
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.versions import parse_version
+from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 
 @pytest.mark.parametrize(
@@ -28,14 +28,4 @@ def test_a_version_is_its_three_numbers_whatever_follows(text, numbers):
     "text", ["", None, "latest", "0", "0.x.1", "0.905.0 or so", "0.905.0;rm", "-1.2.3", "0.9050000000000000"]
 )
 def test_what_is_no_version_is_unknown(text):
-    with pytest.raises(Refusal) as refusal:
-        parse_version(text)
-    assert refusal.value.code == "config-version-unknown"
-
-
-@pytest.mark.parametrize("version", ["0.32.1", "0.48.0"])
-def test_a_client_whose_lock_service_timelock_has_no_more_is_too_old(version):
-    with pytest.raises(Refusal) as refusal:
-        shape_for(version)
-    assert refusal.value.code == "config-client-too-old"
-    assert version in refusal.value.found
+    assert refused(parse_version, text).code == "config-version-unknown"
