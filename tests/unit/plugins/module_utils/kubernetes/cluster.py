@@ -299,6 +299,9 @@ class Run:
     def put_back(self):
         return self.call("node_online", state="embedded")
 
+    def roll_back(self):
+        return [self.stage(OLD, embedded=True, from_timelock=True), self.stop(), self.start()]
+
     def migrate(self):
         """As the plan chooses: a workload that has its new files is only started."""
         facts = self.info()

@@ -84,9 +84,8 @@ def test_all_that_a_migration_and_its_rollback_write_was_asked_before_and_nothin
 
     cluster.patch = lambda found, change: note(get_kind_and_name(found), change) or patch(found, change)
     cluster.patch_objects = lambda names, change: note(names[0], change) or patch_each(names, change)
-    back = Run(2, unit=unit, start_timeout=60)
-    results = [*Run(1, unit=unit).migrate(), back.stage(OLD, embedded=True, from_timelock=True), back.stop()]
-    assert not any(result.get("failed") for result in (*results, back.start()))
+    results = [*Run(1, unit=unit).migrate(), *Run(2, unit=unit, start_timeout=60).roll_back()]
+    assert not any(result.get("failed") for result in results)
     assert len(written) >= 7 and written - asked == set()
     assert {(one.verb, one.names[0].partition("/")[0]) for one in cluster.asked} >= {
         ("create", "secret"), ("delete", "pod"), ("create", "pod"),

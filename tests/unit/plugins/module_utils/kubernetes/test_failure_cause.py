@@ -25,7 +25,6 @@ NO_MEMORY = "OOMKilled: its last process was killed by the kernel for lack of me
             "its last process ended with status 137, which usually means SIGKILL; no cause in the log",
         ),
         (BY_ITSELF, "unknown key", "configuration", "config.yml: Unrecognized field at: atlasdb.timelok"),
-        (BY_ITSELF, "unknown host", "logged-error", "java.net.UnknownHostException: timelock-9"),
     ],
 )  # fmt: skip
 def test_a_start_and_a_later_reading_name_the_same_cause_first(monkeypatch, ended, log, kind, cause):

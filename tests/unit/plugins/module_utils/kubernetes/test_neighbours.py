@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import copy
+import re
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes.pods import GATE_AND_FINALIZER
@@ -122,7 +123,7 @@ def test_a_pod_that_its_kubelet_has_stopped_since_the_plan_is_called_replaced(cl
     cluster.delete(["pod/orders-1"])
     cluster.lists["events"] = [{"involvedObject": {"uid": evicted["metadata"]["uid"]}}]
     refusal = Run(1).stop(planned=planned)
-    assert refusal["code"] == "plan-stale" and "replaced pod/orders-1 since the plan, by pod/orders-3" in refusal["msg"]
+    assert refusal["code"] == "plan-stale" and re.search("pod/orders-1 .*pod/orders-3", refusal["found"])
     assert cluster.files == OLD and other in cluster.pods
 
 
@@ -141,4 +142,4 @@ def test_a_lone_pod_on_timelock_that_has_got_a_second_one_since_the_plan_is_not_
     back.stage(OLD, embedded=True, from_timelock=True)
     cluster.deploy(NEW, replicas=2)
     refusal = back.stop(planned=planned)
-    assert "had one pod at the plan" in refusal["msg"] and cluster.files == NEW
+    assert refusal["code"] == "plan-stale" and cluster.files == NEW

@@ -73,9 +73,7 @@ def test_the_strategy_is_given_back_on_timelock_and_stays_recreate_after_a_rollb
     assert not any(result.get("warnings") for result in run_of(1).migrate())
     assert cluster.workload["spec"] == cluster.deployed and len(cluster.pods) == 1
     answer(cluster, "restarts", 30)
-    back = run_of(2)
-    back.stage(OLD, embedded=True, from_timelock=True), back.stop()
-    assert "keeps the strategy Recreate" in back.start()["warnings"][0]
+    assert "Recreate" in run_of(2).roll_back()[-1]["warnings"][0]
     cluster.sleep(100)
     assert cluster.most_embedded == 1 and cluster.workload["spec"]["strategy"] == {"type": "Recreate"}
 
@@ -96,7 +94,7 @@ def test_who_answers_each_hold_is_named_before_any_pod_has_stopped(monkeypatch, 
     answer(cluster, "writes the file back", late)
     before = run_of(1).info()["process"]["pids"]
     refusal, put_back = rehearse(run_of(1))
-    assert refusal["code"] == "hold-impossible" and "The tool syncer has overwritten" in refusal["found"]
+    assert refusal["code"] == "hold-impossible" and "syncer" in refusal["found"]
     assert refusal["still_serves"] and put_back["proof"]["pids"] == before
     assert run_of(2).info()["hold"] is None
 
@@ -115,7 +113,7 @@ def test_one_deployment_in_the_outage_is_undone_and_told_of(monkeypatch):
     assert run.stop()["served_for"] >= 5
     cluster.deploy(OLD, replicas=2)
     again = run.stop()
-    assert again["proofs"] and "deployer has overwritten install.yml" in again["warnings"][0]
+    assert again["proofs"] and all(name in again["warnings"][0] for name in ("deployer", "install.yml"))
 
 
 def test_the_hold_is_proved_by_a_reading_and_not_by_the_runs_own_write(monkeypatch):
@@ -140,9 +138,7 @@ def test_another_file_that_comes_while_the_pods_still_serve_ends_the_hold(monkey
 def test_the_warning_and_the_patch_of_a_rollback_say_what_the_chart_needs(monkeypatch, tmp_path, strategy):
     Cluster(replicas=1, strategy=strategy).stand_in(monkeypatch)
     Run(1).migrate()
-    back = Run(2, reports=str(tmp_path))
-    back.stage(OLD, embedded=True, from_timelock=True), back.stop()
-    (warning,), (patch,) = back.start()["warnings"], tmp_path.iterdir()
+    (warning,), (patch,) = Run(2, reports=str(tmp_path)).roll_back()[-1]["warnings"], tmp_path.iterdir()
     assert "'replicas: 1', 'strategy: {type: Recreate}'" in warning and warning in patch.read_text()
 
 

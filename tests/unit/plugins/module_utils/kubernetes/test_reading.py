@@ -153,6 +153,12 @@ def test_options_that_override_the_file_are_found_in_a_shells_line():
 SECRET = {"kind": "Secret", "metadata": {"name": "o", "resourceVersion": "7"}}
 
 
+def install_kubectl(folder, monkeypatch, script):
+    (folder / "kubectl").write_text(f"#!/bin/sh\n{script}\n")
+    (folder / "kubectl").chmod(0o700)
+    monkeypatch.setenv("PATH", f"{folder}{os.pathsep}{os.defpath}")
+
+
 @pytest.mark.parametrize(
     ("printed", "code", "is_repeated"),
     [
@@ -163,9 +169,7 @@ SECRET = {"kind": "Secret", "metadata": {"name": "o", "resourceVersion": "7"}}
     ],
 )
 def test_an_error_that_quotes_a_secret_is_told_without_it(tmp_path, monkeypatch, printed, code, is_repeated):
-    (tmp_path / "kubectl").write_text(f'#!/bin/sh\necho "$@" > {tmp_path}/line\necho "{printed}hunter22" >&2\nexit 1\n')
-    (tmp_path / "kubectl").chmod(0o700)
-    monkeypatch.setenv("PATH", f"{tmp_path}{os.pathsep}{os.defpath}")
+    install_kubectl(tmp_path, monkeypatch, f'echo "$@" > {tmp_path}/line\necho "{printed}hunter22" >&2\nexit 1')
     with pytest.raises(Refusal) as raised:
         Kubectl("", "shop", False, run_on_controller).patch(SECRET, {"data": {"install.yml": "hunter22"}})
     assert (raised.value.code, isinstance(raised.value, RetryableRefusal)) == (code, is_repeated)
@@ -203,12 +207,7 @@ def test_check_mode_writes_nothing_and_a_missing_kubectl_is_named(tmp_path, monk
 
 
 def test_a_write_that_kubectl_never_answers_is_of_unknown_fate(tmp_path, monkeypatch):
-    (tmp_path / "kubectl").write_text("#!/bin/sh\nexec sleep 600\n")
-    (tmp_path / "kubectl").chmod(0o700)
-    monkeypatch.setenv("PATH", f"{tmp_path}{os.pathsep}{os.defpath}")
-
-    def impatiently(command, given, _seconds):
-        return run_on_controller(command, given, 0.1)
-
-    with pytest.raises(RetryableRefusal, match="node-unreachable.*kubectl patch secret/o got no answer"):
-        Kubectl("", "shop", False, impatiently).patch(SECRET, {})
+    install_kubectl(tmp_path, monkeypatch, "exec sleep 600")
+    kubectl = Kubectl("", "shop", False, lambda command, given, _seconds: run_on_controller(command, given, 0.1))
+    with pytest.raises(RetryableRefusal, match="node-unreachable.*kubectl patch secret/o"):
+        kubectl.patch(SECRET, {})

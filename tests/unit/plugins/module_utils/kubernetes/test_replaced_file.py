@@ -72,15 +72,12 @@ def restore(epoch):
 
 
 def test_each_pod_is_told_by_its_start(monkeypatch):
-    drifted(monkeypatch)
+    cluster = drifted(monkeypatch)
     replaced = Run(2).info()["workload"]["replaced"]
     assert (replaced["earlier"], replaced["later"]) == (["pod/orders-3", "pod/orders-4"], ["pod/orders-5"])
     assert replaced["serving"] == 2 and replaced["command"].endswith("kubectl delete pod/orders-5")
-
-
-def test_nothing_is_told_without_the_time_of_the_write(monkeypatch):
-    drifted(monkeypatch).objects["configmap/orders"]["metadata"]["managedFields"] = []
-    assert Run(2).info()["workload"]["replaced"] is None
+    cluster.objects["configmap/orders"]["metadata"]["managedFields"] = []
+    assert Run(2).info()["workload"]["replaced"] is None, "the time of the write is not known"
 
 
 def test_nothing_is_told_while_a_pod_from_before_the_switch_may_live(monkeypatch):
@@ -115,6 +112,14 @@ def test_who_writes_the_old_file_once_more_is_named_and_no_pod_on_timelock_is_st
     assert Run(3).info()["workload"]["replaced"]["earlier"] == ["pod/orders-3", "pod/orders-4"]
 
 
+def rolled_back(monkeypatch):
+    cluster = Dated(1).stand_in(monkeypatch)
+    Run(1).migrate()
+    Run(2).roll_back()
+    cluster.sleep(10)
+    return cluster
+
+
 def type_command(cluster, command):
     for _kubectl, verb, name, *options in map(shlex.split, command.split(" && ")):
         if verb == "get":
@@ -130,11 +135,7 @@ def type_command(cluster, command):
 
 @pytest.mark.parametrize("has_rollout", [True, False])
 def test_the_command_for_an_undone_rollback_starts_no_second_embedded_pod(monkeypatch, has_rollout):
-    cluster = Dated(1).stand_in(monkeypatch)
-    Run(1).migrate()
-    back = Run(2)
-    back.stage(OLD, embedded=True, from_timelock=True), back.stop(), back.start()
-    cluster.sleep(10)
+    cluster = rolled_back(monkeypatch)
     cluster.start_seconds, cluster.end_seconds = 60, 20
     cluster.deploy(NEW, replicas=1, replace=True)
     if has_rollout:
@@ -152,11 +153,7 @@ def test_the_command_for_an_undone_rollback_starts_no_second_embedded_pod(monkey
 
 
 def test_the_command_for_an_undone_rollback_takes_back_the_replicas_that_the_chart_has_brought(monkeypatch):
-    cluster = Dated(1).stand_in(monkeypatch)
-    Run(1).migrate()
-    back = Run(2)
-    back.stage(OLD, embedded=True, from_timelock=True), back.stop(), back.start()
-    cluster.sleep(10)
+    cluster = rolled_back(monkeypatch)
     cluster.deploy(NEW, replicas=3, replace=True)
 
     type_command(cluster, Run(3).info()["workload"]["replaced"]["command"])

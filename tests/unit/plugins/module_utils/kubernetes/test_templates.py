@@ -115,13 +115,9 @@ def test_a_variable_of_the_init_container_fills_in_the_template(monkeypatch):
     cluster.files["install.yml"] = TEMPLATE.replace("SECRET", "${PASSWORD}")
     found = look()
     assert (found["kvs"]["password"], found["config"]["differs_in_pod"]) == ("hunter22", [])
+    assert found["config"]["leader_block"] == {"local_server": "", "leaders": [], "quorum": 1}, "a pod's are unknown"
 
 
 def test_it_is_said_why_no_pod_has_shown_its_file(monkeypatch):
     rendering(monkeypatch, ["install.yml"], made=None)
     assert Run(1).info()["workload"]["template"]["why_unread"] == "pods/exec is forbidden."
-
-
-def test_the_local_server_of_a_template_counts_as_unknown_and_its_quorum_does_not(monkeypatch):
-    rendering(monkeypatch, ["install.yml"])
-    assert look()["config"]["leader_block"] == {"local_server": "", "leaders": [], "quorum": 1}
