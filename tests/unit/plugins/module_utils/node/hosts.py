@@ -8,10 +8,8 @@ from __future__ import annotations
 import os
 import shutil
 from pathlib import Path
-from types import SimpleNamespace
 
-import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node import offline, online
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node import offline
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files import hold
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.epoch import Run
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.names import Beside
@@ -23,6 +21,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.so
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service import Service
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.node.processes.test_procfs import proc
+from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 # Above every number that Linux gives a process.
 OWN, OTHER, WRAPPER = 5_000_001, 5_000_002, 5_000_003
@@ -94,20 +93,3 @@ class Host:
         refusal = refused(self.hold)
         assert hold.read_marker(self.node().install) is None and self.config.read_bytes() == OLD
         return refusal
-
-
-def refused(call, *arguments) -> Refusal:
-    with pytest.raises(Refusal) as raised:
-        call(*arguments)
-    return raised.value
-
-
-@pytest.fixture
-def host(tmp_path, monkeypatch):
-    made = Host(tmp_path)
-    monkeypatch.setattr(offline, "os", SimpleNamespace(kill=lambda *sent: made.signals.append(sent)))
-    monkeypatch.setattr(offline, "_KILLED_SECONDS", 0)
-    monkeypatch.setattr(offline, "_PORT_SECONDS", 0)
-    monkeypatch.setattr(online, "_patience", lambda _node: 0)
-    made.names(OWN)
-    return made

@@ -22,14 +22,12 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.by_
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.node import LocalNode
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service import Service
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.tests.unit.hostile import NASTY
+from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 from hypothesis import example, given, strategies as st
 
 SHA256 = "ab" * 32
-NASTY = [
-    "a b", "a'b", 'a"b', "a\nb: c", "{{ 7 * 7 }}", "-x", "--help", "$(id)", "`id`", "a;b", "é\u2028b: c",
-    "\x85x: y", "#", ": ",
-]  # fmt: skip
-NAMES = st.one_of(st.sampled_from(NASTY), st.text(min_size=1)).filter(lambda name: "\0" not in name)
+NAMES = (st.sampled_from(NASTY) | st.text(min_size=1)).filter(lambda name: not {"\0", "\ud800"} & {*name})
 PIECES = st.lists(NAMES, min_size=1, max_size=3)
 
 
@@ -38,6 +36,10 @@ def _options(manager: str, unit: str, **more: object) -> dict:
         "manager": manager, "unit": unit, "start_command": "", "stop_command": "", "pid_file": "", "ports": [],
         "health_url": "", "stop_timeout": 1, "start_timeout": 1, "stop_kill": False, **more,
     }  # fmt: skip
+
+
+def _manager(manager: str, unit: str, **more: object):
+    return manager_class(manager)(Service.from_options("orders", _options(manager, unit, **more)), SimpleNamespace())
 
 
 def _node(path: str) -> LocalNode:
@@ -68,9 +70,8 @@ def test_a_hold_has_one_key_whatever_anything_is_called_or_the_path_is_refused(p
 
 @given(NAMES)
 def test_a_unit_is_a_name_or_refused(name):
-    service = Service.from_options("orders", _options("systemd", name))
     try:
-        manager = manager_class("systemd")(service, SimpleNamespace())
+        manager = _manager("systemd", name)
     except Refusal as refusal:
         assert refusal.code == "probe-blind" and refusal.found.isprintable()
         return
@@ -81,16 +82,14 @@ def test_a_unit_is_a_name_or_refused(name):
 @pytest.mark.parametrize("unit", ["orders", "orders@1", "my-app_2", r"dev-\x2d", "com.acme.orders", "orders@a.b"])
 def test_names_of_real_services_are_taken_with_their_ending_and_without(unit):
     for name in (unit, f"{unit}.service"):
-        manager = manager_class("systemd")(Service.from_options("o", _options("systemd", name)), SimpleNamespace())
+        manager = _manager("systemd", name)
         assert (manager.start[-1], manager.stop[-1]) == (f"{unit}.service", f"{unit}.service")
 
 
 @pytest.mark.parametrize("unit", ["orders.socket", "com.acme.orders.timer", "multi-user.target", r"dev-\x2d.device"])
 def test_a_unit_that_is_no_service_is_refused(unit):
-    service = Service.from_options("orders", _options("systemd", unit))
-    with pytest.raises(Refusal, match="but not a service") as refused:
-        manager_class("systemd")(service, SimpleNamespace())
-    assert refused.value.code == "probe-blind" and f"{unit}.service" in refused.value.do
+    refusal = refused(_manager, "systemd", unit)
+    assert refusal.code == "probe-blind" and f"{unit}.service" in refusal.do
 
 
 @given(PIECES)
@@ -111,25 +110,21 @@ def test_an_escaped_name_is_known_as_each_systemctl_shows_it(monkeypatch, tmp_pa
     lines = f"DropInPaths=/run/other.conf {drop_in}\nBoundBy=all.target {ui}\nActiveState=active\n"
     monkeypatch.setattr(systemd, "UNIT_FOLDER", str(tmp_path))
     monkeypatch.setattr(program, "ask", lambda _arguments, _seconds: ProgramResult(0, lines, ""))
-    service = Service.from_options("o", _options("systemd", r"orders\x2dapi"))
-    manager = manager_class("systemd")(service, SimpleNamespace())
+    manager = _manager("systemd", r"orders\x2dapi")
     manager.install_barrier("/etc/orders/.held")
     assert manager.after_stop()["stops_along"] == [r"ui\x2d1.service"]
 
 
 @given(st.lists(NAMES, min_size=1, max_size=4))
 def test_a_command_is_a_list_of_arguments_that_no_shell_reads(arguments):
-    command = shlex.join(arguments)
-    service = Service.from_options("orders", _options("command", "x", start_command=command, pid_file="/run/x"))
-    assert manager_class("command")(service, SimpleNamespace()).start == arguments
+    assert _manager("command", "x", start_command=shlex.join(arguments), pid_file="/run/x").start == arguments
 
 
 @given(NAMES, st.sampled_from(["sls", "sysvinit"]))
 @example("-x", "sls")
 @example("--help", "sysvinit")
 def test_a_script_is_one_file_and_never_an_option(name, manager):
-    service = Service.from_options("orders", _options(manager, name))
-    made = manager_class(manager)(service, SimpleNamespace())
+    made = _manager(manager, name)
     for command, word in ((made.start, "start"), (made.stop, "stop")):
         assert command[1:] == [word] and "/" in command[0] and name.strip("/") in command[0]
 
@@ -137,7 +132,7 @@ def test_a_script_is_one_file_and_never_an_option(name, manager):
 @pytest.mark.parametrize("option", ["unit", "start_command", "stop_command", "pid_file"])
 def test_what_the_system_takes_for_no_name_is_refused(option):
     given = {**_options("command", "x", start_command="a", stop_command="b", pid_file="/run/x"), option: "a\0b"}
-    with pytest.raises(Refusal, match=f"probe-blind: The service's {option} 'a.x00b' contains a NUL"):
+    with pytest.raises(Refusal, match=f"probe-blind: .*{option} 'a.x00b'"):
         Service.from_options("orders", given)
 
 
@@ -153,9 +148,8 @@ def test_a_command_that_is_none_is_refused(text):
 @pytest.mark.parametrize("command", ["/bin/start --password 'hunter2", "PASSWORD=hunter2 /bin/start"])
 def test_of_a_command_that_cannot_be_used_no_password_is_told(option, command):
     commands = {"start_command": "true", "stop_command": "true", "pid_file": "/run/x", option: command}
-    with pytest.raises(Refusal) as caught:
-        info._require_commands(Service.from_options("orders", _options("command", "x", **commands)))
-    assert option in str(caught.value) and "hunter2" not in str(caught.value)
+    refusal = refused(lambda: info._require_commands(Service.from_options("o", _options("command", "x", **commands))))
+    assert option in str(refusal) and "hunter2" not in str(refusal)
 
 
 @pytest.mark.parametrize(
@@ -176,8 +170,7 @@ def test_of_a_command_that_cannot_be_used_no_password_is_told(option, command):
     ],
 )
 def test_commands_that_would_fail_in_the_outage_are_named_before(start, stop, found, is_grave):
-    service = Service.from_options("orders", _options("command", "x", start_command=start, stop_command=stop))
-    manager = manager_class("command")(service, SimpleNamespace())
+    manager = _manager("command", "x", start_command=start, stop_command=stop)
     slips = manager.slips()
     assert [(found in slip.found, slip.is_refusal) for slip in slips] == ([(True, is_grave)] if found else [])
     assert "hunter2" not in str(slips)

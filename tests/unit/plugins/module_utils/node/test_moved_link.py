@@ -14,9 +14,7 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import info
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.epoch import obey
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.moved_link import check_release_link_not_moved
-from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.node.hosts import OLD, RUN, host
-
-__all__ = ["host"]
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.node.hosts import OLD, RUN
 
 
 def deploy(host, release: str) -> None:

@@ -15,15 +15,8 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import info, online
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.procfs import Processes
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.waiting import WAITING
-from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.node.hosts import (
-    CONNECTED,
-    LISTENING,
-    OWN,
-    host,
-    refused,
-)
-
-__all__ = ["host"]
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.node.hosts import CONNECTED, LISTENING, OWN
+from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 TIMELOCK = ["127.0.0.1:5432"]
 JVM = ("java", "GC Thread#0")

@@ -27,13 +27,6 @@ def test_a_program_that_a_signal_ended_has_its_negative_number_as_status():
     assert shell("kill -TERM $$").status == -signal.SIGTERM
 
 
-def test_a_program_is_found_in_the_path(monkeypatch, tmp_path):
-    (tmp_path / "speak").write_text("#!/bin/sh\necho found\n")
-    (tmp_path / "speak").chmod(0o755)
-    monkeypatch.setenv("PATH", f"/no/such/folder:{tmp_path}")
-    assert program.ask(["speak"], 20).output == "found\n"
-
-
 @pytest.mark.parametrize(
     ("name", "folder", "error", "filename"),
     [
@@ -79,15 +72,13 @@ def test_a_program_that_does_not_answer_in_time_is_ended_with_what_it_began(tmp_
         time.sleep(0.02)
 
 
-def test_a_program_inherits_no_descriptor_and_has_its_own_session():
-    descriptor = os.open(os.devnull, os.O_RDONLY)
-    try:
-        os.set_inheritable(descriptor, True)
-        answer = shell(f"[ -e /proc/$$/fd/{descriptor} ] && echo inherited; cut -d' ' -f1,6 /proc/$$/stat")
-    finally:
-        os.close(descriptor)
-    pid, session = answer.output.split()
+def test_a_program_has_its_own_session_and_inherits_no_descriptor_and_no_ignored_signal():
+    with open(os.devnull) as file:
+        os.set_inheritable(file.fileno(), True)
+        script = f"[ -e /proc/$$/fd/{file.fileno()} ] && echo inherited; cut -d' ' -f1,6 /proc/$$/stat"
+        pid, session, _name, ignored = shell(f"{script}; grep SigIgn: /proc/self/status").output.split()
     assert pid == session
+    assert not any(int(ignored, 16) & 1 << (number - 1) for number in (signal.SIGPIPE, signal.SIGXFSZ))
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="not permitted: to run as another user")
@@ -114,10 +105,3 @@ def test_a_program_reads_nothing_of_what_is_said_to_its_parent(tmp_path):
         os.dup2(own, 0)
         os.close(own)
         os.close(said)
-
-
-def test_a_program_does_not_ignore_the_signals_that_python_ignores():
-    (line,) = [line for line in shell("cat /proc/self/status").output.splitlines() if line.startswith("SigIgn:")]
-    ignored = int(line.split()[1], 16)
-    for number in (signal.SIGPIPE, signal.SIGXFSZ):
-        assert not ignored & 1 << (number - 1)

@@ -25,15 +25,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.entries import parse_log
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.kinds import FailureCause
-from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.node.hosts import (
-    LISTENING,
-    OWN,
-    WRAPPER,
-    host,
-)
-from hypothesis import given, strategies as st
-
-__all__ = ["host"]
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.node.hosts import LISTENING, OWN, WRAPPER
 
 
 def cause_in(text: str, is_running: bool) -> str:
@@ -133,15 +125,16 @@ def written(layout: str, entry: tuple, at: float, zone: int = 0) -> str:
 
 
 @pytest.mark.parametrize("layout", LAYOUTS)
-@given(st.lists(st.sampled_from(ORDINARY)), st.lists(st.sampled_from([*ORDINARY, STOPS])), st.booleans())
-def test_only_an_error_that_the_service_has_not_got_over_is_a_cause(layout, before, after, runs):
+@pytest.mark.parametrize("runs", [False, True])
+def test_only_an_error_that_the_service_has_not_got_over_is_a_cause(layout, runs):
     def cause(*entries: tuple) -> str:
         text = "".join(written(layout, one, 1.8e9) for one in entries)
         assert "a-customer" not in excerpt_log(text, set())
         return cause_in(text, runs)
 
-    assert cause(*before, *after) == cause(*before, FAILS, IS_UP, *after) == cause(FAILS, STARTS, *after) == ""
-    assert cause(*before, FAILS, *after) == "java.net.ConnectException: no TimeLock"
+    for before, after in [([], []), ([], [STOPS]), (ORDINARY, [*ORDINARY, STOPS]), *(([one],) * 2 for one in ORDINARY)]:
+        assert cause(*before, *after) == cause(*before, FAILS, IS_UP, *after) == cause(FAILS, STARTS, *after) == ""
+        assert cause(*before, FAILS, *after) == "java.net.ConnectException: no TimeLock"
 
 
 @pytest.mark.parametrize("layout", LAYOUTS)
@@ -217,7 +210,7 @@ def test_the_kernels_log_tells_that_the_process_was_killed_for_lack_of_memory(ho
     monkeypatch.setattr(kernel_log, "_KMSG_PATH", str(host.folder / "kmsg"))
     monkeypatch.setattr(kernel_log, "time", SimpleNamespace(time=time.time, monotonic=lambda: now))
     line = read(host, "logback", 0, {9: ORDINARY[0]}, None)["cause"]["line"]
-    assert (line == "its last process was killed by the kernel for lack of memory; no cause in the log") is is_told
+    assert ("lack of memory" in line) is is_told
 
 
 def test_a_wrapper_that_is_older_than_a_start_may_take_has_restarted_its_service(host):

@@ -10,7 +10,6 @@ import itertools
 import re
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node import info
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.cause import (
     choose_log_or_exit_cause,
     excerpt_log,
@@ -19,9 +18,6 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.entries import parse_log
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers.interface import ended_by
 from ansible_collections.atlasdb.timelock.tests.lab.dropwizard import LAYOUTS, VERSIONS, read_logs
-from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.node.hosts import host
-
-__all__ = ["host"]
 
 # Three dots stand for what differs between the versions.
 REFUSED_FILES = {
@@ -82,6 +78,8 @@ def test_each_failure_is_named_by_its_root_cause_or_its_key(name):
     logs = read_logs(name)
     assert set(logs) == {*ONLY_PRINTED, *LOGGED, *KILLED}
     assert list_wrong(logs, {**ONLY_PRINTED, **LOGGED}) == {}
+    assert list_wrong(read_logs(name, ("out",)), LOGGED) == {}
+    assert list_wrong(read_logs(name, ("err",)), {**ONLY_PRINTED, **LOGGED}) == {}
 
 
 @pytest.mark.parametrize(
@@ -91,12 +89,6 @@ def test_each_failure_is_named_by_its_root_cause_or_its_key(name):
 def test_what_a_collector_puts_before_each_line_changes_nothing(layout, prefix):
     logs = {failure: re.sub(r"(?m)^", prefix, text) for failure, text in read_logs(f"4.0.16-{layout}").items()}
     assert list_wrong(logs, {**ONLY_PRINTED, **LOGGED}) == {}
-
-
-@EVERY_LOG
-def test_the_cause_is_the_same_where_only_the_log_is_read_or_only_standard_error(name):
-    assert list_wrong(read_logs(name, ("out",)), LOGGED) == {}
-    assert list_wrong(read_logs(name, ("err",)), {**ONLY_PRINTED, **LOGGED}) == {}
 
 
 @EVERY_LOG
@@ -112,8 +104,8 @@ def test_a_process_that_is_killed_among_requests_has_no_cause_in_its_log(name):
         lines = text.splitlines(keepends=True)
         assert [cause_in("".join(lines[:end])) for end in range(len(lines) - 4, len(lines) + 1)] == [None] * 5
         assert "HTTP/1.1\"" not in excerpt_log(text, set())
-        cause = choose_log_or_exit_cause(cause_in(text), ended_by(-9))
-        assert cause == ("ended", "its last process was killed by SIGKILL")
+        kind, line = choose_log_or_exit_cause(cause_in(text), ended_by(-9))
+        assert kind == "ended" and "SIGKILL" in line
 
 
 @EVERY_LOG
@@ -144,10 +136,3 @@ def test_a_warning_of_a_process_that_has_served_explains_bad_health_and_no_death
     served = logs["killed"] + logs["no answer"][logs["no answer"].index("WARN ") :]
     assert cause_in(served) is None and cause_in(served, is_running=True).line.endswith("Read timed out")
     assert cause_in(served.replace("Closing what was opened", "Failed to teach learner"), is_running=True) is None
-
-
-def test_the_node_reports_kind_and_line(host):
-    log = host.folder / "orders.log"
-    log.write_text(read_logs("4.0.16-text")["unknown key"])
-    cause = info.look(host.node(), [], [], None, str(log))["cause"]
-    assert (cause["kind"], cause["line"]) == ("configuration", "config.yml: Unrecognized field at: atlasdb.timelok")

@@ -11,6 +11,7 @@ from unittest.mock import Mock
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files import disk
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 
 @pytest.mark.parametrize("make", [os.mkfifo, os.mkdir], ids=["pipe", "folder"])
@@ -33,6 +34,4 @@ def test_what_took_the_place_of_a_file_when_it_is_opened_is_refused_and_not_wait
 @pytest.mark.parametrize(("number", "code"), [(errno.EIO, "config-not-writable"), (errno.EACCES, "config-missing")])
 def test_a_broken_disk_is_a_fault_of_the_node_and_no_missing_file(monkeypatch, number, code):
     monkeypatch.setattr(disk.sizes, "open_regular_file", Mock(side_effect=OSError(number, os.strerror(number))))
-    with pytest.raises(Refusal) as refused:
-        disk.read("/etc/orders.yml")
-    assert refused.value.code == code
+    assert refused(disk.read, "/etc/orders.yml").code == code

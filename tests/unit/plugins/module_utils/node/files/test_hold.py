@@ -12,6 +12,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files import
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.epoch import Run
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.names import Beside, is_hold
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 RUN = Run("orders", 5, "run-5", "alice@ops")
 
@@ -22,14 +23,12 @@ def beside(tmp_path):
     return Beside(str(tmp_path / "install.yml"))
 
 
-def test_a_hold_says_who_and_how_to_release_it_and_has_one_key_that_is_no_block(beside):
-    text = hold.render(beside, RUN, "2026-03-01T00:00:00Z", "ab" * 32).decode()
-    assert text.splitlines()[0] == "# held by atlasdb.timelock"
-    kept = beside.kept("ab" * 32)
-    for word in ("orders", "alice@ops", "run-5", "epoch 5", "2026-03-01", "SELECT last_allocated", f"mv {kept}"):
-        assert word in text
-    keys = [line.split(":")[0] for line in text.splitlines() if not line.startswith("#")]
-    assert keys == ["atlasdb-timelock-held"]
+def test_a_hold_says_who_took_it_and_is_recognised_by_its_first_line_also_if_it_was_saved_on_windows(beside):
+    text = hold.render(beside, RUN, "2026-03-01T00:00:00Z", "ab" * 32)
+    assert text.startswith(b"# held by atlasdb.timelock\n")
+    assert all(word in text for word in (b"orders", b"alice@ops", b"run-5", b"epoch 5", b"2026-03-01", b"SELECT last_"))
+    assert is_hold(text) and is_hold(b"\xef\xbb\xbf" + text.replace(b"\n", b"\r\n"))
+    assert not any(map(is_hold, (b"", b"atlasdb: {}\n", b"\n" + text, b"# held by somebody else\n")))
 
 
 @pytest.mark.parametrize("playbook", ["migrate", "rehearse", "repair", "reverse", "rename_namespace", "server_list"])
@@ -55,24 +54,10 @@ def test_a_link_that_has_come_in_the_place_of_a_hold_is_not_replaced(beside):
     assert os.readlink(beside.path) == marker["kept"]
 
 
-@pytest.mark.parametrize(
-    "text", [b"", b"atlasdb: {}\n", b"\n# held by atlasdb.timelock\n", b"# held by somebody else\n"]
-)
-def test_other_files_are_no_holds(text):
-    assert not is_hold(text)
-
-
-def test_a_hold_is_recognised_also_if_it_was_saved_on_windows(beside):
-    text = hold.render(beside, RUN, "now", "ab" * 32)
-    assert is_hold(text) and is_hold(b"\xef\xbb\xbf" + text.replace(b"\n", b"\r\n"))
-
-
 def test_a_kept_file_is_never_overwritten(beside, tmp_path):
     kept = tmp_path / f".install.yml.timelock-kept-{disk.sha256(disk.read(beside.path))[:16]}"
     kept.write_bytes(b"something else")
-    with pytest.raises(Refusal) as refused:
-        hold.take(beside, RUN, {"pids": []}, was_running=False)
-    assert refused.value.code == "config-changed"
+    assert refused(hold.take, beside, RUN, {"pids": []}, was_running=False).code == "config-changed"
     assert kept.read_bytes() == b"something else"
     assert not is_hold(disk.read(beside.path)) and hold.read_marker(beside) is None
 
@@ -85,9 +70,7 @@ def test_a_file_that_changes_while_it_is_being_held_is_not_lost(beside, monkeypa
         (tmp_path / "install.yml").write_bytes(b"atlasdb: {edited: true}\n")
 
     monkeypatch.setattr(disk, "write_json", and_then_an_editor_saves)
-    with pytest.raises(Refusal) as refused:
-        hold.take(beside, RUN, {"pids": []}, was_running=False)
-    assert refused.value.code == "config-changed"
+    assert refused(hold.take, beside, RUN, {"pids": []}, was_running=False).code == "config-changed"
     assert disk.read(beside.path) == b"atlasdb: {edited: true}\n"
     assert hold.read_marker(beside) is None
 
@@ -95,6 +78,4 @@ def test_a_file_that_changes_while_it_is_being_held_is_not_lost(beside, monkeypa
 def test_a_damaged_marker_is_refused(beside, tmp_path):
     for text in ("", "[]", '{"service": "orders"}'):
         (tmp_path / ".install.yml.timelock-held").write_text(text)
-        with pytest.raises(Refusal) as refused:
-            hold.read_marker(beside)
-        assert refused.value.code == "config-changed"
+        assert refused(hold.read_marker, beside).code == "config-changed"

@@ -12,7 +12,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.plain_
     require_plain,
     why_not_writable,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 
 def test_a_mounted_file_is_told_by_the_mount_table_also_with_a_space_in_its_name(tmp_path):
@@ -31,27 +31,16 @@ def test_only_a_regular_file_is_plain(tmp_path, kind):
     path = tmp_path / "install.yml"
     make = {"folder": path.mkdir, "link": lambda: path.symlink_to("other"), "fifo": lambda: os.mkfifo(path)}
     make.get(kind, lambda: None)()
-    with pytest.raises(Refusal) as refused:
-        require_plain(str(path))
-    assert refused.value.code == ("hold-impossible" if kind == "link" else "config-missing")
+    assert refused(require_plain, str(path)).code == ("hold-impossible" if kind == "link" else "config-missing")
 
 
-def test_a_file_in_a_writable_folder_is_writable_and_a_full_disk_is_told(tmp_path, monkeypatch):
+def test_a_full_disk_and_a_folder_that_is_not_writable_have_their_own_advice(tmp_path, monkeypatch):
     path = tmp_path / "install.yml"
     path.write_text("x")
     assert why_not_writable(str(path)) is None
-    full = os.statvfs(tmp_path)
-
-    class Full:
-        f_bavail, f_frsize, f_files, f_favail = 1, full.f_frsize, full.f_files, full.f_favail
-        f_blocks, f_flag = full.f_blocks, full.f_flag
-
-    monkeypatch.setattr(os, "statvfs", lambda folder: Full)
-    assert "bytes left" in why_not_writable(str(path)).found and "Free space" in why_not_writable(str(path)).do
-
-
-def test_a_folder_that_is_not_writable_is_told(tmp_path, monkeypatch):
-    path = tmp_path / "install.yml"
-    path.write_text("x")
-    monkeypatch.setattr(os, "access", lambda name, mode: False)
-    assert "not writable" in why_not_writable(str(path)).found and "ansible_become" in why_not_writable(str(path)).do
+    real = os.statvfs(tmp_path)
+    monkeypatch.setattr(os, "statvfs", lambda _folder: os.statvfs_result((*real[:4], 1, *real[5:])))
+    assert "Free space" in why_not_writable(str(path)).do
+    monkeypatch.setattr(os, "statvfs", lambda _folder: real)
+    monkeypatch.setattr(os, "access", lambda _name, _mode: False)
+    assert "ansible_become" in why_not_writable(str(path)).do

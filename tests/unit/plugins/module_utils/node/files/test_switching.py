@@ -25,11 +25,8 @@ from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.node.h
     OTHER,
     OWN,
     RUN,
-    host,
-    refused,
 )
-
-__all__ = ["host"]
+from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 NEW = b"atlasdb: {timelock: {}}\n"
 CONNECTED_TO = "127.0.0.1:5432"

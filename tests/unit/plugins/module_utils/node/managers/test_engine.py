@@ -15,6 +15,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands.pro
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.managers import command_lines, engine, systemd
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.procfs import Processes
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 
 @pytest.mark.parametrize(
@@ -126,6 +127,4 @@ def test_the_number_that_an_engine_on_another_machine_gives_is_not_believed():
 
 
 def test_an_answer_that_cannot_be_read_is_not_quoted():
-    with pytest.raises(Refusal) as refused:
-        inspect([{"Config": {"Env": ["PASSWORD=hunter2"]}}])
-    assert "hunter2" not in str(refused.value)
+    assert "hunter2" not in str(refused(inspect, [{"Config": {"Env": ["PASSWORD=hunter2"]}}]))

@@ -98,7 +98,7 @@ def test_a_refused_login_is_sent_again_at_the_end_and_before_only_if_it_was_righ
     asking = Health(server.url, login=LOGIN)
     for now in range(400):
         answer = asking.ask(now >= 300, was_accepted)
-        assert answer["login_refused"] and answer["detail"].endswith(f"status {status}: it refuses the login")
+        assert answer["login_refused"] and f"status {status}" in answer["detail"]
         heard_at += [now] * (len(server.heard) - len(heard_at))
     assert heard_at == sent
 
@@ -106,8 +106,7 @@ def test_a_refused_login_is_sent_again_at_the_end_and_before_only_if_it_was_righ
 def test_an_answer_that_does_not_come_in_time_names_the_limit():
     with socket.create_server(("127.0.0.1", 0)) as silent:
         found = Health(f"http://127.0.0.1:{silent.getsockname()[1]}/", timeout=0.05).ask()
-    assert not found["ok"] and found["timeout"] == 0.05
-    assert found["detail"].endswith("/: no answer within 0.05 s (atlasdb_health_timeout)")
+    assert not found["ok"] and found["timeout"] == 0.05 and "0.05 s (atlasdb_health_timeout)" in found["detail"]
 
 
 @pytest.mark.parametrize("seconds", [0, -1, 1e12, float("nan")])

@@ -20,11 +20,8 @@ from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.node.h
     RUN,
     SOCKETS,
     WRAPPER,
-    host,
-    refused,
 )
-
-__all__ = ["host"]
+from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 
 @pytest.mark.parametrize("by", ["port", "argument", "environment", "open file"])

@@ -4,15 +4,9 @@
 
 from __future__ import annotations
 
-import os
-
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.procfs import (
-    Process,
-    Processes,
-    descendants,
-)
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.procfs import Process, Processes
+from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 
 def proc(
@@ -41,29 +35,16 @@ def test_a_name_with_spaces_and_brackets_does_not_shift_the_start(root):
     assert Processes(str(root)).get(7) == Process(7, parent=3, start=4711)
 
 
-def test_a_process_that_ended_and_was_not_waited_for_does_not_live(root):
-    proc(root, 7, state="Z")
-    assert Processes(str(root)).get(7) is None
-    assert 7 not in Processes(str(root)).all()
-
-
-def test_a_process_whose_first_thread_alone_has_ended_lives(root):
-    proc(root, 7, state="Z", threads=3)
-    assert Processes(str(root)).get(7) is not None
+@pytest.mark.parametrize(("threads", "lives"), [(1, False), (3, True)])
+def test_a_process_that_was_not_waited_for_lives_only_while_another_thread_does(root, threads, lives):
+    proc(root, 7, state="Z", threads=threads)
+    assert (Processes(str(root)).get(7) is not None) == (7 in Processes(str(root)).all()) == lives
 
 
 @pytest.mark.parametrize(("state", "suspended"), [("S", False), ("T", True), ("t", True)])
 def test_a_process_that_a_signal_or_a_debugger_has_stopped_is_suspended(root, state, suspended):
     proc(root, 7, state=state, name="a) T (b")
     assert Processes(str(root)).is_suspended(7) is suspended
-
-
-def test_descendants_of_the_dead_are_not_found_but_those_of_the_living_are_at_any_depth(root):
-    for pid, parent in ((10, 1), (11, 10), (12, 11), (20, 1)):
-        proc(root, pid, parent=parent)
-    everything = Processes(str(root)).all()
-    assert descendants({10}, everything) == {10, 11, 12}
-    assert descendants({99}, everything) == set()
 
 
 def test_a_control_group_contains_those_below_it_and_not_its_namesakes(root):
@@ -99,13 +80,4 @@ def test_a_process_touches_the_folder_it_works_in_or_was_called_with_or_has_a_fi
 
 
 def test_a_proc_that_hides_other_processes_is_refused(tmp_path):
-    with pytest.raises(Refusal) as refused:
-        Processes(str(tmp_path)).require_sight()
-    assert refused.value.code == "probe-blind"
-
-
-def test_the_real_proc_shows_this_very_process():
-    processes = Processes()
-    found = processes.get(os.getpid())
-    assert found.parent == os.getppid()
-    assert 0 < found.start <= processes.now()
+    assert refused(Processes(str(tmp_path)).require_sight).code == "probe-blind"

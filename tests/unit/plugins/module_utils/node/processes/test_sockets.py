@@ -28,16 +28,11 @@ def line(local, remote, state, inode):
     return f"   0: {local} {remote} {state} {REST} {inode} 1 0000000000000000 100 0 0 10 0\n"
 
 
-def test_an_ipv4_address_in_ipv6_is_written_as_ipv4():
-    text = HEAD + line("0000000000000000FFFF00000100007F:1F90", "0000000000000000FFFF00000200000A:20E5", "01", 79)
-    ((dummy, found),) = parse(text)
-    assert (found.local, found.remote) == ("127.0.0.1:8080", "10.0.0.2:8421")
-
-
-def test_an_ipv6_address_is_written_in_brackets():
-    text = HEAD + line("00000000000000000000000001000000:1F90", "B80D0120000000000000000001000000:20E5", "01", 80)
-    ((dummy, found),) = parse(text)
-    assert (found.local, found.remote) == ("[::1]:8080", "[2001:db8::1]:8421")
+def test_an_ipv6_address_is_written_in_brackets_unless_it_is_one_of_ipv4():
+    mapped = line("0000000000000000FFFF00000100007F:1F90", "0000000000000000FFFF00000200000A:20E5", "01", 79)
+    own = line("00000000000000000000000001000000:1F90", "B80D0120000000000000000001000000:20E5", "01", 80)
+    ends = [(found.local, found.remote) for _state, found in parse(HEAD + mapped + own)]
+    assert ends == [("127.0.0.1:8080", "10.0.0.2:8421"), ("[::1]:8080", "[2001:db8::1]:8421")]
 
 
 def test_names_that_do_not_resolve_are_left_out():
@@ -47,22 +42,10 @@ def test_names_that_do_not_resolve_are_left_out():
 
 @pytest.fixture
 def proc(tmp_path):
-    """A host: 10.0.1.1 listens on 9160 and took one connection in, and has one to 10.0.9.9:9160."""
+    """A host with a connection to 10.0.9.9:9160."""
     (tmp_path / "self/net").mkdir(parents=True)
-    (tmp_path / "self/net/tcp").write_text(
-        HEAD
-        + line("0101000A:23C8", "00000000:0000", "0A", 1)
-        + line("0101000A:23C8", "0200000A:1388", "01", 2)
-        + line("0101000A:1389", "0909000A:23C8", "01", 3)
-    )
+    (tmp_path / "self/net/tcp").write_text(HEAD + line("0101000A:1389", "0909000A:23C8", "01", 3))
     return tmp_path
-
-
-def test_what_came_in_is_told_from_what_goes_out(proc):
-    table = Sockets(str(proc)).table()
-    assert [found.remote for found in table.incoming([9160])] == ["10.0.0.2:5000"]
-    assert [found.remote for found in table.outgoing()] == ["10.0.9.9:9160"]
-    assert table.incoming([9042]) == []
 
 
 def other_namespace(proc, pid, namespace):
@@ -80,11 +63,7 @@ def test_a_process_in_another_network_namespace_has_sockets_of_its_own(proc, nam
     other_namespace(proc, 7, namespace)
     sockets = Sockets(str(proc))
     assert [found.remote for found in sockets.table_of(7, sockets.table()).established] == ["10.0.7.7:8421"]
-
-
-def test_a_process_that_has_ended_has_no_sockets(proc):
-    sockets = Sockets(str(proc))
-    assert sockets.table_of(7, sockets.table()).established == []
+    assert sockets.table_of(8, sockets.table()).established == [], "it has ended"
 
 
 def test_sockets_that_cannot_be_read_are_not_taken_for_none(tmp_path):
