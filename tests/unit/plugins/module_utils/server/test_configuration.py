@@ -7,8 +7,8 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.server.configuration import configuration
+from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 MEMBERS = ["tl-1:8421", "tl-2:8421", "tl-3:8421"]
 TLS = {"keystore": "/k.p12", "keystore_type": "PKCS12", "truststore": "/t.pem", "truststore_type": "PEM"}
@@ -39,13 +39,6 @@ def made(version="0.1175.0", member="tl-1:8421", is_new=False, **changes):
     return configuration(cluster(version, **changes), member, is_new, "secret")
 
 
-def refused(code, **changes):
-    with pytest.raises(Refusal) as refusal:
-        made(**changes)
-    assert refusal.value.code == code
-    return refusal.value.found
-
-
 @pytest.mark.parametrize("version", ["0.409.0", "0.1175.0"])
 def test_since_0_409_the_cluster_is_in_the_runtime_part(version):
     document = made(version, is_new=True)
@@ -71,11 +64,6 @@ def test_up_to_0_408_it_is_in_the_install_part(version):
     assert document["runtime"] == {"paxos": {}}
 
 
-def test_none_is_made_for_a_version_that_is_too_old_or_for_several_members_without_tls():
-    refused("timelock-too-old", version="0.139.9")
-    refused("server-tls-missing", tls={})
-
-
 def test_sqlite_is_named_only_to_versions_that_have_it():
     assert "sqlite-persistence" not in made("0.224.1")["install"]["paxos"]
     assert "sqlite-persistence" in made("0.224.2")["install"]["paxos"]
@@ -83,31 +71,24 @@ def test_sqlite_is_named_only_to_versions_that_have_it():
 
 def test_clients_are_served_by_tls_on_the_member_s_own_port():
     server = made(member="tl-1:9000", members=["tl-1:9000", *MEMBERS[1:]])["server"]
-    assert server["applicationConnectors"] == [
-        {
-            "type": "https",
-            "port": 9000,
-            "keyStorePath": "/k.p12",
-            "keyStoreType": "PKCS12",
-            "keyStorePassword": "secret",
-            "validateCerts": False,
-        }
-    ]
+    key_store = {key: value for key, value in SECURITY.items() if key.startswith("keyStore")}
+    assert server["applicationConnectors"] == [{"type": "https", "port": 9000, **key_store, "validateCerts": False}]
     assert server["adminConnectors"] == [{"type": "http", "port": 8422}]
 
 
-def test_fewer_than_three_members_need_the_flag_that_says_so():
-    refused("server-config-invalid", members=MEMBERS[:1], tls={})
-    refused("server-config-invalid", members=MEMBERS[:2])
-    document = made(members=MEMBERS[:1], tls={}, dangerous_topology=True)
+def test_fewer_than_three_members_and_no_tls_are_possible_with_the_flag_that_says_so():
+    document = made(members=MEMBERS[:1], tls={}, dangerous_topology=True, sqlite_directory="/data/paxos-sqlite")
     place = document["runtime"]["cluster-config-not-live-reloaded"]
     assert place["enableNonstandardAndPossiblyDangerousTopology"] is True
     assert document["server"]["applicationConnectors"] == [{"type": "http", "port": 8421}]
 
 
-@pytest.mark.parametrize(
-    "changes",
-    [
+REFUSED = {
+    "timelock-too-old": [{"version": "0.139.9"}],
+    "server-tls-missing": [{"tls": {}}],
+    "server-config-invalid": [
+        {"members": MEMBERS[:1], "tls": {}},
+        {"members": MEMBERS[:2]},
         {"members": ["tl-1:8421", "tl-1:8421", "tl-2:8421"]},
         {"member": "tl-9:8421"},
         {"members": ["tl-1", "tl-2:8421", "tl-3:8421"]},
@@ -119,13 +100,12 @@ def test_fewer_than_three_members_need_the_flag_that_says_so():
         {"data_directory": "/data/paxos", "temporary_directory": "/data/paxos/tmp"},
         {"sqlite_directory": "/data/tmp/sqlite", "temporary_directory": "/data/tmp"},
     ],
-)
-def test_what_a_server_would_not_start_with_is_refused(changes):
-    refused("server-config-invalid", **changes)
+}
 
 
-def test_directories_whose_names_begin_alike_are_apart():
-    made(data_directory="/data/paxos", sqlite_directory="/data/paxos-sqlite")
+@pytest.mark.parametrize(("code", "changes"), [(code, one) for code in REFUSED for one in REFUSED[code]])
+def test_what_a_server_would_not_start_with_is_refused(code, changes):
+    assert refused(made, **changes).code == code
 
 
 def test_the_operator_adds_settings_anywhere():
@@ -135,22 +115,20 @@ def test_the_operator_adds_settings_anywhere():
     assert document["logging"] == {"level": "WARN"}
 
 
+IGNORE_CHECK = "i-am-on-the-persistence-team-and-know-what-i-am-doing-ignore-new-service-check"
+
+
 @pytest.mark.parametrize(
     "settings",
     [
         {"install": {"paxos": {"data-directory": "/elsewhere"}}},
         {"install": {"paxos": {"is-new-service": True}}},
+        {"install": {"paxos": {IGNORE_CHECK: True}}},
         {"install": "none"},
         {"runtime": {"cluster-config-not-live-reloaded": {"known-new-servers-I-know-what-I-am-doing": ["tl-1:8421"]}}},
-        {
-            "install": {
-                "paxos": {
-                    "i-am-on-the-persistence-team-and-know-what-i-am-doing-ignore-new-service-check": True,
-                }
-            }
-        },
         {"algorithm": {"isNewService": True}},
     ],
 )
 def test_the_operator_changes_nothing_of_the_role_s_and_switches_no_check_off(settings):
-    assert "timelock_server_settings sets" in refused("server-config-invalid", settings=settings)
+    refusal = refused(made, settings=settings)
+    assert refusal.code == "server-config-invalid" and "timelock_server_settings" in refusal.found

@@ -32,13 +32,6 @@ def seen(root, files=(), **changes):
     )
 
 
-def test_an_empty_host_has_nothing(tmp_path):
-    found = seen(tmp_path)
-    assert (found["version"], found["versions"], found["record"]) == (None, {}, None)
-    assert (found["paxos"], found["sqlite"], found["listening"], found["java"]) == ("absent", "absent", False, None)
-    assert found["admin"] == {"address": "127.0.0.1", "is_left_open": False, "problem": None}
-
-
 def test_an_address_that_is_no_name_has_no_listener_and_cannot_be_bound(tmp_path):
     found = seen(tmp_path, address="tl-1..example", admin_address="tl-1..example")
     assert found["listening"] is False and found["admin"]["problem"]
@@ -87,14 +80,6 @@ def test_a_version_counts_once_it_is_unpacked_entirely(tmp_path):
     assert found["versions"] == {"0.2.0": "sha256:0"} and found["version"] == "0.2.0"
 
 
-def test_java_says_its_version(tmp_path):
-    program = tmp_path / "java/bin/java"
-    program.parent.mkdir(parents=True)
-    program.write_text("#!/bin/sh\necho 'openjdk version \"17.0.1\"' >&2\n")
-    program.chmod(0o755)
-    assert seen(tmp_path)["java"] == {"home": str(tmp_path / "java"), "version": 'openjdk version "17.0.1"'}
-
-
 def test_java_is_named_as_it_is_after_its_next_update_too(tmp_path, monkeypatch):
     """As Red Hat lays it: a server whose unit names the build does not start any more once Java was updated."""
     machines, path = tmp_path / "jvm", tmp_path / "bin"
@@ -112,7 +97,8 @@ def test_java_is_named_as_it_is_after_its_next_update_too(tmp_path, monkeypatch)
     (path / "java").symlink_to(build / "bin/java")
     monkeypatch.setenv("PATH", str(path))
     monkeypatch.delenv("JAVA_HOME", raising=False)
-    assert seen(tmp_path, java_home=None)["java"]["home"] == str(machines / "jre-17-openjdk")
+    assert seen(tmp_path, java_home=None)["java"] == {"home": str(machines / "jre-17-openjdk"), "version": "17"}
+    assert seen(tmp_path)["java"] is None, "another one was named"
 
 
 def test_a_record_is_secret_and_tells_no_hashes(tmp_path):

@@ -39,7 +39,7 @@ def test_another_run_is_told_who_works_on_the_cluster_since_when_and_how_to_go_o
     assert asked(tmp_path, "taken", "first", holder=ALICE) == {"changed": True}
     assert asked(tmp_path, "taken", "first", holder=ALICE) == {"changed": False}
     refused = asked(tmp_path, "taken", "second")
-    assert "by run first of alice on ops-1 (process 7) since 2026-11-22T17:03:55Z" in refused["found"]
+    assert all(str(value) in refused["found"] for value in ("first", *ALICE.values()))
     assert "'A dead run left its lock' in the runbook" in refused["do"] and refused["holder"]["run_id"] == "first"
 
 

@@ -7,8 +7,8 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.server.versions import change, require_trusted
+from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 
 @pytest.mark.parametrize(
@@ -39,26 +39,17 @@ def test_an_upgrade_may_always_be_done_and_a_downgrade_between_two_limits(before
     ],
 )
 def test_a_downgrade_across_a_limit_is_refused_and_named(before, after, crossed):
-    with pytest.raises(Refusal) as refused:
-        change(before, after)
-    assert refused.value.code == "server-downgrade"
-    assert f"{before} to {after} crosses {crossed}:" in refused.value.found
+    refusal = refused(change, before, after)
+    assert refusal.code == "server-downgrade"
+    assert f"{before} to {after} crosses {crossed}:" in refusal.found
 
 
 @pytest.mark.parametrize("version", ["0.369.0", "0.642.9"])
 def test_a_version_that_can_issue_a_timestamp_twice_wants_a_reason(version):
-    with pytest.raises(Refusal, match="timelock-too-old"):
-        require_trusted(version, "")
+    assert refused(require_trusted, version, "").code == "timelock-too-old"
     require_trusted(version, "the clients are at 0.60")
 
 
-def test_a_version_that_does_not_list_its_namespaces_is_not_installed_for_any_reason():
-    """The role could not tell whether one of them serves."""
-    with pytest.raises(Refusal, match="timelock-too-old"):
-        require_trusted("0.211.1", "because")
-
-
-@pytest.mark.parametrize("version", ["", "latest", "1"])
-def test_what_is_no_version_is_refused(version):
-    with pytest.raises(Refusal, match="config-version-unknown"):
-        require_trusted(version, "")
+def test_what_is_no_version_or_does_not_list_its_namespaces_is_not_installed_for_any_reason():
+    assert refused(require_trusted, "latest", "because").code == "config-version-unknown"
+    assert refused(require_trusted, "0.211.1", "because").code == "timelock-too-old"

@@ -6,21 +6,12 @@
 
 from __future__ import annotations
 
-import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-
 FRESH = "/timestamp/fresh-timestamp"
 FORWARD = "/timestamp-management/fast-forward"
 
 
 def number(value):
     return 200, {"Content-Type": "application/json"}, str(value)
-
-
-def refusal(call, *args, **kwargs):
-    with pytest.raises(Refusal) as refused:
-        call(*args, **kwargs)
-    return refused.value
 
 
 def common_options(cluster):

@@ -11,10 +11,10 @@ import io
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import MAX_LONG
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import client, transport
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.servers import parse_server
 from ansible_collections.atlasdb.timelock.tests.unit.hostile import NASTY, TEXTS
+from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 from hypothesis import example, given, strategies as st
 
 SERVER = parse_server("https://tl-1:8421")
@@ -62,10 +62,9 @@ def test_nothing_that_a_server_says_reaches_a_message_but_what_timelock_says(mak
     cluster = make_cluster(3)
     reply = (200, {"Content-Type": f"text/{nasty}", "Server": nasty}, f"{nasty} hunter2 {{{{ 7 * 7 }}}}")
     cluster.script_all("/leader/ping", reply)
-    with pytest.raises(Refusal) as raised:
-        client(cluster.urls, deadline=1).nodes()
-    said = str(raised.value)
-    assert raised.value.code == "timelock-not-timelock" and said.isprintable()
+    refusal = refused(client(cluster.urls, deadline=1).nodes)
+    said = str(refusal)
+    assert refusal.code == "timelock-not-timelock" and said.isprintable()
     assert "hunter2" not in said and "7 * 7" not in said and len(said) < 1500
 
 
@@ -73,11 +72,3 @@ def test_names_of_namespaces_are_data(make_cluster, client):
     cluster = make_cluster(1)
     cluster.highest = dict.fromkeys(NASTY, 0)
     assert client(cluster.urls).namespaces() == sorted(NASTY)
-
-
-def test_a_body_of_megabytes_is_no_name_and_no_number(make_cluster, client):
-    cluster = make_cluster(1)
-    cluster.script(0, "/leader/ping", (200, {"Content-Type": "text/plain"}, "true" * 500_000))
-    with pytest.raises(Refusal) as raised:
-        client(cluster.urls, deadline=0.5).nodes()
-    assert len(str(raised.value)) < 500

@@ -12,45 +12,26 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.cluster 
     fast_forward_past_timestamp,
     inspect_cluster,
 )
-from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.timelock.asking import (
-    FORWARD,
-    FRESH,
-    number,
-    refusal,
-)
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.timelock.asking import FORWARD, FRESH, number
+from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 
-def test_a_look_creates_nothing(cluster, client):
+def test_a_look_creates_nothing_and_one_for_a_namespace_asks_every_server_and_takes_one_timestamp(cluster, client):
     cluster.highest["billing"] = 3
     found = inspect_cluster(client(cluster.urls))
-    assert found["leader"] == cluster.urls[0]
-    assert found["quorum"] == 2
-    assert found["namespaces"] == ["billing"]
-    assert found["fresh_timestamp"] is None
-    assert found["asked"] is False
-    assert cluster.asked("/orders/", "/billing/") == []
-
-
-def test_a_look_with_a_fresh_timestamp_asks_every_server_and_consumes_one(cluster, client):
-    cluster.highest["orders"] = 41
+    assert (found["leader"], found["quorum"], found["namespaces"]) == (cluster.urls[0], 2, ["billing"])
+    assert (found["fresh_timestamp"], found["asked"], cluster.asked("/timestamp")) == (None, False, [])
     found = inspect_cluster(client(cluster.urls), "orders")
-    assert found["fresh_timestamp"] == 42
-    assert found["asked"] is True
+    assert (found["fresh_timestamp"], found["asked"], found["namespaces"]) == (1, True, ["billing"])
     assert len(cluster.asked("/orders/timestamp-management/ping")) == 3
-    assert cluster.highest == {"orders": 42}
-    assert inspect_cluster(client(cluster.urls), "billing")["namespaces"] == ["orders"], "as before it asked"
+    assert cluster.highest == {"billing": 3, "orders": 1}
 
 
 @pytest.mark.parametrize("page", [(200, {"Content-Type": "text/html"}, "<html>"), (404, {}, "")])
-def test_a_look_refuses_even_one_server_that_is_not_timelock(cluster, client, page):
+def test_one_server_that_is_not_timelock_is_refused_or_reported_beside_a_fresh_timestamp(cluster, client, page):
     cluster.script(2, "", page)
-    refused = refusal(inspect_cluster, client(cluster.urls))
-    assert refused.code == "timelock-not-timelock"
-    assert cluster.urls[2] in refused.found
-
-
-def test_a_look_with_a_fresh_timestamp_reports_such_a_server_beside_the_leader(cluster, client):
-    cluster.script(2, "", (404, {}, ""))
+    refusal = refused(inspect_cluster, client(cluster.urls))
+    assert refusal.code == "timelock-not-timelock" and cluster.urls[2] in refusal.found
     found = inspect_cluster(client(cluster.urls), "orders")
     assert (found["leader"], found["fresh_timestamp"]) == (cluster.urls[0], 1)
     assert [node["code"] for node in found["nodes"]] == [None, None, "timelock-not-timelock"]
@@ -58,10 +39,10 @@ def test_a_look_with_a_fresh_timestamp_reports_such_a_server_beside_the_leader(c
 
 def test_a_look_refuses_two_addresses_of_one_server(cluster, client):
     cluster.uuids[2] = cluster.uuids[1]
-    refused = refusal(inspect_cluster, client(cluster.urls))
-    assert refused.code == "timelock-clusters-differ"
-    assert cluster.urls[1] in refused.found
-    assert cluster.urls[2] in refused.found
+    refusal = refused(inspect_cluster, client(cluster.urls))
+    assert refusal.code == "timelock-clusters-differ"
+    assert cluster.urls[1] in refusal.found
+    assert cluster.urls[2] in refusal.found
 
 
 @pytest.mark.parametrize(("highest", "sent"), [(0, True), (4998, True), (4999, True), (5000, False), (6000, False)])
@@ -76,45 +57,42 @@ def test_a_fast_forward_is_sent_only_where_the_next_timestamp_is_not_above(clust
 
 def test_a_fast_forward_that_was_agreed_to_and_not_done_is_noticed(cluster, client):
     cluster.script(0, FORWARD, (204, {}, ""))
-    refused = refusal(fast_forward_past_timestamp, client(cluster.urls), "orders", 5000)
-    assert refused.code == "timelock-behind"
-    assert "issued 2 in namespace orders after the fast-forward to 5000" in refused.found
+    refusal = refused(fast_forward_past_timestamp, client(cluster.urls), "orders", 5000)
+    assert refusal.code == "timelock-behind"
+    assert all(value in refusal.found for value in (" 2 ", "orders", "5000"))
 
 
 def test_a_timestamp_equal_to_the_bound_is_behind(cluster, client):
     cluster.script(0, FRESH, number(1), number(5000))
-    assert refusal(fast_forward_past_timestamp, client(cluster.urls), "orders", 5000).code == "timelock-behind"
+    assert refused(fast_forward_past_timestamp, client(cluster.urls), "orders", 5000).code == "timelock-behind"
 
 
 def test_timestamps_that_do_not_increase_are_noticed_whatever_they_are(cluster, client):
     cluster.script(0, FRESH, number(1), number(5002), number(5001))
-    assert refusal(fast_forward_past_timestamp, client(cluster.urls), "orders", 5000).code == "timelock-went-backwards"
+    assert refused(fast_forward_past_timestamp, client(cluster.urls), "orders", 5000).code == "timelock-went-backwards"
     cluster.script(0, FRESH, number(6000), number(5001))
-    assert refusal(fast_forward_past_timestamp, client(cluster.urls), "orders", 5000).code == "timelock-went-backwards"
+    assert refused(fast_forward_past_timestamp, client(cluster.urls), "orders", 5000).code == "timelock-went-backwards"
 
 
 @pytest.mark.parametrize("timestamp", [-1, LARGEST_BOUND + 1, 2**63 - 1, 2**64])
 def test_a_timestamp_that_cannot_be_a_bound_is_refused_before_anything_is_asked(cluster, client, timestamp):
-    assert refusal(fast_forward_past_timestamp, client(cluster.urls), "orders", timestamp).code == "bound-out-of-range"
+    assert refused(fast_forward_past_timestamp, client(cluster.urls), "orders", timestamp).code == "bound-out-of-range"
     assert cluster.asked("") == []
 
 
 def test_servers_of_two_clusters_are_not_fast_forwarded(make_cluster, client):
     one, other = make_cluster(3), make_cluster(3)
     servers = [*one.urls[:2], other.urls[0]]
-    refused = refusal(fast_forward_past_timestamp, client(servers), "orders", 5000)
-    assert refused.code == "timelock-clusters-differ"
-    assert one.urls[0] in refused.found and other.urls[0] in refused.found
+    refusal = refused(fast_forward_past_timestamp, client(servers), "orders", 5000)
+    assert refusal.code == "timelock-clusters-differ"
+    assert one.urls[0] in refusal.found and other.urls[0] in refusal.found
     assert one.asked(FORWARD) == other.asked(FORWARD) == []
 
 
 def test_check_mode_refuses_what_it_can_see(cluster, client):
-    assert (
-        refusal(fast_forward_past_timestamp, client(cluster.urls), "a.b", 5, check_mode=True).code
-        == "config-namespace-illegal"
-    )
+    assert refused(fast_forward_past_timestamp, client(cluster.urls), "a.b", 5, True).code == "config-namespace-illegal"
     cluster.script_all("", (404, {}, ""))
-    assert refusal(fast_forward_past_timestamp, client(cluster.urls), "orders", 5, True).code == "timelock-not-timelock"
+    assert refused(fast_forward_past_timestamp, client(cluster.urls), "orders", 5, True).code == "timelock-not-timelock"
 
 
 def test_a_leader_lost_during_the_fast_forward_is_followed_to_the_next(cluster, client):

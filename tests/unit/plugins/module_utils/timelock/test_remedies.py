@@ -9,30 +9,25 @@ from __future__ import annotations
 import socket
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import CODES, Refusal
+from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import CODES
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import remedies
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.cluster import inspect_cluster
+from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 NOT_LEADING = (503, {}, "")
-
-
-def refused(timelock, namespace=None):
-    with pytest.raises(Refusal) as raised:
-        inspect_cluster(timelock, namespace)
-    return raised.value
 
 
 @pytest.mark.parametrize("path", ["", "/timestamp-management/ping", "/fresh-timestamp"])
 def test_slow_servers_are_told_by_the_timeout_and_a_longer_one_helps(cluster, client, path):
     cluster.slow_down(path, 32.0)
-    assert refused(client(cluster.urls, deadline=30.0), "orders").do.startswith("Raise timelock_timeout:")
+    assert "Raise timelock_timeout" in refused(inspect_cluster, client(cluster.urls, deadline=30.0), "orders").do
     assert inspect_cluster(client(cluster.urls, deadline=300.0), "orders")["leader"] == cluster.urls[0]
 
 
 def test_an_election_that_outlasts_the_timeout_names_it(cluster, client):
     cluster.leader = None
     cluster.script_all("/timestamp-management/ping", NOT_LEADING)
-    refusal = refused(client(cluster.urls), "orders")
+    refusal = refused(inspect_cluster, client(cluster.urls), "orders")
     assert refusal.code == "timelock-no-leader" and "raise timelock_timeout" in refusal.do
 
 
@@ -41,7 +36,7 @@ def test_waiting_is_advised_only_if_the_slow_servers_would_be_a_quorum(cluster, 
     cluster.slow_down("", 32.0)
     for _number in range(down):
         cluster.servers.pop().stop()
-    refusal = refused(client(cluster.urls))
+    refusal = refused(inspect_cluster, client(cluster.urls))
     assert (refusal.code, refusal.do) == ("timelock-unreachable", do)
 
 
@@ -59,7 +54,7 @@ def test_what_keeps_a_connection_from_being_made_picks_the_remedy(client, closed
         raise error
 
     monkeypatch.setattr(socket, "create_connection", fail)
-    refusal = refused(client([closed_url]))
+    refusal = refused(inspect_cluster, client([closed_url]))
     assert (refusal.code, refusal.do) == ("timelock-unreachable", do)
 
 
@@ -76,10 +71,10 @@ def test_what_keeps_a_connection_from_being_made_picks_the_remedy(client, closed
 def test_what_answers_in_timelock_s_place_picks_the_remedy(make_cluster, client, answer, do):
     cluster = make_cluster(1)
     cluster.script_all("", answer)
-    assert refused(client(cluster.urls)).do == do
+    assert refused(inspect_cluster, client(cluster.urls)).do == do
 
 
 def test_one_server_without_tls_has_its_remedy_beside_a_quorum(cluster, client):
     urls = [*cluster.urls[:2], cluster.urls[2].replace("http:", "https:")]
-    refusal = refused(client(urls, validate_certs=False))
+    refusal = refused(inspect_cluster, client(urls, validate_certs=False))
     assert (refusal.code, refusal.do) == ("timelock-tls", remedies.USE_HTTP_REMEDY)

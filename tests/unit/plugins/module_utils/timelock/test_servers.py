@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.namespace import require_namespace
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.servers import (
     find_listed,
@@ -15,6 +14,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.servers 
     parse_server,
     parse_servers,
 )
+from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 
 @pytest.mark.parametrize(
@@ -57,25 +57,20 @@ def test_a_server_is_kept_in_one_form(given, kept):
     ],
 )
 def test_what_is_no_plain_base_url_is_refused_without_repeating_it(url):
-    with pytest.raises(Refusal) as refused:
-        parse_servers(["https://tl-0:8421", url])
-    assert refused.value.code == "timelock-not-timelock"
-    assert "Entry 2 " in str(refused.value)
-    assert "hunt" not in str(refused.value)
-    assert "er2" not in str(refused.value)
+    refusal = refused(parse_servers, ["https://tl-0:8421", url])
+    assert refusal.code == "timelock-not-timelock"
+    assert "Entry 2 " in str(refusal)
+    assert "hunt" not in str(refusal) and "er2" not in str(refusal)
 
 
 def test_a_server_listed_twice_is_refused_since_it_would_count_twice_for_a_quorum():
-    with pytest.raises(Refusal) as refused:
-        parse_servers(["https://tl-1:8421", "https://tl-2:8421", "https://TL-1:8421/"])
-    assert refused.value.code == "timelock-clusters-differ"
-    assert "https://tl-1:8421 is listed twice" in refused.value.found
+    refusal = refused(parse_servers, ["https://tl-1:8421", "https://tl-2:8421", "https://TL-1:8421/"])
+    assert refusal.code == "timelock-clusters-differ"
+    assert "https://tl-1:8421 is listed twice" in refusal.found
 
 
 def test_an_empty_list_is_refused():
-    with pytest.raises(Refusal) as refused:
-        parse_servers([])
-    assert refused.value.code == "inventory-empty"
+    assert refused(parse_servers, []).code == "inventory-empty"
 
 
 @pytest.mark.parametrize(("count", "quorum"), [(1, 1), (2, 2), (3, 2), (4, 3), (5, 3), (7, 4)])
@@ -83,59 +78,37 @@ def test_a_quorum_is_more_than_half(count, quorum):
     assert majority(count) == quorum
 
 
-def test_a_redirect_without_the_context_path_finds_the_listed_server_with_it():
-    servers = parse_servers(["https://tl-1:8421/timelock/api", "https://tl-2:8421/timelock/api"])
-    assert find_listed(servers, parse_server("https://tl-2:8421")) == servers[1]
+LOOPBACK, PROXIED = ["http://127.0.0.1:8421", "http://127.0.0.1:8422"], ["https://proxy/one", "https://proxy/two"]
 
 
-def test_a_redirect_by_another_name_of_the_same_address_finds_the_listed_server():
-    servers = parse_servers(["http://127.0.0.1:8421", "http://127.0.0.1:8422"])
-    assert find_listed(servers, parse_server("http://localhost:8422")) == servers[1]
+@pytest.mark.parametrize(
+    ("listed", "named", "is_second"),
+    [
+        (["https://tl-1:8421/timelock/api", "https://tl-2:8421/timelock/api"], "https://tl-2:8421", True),
+        (LOOPBACK, "http://localhost:8422", True),
+        (LOOPBACK, "http://127.0.0.1:8423", False),
+        (LOOPBACK, "http://127.0.0.2:8421", False),
+        (LOOPBACK, "http://-nowhere.invalid:8421", False),
+        (PROXIED, "https://proxy:443", False),
+        (PROXIED, "https://proxy:443/two", True),
+    ],
+)
+def test_a_redirect_finds_the_one_listed_server_that_it_fits_by_any_name_and_without_its_path(listed, named, is_second):
+    servers = parse_servers(listed)
+    assert find_listed(servers, parse_server(named)) == (servers[1] if is_second else None)
 
 
-def test_a_redirect_to_an_unlisted_port_or_host_finds_none():
-    servers = parse_servers(["http://127.0.0.1:8421", "http://127.0.0.1:8422"])
-    assert find_listed(servers, parse_server("http://127.0.0.1:8423")) is None
-    assert find_listed(servers, parse_server("http://127.0.0.2:8421")) is None
-    assert find_listed(servers, parse_server("http://-nowhere.invalid:8421")) is None
-
-
-def test_a_redirect_that_fits_two_listed_servers_finds_none():
-    servers = parse_servers(["https://proxy:443/one", "https://proxy:443/two"])
-    assert find_listed(servers, parse_server("https://proxy:443")) is None
-    assert find_listed(servers, parse_server("https://proxy:443/two")) == servers[1]
-
-
-@pytest.mark.parametrize("name", ["orders", "A-b_9", "-", "1", "tl2", "x" * 100, "client"])
+@pytest.mark.parametrize("name", ["orders", "A-b_9", "-", "1", "tl2", "Leader", "learner", "x" * 100, "client"])
 def test_a_name_that_timelock_serves_is_kept(name):
     assert require_namespace(name) == name
 
 
-@pytest.mark.parametrize(
-    "name",
-    [
-        "",
-        "a.b",
-        "a b",
-        "a/b",
-        "a;b",
-        "a%2Fb",
-        "é",
-        "a\n",
-        "..",
-        "tl",
-        "lw",
-        "lk",
-        "leader",
-        "leaderPaxos",
-        "x" * 101,
-        None,
-    ],
-)
+MISREAD = ["", "a.b", "a b", "a/b", "a;b", "a%2Fb", "é", "a\n", ".."]
+
+
+@pytest.mark.parametrize("name", [*MISREAD, "tl", "lw", "lk", "leader", "leaderPaxos", "x" * 101, None])
 def test_a_name_that_timelock_does_not_serve_or_reads_as_another_is_refused(name):
-    with pytest.raises(Refusal) as refused:
-        require_namespace(name)
-    assert refused.value.code == "config-namespace-illegal"
+    assert refused(require_namespace, name).code == "config-namespace-illegal"
 
 
 @pytest.mark.parametrize(

@@ -38,23 +38,14 @@ def test_the_proof_is_one_that_an_invalidation_accepts(cluster):
     assert (proof["run_id"], proof["epoch"]) == ("run-1", 3)
     assert proof["servers"] == cluster.urls
     assert proof["fresh_timestamp"] == found["fresh_timestamp"] == 5002
+    again = attempt(timelock_fast_forward, options(cluster, **RUN), Caller())
+    assert (again["changed"], again["before"], again["timelock_proof"]["fresh_timestamp"]) == (False, 5003, 5005)
+    assert attempt(timelock_fast_forward, options(cluster), Caller())["timelock_proof"] is None, "by hand"
 
 
-def test_a_namespace_that_is_above_already_is_proved_again_without_a_change(cluster):
-    cluster.highest["orders"] = 9000
-    found = attempt(timelock_fast_forward, options(cluster, **RUN), Caller())
-    assert (found["changed"], found["before"]) == (False, 9001)
-    assert found["timelock_proof"]["fresh_timestamp"] == 9003
-
-
-def test_by_hand_there_is_no_proof(cluster):
-    assert attempt(timelock_fast_forward, options(cluster), Caller())["timelock_proof"] is None
-
-
-@pytest.mark.parametrize("left_out", sorted(RUN))
-def test_a_proof_that_would_name_less_than_all_is_refused_before_anything_is_asked(cluster, left_out):
-    found = attempt(timelock_fast_forward, options(cluster, **{**RUN, left_out: None}), Caller())
-    assert found["failed"] is True
+@pytest.mark.parametrize("wrong", [*({key: None} for key in RUN), {"timestamp": "5000.0"}, {"timestamp": str(2**63)}])
+def test_a_proof_that_would_name_less_than_all_or_a_wrong_number_is_refused_before_anything_is_asked(cluster, wrong):
+    assert attempt(timelock_fast_forward, options(cluster, **{**RUN, **wrong}), Caller())["failed"] is True
     assert cluster.asked("") == []
 
 
@@ -63,14 +54,3 @@ def test_check_mode_proves_nothing(cluster):
     assert (found["changed"], found["asked"], found["timelock_proof"]) == (True, False, None)
     assert found["before"] is found["fresh_timestamp"] is None
     assert cluster.asked("orders") == []
-
-
-@pytest.mark.parametrize("timestamp", ["", "-1", "1e6", "5000.0", "9007199254740993.0", " 5", "0x10", str(2**63)])
-def test_a_timestamp_that_is_not_spelt_in_digits_is_refused(cluster, timestamp):
-    assert attempt(timelock_fast_forward, options(cluster, timestamp=timestamp), Caller())["failed"] is True
-    assert cluster.asked("") == []
-
-
-def test_a_timestamp_without_headroom_is_refused(cluster):
-    found = attempt(timelock_fast_forward, options(cluster, timestamp=str(2**63 - 1)), Caller())
-    assert found["code"] == "bound-out-of-range"

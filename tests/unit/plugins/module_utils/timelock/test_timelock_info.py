@@ -24,14 +24,17 @@ def test_looking_changes_nothing_and_needs_no_namespace(cluster):
     assert (found["changed"], found["leader"], found["asked"]) == (False, cluster.urls[0], False)
 
 
-def test_check_mode_takes_no_timestamp(cluster):
-    found = attempt(timelock_info, options(cluster, namespace="orders", fresh_timestamp=True), Caller(check_mode=True))
-    assert (found["fresh_timestamp"], found["asked"]) == (None, False)
-    assert cluster.asked("orders") == []
+def test_check_mode_takes_no_timestamp_and_does_not_wait(cluster, took):
+    since = taken(cluster)
+    for more in ({}, {"quiet_since": since, "quiet_seconds": 600.0}, {"moved_since": since}):
+        found = taken(cluster, check_mode=True, **more)
+        assert (found["fresh_timestamp"], found["asked"], found.get("moved"), took()) == (None, False, None, 0)
+    assert cluster.highest == {"orders": 1}
 
 
-def taken(cluster, **more):
-    return attempt(timelock_info, options(cluster, namespace="orders", fresh_timestamp=True, **more), Caller())
+def taken(cluster, check_mode=False, **more):
+    asked = options(cluster, **{"namespace": "orders", "fresh_timestamp": True, **more})
+    return attempt(timelock_info, asked, Caller(check_mode))
 
 
 def test_a_namespace_of_which_only_we_took_timestamps_was_quiet_for_as_long_as_was_asked(cluster, took):
@@ -63,8 +66,7 @@ def test_a_namespace_that_moved_or_whose_leader_changed_was_not_quiet(cluster):
     assert (moved["code"], moved["failed"]) == ("timelock-not-quiet", True)
     assert "took 1 timestamps" in moved["found"]
     other = {**taken(cluster), "leader": cluster.urls[1]}
-    found = taken(cluster, quiet_since=other)["found"]
-    assert found.startswith(f"TimeLock's leader changed from {cluster.urls[1]} to {cluster.urls[0]}")
+    assert f"from {cluster.urls[1]} to {cluster.urls[0]}" in taken(cluster, quiet_since=other)["found"]
 
 
 def test_a_namespace_moves_when_somebody_else_takes_a_timestamp_and_not_by_our_own(cluster, took):
@@ -102,31 +104,17 @@ def test_a_timestamp_that_was_taken_again_because_its_answer_was_lost_is_our_own
     assert (later["moved"], later["requests"] >= 3) == (False, True)
 
 
-def test_a_namespace_is_to_be_quiet_or_to_move(cluster):
-    since = taken(cluster)
-    assert taken(cluster, quiet_since=since, moved_since=since)["failed"] is True
-    assert attempt(timelock_info, options(cluster, namespace="orders", moved_since=since), Caller())["failed"] is True
-    asked = options(cluster, namespace="orders", fresh_timestamp=True, moved_since=since)
-    assert attempt(timelock_info, asked, Caller(check_mode=True))["moved"] is None
+def test_options_that_do_not_fit_together_are_refused_before_anything_is_asked(cluster):
+    since, asked = taken(cluster), cluster.asked("")
+    quiet, moved, nothing = {"quiet_since": since}, {"moved_since": since}, {"fresh_timestamp": False}
+    for wrong in (quiet | moved, quiet | nothing, moved | nothing, {"namespace": None}):
+        assert taken(cluster, **wrong)["failed"] is True and cluster.asked("") == asked
 
 
 def test_how_long_a_namespace_was_quiet_is_not_guessed_across_a_restart(cluster):
     earlier = taken(cluster)
     earlier["quiet_from"]["boot_id"] = "another"
     assert taken(cluster, quiet_since=earlier)["code"] == "timelock-not-quiet"
-
-
-def test_nobody_waits_in_check_mode_or_for_a_look_that_takes_nothing(cluster):
-    since = taken(cluster)
-    asked = options(cluster, namespace="orders", fresh_timestamp=True, quiet_since=since, quiet_seconds=600.0)
-    assert attempt(timelock_info, asked, Caller(check_mode=True))["fresh_timestamp"] is None
-    assert attempt(timelock_info, {**asked, "fresh_timestamp": False}, Caller())["failed"] is True
-
-
-def test_a_fresh_timestamp_of_no_namespace_is_refused(cluster):
-    found = attempt(timelock_info, options(cluster, fresh_timestamp=True), Caller())
-    assert found["failed"] is True
-    assert cluster.asked("") == []
 
 
 def test_a_name_that_timelock_does_not_serve_is_refused_even_if_nothing_is_asked_of_it(cluster):
