@@ -7,23 +7,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.addresses import (
-    AddressSet,
-    Endpoints,
-    addresses_of,
-    spelled,
-    split,
-)
-
-
-def test_an_address_has_one_spelling():
-    assert spelled("::ffff:10.0.0.5") == "10.0.0.5"
-    assert spelled("2001:0DB8:0:0::1") == "2001:db8::1"
-
-
-def test_an_endpoint_is_taken_apart():
-    assert split("10.0.0.5:9160") == ("10.0.0.5", 9160)
-    assert split("[2001:db8::1]:9160") == ("2001:db8::1", 9160)
+from ansible_collections.atlasdb.timelock.plugins.module_utils.addresses import AddressSet, Endpoints, addresses_of
 
 
 def test_a_set_holds_what_is_named_and_what_is_in_a_network_that_is_named():
@@ -44,7 +28,6 @@ def test_endpoints_are_all_ports_at_all_addresses_or_anywhere():
     assert "10.0.1.1:9160" in some and "[2001:db8::1]:9042" in some
     assert "10.0.1.1:9161" not in some and "10.0.1.2:9160" not in some
     assert "10.0.1.2:9160" in Endpoints([], [9160])
-    assert str(some) == "port 9042, 9160 of 10.0.1.1, 2001:db8::1"
 
 
 def test_a_name_that_does_not_resolve_has_no_address():

@@ -15,42 +15,18 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import (
     parse_number,
 )
 
+NO_DIGITS = ["", " 7", "7 ", "7\n", "+7", "-7", "7.0", "9007199254740993.0", "1e6", "0x10", "1_000", "\u0667", "seven"]
+
 
 @pytest.mark.parametrize("number", [0, 1, 10000, 9007199254740993, MAX_LONG])
 def test_digits_are_read_exactly(number):
     assert parse_number(str(number), "at_least") == number
 
 
-@pytest.mark.parametrize(
-    "text",
-    [
-        "",
-        " 7",
-        "7 ",
-        "7\n",
-        "+7",
-        "-7",
-        "7.0",
-        "9007199254740993.0",
-        "1e6",
-        "0x10",
-        "1_000",
-        "\u0667",
-        "seven",
-        7,
-        7.0,
-        None,
-        True,
-    ],
-)
-def test_anything_else_than_a_text_of_digits_is_refused(text):
+@pytest.mark.parametrize("text", [*NO_DIGITS, str(MAX_LONG + 1), 7, 7.0, None, True])
+def test_anything_else_than_a_text_of_digits_within_64_bits_is_refused(text):
     with pytest.raises(ValueError, match="at_least"):
         parse_number(text, "at_least")
-
-
-def test_a_number_beyond_64_bits_is_refused():
-    with pytest.raises(ValueError, match="64 bits"):
-        parse_number(str(MAX_LONG + 1), "at_least")
 
 
 @pytest.mark.parametrize("number", [0, 10000, LARGEST_BOUND])

@@ -28,6 +28,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Re
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.pgbouncer import (
     read_pgbouncer_connections,
 )
+from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 KVS = {"type": "relational", "port": 5432, "database": "orders", "user": "orders"}
 WRONG = Finding("probe-blind", "It is wrong.", "Mend it.")
@@ -81,9 +82,7 @@ def test_a_refusal_is_a_finding_that_a_failed_module_hands_on_whole():
 )
 def test_kubectl_says_that_a_container_lacks_the_program(printed, concerns):
     kubectl = Kubectl("", "", False, lambda *_call: SimpleNamespace(status=1, output="", words=printed))
-    with pytest.raises(Refusal) as refused:
-        kubectl.exec_in_container("orders-1", "orders", ["sh"], 1)
-    assert refused.value.concerns == concerns
+    assert refused(kubectl.exec_in_container, "orders-1", "orders", ["sh"], 1).concerns == concerns
 
 
 @pytest.mark.parametrize(("said", "concerns"), [("connection timeout expired", NO_ANSWER), ("Connection refused", "")])
@@ -92,6 +91,4 @@ def test_a_pooler_that_lets_its_time_run_out_is_told_from_one_that_is_away(monke
         raise psycopg.OperationalError(said)
 
     monkeypatch.setattr(psycopg, "connect", connect)
-    with pytest.raises(Refusal) as refused:
-        read_pgbouncer_connections(KVS, "127.0.0.1:6432", "orders")
-    assert refused.value.concerns == concerns
+    assert refused(read_pgbouncer_connections, KVS, "127.0.0.1:6432", "orders").concerns == concerns

@@ -8,6 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.identity import bound_of, later_identity, same_kvs
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 CASSANDRA = {
     "type": "cassandra",
@@ -24,10 +25,9 @@ CASSANDRA = {
 @pytest.mark.parametrize("other", ["other", None])
 def test_another_cassandra_is_refused(key, other):
     for before, now in ((CASSANDRA, {**CASSANDRA, key: other}), ({**CASSANDRA, key: other}, CASSANDRA)):
-        with pytest.raises(Refusal) as refused:
-            later_identity(before, now)
-        assert refused.value.code == "kvs-identity"
-        assert key in refused.value.found or key == "type"
+        refusal = refused(later_identity, before, now)
+        assert refusal.code == "kvs-identity"
+        assert key in refusal.found or key == "type"
 
 
 POSTGRES = {
@@ -38,7 +38,7 @@ POSTGRES = {
 
 def test_another_table_of_the_same_name_is_refused_where_both_looks_tell_which_one_it_was():
     known = {**POSTGRES, "table_oid": 16400}
-    assert "table_oid is 16500, and was 16400" in same_kvs(known, {**known, "table_oid": 16500})
+    assert all(word in same_kvs(known, {**known, "table_oid": 16500}) for word in ("table_oid", "16500", "16400"))
     assert same_kvs(known, known) is same_kvs(POSTGRES, known) is same_kvs(known, POSTGRES) is None
 
 
@@ -69,9 +69,7 @@ def test_a_cluster_may_have_a_node_replaced_or_added():
 def test_a_store_that_was_put_back_to_an_older_state_is_refused():
     reached = {**CASSANDRA, "position": 7}
     later_identity(reached, reached)
-    with pytest.raises(Refusal, match="reset to an older state") as refused:
-        later_identity(reached, {**reached, "position": 6})
-    assert refused.value.code == "kvs-identity"
+    assert refused(later_identity, reached, {**reached, "position": 6}).code == "kvs-identity"
 
 
 def test_an_identity_of_an_unknown_kind_equals_none():

@@ -6,7 +6,6 @@
 
 from __future__ import annotations
 
-import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.printable import brief, printable
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.hostile import TEXTS
@@ -21,18 +20,8 @@ def test_whatever_is_said_stays_in_its_line_and_is_obeyed_by_no_terminal(text):
     assert text.isprintable() == (shown == text)
 
 
-@pytest.mark.parametrize(
-    ("text", "shown"),
-    [
-        ("é: 3 µs", "é: 3 µs"),
-        ("\x1b[31m", r"\x1b[31m"),
-        ("a\nb", r"a\nb"),
-        ("\u202e", r"\u202e"),
-        ("\ud800", r"\ud800"),
-    ],
-)
-def test_what_does_not_print_is_told_by_its_number(text, shown):
-    assert printable(text) == shown
+def test_what_does_not_print_is_told_by_its_number():
+    assert printable("é: 3 µs \x1b[31m a\nb \u202e \ud800") == r"é: 3 µs \x1b[31m a\nb \u202e \ud800"
 
 
 @given(TEXTS, TEXTS)

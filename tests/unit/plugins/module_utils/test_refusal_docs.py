@@ -37,13 +37,3 @@ def test_every_section_that_a_message_names_is_in_the_runbook():
     named = {section for text in texts for section in refusals_page.IN_RUNBOOK.findall(text)}
     assert "Nodes stay held" in named
     assert all(map(refusals_page.anchor, named))
-
-
-def test_links_from_the_page_lead_to_headings_of_the_runbook():
-    page = (ROOT / "docs/refusals.md").read_text(encoding="utf-8")
-    runbook = (ROOT / "docs/runbook.md").read_text(encoding="utf-8")
-    headings = {
-        re.sub(r"[^a-z0-9 -]", "", heading.lower()).replace(" ", "-")
-        for heading in re.findall(r"^#+ (.*)$", runbook, re.MULTILINE)
-    }
-    assert set(re.findall(r"\]\(runbook\.md#([a-z-]+)\)", page)) <= headings

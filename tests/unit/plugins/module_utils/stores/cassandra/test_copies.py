@@ -54,6 +54,5 @@ def test_records_have_as_many_copies_as_the_service_in_each_datacentre_or_are_at
 
 def test_services_that_are_kept_alike_have_their_records_kept_in_the_same_words():
     assert merge_replications([EAST, EAST], TWO) == EAST
-    assert merge_replications([by_datacentre(east=3, west=1), by_datacentre(west=2)], TWO) == by_datacentre(
-        east=3, west=2
-    )
+    merged = merge_replications([by_datacentre(east=3, west=1), by_datacentre(west=2)], TWO)
+    assert merged == by_datacentre(east=3, west=2)

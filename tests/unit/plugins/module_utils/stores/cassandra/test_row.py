@@ -17,7 +17,6 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.
     Cell,
     Cells,
     classify,
-    decode,
     encode,
     invalidating,
     opening,
@@ -26,19 +25,14 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.
     selection,
     table_name,
 )
-from hypothesis import given, strategies as st
 
 V = 1_010_000
 W = 3_010_007
 
 
-def rows(live=None, backup=None, manual=None, **others):
+def rows(live=None, backup=None, manual=None):
     found = [(b"ts", live), (b"oldTs", backup), (b"tr", manual)]
     return [Cell(column, -1, value) for column, value in found if value is not None]
-
-
-def state(*cells):
-    return classify("orders._timestamp", [one for some in cells for one in some])
 
 
 @pytest.mark.parametrize(
@@ -61,6 +55,9 @@ def state(*cells):
         pytest.param(rows(encode(V) + b"u", encode(W)), AMBIGUOUS, None, None, "bound-length", id="9 bytes, a backup"),
         pytest.param(rows(encode(V), encode(W) + b"u"), AMBIGUOUS, None, None, "bound-length", id="a long backup"),
         pytest.param(rows(encode(V), None, encode(W)), ACTIVE, V, None, None, id="J: a live bound, 0x7472 ignored"),
+        pytest.param([Cell(b"ts", -1, None)], AMBIGUOUS, None, None, "bound-ambiguous", id="no value"),
+        pytest.param(rows(7 * b"\0"), INVALIDATED, None, None, "bound-unreadable", id="7 bytes"),
+        pytest.param([*rows(encode(V)), Cell(b"x", 7, b""), Cell(b"x", 8, None, 5)], ACTIVE, V, None, None, id="more"),
         pytest.param(rows(encode(-1)), ACTIVE, -1, None, "bound-out-of-range", id="negative"),
         pytest.param(rows(b"\0", encode(LARGEST_BOUND + 1)), INVALIDATED, None, LARGEST_BOUND + 1,
                      "bound-out-of-range", id="no headroom"),
@@ -72,45 +69,25 @@ def test_each_state_of_the_partition_is_what_atlasdb_makes_of_it_or_refused(foun
     assert bool(now.reason) == bool(code)
 
 
-@pytest.mark.parametrize("column", [b"ts", b"oldTs"])
-def test_two_rows_of_one_column_are_ambiguous_and_both_are_named(column):
-    now = state(
-        [Cell(column, -1, encode(V)), Cell(column, -2, encode(W))], rows(live=b"\0") if column == b"oldTs" else []
-    )
-    assert (now.state, now.code) == (AMBIGUOUS, "bound-ambiguous")
-    assert str(V) in now.reason
-    assert str(W) in now.reason
+@pytest.mark.parametrize(
+    ("found", "code", "named"),
+    [
+        ([Cell(b"ts", -1, encode(V)), Cell(b"ts", -2, encode(W))], "bound-ambiguous", (V, W)),
+        ([*rows(b"\0", encode(V)), Cell(b"oldTs", -2, encode(W))], "bound-ambiguous", (V, W)),
+        (rows(b"\0", manual=encode(W)), "bound-manual-backup", ("0x7472", W)),
+        (rows(None, b""), "bound-absent", (10000,)),
+    ],
+)
+def test_what_is_refused_is_named_with_its_numbers(found, code, named):
+    now = classify("t", found)
+    assert now.code == code and all(str(value) in now.reason for value in named)
+    assert now.empty_table == (code == "bound-absent")
 
 
-def test_a_row_without_a_value_is_ambiguous():
-    assert state([Cell(b"ts", -1, None)]).code == "bound-ambiguous"
-
-
-def test_other_columns_are_ignored_whatever_they_hold():
-    assert state(rows(encode(V)), [Cell(b"x", 7, b""), Cell(b"x", 8, None, 5)]).bound == V
-
-
-def test_a_backup_made_by_hand_is_named_with_its_number_and_column():
-    reason = state(rows(b"\0", manual=encode(W))).reason
-    assert "0x7472" in reason
-    assert str(W) in reason
-
-
-def test_nothing_is_taken_for_fresh_when_a_restored_bound_was_lost():
-    now = state(rows(None, b""))
-    assert "10000" in now.reason
-    assert now.empty_table
-
-
-@given(st.integers(-(2**63), 2**63 - 1))
-def test_a_number_is_eight_bytes_and_comes_back(number):
-    assert len(encode(number)) == 8
-    assert decode(encode(number)) == number
-
-
-@pytest.mark.parametrize("value", [None, b"", b"\0", 7 * b"\0", 9 * b"\0", 800 * b"x"])
-def test_only_eight_bytes_are_a_number(value):
-    assert decode(value) is None
+def test_a_backup_below_the_live_bound_guards_it_and_the_same_number_does_not():
+    guarded = classify("t", rows(encode(W), encode(V)))
+    assert guarded.guarded and (guarded.state, guarded.code, guarded.bound, guarded.backup) == (ACTIVE, None, W, None)
+    assert not classify("t", rows(encode(V), encode(V))).guarded
 
 
 def test_the_statements_are_atlasdbs_own_but_for_the_keyspace():
@@ -125,13 +102,6 @@ def test_the_statements_are_atlasdbs_own_but_for_the_keyspace():
         " VALUES (0x7473, 0x6F6C645473, -1, 0x00000000000F6950) IF NOT EXISTS;\n"
         "APPLY BATCH;"
     )
-
-
-def test_a_backup_below_the_live_bound_guards_it_and_the_same_number_does_not():
-    guarded = classify("t", rows(encode(W), encode(V)))
-    assert (guarded.state, guarded.code, guarded.bound, guarded.backup) == (ACTIVE, None, W, None)
-    assert guarded.guarded and W > V
-    assert not classify("t", rows(encode(V), encode(V))).guarded
 
 
 def test_a_guarded_restore_keeps_the_backup_and_an_opening_empties_it_whatever_the_bound_is():

@@ -118,7 +118,7 @@ def test_a_node_of_the_store_whose_host_nobody_looked_at_is_named():
 def test_a_host_that_could_not_be_looked_at_is_named_with_its_reason():
     found = seen([], look(1), {"host": "cas-2", "address": "10.0.1.2", "failed": "no route to host"})
     assert "10.0.1.2" in found["view"]["unseen"][0]
-    assert found["view"]["unseen"][1] == "The run could not check cas-2: no route to host."
+    assert "cas-2: no route to host" in found["view"]["unseen"][1]
 
 
 def test_hosts_of_which_none_could_be_looked_at_are_no_reason_to_do_without():

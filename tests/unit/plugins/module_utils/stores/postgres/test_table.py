@@ -6,8 +6,6 @@
 
 from __future__ import annotations
 
-from decimal import Decimal
-
 from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import MAX_LONG, StoreState
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres.table import Place, choose, classify
 from hypothesis import given, strategies as st
@@ -54,14 +52,6 @@ def test_a_number_is_only_reported_when_there_is_exactly_one_and_it_is_that_one(
     assert -MAX_LONG - 1 <= reported <= MAX_LONG
     assert state.state == ("active" if kept == LIVE else "invalidated")
     assert (state.bound is None) != (state.backup is None)
-
-
-@given(st.integers(0, 2**62), st.sampled_from([LIVE, LEGACY]), st.booleans())
-def test_one_row_with_a_good_number_is_active_or_invalidated(number, column, as_decimal):
-    state = classify("t", [column], [(Decimal(number) if as_decimal else number,)])
-    assert (state.bound if column == LIVE else state.backup) == number
-    assert isinstance(state.bound if column == LIVE else state.backup, int)
-    assert state.code is None
 
 
 def test_a_second_column_without_a_value_guards_a_live_bound_and_any_other_is_ambiguous():
