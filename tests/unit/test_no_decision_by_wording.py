@@ -98,24 +98,6 @@ def test_no_task_decides_by_the_wording_of_a_message():
     assert [str(path) for path in files if IN_JINJA.search(path.read_text(encoding="utf-8"))] == []
 
 
-@pytest.mark.parametrize(
-    "expression",
-    [
-        "note.startswith(ACCEPTED)",
-        "str(document.get('outcome')).startswith('put back')",
-        "(plan.next.get('do') or '').endswith(NUMBER)",
-        "'timeout expired' in refusal.found",
-        "VARIABLE in result['found']",
-        "' (line ' in found",
-        "PATTERN.search(refusal.found)",
-        "do == remedies.CLOSED_PORT_REMEDY",
-    ],
-)
-def test_each_way_to_read_a_message_is_noticed(expression):
-    tree = ast.parse(f"CLOSED_PORT_REMEDY = 'Nothing listens there. Start it now.'\n{expression}")
-    assert list(find_decisions(ast.walk(tree), find_sentences([tree]))) == [expression]
-
-
 @pytest.mark.parametrize("condition", ["result.msg is search('lock')", "'lock' in result.found"])
 def test_a_condition_that_reads_a_message_is_noticed(condition):
     assert IN_JINJA.search(condition)

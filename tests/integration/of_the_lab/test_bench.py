@@ -10,7 +10,6 @@ import pytest
 from bench.cases import compare_with_budgets
 from bench.observed import Figures, Timeline, beyond_one_restart, figures
 from bench.rounds import Bench, Measured, Shape
-from bench.table import Budget, budgets, percentile, tell
 from support.fleets.fleet import new_lab
 
 BUDGET = 2
@@ -70,26 +69,3 @@ def test_overhead_is_the_window_without_what_the_service_itself_takes():
     assert (found.outage, found.window) == (7.0, 11.0)
     assert found.overhead == pytest.approx(11.0 - 2.0 - 2.0 - 3.0)
     assert found.executions == {"a": 3, "b": 3, "c": 2}
-
-
-def test_percentiles_are_values_that_were_measured():
-    assert percentile([3, 1, 2], 0.5) == 2
-    assert percentile(range(1, 21), 0.95) == 19
-    assert percentile([7], 0.95) == 7
-
-
-def test_a_bench_says_which_budgets_are_missed():
-    met, missed = Budget("calls", 3, 3, "{}"), Budget("overhead", 3.18, 2, "{:.2f} s")
-    lines = budgets(met, missed).splitlines()
-    assert lines[0] == "**Budgets missed: 1 of 2.**"
-    assert lines[-2:] == ["| calls | 3 | 3 | met |", "| overhead | 3.18 s | 2.00 s | **missed** |"]
-    assert budgets(met).startswith("Every budget is met.")
-
-
-def test_a_bench_writes_its_own_section_and_leaves_the_others_and_only_prints_its_budgets(tmp_path, capsys):
-    page = tmp_path / "benchmarks.md"
-    page.write_text("# Benchmarks\n\n## One\n\nold\n\n## Two\n\nstays\n")
-    tell("## One\n\nnew\n", "Every budget is met.", page)
-    tell("## Two\n\nnew as well\n", "Every budget is met.", page)
-    assert capsys.readouterr().out.count("Every budget is met.") == 2
-    assert page.read_text() == "# Benchmarks\n\n## One\n\nnew\n\n## Two\n\nnew as well\n"

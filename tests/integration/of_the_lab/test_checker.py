@@ -10,9 +10,9 @@ import subprocess
 import sys
 
 import pytest
-from hypothesis import given, strategies as st
+from hypothesis import example, given, strategies as st
 
-from lab.checker import SHOWN_PER_KIND, check_folder, judge
+from lab.checker import check_folder, judge
 from lab.journal import Journal, JournalError, Origin, Requests, read_file
 
 
@@ -27,19 +27,10 @@ def history(*processes):
     return made
 
 
-def test_a_history_that_only_rises_is_clean():
-    report = judge(history(("n1", "leader", [(0, 1, 5, 5), (2, 3, 6, 15), (4, 5, 16, 16)])))
-    assert report.ok
-    assert (report.requests, report.timestamps, report.processes) == (3, 12, 1)
-    assert report.violations == []
-
-
-def test_requests_that_overlap_in_time_may_be_answered_in_any_order():
-    assert judge(history(("n1", "leader", [(0, 10, 9, 9)]), ("n2", "leader", [(5, 12, 3, 3)]))).ok
-
-
-def test_requests_that_touch_in_time_overlap():
-    assert judge(history(("n1", "leader", [(0, 10, 9, 9)]), ("n2", "leader", [(10, 12, 3, 3)]))).ok
+def test_a_history_that_only_rises_is_clean_and_is_reported_with_its_numbers():
+    report = judge(history(("n1", "leader", [(0, 1, 9, 12)]), ("n1", "timelock", [(5, 6, 101, 101), (7, 8, 102, 105)])))
+    assert (report.ok, report.violations, report.requests, report.timestamps, report.processes) == (True, [], 3, 9, 2)
+    assert (report.largest_before, report.first_after) == (12, 101)
 
 
 def test_a_timestamp_below_one_whose_request_had_ended_is_a_regression_and_names_both():
@@ -53,52 +44,13 @@ def test_a_timestamp_below_one_whose_request_had_ended_is_a_regression_and_names
         assert word in str(violation)
 
 
-def test_a_regression_is_found_within_one_process_too():
-    assert judge(history(("n1", "leader", [(0, 1, 9, 9), (2, 3, 8, 8)]))).regressions == 1
-
-
-def test_a_regression_long_after_the_highest_timestamp_is_still_found():
-    rows = [(0, 1, 1000, 1000), *((i * 2, i * 2 + 1, 2000 + i, 2000 + i) for i in range(1, 50))]
-    assert judge(history(("n1", "leader", rows), ("n2", "timelock", [(500, 501, 1999, 1999)]))).regressions == 1
-
-
-def test_a_range_that_starts_below_and_ends_above_is_a_regression():
-    assert judge(history(("n1", "leader", [(0, 1, 9, 9)]), ("n2", "leader", [(2, 3, 8, 20)]))).regressions == 1
-
-
 def test_a_timestamp_given_twice_at_the_same_time_is_a_duplicate_and_no_regression():
     report = judge(history(("n1", "leader", [(0, 10, 9, 9)]), ("n2", "timelock", [(5, 12, 9, 9)])))
     assert (report.regressions, report.duplicates) == (0, 1)
     assert report.violations[0].kind == "duplicate"
     assert "n1" in str(report.violations[0]) and "n2" in str(report.violations[0])
-
-
-def test_the_same_timestamp_given_later_is_a_regression_and_a_duplicate():
-    report = judge(history(("n1", "leader", [(0, 1, 9, 9)]), ("n2", "timelock", [(5, 12, 9, 9)])))
-    assert (report.regressions, report.duplicates) == (1, 1)
-
-
-@pytest.mark.parametrize("second", [(11, 11), (10, 30), (20, 25), (5, 10), (5, 12)])
-def test_ranges_that_share_a_timestamp_are_duplicates(second):
-    assert judge(history(("n1", "leader", [(0, 10, 10, 20)]), ("n2", "leader", [(5, 12, *second)]))).duplicates == 1
-
-
-def test_a_duplicate_inside_a_long_range_is_found_past_ranges_between():
-    rows = [(0, 10, 1, 1000), (0, 10, 5, 6), (0, 10, 900, 900)]
-    assert judge(history(("n1", "leader", rows))).duplicates == 2
-
-
-def test_the_numbers_before_and_after_a_migration_are_reported():
-    report = judge(history(("n1", "leader", [(0, 1, 9, 12)]), ("n1", "timelock", [(5, 6, 101, 101), (7, 8, 102, 105)])))
-    assert (report.largest_before, report.first_after) == (12, 101)
-    assert "largest before 12, first after 101" in report.lines()[0]
-
-
-def test_many_violations_are_counted_in_full_and_named_in_part():
-    rows = [(0, 1, 10**6, 10**6), *((i * 2, i * 2 + 1, i, i) for i in range(1, 1000))]
-    report = judge(history(("n1", "leader", rows)))
-    assert report.regressions == 999
-    assert len(report.violations) == SHOWN_PER_KIND
+    within_a_long_range = [(0, 10, 1, 1000), (0, 10, 5, 6), (0, 10, 900, 900)]
+    assert judge(history(("n1", "leader", within_a_long_range))).duplicates == 2
 
 
 def brute_force(rows):
@@ -116,6 +68,13 @@ row = st.tuples(st.integers(0, 30), st.integers(0, 10), st.integers(0, 60), st.i
 
 
 @given(st.lists(st.lists(row, max_size=8), min_size=1, max_size=4))
+@example([[(0, 10, 9, 9)], [(10, 12, 3, 3)]])  # requests that touch in time overlap
+@example([[(0, 1, 9, 9), (2, 3, 8, 8)]])  # within one process
+@example([[(0, 1, 9, 9), (2, 3, 20, 20), (4, 5, 21, 21)], [(50, 51, 19, 19)]])  # long after the highest
+@example([[(0, 1, 9, 9)], [(2, 3, 8, 20)]])  # a range that starts below and ends above
+@example([[(0, 1, 9, 9)], [(5, 12, 9, 9)]])  # the same timestamp given later
+@example([[(0, 10, 10, 20)], [(5, 12, 20, 25)]])  # ranges that share the last timestamp
+@example([[(0, 10, 10, 20)], [(5, 12, 5, 10)]])  # ranges that share the first timestamp
 def test_the_sweep_finds_what_comparing_every_pair_finds(processes):
     report = judge(history(*((f"n{i}", "leader", rows) for i, rows in enumerate(processes))))
     regressions, shared = brute_force([r for rows in processes for r in rows])

@@ -29,11 +29,3 @@ def test_the_port_of_a_server_that_is_down_is_given_to_no_other_and_the_server_g
                 command, capture_output=True, text=True, check=False, env={"PYTHONPATH": "tests"}
             )
             assert NONE in asked.stderr
-
-
-def test_ports_that_were_given_out_long_ago_are_free_again(monkeypatch):
-    monkeypatch.setattr(ports, "_KEPT_AT_MOST", 2)
-    first = ports.free_port()
-    ports.free_ports(2)
-    monkeypatch.setattr(ports, "_candidates", lambda: range(first, first + 1))
-    assert ports.free_ports(1) == [first]

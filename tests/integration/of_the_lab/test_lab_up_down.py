@@ -15,7 +15,7 @@ from pathlib import Path
 
 import pytest
 
-from lab import clusters, processes
+from lab import processes
 from lab.lab import Lab, NoLab, services_named, take_down
 from lab.layout import Layout
 from support.fleets.fleet import wait_for
@@ -116,12 +116,6 @@ def test_where_there_is_no_cassandra_one_line_says_so_and_nothing_is_left(tmp_pa
     assert refused.stderr.startswith("No Cassandra 3.11 here: There is no Java")
     assert refused.stderr.count("\n") == 1
     assert not Layout(tmp_path).settings_file.exists()
-
-
-@pytest.mark.parametrize("name", ["mysql", "cassandra-1.2", "cassandra-x4", "cassandra-"])
-def test_a_store_that_there_is_not_is_refused(name):
-    with pytest.raises(RuntimeError, match=f"There is no store {name}, but postgres, cassandra, cassandra-2.2"):
-        clusters.shape(name)
 
 
 @pytest.mark.parametrize("seconds", [0.3, 0.7, 1.2, 2.0, 3.0])

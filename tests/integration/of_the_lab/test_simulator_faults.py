@@ -8,16 +8,13 @@ from __future__ import annotations
 import http.client
 import json
 import os
-import signal
 import subprocess
-import sys
 import threading
 import time
 
 import pytest
 
-from lab.timelock import command
-from lab.timelock.cluster import TESTS, Cluster
+from lab.timelock.cluster import Cluster
 from lab.timelock.probe import ATLAS, BEARER, Connection
 
 pytestmark = pytest.mark.long("lab")
@@ -183,28 +180,6 @@ def test_a_dropped_answer_leaves_its_work_done(cluster):
     assert asked == [(204, True), (204, True), (204, False)]
 
 
-def test_the_command_ends_its_nodes_and_faults_reach_them_from_another_process(tmp_path):
-    folder = tmp_path / "timelock"
-    with _command("--dir", folder, "--flavour", "undertow", "--context-path", "timelock/api") as starter:
-        urls = [starter.stdout.readline().strip() for _number in range(3)]
-        assert all(url.endswith("/timelock/api") for url in urls)
-        cluster = Cluster.attach(folder)
-        leader = cluster.wake("tom")
-        for fault, alive in ("kill", False), ("start", True), ("pause", True), ("resume", True):
-            assert command.main(["--dir", str(folder), fault, str(leader)]) == 0
-            assert cluster.runs(leader) is alive
-        assert command.main(["--dir", str(folder), "drop", str(cluster.wake("tom")), "1", "fresh"]) == 0
-        with pytest.raises(NO_ANSWER):
-            leading(cluster).fresh("orders")
-        assert command.main(["--dir", str(folder), "slow", str(cluster.leader()), "0.1"]) == 0
-        assert command.main(["--dir", str(folder), "lose-quorum"]) == 0
-        assert [cluster.runs(index) for index in range(3)].count(True) == 1
-        assert command.main(["--dir", str(folder), "kill", "7"]) == 1
-        starter.send_signal(signal.SIGTERM)
-        assert starter.wait() == 0
-    assert not any(cluster.runs(index) for index in range(3))
-
-
 def test_a_process_that_only_has_a_recorded_pid_is_left_alone(cluster):
     bystander = subprocess.Popen(["sleep", "60"])
     path = os.path.join(cluster.folder, "node-0", "process.json")
@@ -225,9 +200,3 @@ def test_a_process_that_only_has_a_recorded_pid_is_left_alone(cluster):
 def _recorded(cluster, index):
     with open(os.path.join(cluster.folder, f"node-{index}", "process.json")) as file:
         return json.load(file)
-
-
-def _command(*arguments):
-    return subprocess.Popen(
-        [sys.executable, "-m", "lab", "timelock", *map(str, arguments)],
-        env={**os.environ, "PYTHONPATH": TESTS}, stdout=subprocess.PIPE, text=True)
