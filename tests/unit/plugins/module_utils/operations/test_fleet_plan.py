@@ -36,7 +36,7 @@ def test_of_a_timelock_that_was_not_asked_nothing_is_said(monkeypatch):
     lists = {"known_clients": [], "ignore_sessions": [], "poolers": [], "logins": []}
     params = {
         **dict.fromkeys(fleet_plan.ARGUMENT_SPEC),
-        "nodes": [fleets.node(number, look=fleets.look(number, "timelock")) for number in (1, 2, 3)],
+        "nodes": fleets.three("timelock"),
         "stores": [{"service": "orders", "kvs": {}, "new_login": None, **lists}], "host_looks": [],
         "playing": ["orders-1", "orders-2", "orders-3"],
         "servers": [], "known_clients": [], "direction": "migrate", "timeout": 1,

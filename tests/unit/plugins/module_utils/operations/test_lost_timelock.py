@@ -43,7 +43,7 @@ def asked(monkeypatch, quorum=True, refusal=None, check_mode=False, **more):
 
     monkeypatch.setattr(fleet_plan, "create_timelock_client", lambda params: Listing(quorum))
     monkeypatch.setattr(fleet_plan, "inspect_cluster", look)
-    nodes = [fleets.node(number, look=fleets.look(number, "timelock")) for number in (1, 2, 3)]
+    nodes = fleets.three("timelock")
     settings = {**fleets.settings(), "direction": "reverse", "fresh_timestamps": False, "rename_to": None}
     settings.update(rehearsal=None, automatic=False, own_run=None, way_out=None, choices={})
     params = {**settings, **more, "nodes": nodes, "stores": [], "host_looks": []}

@@ -9,7 +9,9 @@ from __future__ import annotations
 import copy
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import REASONS
+from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 
 SERVERS = ["https://tl-1:8421", "https://tl-2:8421", "https://tl-3:8421"]
 IDENTITY = {
@@ -99,6 +101,22 @@ def node(number: int, service: str = "orders", **more) -> dict:
     }
 
 
+def of_modes(*modes: str, running: bool = True, config=(), probe=(), **more) -> list:
+    """A node of orders in each mode, with ``config`` and ``probe`` besides in its look. A held one does not run."""
+    made = []
+    for number, mode in enumerate(modes, 1):
+        one = look(number, mode, running and mode != "held")
+        one["config"].update(copy.deepcopy(config))
+        one["probe"].update(copy.deepcopy(probe))
+        made.append(node(number, look=one, **more))
+    return made
+
+
+def three(mode: str = "leader", running: bool = True, **more) -> list:
+    """Three such nodes that are alike."""
+    return of_modes(mode, mode, mode, running=running, **more)
+
+
 def nodes(*states: str) -> list:
     """Nodes of orders. Each state is a mode, and any of "down", "seen" (by a run), "sick" and "shop" (a namespace).
 
@@ -149,6 +167,11 @@ def invalidated(**more) -> dict:
     return store(state="invalidated", bound=None, backup=2_000_000, **more)
 
 
+def absent(**more) -> dict:
+    """A store without a timestamp table."""
+    return store(state="absent", bound=None, code="bound-absent", reason="There is no table.", **more)
+
+
 def record(**more) -> dict:
     """The record of a run that did not finish, and whose process is gone."""
     return {
@@ -163,6 +186,11 @@ def record(**more) -> dict:
         "numbers": {"bound": "2000000"},
         **more,
     }
+
+
+def finished(**more) -> dict:
+    """The record of a run that has finished."""
+    return record(unfinished=False, holder=None, **more)
 
 
 def settings(**more) -> dict:
@@ -194,6 +222,26 @@ def telling(members: list, settings: dict) -> list:
 
 
 TIMELOCK = {"refusals": [], "namespaces": []}
+LISTED = {"refusals": [], "namespaces": ["orders"]}
+NO_QUORUM = {"refusals": [Refusal("timelock-unreachable", "No quorum.")], "namespaces": []}
+NO_STORE = {"refusal": Refusal("kvs-unreachable", "No answer.")}
+
+
+def plan(members=None, found=None, timelock=None, **asked) -> dict:
+    """The plan of a fleet, by default the healthy one. ``found`` is the store of orders, or the stores by service."""
+    members = telling(members or three(), asked)
+    stores = found if found and "orders" in found else {"orders": found or store()}
+    return plan_fleet(members, stores, timelock or TIMELOCK, settings(**asked))
+
+
+def orders(members=None, found=None, timelock=None, **asked) -> dict:
+    """What that plan says of orders."""
+    return plan(members, found, timelock, **asked)["services"]["orders"]
+
+
+def status(members=None, found=None, timelock=None, **asked) -> dict:
+    """What status.yml makes of that plan."""
+    return fleet_status(plan(members, found, timelock, **asked))
 
 
 def way_out(found, stores, timelock, **asked):

@@ -17,7 +17,6 @@ PUNCHED = [{"source": "punch table", "number": 7_000_000}]
 KEYSPACE = {"type": "cassandra", "keyspace": "orders", "table": "_timestamp", "table_id": "1", "host_ids": ["a"]}
 OTHER_CLUSTER = {**fleets.IDENTITY, "system_identifier": "8"}
 OWN_NAMES = {"service": "orders", "nodes": ["orders-1", "orders-2", "orders-3"]}
-LISTED = {"refusals": [], "namespaces": ["orders"]}
 
 
 def original(**more) -> dict:
@@ -32,7 +31,7 @@ def original(**more) -> dict:
 
 def planned(nodes: list, store: dict, timelock: dict = fleets.TIMELOCK, **asked) -> tuple[dict, dict, str]:
     """The service's plan, its status, and the screen."""
-    plan = plan_fleet(fleets.telling(nodes, asked), {"orders": store}, timelock, fleets.settings(**asked))
+    plan = fleets.plan(fleets.telling(nodes, asked), store, timelock, **asked)
     status = fleet_status(plan)
     return plan["services"]["orders"], status["services"]["orders"], "\n".join(status["lines"])
 
@@ -99,7 +98,7 @@ def test_no_advice_to_repair_a_store_without_record_and_punches_comes_before_the
 
 def test_a_service_that_has_moved_to_another_cluster_and_to_new_nodes_stays_migrated():
     store = fleets.invalidated(record=original(service="orders", namespace="orders"))
-    _plan, status, screen = planned(fleets.nodes(*ON_TIMELOCK), store, LISTED)
+    _plan, status, screen = planned(fleets.nodes(*ON_TIMELOCK), store, fleets.LISTED)
     assert (status["state"], status["codes"]) == ("migrated", []) and "was restored or moved" in screen
 
 
@@ -121,7 +120,7 @@ def test_a_namesake_with_runs_of_its_own_is_not_the_node_that_the_recorded_run_h
     nodes = fleets.nodes(*ON_TIMELOCK)
     nodes[0]["look"]["probe"]["epoch"] = {"service": "orders", "run_id": "ours", "epoch": 1}
     journal = [{"node": "orders-1", "effect": EFFECTS["node_offline"], "came": CHANGED}] * was_stopped
-    status = planned(nodes, fleets.invalidated(record=original(journal=journal, **OWN_NAMES)), LISTED)[1]
+    status = planned(nodes, fleets.invalidated(record=original(journal=journal, **OWN_NAMES)), fleets.LISTED)[1]
     assert ("store-copied" in status["codes"]) == was_stopped
 
 
@@ -139,10 +138,10 @@ def test_a_renamed_node_with_a_wrong_namespace_makes_no_copy():
 
 def test_a_failover_makes_no_copy():
     record = original(namespace="orders", identity={**fleets.IDENTITY, "timeline": 2}, **OWN_NAMES)
-    assert "copy" not in planned(fleets.nodes(*ON_TIMELOCK), fleets.invalidated(record=record), LISTED)[2]
+    assert "copy" not in planned(fleets.nodes(*ON_TIMELOCK), fleets.invalidated(record=record), fleets.LISTED)[2]
 
 
 def test_the_operator_can_say_that_the_record_is_the_services_own():
     store = fleets.invalidated(record=original(namespace="orders", **OWN_NAMES))
-    plan, _status, screen = planned(fleets.nodes(*EMBEDDED), store, LISTED, accept_identity="all was rebuilt")
+    plan, _status, screen = planned(fleets.nodes(*EMBEDDED), store, fleets.LISTED, accept_identity="all was rebuilt")
     assert plan["todo"] == "migrate" and "accepted unproven (all was rebuilt)" in screen

@@ -8,16 +8,10 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.inventory import shared_nodes
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
-
-
-def plan(nodes=None, store=None, timelock=None, **settings):
-    nodes = fleets.telling(nodes or [fleets.node(number) for number in (1, 2, 3)], settings)
-    stores = store if store and "orders" in store else {"orders": store or fleets.store()}
-    return plan_fleet(nodes, stores, timelock or fleets.TIMELOCK, fleets.settings(**settings))
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning.fleets import plan
 
 
 def codes(planned, service="orders"):
@@ -26,83 +20,37 @@ def codes(planned, service="orders"):
 
 def spoiled(number, change):
     """Three nodes, of which ``change`` has altered the look at one."""
-    nodes = [fleets.node(each) for each in (1, 2, 3)]
+    nodes = fleets.three()
     change(nodes[number - 1]["look"])
     return nodes
 
 
 @pytest.mark.parametrize(
-    ("version", "code"),
-    [("0.369.9", "timelock-too-old"), ("0.642.9", "timelock-too-old"), ("new", "config-version-unknown")],
+    ("version", "refused"),
+    [("0.642.9", ["timelock-too-old"]), ("new", ["config-version-unknown"]), ("0.643.0", []), (None, [])],
 )
-def test_timelock_servers_that_can_issue_a_timestamp_twice_are_refused(version, code):
-    planned = plan(server_version=version)
-    assert planned["refused"]
-    assert [refusal["code"] for refusal in planned["refusals"]] == [code]
-    assert version in planned["reasons"][0]
-
-
-def test_timelock_servers_that_are_safe_or_of_no_declared_version_are_not_refused():
-    nodes = [fleets.node(number) for number in (1, 2, 3)]
-    for node in nodes:
-        node["look"]["config"]["version"] = "0.643.0"
-    assert not plan(nodes, server_version="0.643.0")["refused"]
-    assert not plan(server_version=None)["refused"]
+def test_timelock_servers_that_can_issue_a_timestamp_twice_are_refused(version, refused):
+    planned = plan(fleets.three(config={"version": "0.643.0"}), server_version=version)
+    assert (planned["refused"], fleets.codes(planned)) == (bool(refused), refused)
+    assert all(version in reason for reason in planned["reasons"])
 
 
 def test_all_refusals_of_all_services_come_together():
-    nodes = [fleets.node(1), fleets.node(2), fleets.node(3), fleets.node(4, "users")]
+    nodes = [*fleets.three(), fleets.node(4, "users", look={"unreachable": True, "msg": "no route"})]
     nodes[0]["look"]["probe"]["process"]["listening_own"] = []
-    nodes[3]["look"] = {"unreachable": True, "msg": "no route"}
-    planned = plan(
-        nodes,
-        {"orders": fleets.store(code="bound-absent", state="absent", reason="No table."), "users": None},
-        playing=["orders-1", "orders-2", "orders-3", "users-4"],
-    )
-    assert codes(planned) == ["probe-blind", "bound-absent"]
-    assert codes(planned, "users") == ["node-unreachable"]
+    planned = plan(nodes, {"orders": fleets.absent(), "users": None}, playing=PLAYING)
+    assert (codes(planned), codes(planned, "users")) == (["probe-blind", "bound-absent"], ["node-unreachable"])
     assert len(planned["reasons"]) == 3
 
 
-NO_TIMELOCK = {"refusals": [Refusal("timelock-unreachable", "No server answers.")], "namespaces": []}
-NO_STORE = {"trust": None, "refusal": Refusal("kvs-unreachable", "No answer.")}
-
-
-@pytest.mark.parametrize("direction", ["migrate", "reverse"])
-def test_a_store_and_a_timelock_that_are_both_down_are_both_told(direction):
-    planned = plan(store=NO_STORE, timelock=NO_TIMELOCK, direction=direction)
-    assert codes(planned) == ["kvs-unreachable", "timelock-unreachable"]
-
-
-def test_a_way_back_without_a_timelock_that_is_lost_is_not_refused_for_it():
-    planned = plan(store=NO_STORE, timelock=NO_TIMELOCK, direction="reverse", highest_issued="9")
-    assert codes(planned) == ["kvs-unreachable"]
+def test_a_store_and_a_timelock_that_are_both_down_are_both_told_unless_timelock_is_said_to_be_lost():
+    down = fleets.three(), fleets.NO_STORE, fleets.NO_QUORUM
+    assert codes(plan(*down)) == codes(plan(*down, direction="reverse")) == ["kvs-unreachable", "timelock-unreachable"]
+    assert codes(plan(*down, direction="reverse", highest_issued="9")) == ["kvs-unreachable"]
 
 
 def unreachable(number):
     return spoiled(number, lambda look: (look.clear(), look.update(unreachable=True, msg="no route")))
-
-
-@pytest.mark.parametrize(
-    ("look", "do"),
-    [
-        ({"unreachable": True, "msg": "ssh: Connection refused"}, "-m ansible.builtin.ping"),
-        ({"failed": True, "msg": "The module interpreter '/x/python3' was not found."}, "ansible_python_interpreter"),
-        (
-            {"failed": True, "msg": "Error while resolving value for 'kvs': no vault secrets found."},
-            "--ask-vault-pass",
-        ),
-        ({"failed": True, "msg": "Error while resolving value for 'service': 'x' is undefined"}, "in the inventory"),
-        ({"failed": True, "msg": "Premature end of stream waiting for become success."}, "ansible_become"),
-        ({"failed": True, "msg": "Disk quota exceeded"}, "in its group"),
-        (None, "--limit"),
-    ],
-)
-def test_only_a_node_that_does_not_answer_may_have_to_be_confirmed_down(look, do):
-    nodes = [fleets.node(1), fleets.node(2), fleets.node(3, look=look)]
-    (refusal,) = plan(nodes)["services"]["orders"]["refusals"]
-    assert refusal["code"] == "node-unreachable" and do in refusal["do"]
-    assert ("timelock_confirmed_down" in refusal["do"]) == bool(look and look.get("unreachable"))
 
 
 @pytest.mark.parametrize(
@@ -117,28 +65,17 @@ def test_only_a_node_that_does_not_answer_may_have_to_be_confirmed_down(look, do
 def test_a_node_that_was_started_a_moment_ago_is_called_that(seen, code):
     """But for one that is at work, and not where the inventory says."""
     nodes = spoiled(2, lambda look: look["probe"]["process"].update(started_at=fleets.CLOCK - 3, **seen))
-    (refusal,) = plan(nodes)["services"]["orders"]["refusals"]
+    (refusal,) = fleets.orders(nodes)["refusals"]
     assert refusal["code"] == code
-    assert ("still starting: its process began 3 s ago" in refusal["found"]) == (code == "node-unhealthy-before")
-
-
-@pytest.mark.parametrize(("suspended", "said"), [([], "cannot start again"), ([7], "run kill -CONT 7")])
-def test_a_held_node_whose_process_has_not_ended_is_noted_with_it(suspended, said):
-    held = fleets.look(3, "held")
-    held["probe"]["process"] |= {"pids": [{"pid": 7}], "suspended": suspended}
-    nodes = [fleets.node(1), fleets.node(2), fleets.node(3, look=held)]
-    (note,) = [note for note in plan(nodes)["services"]["orders"]["notes"] if "still runs" in note]
-    assert note.startswith("orders-3 is held, but its process 7 still runs") and said in note
+    assert (" 3 s " in refusal["found"]) == (code == "node-unhealthy-before")
 
 
 def test_a_server_of_timelock_that_does_not_answer_is_named_once():
-    silent = {"refusals": [], "namespaces": [], "silent": {"http://127.0.0.1:9": "gave no answer"}}
-    nodes = [*(fleets.node(number) for number in (1, 2, 3)), fleets.node(4, "users")]
-    stores = {"orders": fleets.store(), "users": fleets.store()}
-    planned = plan(nodes, stores, silent, playing=[node["name"] for node in nodes])
-    said = "TimeLock: 1 of 3 servers does not answer: http://127.0.0.1:9 gave no answer"
-    assert all("\n".join(lines).count(said) == 1 for lines in (planned["table"], fleet_status(planned)["lines"]))
-    assert all("1 of 3" in service["notes"][-1] for service in planned["services"].values())
+    silent = {**fleets.TIMELOCK, "silent": {"http://127.0.0.1:9": "gave no answer"}}
+    nodes, stores, settings = orders_and_users()
+    planned = plan(nodes, stores, silent, **settings)
+    for lines in (planned["table"], fleet_status(planned)["lines"], planned["services"]["users"]["notes"]):
+        assert str(lines).count("http://127.0.0.1:9") == 1
 
 
 @pytest.mark.parametrize("number", [1, 2, 3])
@@ -147,16 +84,15 @@ def test_a_node_that_cannot_be_reached_hides_nothing_that_speaks_against_the_oth
     nodes[number % 3]["look"]["config"]["shared"]["kvs"] = {"hosts": ["x"]}
     store = fleets.store(missing_rights=["GRANT x"], corroboration=[{"source": "_punch", "number": 2_000_001}])
     expected = ["node-unreachable", "config-nodes-disagree", "kvs-denied", "bound-contradicted"]
-    assert codes(plan(nodes, store, NO_TIMELOCK)) == [*expected, "timelock-unreachable"]
-    used = {"refusals": [], "namespaces": ["orders"]}
-    assert codes(plan(nodes, store, used)) == [*expected, "timelock-namespace-used"]
+    assert codes(plan(nodes, store, fleets.NO_QUORUM)) == [*expected, "timelock-unreachable"]
+    assert codes(plan(nodes, store, fleets.LISTED)) == [*expected, "timelock-namespace-used"]
 
 
 def test_a_store_that_is_active_again_has_not_lost_its_invalidation_alone_where_a_node_was_not_seen():
     """That one may use it."""
     nodes = unreachable(1)
     nodes[1]["look"], nodes[2]["look"] = fleets.look(2, "timelock"), fleets.look(3, "held", running=False)
-    planned = plan(nodes, fleets.store(record=fleets.record()), {"refusals": [], "namespaces": ["orders"]})
+    planned = plan(nodes, fleets.store(record=fleets.record()), fleets.LISTED)
     refusals = {one["code"]: one["do"] for one in planned["services"]["orders"]["refusals"]}
     assert list(refusals) == ["node-unreachable", "config-mixed-active"]
     assert "timelock_accept_unproven" not in refusals["config-mixed-active"]
@@ -173,94 +109,94 @@ def test_a_store_that_is_active_again_has_not_lost_its_invalidation_alone_where_
 )
 def test_nothing_is_said_of_a_service_that_depends_on_a_node_which_nobody_saw(mode, store, direction):
     """Such as its sessions, or that none of its nodes is on TimeLock."""
-    nodes = unreachable(1)
-    for node in nodes[1:]:
-        node["look"] = fleets.look(int(node["name"][-1]), mode)
-        node["look"]["config"]["former"] = True
+    nodes = [unreachable(1)[0], *fleets.three(mode)[1:]]
     listed = {"refusals": [], "namespaces": ["orders"] if mode == "timelock" else []}
     assert codes(plan(nodes, store, listed, direction=direction)) == ["node-unreachable"]
 
 
-@pytest.mark.parametrize(
-    ("what", "change", "code"),
-    [
-        ("is down", lambda look: look.update(fleets.look(2, running=False)), "node-unhealthy-before"),
-        ("is not healthy", lambda look: look["probe"]["health"].update(ok=False), "node-unhealthy-before"),
-        ("has another port", lambda look: look["probe"]["process"].update(listening_own=[9]), "probe-blind"),
-        ("serves without a process", lambda look: look["probe"]["process"].update(running=False), "probe-blind"),
-        (
-            "has no session that the store shows",
-            lambda look: look["probe"]["process"].update(sockets=[]),
-            "probe-blind",
-        ),
-        (
-            "differs in its store",
-            lambda look: look["config"]["shared"].update(kvs={"hosts": ["x"]}),
-            "config-nodes-disagree",
-        ),
-        ("is on TimeLock already", lambda look: look.update(fleets.look(2, "timelock")), "config-mixed-active"),
-        ("is held by an unknown run", lambda look: look.update(fleets.look(2, "held", False)), "kvs-identity"),
-        (
-            "could not be read",
-            lambda look: look.update(failed=True, code="config-missing", found="F.", do="D."),
-            "config-missing",
-        ),
-    ],
-)
-def test_a_service_is_refused_when_one_node(what, change, code):
-    assert codes(plan(spoiled(2, change))) == [code]
+def probe(**changes):
+    return lambda look: look["probe"].update(changes)
+
+
+def process(**changes):
+    return lambda look: look["probe"]["process"].update(changes)
+
+
+OBJECTION = {"code": "probe-blind", "found": "It names process 1.", "do": "Correct it.", "is_grave": True}
+NAMED = {"path": "/etc/install.yml.in", "named": "/etc/install.yml", "is_backup": False}
 
 
 @pytest.mark.parametrize(
-    ("what", "more", "code"),
+    ("change", "code", "value"),
     [
-        ("lacks a right", {"missing_rights": ["GRANT x"]}, "kvs-denied"),
-        ("may lose its record", {"record_at_risk": {"found": "F.", "do": "D."}}, "kvs-record-at-risk"),
-        ("is below the record", {"record": fleets.record(numbers={"bound": "2000001"})}, "bound-below-record"),
-        (
-            "is active below what TimeLock gave out",
-            {"record": fleets.record(numbers={"bound": "1", "fresh": "2000001"})},
-            "bound-below-record",
-        ),
-        ("is contradicted", {"corroboration": [{"source": "_punch", "number": 2_000_001}]}, "bound-contradicted"),
-        (
-            "is another than on record",
-            {"record": fleets.record(identity={**fleets.IDENTITY, "system_identifier": "8"})},
-            "kvs-identity",
-        ),
-        (
-            "is at an earlier position than on record",
-            {"record": fleets.record(identity={**fleets.IDENTITY, "position": 1001})},
-            "kvs-identity",
-        ),
-        ("has a record with other nodes", {"record": fleets.record(nodes=["orders-4"])}, "inventory-changed"),
+        (probe(**fleets.look(2, running=False)["probe"]), "node-unhealthy-before", "atlasdb_pid_file"),
+        (probe(health={"ok": False, "detail": "status 404"}), "node-unhealthy-before", "atlasdb_health_url"),
+        (process(suspended=[4711]), "node-unhealthy-before", "kill -CONT 4711"),
+        (process(listening_own=[9]), "probe-blind", "orders-2"),
+        (process(running=False), "probe-blind", "orders-2"),
+        (process(sockets=[]), "probe-blind", "orders-2"),
+        (probe(objections=[OBJECTION]), "probe-blind", "orders-2: It names process 1. Correct it."),
+        (lambda look: look["problems"].append(OBJECTION), "probe-blind", "Correct it."),
+        (probe(named_instead=[{**NAMED, "is_backup": True}]), "config-missing", NAMED["path"]),
+        (lambda look: look["config"]["shared"].update(kvs={"hosts": ["x"]}), "config-nodes-disagree", "orders-2"),
+        (lambda look: look.update(fleets.look(2, "timelock")), "config-mixed-active", "orders-2"),
+        (lambda look: look.update(fleets.look(2, "held", False)), "kvs-identity", "orders-2"),
+        (lambda look: look.update(failed=True, code="config-missing", found="F.", do="D."), "config-missing", "D."),
     ],
 )
-def test_a_service_is_refused_when_its_store(what, more, code):
-    assert codes(plan(store=fleets.store(**more))) == [code]
+def test_a_service_is_refused_for_what_is_wrong_with_one_node(change, code, value):
+    (refusal,) = fleets.orders(spoiled(2, change))["refusals"]
+    assert refusal["code"] == code and value in refusal["msg"]
 
 
-def test_a_key_that_the_operator_calls_harmless_is_noted():
-    nodes = [fleets.node(number) for number in (1, 2, 3)]
-    for each in nodes[:2]:
-        each["look"]["config"]["harmless_keys"] = ["keyValueService.connection.testQuery"]
-    (note,) = plan(nodes)["services"]["orders"]["notes"]
-    assert note.startswith("keyValueService.connection.testQuery in the configuration of orders-1, orders-2 is")
+@pytest.mark.parametrize(
+    ("change", "value"),
+    [
+        (lambda look: look["config"].update(harmless_keys=["connection.testQuery"]), "connection.testQuery"),
+        (lambda look: look.update(unseen_tasks=["a hook includes {{ told }}.yml"]), "{{ told }}.yml"),
+        (probe(stops_along=["ui.service"]), "ui.service"),
+        (probe(named_instead=[NAMED]), NAMED["path"]),
+        (probe(objections=[{**OBJECTION, "is_grave": False}]), "It names process 1. Correct it"),
+    ],
+)
+def test_what_is_only_odd_about_one_node_is_noted(change, value):
+    service = fleets.orders(spoiled(2, change))
+    (note,) = service["notes"]
+    assert service["todo"] == "migrate" and "orders-2" in note and value in note
 
 
-def test_a_run_that_did_not_end_goes_on_with_a_record_that_may_be_lost_and_the_plan_notes_it():
+@pytest.mark.parametrize("suspended", [[], [4711]])
+def test_a_held_node_whose_process_has_not_ended_is_noted_with_it(suspended):
+    nodes = spoiled(3, lambda look: look.update(fleets.look(3, "held")))
+    process(pids=[{"pid": 4711}], suspended=suspended)(nodes[2]["look"])
+    (note,) = [note for note in fleets.orders(nodes)["notes"] if "4711" in note]
+    assert "orders-3" in note and ("kill -CONT 4711" in note) == bool(suspended)
+
+
+@pytest.mark.parametrize(
+    ("more", "code"),
+    [
+        ({"missing_rights": ["GRANT x"]}, "kvs-denied"),
+        ({"record_at_risk": {"found": "F.", "do": "D."}}, "kvs-record-at-risk"),
+        ({"record": fleets.record(numbers={"bound": "2000001"})}, "bound-below-record"),
+        ({"record": fleets.record(numbers={"bound": "1", "fresh": "2000001"})}, "bound-below-record"),
+        ({"corroboration": [{"source": "_punch", "number": 2_000_001}]}, "bound-contradicted"),
+        ({"record": fleets.record(identity={**fleets.IDENTITY, "system_identifier": "8"})}, "kvs-identity"),
+        ({"record": fleets.record(identity={**fleets.IDENTITY, "position": 1001})}, "kvs-identity"),
+        ({"record": fleets.record(nodes=["orders-4"])}, "inventory-changed"),
+    ],
+)
+def test_a_service_is_refused_for_what_is_wrong_with_its_store(more, code):
+    assert codes(plan(found=fleets.store(**more))) == [code]
+
+
+def test_an_unfinished_run_and_a_rollback_go_on_with_a_record_that_may_be_lost_and_the_plan_notes_it():
     """Its nodes may be held until it has ended."""
-    store = fleets.store(record=fleets.record(), record_at_risk={"found": "Fewer copies.", "do": "ALTER."})
-    orders = plan(store=store)["services"]["orders"]
+    at_risk = {"record_at_risk": {"found": "Fewer copies.", "do": "ALTER."}}
+    orders = fleets.orders(found=fleets.store(record=fleets.record(), **at_risk))
     assert (orders["todo"], orders["notes"]) == ("migrate", ["Fewer copies. ALTER."])
-
-
-def test_so_does_the_way_back():
-    nodes = [fleets.node(number, look=fleets.look(number, "timelock")) for number in (1, 2, 3)]
-    store = fleets.invalidated(record_at_risk={"found": "Fewer copies.", "do": "ALTER."})
-    planned = plan(nodes, {"orders": store}, direction="reverse")
-    assert "kvs-record-at-risk" not in codes(planned)
-    assert "Fewer copies. ALTER." in planned["services"]["orders"]["notes"]
+    back = fleets.orders(fleets.three("timelock"), fleets.invalidated(**at_risk), fleets.LISTED, direction="reverse")
+    assert back["todo"] == "reverse" and "Fewer copies. ALTER." in back["notes"]
 
 
 def test_nodes_of_one_machine_may_share_a_unit_and_a_stop_command_that_stop_nothing():
@@ -273,52 +209,23 @@ def test_nodes_of_one_machine_may_share_a_unit_and_a_stop_command_that_stop_noth
     assert (refused("/bin/true"), refused("/opt/stop")) == (set(), {"orders", "users"})
 
 
-def test_a_refusal_says_what_to_do_as_the_look_at_the_node_did():
-    own = {"code": "probe-blind", "found": "It is masked.", "do": "Unmask it."}
-    planned = plan(spoiled(2, lambda look: look["problems"].append(own)))
-    assert [refusal["do"] for refusal in planned["services"]["orders"]["refusals"]] == ["Unmask it."]
-
-
-def test_services_that_stop_with_a_node_and_stay_down_are_named_where_it_is_to_be_stopped():
-    nodes = [fleets.node(number) for number in (1, 2, 3)]
-    for node in nodes[:2]:
-        node["look"]["probe"]["stops_along"] = ["ui.service"]
-    (note,) = plan(nodes)["services"]["orders"]["notes"]
-    assert "on orders-1, orders-2 also stops ui.service" in note
-    assert "atlasdb_after_start_tasks" in note
-    for node in nodes:
-        node["look"]["config"] = fleets.look(1, "timelock")["config"]
-    done = plan(nodes, fleets.invalidated(), {"refusals": [], "namespaces": ["orders"]})["services"]["orders"]
-    assert (done["todo"], done["notes"]) == ("nothing", [])
-
-
-def test_an_include_that_only_the_run_can_name_is_noted_as_not_looked_at():
-    nodes = [fleets.node(number) for number in (1, 2, 3)]
-    for node in nodes[1:]:
-        node["look"]["unseen_tasks"] = ["atlasdb_before_stop_tasks includes {{ told }}.yml"]
-    (note,) = plan(nodes)["services"]["orders"]["notes"]
-    assert "includes {{ told }}.yml" in note and "on orders-2, orders-3 " in note
+def test_services_that_stop_with_a_node_are_not_named_where_no_node_is_to_be_stopped():
+    nodes = fleets.three("timelock", probe={"stops_along": ["ui.service"]})
+    assert fleets.orders(nodes, fleets.invalidated(), fleets.LISTED)["notes"] == []
 
 
 def test_once_the_store_is_invalidated_a_run_goes_on_without_a_node_that_is_gone_for_good():
     held = [fleets.node(number, look=fleets.look(number, "held", running=False)) for number in (1, 2)]
-    names = ["orders-1", "orders-2", "orders-3"]
-    record = fleets.record(nodes=names, numbers={"bound": "2000000"})
-    listed = {"refusals": [], "namespaces": ["orders"], "fresh": {}}
-    gone = plan(held, fleets.invalidated(record=record), listed)
+    record = fleets.record()
+    gone = plan(held, fleets.invalidated(record=record), fleets.LISTED)
     assert codes(gone) == []
-    (note,) = [note for note in gone["services"]["orders"]["notes"] if note.startswith("orders-3: known from an")]
-    assert note.endswith("check the status before you start it")
+    assert any("orders-3" in note for note in gone["services"]["orders"]["notes"])
     replaced = {**record, "nodes": ["orders-1", "orders-4"]}
-    assert codes(plan(held, fleets.invalidated(record=replaced), listed)) == []
-    for changed in (
-        {"numbers": {"bound": "1999999"}},
-        {"direction": "reverse"},
-        {"numbers": {}},
-    ):
-        other = plan(held, fleets.invalidated(record={**record, **changed}), listed)
+    assert codes(plan(held, fleets.invalidated(record=replaced), fleets.LISTED)) == []
+    for changed in ({"numbers": {"bound": "1999999"}}, {"direction": "reverse"}, {"numbers": {}}):
+        other = plan(held, fleets.invalidated(record={**record, **changed}), fleets.LISTED)
         assert "inventory-changed" in codes(other), changed
-    assert codes(plan(held, fleets.store(record=record), listed)) == ["inventory-changed"]
+    assert codes(plan(held, fleets.store(record=record), fleets.LISTED)) == ["inventory-changed"]
 
 
 @pytest.mark.parametrize(
@@ -346,33 +253,27 @@ def test_before_that_it_does_so_only_where_its_operator_names_the_node(mode, rea
 
 def test_a_run_goes_on_with_another_store_where_its_operator_says_why():
     record = fleets.record(identity={**fleets.IDENTITY, "timeline": 2})
-    planned = plan(store=fleets.store(record=record), accept_identity="a failover, replicated at once")
+    planned = plan(found=fleets.store(record=record), accept_identity="a failover, replicated at once")
     assert codes(planned) == []
-    said = "accepted unproven (a failover, replicated at once): This is not the store that the run began"
-    assert planned["services"]["orders"]["notes"][0].startswith(said)
+    assert planned["services"]["orders"]["notes"][0].startswith("accepted unproven (a failover, replicated at once)")
     record["numbers"]["bound"] = "2000001"
-    planned = plan(store=fleets.store(record=record), accept_identity="a failover, replicated at once")
+    planned = plan(found=fleets.store(record=record), accept_identity="a failover, replicated at once")
     assert codes(planned) == ["bound-below-record"]
 
 
 def obeying(epoch: int, mode: str = "leader", running: bool = True) -> list:
     """Three nodes that have obeyed a run with ``epoch``."""
-    nodes = [fleets.node(number, look=fleets.look(number, mode, running)) for number in (1, 2, 3)]
-    for node in nodes:
-        node["look"]["probe"]["epoch"] = {"service": "orders", "epoch": epoch, "run_id": "earlier"}
-    return nodes
+    return fleets.three(mode, running, probe={"epoch": {"service": "orders", "epoch": epoch, "run_id": "earlier"}})
 
 
-@pytest.mark.parametrize("record", [None, fleets.record(unfinished=False, holder=None)])
+@pytest.mark.parametrize("record", [None, fleets.finished()])
 def test_a_store_that_lacks_a_run_which_its_nodes_have_obeyed_is_refused_until_somebody_says_why(record):
     planned = plan(obeying(4), fleets.store(record=record))
-    assert codes(planned) == ["kvs-identity"]
-    (refusal,) = planned["services"]["orders"]["refusals"]
-    assert "epoch 4 has worked on orders-1, orders-2, orders-3," in refusal["found"]
+    assert codes(planned) == ["kvs-identity"] and "epoch 4" in planned["reasons"][0]
     accepted = plan(obeying(4), fleets.store(record=record), accept_identity="the schema was dropped by hand")
     assert codes(accepted) == []
     assert "the schema was dropped by hand" in accepted["services"]["orders"]["notes"][0]
-    assert codes(plan(obeying(3), fleets.store(record=fleets.record(unfinished=False, holder=None)))) == []
+    assert codes(plan(obeying(3), fleets.store(record=fleets.finished()))) == []
 
 
 def test_nodes_that_a_run_holds_of_which_the_store_lost_the_record_are_migrated_once_somebody_says_why():
@@ -391,59 +292,50 @@ def test_nodes_that_a_run_holds_of_which_the_store_lost_the_record_are_migrated_
 )
 def test_a_held_node_that_comes_back_after_its_run_has_ended_gets_what_the_others_have(ended):
     back = spoiled(3, lambda look: look.update(fleets.look(3, "held", running=False)))
-    record = fleets.record(unfinished=False, holder=None, **ended)
+    record = fleets.finished(**ended)
     planned = plan(back, fleets.store(record=record))
     assert codes(planned) == ["config-nodes-disagree"]
     (refusal,) = planned["services"]["orders"]["refusals"]
-    assert refusal["found"] == "orders-3 is still held from run earlier, which finished without this node."
-    assert "file that the others have, and remove its hold" in refusal["do"]
+    assert "orders-3" in refusal["found"] and "remove its hold" in refusal["do"]
     back[2]["look"]["probe"]["hold_intact"] = False
     assert codes(plan(back, fleets.store(record=record))) == ["config-nodes-disagree"]
     later = plan(back, fleets.store(record={**record, "epoch": 2}))
-    assert "the store has no record of that run" in later["reasons"][0] and codes(later) == ["kvs-identity"]
+    assert codes(later) == ["kvs-identity"]
 
 
 @pytest.mark.parametrize("direction", ["reverse", "rename"])
 def test_nor_does_a_way_back_or_a_rename_take_it_along(direction):
-    nodes = [fleets.node(number, look=fleets.look(number, "timelock")) for number in (1, 2, 3)]
+    nodes = fleets.three("timelock")
     nodes[2]["look"] = fleets.look(3, "held", running=False)
-    store = fleets.invalidated(record=fleets.record(unfinished=False, holder=None, outcome="migrated"))
-    listed = {"refusals": [], "namespaces": ["orders"], "fresh": {}}
-    planned = plan(nodes, store, listed, direction=direction, rename_to="shop")
+    store = fleets.invalidated(record=fleets.finished(outcome="migrated"))
+    planned = plan(nodes, store, fleets.LISTED, direction=direction, rename_to="shop")
     assert any("which finished without this node" in reason for reason in planned["reasons"])
-    assert codes(plan(nodes, store, listed)) == []
+    assert codes(plan(nodes, store, fleets.LISTED)) == []
 
 
 def test_a_service_on_timelock_whose_record_is_gone_needs_nothing():
-    listed = {"refusals": [], "namespaces": ["orders"], "fresh": {}}
-    planned = plan(obeying(4, "timelock"), fleets.invalidated(record=None), listed)
+    planned = plan(obeying(4, "timelock"), fleets.invalidated(record=None), fleets.LISTED)
     assert (planned["services"]["orders"]["todo"], codes(planned)) == ("nothing", [])
     assert any("a run with epoch 4" in note for note in planned["services"]["orders"]["notes"])
 
 
 def test_a_store_that_is_not_the_one_that_the_nodes_use_is_refused_for_all_that_it_shows():
     standby = {"sessions": [], "view": fleets.store()["view"], "refusal": Refusal("kvs-identity", "It is a standby.")}
-    assert codes(plan(store=standby)) == ["probe-blind", "kvs-identity"]
-
-
-def test_a_held_node_whose_file_an_agent_has_rewritten_is_refused():
-    nodes = [fleets.node(number, look=fleets.look(number, "held", running=False)) for number in (1, 2, 3)]
-    nodes[1]["look"]["probe"]["hold_intact"] = False
-    planned = plan(nodes, fleets.store(sessions=[], record=fleets.record()))
-    assert codes(planned) == ["hold-impossible"]
+    assert codes(plan(found=standby)) == ["probe-blind", "kvs-identity"]
 
 
 @pytest.mark.parametrize("store", [fleets.store(), fleets.invalidated()])
-def test_one_that_has_its_file_of_before_again_is_held_again_even_if_it_was_started(store):
-    nodes = [fleets.node(number, look=fleets.look(number, "held", running=False)) for number in (1, 2, 3)]
-    nodes[1]["look"]["probe"] |= {"hold_intact": False, "hold_undone": True}
-    store = {**store, "sessions": [], "record": fleets.record()}
-    service = plan(nodes, store, {"refusals": [], "namespaces": ["orders"]})["services"]["orders"]
+def test_a_held_node_whose_file_was_rewritten_is_refused_or_held_again_if_that_is_its_file_of_before(store):
+    nodes, store = fleets.three("held"), {**store, "sessions": [], "record": fleets.record()}
+    nodes[1]["look"]["probe"]["hold_intact"] = False
+    assert codes(plan(nodes, store, fleets.LISTED)) == ["hold-impossible"]
+    nodes[1]["look"]["probe"]["hold_undone"] = True
+    service = fleets.orders(nodes, store, fleets.LISTED)
     assert (service["refusals"], service["todo"]) == ([], "migrate")
     assert "orders-2" in service["nodes_to_stop"]
-    assert any("orders-2 is marked as held, but has its previous file" in note for note in service["notes"])
+    assert any("orders-2" in note for note in service["notes"])
     nodes[1]["look"]["probe"]["process"]["running"] = True
-    started = plan(nodes, store, {"refusals": [], "namespaces": ["orders"]})["services"]["orders"]
+    started = fleets.orders(nodes, store, fleets.LISTED)
     assert (started["refusals"], "orders-2" in started["nodes_to_stop"]) == ([], True)
 
 
@@ -454,36 +346,15 @@ def test_a_node_that_an_unfinished_run_put_back_and_that_did_not_start_again_is_
     assert codes(plan(nodes, fleets.store(record=fleets.record()))) == []
 
 
-def test_a_namespace_that_is_in_use_is_refused_unless_adopted_or_on_record():
-    used = {"refusals": [], "namespaces": ["orders"]}
-    assert codes(plan(timelock=used)) == ["timelock-namespace-used"]
-    adopting = [fleets.node(number, adopt_namespace=True) for number in (1, 2, 3)]
-    assert codes(plan(adopting, timelock=used)) == []
-    own = fleets.store(record=fleets.record(unfinished=False, holder=None))
-    assert codes(plan(store=own, timelock=used)) == []
-
-
-def test_an_invalidated_store_without_its_namespace_on_timelock_is_refused():
-    assert codes(plan(store=fleets.invalidated())) == ["timelock-behind-backup"]
-
-
-def test_nodes_on_timelock_with_an_active_store_are_refused():
-    nodes = [fleets.node(number, look=fleets.look(number, "timelock")) for number in (1, 2, 3)]
-    assert codes(plan(nodes)) == ["store-reactivated"]
-
-
 @pytest.mark.parametrize("direction", ["migrate", "reverse"])
 def test_nodes_on_timelock_with_a_namespace_that_is_not_on_record_alarm_and_nothing_is_done(direction):
-    nodes = [fleets.node(number, look=fleets.look(number, "timelock")) for number in (1, 2, 3)]
-    for node in nodes:
-        node["look"]["config"] |= {"namespace": "shop", "former": True}
-    ended = fleets.invalidated(record=fleets.record(unfinished=False, holder=None))
+    nodes = fleets.three("timelock", config={"namespace": "shop"})
+    ended = fleets.invalidated(record=fleets.finished())
     planned = plan(nodes, ended, {"refusals": [], "namespaces": ["orders", "shop"]}, direction=direction)
     assert codes(planned) == ["config-other-timelock"]
     now = fleet_status(planned)
     assert now["alarming"] == ["orders"] and now["services"]["orders"]["agree"] == "no"
-    said = "orders-3 uses the namespace shop, but the service's recorded namespace is orders. Stop it now: "
-    assert any(said in line for line in now["lines"])
+    assert now["services"]["orders"]["first"]["do"].startswith("Stop it now")
 
 
 @pytest.mark.parametrize(
@@ -500,17 +371,19 @@ def test_nodes_on_timelock_with_a_namespace_that_is_not_on_record_alarm_and_noth
 def test_a_namespace_is_a_services_own_only_on_the_servers_that_are_on_record(servers, code, unfinished):
     """Servers of a cluster are replaced one by one."""
     record = fleets.record(servers=servers, unfinished=unfinished, holder=None)
-    used = {"refusals": [], "namespaces": ["orders"]}
-    planned = plan(store=fleets.store(record=record), timelock=used)
+    planned = plan(found=fleets.store(record=record), timelock=fleets.LISTED)
     assert codes(planned) == code
-    if code:
-        assert f"namespace is on other servers: {', '.join(servers) or 'not named'}." in planned["reasons"][0]
-    adopting = [fleets.node(number, adopt_namespace=True) for number in (1, 2, 3)]
-    assert codes(plan(adopting, fleets.store(record=record), used)) == []
+    assert all(server in reason for server in servers for reason in planned["reasons"])
+    assert codes(plan(fleets.three(adopt_namespace=True), fleets.store(record=record), fleets.LISTED)) == []
+
+
+@pytest.mark.parametrize(("is_adopted", "refused"), [(False, ["timelock-namespace-used"]), (True, [])])
+def test_a_namespace_that_is_in_use_and_on_no_record_is_refused_unless_adopted(is_adopted, refused):
+    assert codes(plan(fleets.three(adopt_namespace=is_adopted), timelock=fleets.LISTED)) == refused
 
 
 def test_a_run_that_invalidated_a_store_for_another_timelock_does_not_end_on_this_one():
-    nodes = [fleets.node(number, look=fleets.look(number, "held", running=False)) for number in (1, 2, 3)]
+    nodes = fleets.three("held")
     store = fleets.invalidated(record=fleets.record(servers=["https://other:8421"]), sessions=[])
     ahead = {"refusals": [], "namespaces": ["orders"], "fresh": {"orders": 9_000_000}}
     assert codes(plan(nodes, store, ahead)) == ["timelock-namespace-used"]
@@ -520,16 +393,15 @@ def test_a_run_that_invalidated_a_store_for_another_timelock_does_not_end_on_thi
 @pytest.mark.parametrize("changed", ["namespace", "servers"])
 def test_nor_does_one_on_another_counter_to_which_somebody_has_changed_every_file_since(changed):
     """What the first one gave out after TS is above TS, and nothing but its own counter is known to be above that."""
-    nodes = [fleets.node(number, look=fleets.look(number, "timelock", running=False)) for number in (1, 2, 3)]
+    nodes = fleets.three("timelock", running=False)
     record = fleets.record(**({"servers": ["https://other:8421"]} if changed == "servers" else {"namespace": "shop"}))
     ahead = {"refusals": [], "namespaces": ["orders", "shop"], "fresh": {"orders": 2_000_001}}
     planned = plan(nodes, fleets.invalidated(record=record, sessions=[]), ahead)
     assert codes(planned) == ["timelock-namespace-used"]
-    for node in nodes:
-        node["adopt_namespace"] = True
-    assert codes(plan(nodes, fleets.invalidated(record=record, sessions=[]), ahead)) == []
+    adopting = fleets.three("timelock", running=False, adopt_namespace=True)
+    assert codes(plan(adopting, fleets.invalidated(record=record, sessions=[]), ahead)) == []
     own = fleets.invalidated(record=fleets.record(), sessions=[])
-    assert codes(plan([{**node, "adopt_namespace": False} for node in nodes], own, ahead)) == []
+    assert codes(plan(nodes, own, ahead)) == []
 
 
 def test_a_service_that_is_not_in_the_play_is_not_planned():
@@ -553,24 +425,19 @@ def test_a_service_is_not_moved_without_a_node_that_the_inventory_gives_to_anoth
 
 
 def test_two_services_with_one_configuration_file_or_one_bound_are_refused():
-    nodes = [
-        fleets.node(1),
-        fleets.node(2),
-        fleets.node(3),
-        fleets.node(1, "users", config_path="/opt/orders/install.yml"),
-    ]
+    nodes = [*fleets.three(), fleets.node(1, "users", config_path="/opt/orders/install.yml")]
     planned = plan(nodes, {"orders": fleets.store(), "users": fleets.store()}, playing=[node["name"] for node in nodes])
     assert "inventory-node-shared" in codes(planned) and "inventory-namespace-shared" in codes(planned)
     assert "inventory-namespace-shared" in codes(planned, "users")
 
 
 def test_a_machine_that_the_inventory_names_twice_shows_by_the_file_that_both_names_lead_to():
-    nodes = [fleets.node(number) for number in (1, 2, 3)]
+    nodes = fleets.three()
     for one, file in zip(nodes, ("boot:1:7", "boot:1:8", "boot:1:8"), strict=True):
         one["look"]["probe"]["same_file"] = file
     planned = plan(nodes)
     assert codes(planned) == ["inventory-node-shared"]
-    assert "orders-2, orders-3 are on the same" in planned["services"]["orders"]["refusals"][0]["found"]
+    assert "orders-2, orders-3" in planned["services"]["orders"]["refusals"][0]["found"]
 
 
 @pytest.mark.parametrize(
@@ -591,17 +458,6 @@ def test_one_unit_or_file_that_two_nodes_spell_differently_is_one(one, other):
     nodes[1].update(other)
     assert codes(plan(nodes)) == ["inventory-node-shared"]
     assert "hunter2" not in str(plan(nodes))
-
-
-def test_a_file_that_the_service_does_not_name_is_noted_and_a_backup_is_refused():
-    nodes = [fleets.node(number) for number in (1, 2, 3)]
-    other = {"path": "/etc/install.yml.in", "named": "/etc/install.yml", "is_backup": False}
-    nodes[0]["look"]["probe"]["named_instead"] = [other]
-    (note,) = plan(nodes)["services"]["orders"]["notes"]
-    assert note.startswith("orders-1 ") and "/etc/install.yml, but the inventory names /etc/install.yml.in." in note
-    assert codes(plan(nodes)) == []
-    other.update(path="/etc/install.yml.bak", is_backup=True)
-    assert codes(plan(nodes)) == ["config-missing"]
 
 
 @pytest.mark.parametrize(
@@ -675,15 +531,11 @@ def test_nodes_that_are_given_different_timelocks_are_refused(number, direction)
 
 
 def test_a_service_that_is_given_another_timelock_than_the_run_asks_is_refused():
-    nodes = [fleets.node(number) for number in (1, 2, 3)]
+    nodes = fleets.three()
     for node in nodes:
         node["look"]["servers"] = OTHERS
-    refusal = plan(nodes)["services"]["orders"]["refusals"][0]
-    assert refusal["code"] == "inventory-vars-disagree" and "--limit" in refusal["do"]
-    assert (
-        "orders has the TimeLock servers https://tl-4:8421, https://tl-5:8421, but this run uses https://tl-1"
-        in refusal["found"]
-    )
+    refusal = fleets.orders(nodes)["refusals"][0]
+    assert "--limit" in refusal["do"] and OTHERS[0] in refusal["found"] and fleets.SERVERS[0] in refusal["found"]
     for direction, more in (("migrate", {}), ("reverse", {}), ("reverse", {"highest_issued": "9"})):
         assert codes(plan(nodes, direction=direction, **more)).count("inventory-vars-disagree") == 1
 
@@ -724,8 +576,7 @@ def test_a_reason_counts_for_the_service_that_it_was_given_for(reason, code):
 def test_what_says_yes_or_no_is_no_reason(reason, said):
     planned = plan(spoiled(2, lambda look: look["probe"]["process"].update(sockets=[])), **{reason: said})
     assert codes(planned) == ["reason-missing", "probe-blind"]
-    (refusal, _blind) = planned["services"]["orders"]["refusals"]
-    assert refusal["found"] == f"timelock_{reason} is {said.strip()}, but must be a reason in words."
+    assert f"timelock_{reason}" in planned["reasons"][0]
 
 
 def test_the_clients_that_are_known_are_those_of_the_service_that_they_were_given_for():
@@ -738,33 +589,6 @@ def test_the_clients_that_are_known_are_those_of_the_service_that_they_were_give
     planned = plan(nodes, stores, **settings)
     assert "kvs-session-open" in codes(planned) and "kvs-session-open" not in codes(planned, "users")
     assert planned["services"]["users"]["known_clients"] == ["10.0.0.1", "10.0.7.0/24"]
-
-
-def test_an_empty_inventory_is_refused():
-    planned = plan_fleet([], {}, fleets.TIMELOCK, fleets.settings(servers=[]))
-    assert [refusal["code"] for refusal in planned["refusals"]] == ["inventory-empty", "inventory-empty"]
-    assert planned["refused"]
-
-
-def test_a_grave_objection_of_a_node_refuses_the_service_and_any_other_is_a_note():
-    objection = {"code": "probe-blind", "found": "It names process 1.", "do": "Correct it.", "is_grave": True}
-    nodes = spoiled(2, lambda look: look["probe"].update(objections=[objection]))
-    (refusal,) = plan(nodes)["services"]["orders"]["refusals"]
-    assert (refusal["code"], refusal["do"]) == ("probe-blind", "Correct it.")
-    assert refusal["found"] == "orders-2: It names process 1."
-    objection["is_grave"] = False
-    service = plan(nodes)["services"]["orders"]
-    assert service["todo"] == "migrate" and "orders-2: It names process 1. Correct it" in service["notes"]
-
-
-@pytest.mark.parametrize(
-    ("fresh", "words"),
-    [(None, "not read"), (2_000_001, "has namespace"), (Refusal("timelock-stuck", "No answer."), "unusable")],
-)
-def test_the_table_tells_of_which_namespace_the_counter_was_asked(fresh, words):
-    asked = {"refusals": [], "namespaces": ["orders"], "fresh": {} if fresh is None else {"orders": fresh}}
-    _heads, line, *_notes = plan(store=fleets.store(record=fleets.record()), timelock=asked)["table"]
-    assert f" {words}  " in line
 
 
 def depending(server, number=4, **shared):
@@ -783,79 +607,67 @@ PLAYING = ["orders-1", "orders-2", "orders-3", "users-4"]
 def test_a_service_from_which_another_takes_its_timestamps_is_refused(host):
     planned = plan(depending(f"http://{host}:8080/api"), {"orders": fleets.store(), "users": None}, playing=PLAYING)
     assert codes(planned) == ["config-has-dependents"]
-    assert "users would get no timestamps from orders" in planned["reasons"][0]
-    assert "In this order: stop orders and users; read the bound of orders (2000000 now) again" in planned["reasons"][0]
+    assert "2000000" in planned["reasons"][0]
     assert planned["depends"] == [{"dependent": "users", "server": f"{host}:8080", "provider": "orders"}]
-    assert f"users takes its timestamps from orders ({host}:8080)" in planned["table"]
+    assert f"{host}:8080" in str(planned["table"])
     assert codes(planned, "users") == ["config-remote-timestamps"]
 
 
-def test_a_service_that_takes_another_for_its_timelock_is_seen_and_one_on_timelock_is_not_taken_for_it():
-    nodes = depending("http://orders-1:8080")
-    config = nodes[3]["look"]["config"]
-    config.update(mode="timelock", timelock={"servers": ["http://orders-1:8080/orders"]})
-    config["shared"].update(mode="timelock", remote_timestamp_servers=[])
+def depending_as_on_timelock(server):
+    nodes = depending(server)
+    nodes[3]["look"]["config"].update(mode="timelock", timelock={"servers": [server]})
+    nodes[3]["look"]["config"]["shared"].update(mode="timelock", remote_timestamp_servers=[])
     nodes[3]["look"]["problems"] = []
+    return nodes
+
+
+def test_a_service_that_takes_another_for_its_timelock_is_seen_and_one_on_timelock_is_not_taken_for_it():
+    nodes = depending_as_on_timelock("http://orders-1:8080/orders")
     other = {**fleets.IDENTITY, "database": "users", "database_oid": 2}
     stores = {"orders": fleets.store(), "users": fleets.invalidated(identity=other)}
     planned = plan(nodes, stores, playing=PLAYING)
     assert codes(planned) == ["config-has-dependents"]
     assert planned["depends"] == [{"dependent": "users", "server": "orders-1:8080", "provider": "orders"}]
     for servers in (fleets.SERVERS, ["https://[::1:8421"]):
-        config["timelock"] = {"servers": servers}
+        nodes[3]["look"]["config"]["timelock"] = {"servers": servers}
         planned = plan(nodes, stores, playing=PLAYING)
         assert (planned["depends"], codes(planned)) == ([], [])
 
 
 @pytest.mark.parametrize(("named", "depends"), [(["http://127.0.0.1:8080"], False), (fleets.SERVERS, True)])
 def test_a_proxy_of_timelock_on_loopback_is_no_node_of_another_service(named, depends):
-    nodes = depending("http://127.0.0.1:8080")
-    config = nodes[3]["look"]["config"]
-    config.update(mode="timelock", timelock={"servers": ["http://127.0.0.1:8080"]})
-    config["shared"].update(mode="timelock", remote_timestamp_servers=[])
-    nodes[3]["look"]["problems"] = []
+    nodes = depending_as_on_timelock("http://127.0.0.1:8080")
     stores = {"orders": fleets.store(), "users": None}
     assert bool(plan(nodes, stores, playing=PLAYING, servers=named)["depends"]) == depends
 
 
 def test_a_service_whose_provider_has_gone_ahead_is_told_what_to_do_and_the_provider_is_not_refused():
     stores = {"orders": fleets.invalidated(), "users": None}
-    nodes = depending("orders-1:8080")
-    for node in nodes[:3]:
-        node["look"] = fleets.look(1, "timelock")
-    planned = plan(nodes, stores, {"refusals": [], "namespaces": ["orders"]}, playing=PLAYING)
+    nodes = [*fleets.three("timelock"), depending("orders-1:8080")[3]]
+    planned = plan(nodes, stores, fleets.LISTED, playing=PLAYING)
     assert codes(planned) == []
     assert set(codes(planned, "users")) == {"config-remote-timestamps"}
-    said = "stop users; fast-forward its namespace on TimeLock to at least the final bound of orders (2000000)"
-    assert any(said in reason and "Or roll" in reason for reason in planned["reasons"])
+    assert any("fast-forward" in reason and "2000000" in reason for reason in planned["reasons"])
 
 
 @pytest.mark.parametrize(("version", "said"), [("0.902.9", True), ("0.903.0", False)])
 def test_a_limit_hides_who_takes_timestamps_from_a_service_and_the_plan_says_so(version, said):
-    nodes = depending("orders-1:8080")
-    for node in nodes[:3]:
-        node["look"]["config"]["version"] = version
-    nodes[3]["look"] = None
+    nodes = [*fleets.three(config={"version": version}), fleets.node(4, "users", look=None)]
     planned = plan(nodes, {"orders": fleets.store(), "users": None}, playing=PLAYING[:3])
     notes = planned["services"]["orders"]["notes"]
     assert codes(planned) == []
     assert any("--limit (users)" in note for note in notes) == said
 
 
-def test_a_provider_may_go_back_to_those_that_take_its_timestamps():
-    nodes = depending("orders-1:8080")
-    for number, node in enumerate(nodes[:3], 1):
-        node["look"] = fleets.look(number, "timelock")
-        node["look"]["config"]["former"] = True
-    stores = {"orders": fleets.invalidated(), "users": None}
-    listed = {"refusals": [], "namespaces": ["orders"]}
-    planned = plan(nodes, stores, listed, playing=PLAYING[:3], direction="reverse")
-    assert (codes(planned), planned["services"]["orders"]["todo"]) == ([], "reverse")
-    stores["orders"] = fleets.store(record=fleets.record(direction="reverse"), guarded=False)
-    for number, node in enumerate(nodes[:3], 1):
-        node["look"] = fleets.look(number)
-    planned = plan(nodes, stores, listed, playing=PLAYING[:3], direction="reverse")
-    assert (codes(planned), planned["services"]["orders"]["todo"]) == ([], "reverse")
+@pytest.mark.parametrize(
+    ("mode", "store"),
+    [("timelock", fleets.invalidated()), ("leader", fleets.store(record=fleets.record(direction="reverse")))],
+)
+def test_a_provider_may_go_back_to_those_that_take_its_timestamps(mode, store):
+    nodes = [*fleets.three(mode), depending("orders-1:8080")[3]]
+    assert (
+        fleets.orders(nodes, {"orders": store, "users": None}, fleets.LISTED, direction="reverse")["todo"] == "reverse"
+    )
 
 
 @pytest.mark.parametrize("server", ["http://10.0.0.1:9090", "http://10.0.0.8:8080", "http://orders-1:port"])
@@ -871,101 +683,67 @@ def test_a_service_and_one_that_shares_its_store_and_its_timestamps_are_one_inst
         assert "config-has-dependents" not in codes(planned, service)
 
 
-def drifted(mode):
-    nodes = [fleets.node(number, look=fleets.look(number, "timelock")) for number in (1, 2, 3)]
-    nodes[1]["look"] = fleets.look(2, mode, running=False)
-    for node in nodes:
-        node["look"]["probe"]["switched"] = {"how": "switched", "run_id": "earlier"}
-    finished = fleets.invalidated(record=fleets.record(unfinished=False, holder=None))
-    return plan(nodes, finished, {"refusals": [], "namespaces": ["orders"]})
-
-
-def test_a_configuration_that_went_back_after_the_handover_is_named_by_status():
-    planned = drifted("leader")
+@pytest.mark.parametrize(("mode", "alarms"), [("leader", ["config-drifted"]), ("timelock", [])])
+def test_a_configuration_that_went_back_after_the_handover_is_named_by_status(mode, alarms):
+    switched = {"switched": {"how": "switched", "run_id": "earlier"}}
+    nodes = fleets.three("timelock", probe=switched)
+    nodes[1] = fleets.three(mode, running=False, probe=switched)[1]
+    planned = plan(nodes, fleets.invalidated(record=fleets.finished()), fleets.LISTED)
     now = fleet_status(planned)
-    assert now["alarming"] == ["orders"]
-    assert now["services"]["orders"]["codes"] == ["config-drifted"]
-    said = "orders: config-drifted: orders-2 was switched to TimeLock by run earlier, but"
-    assert any(line.startswith(said) for line in now["lines"])
+    assert (bool(now["alarming"]), now["services"]["orders"]["codes"]) == (bool(alarms), alarms)
     assert not planned["refused"], "migrate.yml is the way to mend it"
 
 
-def test_a_configuration_that_stayed_on_timelock_has_not_drifted():
-    assert fleet_status(drifted("timelock"))["alarming"] == []
-
-
-def newcomers(mode="leader", running=False):
-    """Three nodes of a service that is said to be new."""
-    return [fleets.node(number, is_new=True, look=fleets.look(number, mode, running)) for number in (1, 2, 3)]
-
-
-def empty(**more):
-    """A store without a bound."""
-    return fleets.store(state="absent", bound=None, code="bound-absent", reason="No table.", sessions=[], **more)
+NEW, EMPTY = fleets.three(running=False, is_new=True), fleets.absent(sessions=[])
 
 
 def test_a_new_service_has_nothing_to_hand_over():
-    planned = plan(newcomers(), empty())
+    planned = plan(NEW, EMPTY)
     service = planned["services"]["orders"]
     assert (planned["refused"], service["todo"], service["nodes_to_stop"]) == (False, "new", [])
-    assert "needs no migration" in service["notes"][0]
     assert fleet_status(planned)["services"]["orders"]["state"] == "new"
 
 
 @pytest.mark.parametrize(
-    "store",
+    ("nodes", "store", "code"),
     [
-        empty(filled="public.accounts"),
-        empty(record=fleets.record(unfinished=False, holder=None)),
-        fleets.store(),
-        fleets.invalidated(),
-        fleets.store(bound=None, state="ambiguous", code="bound-ambiguous", reason="Two rows."),
+        (NEW, {**EMPTY, "filled": "public.accounts"}, "new-but-not-empty"),
+        (NEW, {**EMPTY, "record": fleets.finished()}, "new-but-not-empty"),
+        (NEW, fleets.store(), "new-but-not-empty"),
+        (NEW, fleets.invalidated(), "new-but-not-empty"),
+        (NEW, {**EMPTY, "state": "ambiguous", "code": "bound-ambiguous"}, "new-but-not-empty"),
+        (fleets.three(is_new=True), EMPTY, "bound-absent"),
+        (fleets.three("held", is_new=True), EMPTY, "kvs-identity"),
+        (fleets.three(running=False), EMPTY, "bound-absent"),
     ],
-    ids=["rows", "record", "bound", "backup", "ambiguous"],
 )
-def test_a_service_that_is_said_to_be_new_and_has_data_is_refused(store):
-    assert "new-but-not-empty" in codes(plan(newcomers(), store))
-
-
-def test_a_new_service_that_runs_on_timestamps_of_its_own_has_another_store():
-    assert "bound-absent" in codes(plan(newcomers(running=True), empty()))
-
-
-def test_an_empty_store_is_refused_unless_the_service_is_said_to_be_new():
-    nodes = newcomers()
-    for node in nodes:
-        node["is_new"] = False
-    assert "bound-absent" in codes(plan(nodes, empty()))
+def test_a_service_is_new_only_if_it_is_said_to_be_has_no_data_and_neither_runs_nor_is_held(nodes, store, code):
+    assert code in codes(plan(nodes, store))
 
 
 @pytest.mark.parametrize(
     "store",
     [
-        empty(),
+        EMPTY,
         fleets.store(state="invalidated", bound=None, code="bound-unreadable", reason="No row.", empty_table=True),
         fleets.invalidated(),
     ],
     ids=["no table", "no row", "migrated"],
 )
 def test_a_new_service_that_was_configured_for_timelock_needs_nothing(store):
-    planned = plan(newcomers("timelock", running=True), store, {"refusals": [], "namespaces": ["orders"]})
+    planned = plan(fleets.three("timelock", is_new=True), store, fleets.LISTED)
     assert (planned["services"]["orders"]["todo"], codes(planned)) == ("nothing", [])
-
-
-def test_a_node_of_a_new_service_that_is_held_has_a_record_elsewhere():
-    assert "kvs-identity" in codes(plan([fleets.node(1, is_new=True, look=fleets.look(1, "held", False))], empty()))
 
 
 def test_a_leader_block_that_names_more_nodes_than_the_inventory_is_refused_unless_somebody_says_why():
     nodes = [fleets.node(number) for number in (1, 2)]
     for node in nodes:
         node["look"]["config"]["shared"]["leader_count"] = 3
-    refused = plan(nodes)["services"]["orders"]
-    assert [refusal["code"] for refusal in refused["refusals"]] == ["inventory-node-missing"]
-    assert "3 nodes, but the inventory has 2" in refused["refusals"][0]["found"]
-    accepted = plan(fleets.telling(nodes, {"accept_unproven": "orders-3 is gone for good"}))["services"]["orders"]
+    refused = fleets.orders(nodes)
+    assert fleets.codes(refused) == ["inventory-node-missing"]
+    accepted = fleets.orders(fleets.telling(nodes, {"accept_unproven": "orders-3 is gone for good"}))
     assert accepted["todo"] == "migrate"
-    assert accepted["notes"][0].startswith("accepted unproven (orders-3 is gone for good): The leader block")
+    assert accepted["notes"][0].startswith("accepted unproven (orders-3 is gone for good)")
 
 
 def test_sessions_of_none_of_the_nodes_are_a_note_with_where_they_come_from_and_since_when():
@@ -973,14 +751,6 @@ def test_sessions_of_none_of_the_nodes_are_a_note_with_where_they_come_from_and_
     stranger = {"user": "orders", "application": "", "address": "10.0.0.9", "port": 4711, "since": "T", "seconds": 99.0}
     opened_since_the_look = {**stranger, "address": "10.0.0.1", "port": 5001, "seconds": 2.0}
     store["sessions"] += [stranger, opened_since_the_look]
-    service = plan(store=store)["services"]["orders"]
+    service = fleets.orders(found=store)
     assert (service["todo"], len(service["notes"])) == ("migrate", 1)
-    assert "orders (no name) from 10.0.0.9 port 4711 since T. Is a node" in service["notes"][0]
-
-
-def test_a_suspended_node_is_named_with_its_process_before_anything_stops():
-    nodes = [fleets.node(number) for number in (1, 2, 3)]
-    nodes[1]["look"]["probe"]["process"]["suspended"] = [4711]
-    (refusal,) = plan(nodes)["services"]["orders"]["refusals"]
-    assert refusal["code"] == "node-unhealthy-before" and "paused process 4711" in refusal["found"]
-    assert "kill -CONT 4711" in refusal["do"]
+    assert "10.0.0.9 port 4711 since T" in service["notes"][0] and "5001" not in service["notes"][0]

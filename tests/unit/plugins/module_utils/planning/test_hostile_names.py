@@ -111,7 +111,7 @@ def test_a_plan_carries_any_name_as_it_is_or_refuses_it_by_a_code(data):
     assert [name for plan in planned["services"].values() for name in plan["nodes"]] == names
     assert set(planned["services"]) == {node["service"] for node in nodes}
     odd = [name for name in (*names, *planned["services"]) if not name.isprintable()]
-    codes = [refusal["code"] for refusal in planned["refusals"]]
+    codes = fleets.codes(planned)
     assert not odd or (planned["refused"] and "inventory-name-unusable" in codes)
     order = waves(planned["services"], [1])["order"]
     assert set(order) <= {*names, "all:!all"}
@@ -134,8 +134,8 @@ def test_a_plan_is_one_whatever_nodes_stores_and_timelock_say(data):
 )
 def test_a_host_that_a_play_cannot_name_alone_is_refused(name):
     nodes = [fleets.node(1, name=name), fleets.node(2), fleets.node(3)]
-    planned = plan_fleet(nodes, {"orders": fleets.store()}, fleets.TIMELOCK, fleets.settings(playing=[name]))
-    assert planned["refused"] and [one["code"] for one in planned["refusals"]] == ["inventory-name-unusable"]
+    planned = fleets.plan(nodes, playing=[name])
+    assert planned["refused"] and fleets.codes(planned) == ["inventory-name-unusable"]
     assert repr(name) in planned["reasons"][0]
 
 
@@ -145,7 +145,7 @@ def test_a_host_that_a_play_cannot_name_alone_is_refused(name):
 def test_a_host_that_is_one_to_ansible_too_is_not_refused(name):
     nodes = [fleets.node(1, name=name), fleets.node(2), fleets.node(3)]
     playing = [name, "orders-2", "orders-3"]
-    planned = plan_fleet(nodes, {"orders": fleets.store()}, fleets.TIMELOCK, fleets.settings(playing=playing))
+    planned = fleets.plan(nodes, playing=playing)
     assert not planned["refused"], planned["reasons"]
 
 
@@ -156,4 +156,4 @@ def test_a_service_that_cannot_be_printed_is_refused_before_anything_is_written(
     nodes = [fleets.node(number, name, name=f"node-{number}") for number in (1, 2, 3)]
     playing = [node["name"] for node in nodes]
     planned = plan_fleet(nodes, {name: fleets.store()}, fleets.TIMELOCK, fleets.settings(playing=playing))
-    assert [one["code"] for one in planned["refusals"]] == ["inventory-name-unusable"]
+    assert fleets.codes(planned) == ["inventory-name-unusable"]

@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning.fleets import codes
@@ -36,7 +35,7 @@ def plan(nodes, record=None, **settings):
     store = fleets.invalidated(record=fleets.record(nodes=names, **record)) if record else fleets.store()
     store["sessions"] = store["sessions"][: len(nodes)]
     timelock = {**fleets.TIMELOCK, "namespaces": ["orders"] if record else [], "fresh": {"orders": 3_000_000}}
-    return plan_fleet(nodes, {"orders": store}, timelock, fleets.settings(playing=names, **settings))
+    return fleets.plan(nodes, store, timelock, playing=names, **settings)
 
 
 def planned(nodes, record=None, **settings):
@@ -164,7 +163,7 @@ def test_only_the_pods_of_a_workload_that_was_rolled_back_are_called_embedded(ho
     node["look"]["probe"]["switched"]["how"] = how
     node["look"]["probe"]["process"].update(older_than_file=True, sockets=[])
     store = fleets.store(guarded=True, record=fleets.record(nodes=["orders-1"], outcome="reversed", **ENDED))
-    found = plan_fleet([node], {"orders": store}, fleets.TIMELOCK, fleets.settings(playing=["orders-1"]))
+    found = fleets.plan([node], store, fleets.TIMELOCK, playing=["orders-1"])
     assert ("Embedded (started before the file changed): pod/a" in "\n".join(fleet_status(found)["lines"])) is is_spared
 
 

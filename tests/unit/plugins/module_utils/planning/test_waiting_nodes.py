@@ -49,7 +49,7 @@ def status(nodes: list, store: dict, table: Punched | None = None, hours: int = 
         told = dict.fromkeys(fleets.SERVERS, 0)
         store = {**store, "punches": punch_look.read_punches(table, map(Node.of, nodes), hours, told, True)}
     asked = fleets.settings(playing=[node["name"] for node in nodes])
-    shown = fleet_status(plan_fleet(nodes, {"orders": store}, {"refusals": [], "namespaces": ["orders"]}, asked))
+    shown = fleet_status(plan_fleet(nodes, {"orders": store}, fleets.LISTED, asked))
     return shown["services"]["orders"], "\n".join(shown["lines"])
 
 

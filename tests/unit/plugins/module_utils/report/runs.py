@@ -6,7 +6,6 @@
 
 from __future__ import annotations
 
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
 RUN_ID = "20261122T180454Z-1046d7"
@@ -18,10 +17,10 @@ MADE = "2026-11-22T18:06:00.000+00:00"
 
 def plan(**settings) -> dict:
     """The plan of the run."""
-    nodes = [fleets.node(number) for number in (1, 2, 3)]
+    nodes = fleets.three()
     for node in nodes:
         node["look"]["planned"]["diff"] = "--- install before\n+++ install after\n-  leader: {}\n+  timelock: {}\n"
-    planned = plan_fleet(nodes, {"orders": fleets.store()}, fleets.TIMELOCK, fleets.settings(**settings))
+    planned = fleets.plan(nodes, **settings)
     return {**planned, "run_id": RUN_ID}
 
 

@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
@@ -16,11 +15,10 @@ ROLLED_BACK = fleets.record(
 )
 SINCE = [{}, {"direction": "migrate", "outcome": "rehearsed"}, {"direction": "migrate", "outcome": "put back"}]
 EMBEDDED = ["leader"] * 3
-LISTED = {"refusals": [], "namespaces": ["orders"]}
 
 
 def planned(nodes, store, **asked):
-    fleet = plan_fleet(nodes, {"orders": store}, LISTED, fleets.settings(**asked))
+    fleet = fleets.plan(nodes, store, fleets.LISTED, **asked)
     return fleet["services"]["orders"], fleet_status(fleet)["services"]["orders"]
 
 
@@ -39,7 +37,7 @@ def test_a_closed_store_is_accepted_with_a_note(since, asked, todo):
 @pytest.mark.parametrize(("way_out", "todo"), [("resume", "migrate"), ("abort", "put back")])
 def test_an_unfinished_migration_of_a_closed_store_has_both_ways_out(way_out, todo):
     store = closed(unfinished=True, direction="migrate")
-    fleet = fleets.way_out(fleets.nodes("held", "leader", "leader"), {"orders": store}, LISTED, way_out=way_out)
+    fleet = fleets.way_out(fleets.nodes("held", "leader", "leader"), {"orders": store}, fleets.LISTED, way_out=way_out)
     assert fleet["services"]["orders"]["todo"] == todo
 
 

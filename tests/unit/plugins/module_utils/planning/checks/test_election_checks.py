@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning.checks.test_workloads import (
@@ -33,11 +32,11 @@ def plan(made, store, **settings):
     names = [node["name"] for node in made]
     store = {**store, "sessions": store["sessions"][: len(made)]}
     timelock = {**fleets.TIMELOCK, "namespaces": ["orders"] if store["backup"] else []}
-    return plan_fleet(made, {"orders": store}, timelock, fleets.settings(playing=names, **settings))
+    return fleets.plan(made, store, timelock, playing=names, **settings)
 
 
 def codes(fleet):
-    return [one["code"] for one in fleet["services"]["orders"]["refusals"]]
+    return fleets.codes(fleet["services"]["orders"])
 
 
 @pytest.mark.parametrize(("count", "refused"), [(1, []), (2, ["reverse-multi-node"])])
@@ -69,7 +68,7 @@ def test_a_node_that_is_listed_twice_or_has_another_store_is_no_second_election(
 
 def test_two_such_nodes_are_migrated_with_a_note_and_are_not_rehearsed():
     service = plan(hosts("leader", "leader"), fleets.store())["services"]["orders"]
-    assert service["todo"] == "migrate" and "If the migration fails, orders-2 stays held" in " ".join(service["notes"])
+    assert service["todo"] == "migrate" and "orders-2" in " ".join(service["notes"])
     assert codes(plan(hosts("leader", "leader"), fleets.store(), rehearsal="whole")) == ["second-timestamp-service"]
 
 

@@ -6,53 +6,32 @@
 
 from __future__ import annotations
 
-import copy
-
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.fence import old_login, shared
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.nodes import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
-from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning.fleets import (
-    IDENTITY,
-    TIMELOCK,
-    codes,
-    invalidated,
-    look,
-    node,
-    record,
-    settings,
-    store,
-)
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning.fleets import codes
 
 OLD = {"enabled": True, "shut_out": False, "own": False, "missing_rights": [], "elsewhere": []}
 SHUT = {**OLD, "enabled": False, "shut_out": True}
 FENCE = {"old": "orders", "new": "orders_2"}
+DONE = fleets.invalidated(record=fleets.finished(fence=FENCE))
 NO_FENCE = Refusal("fence-unsupported", "The servers have no authorizer.")
 
 
 def seen(**more) -> dict:
     """A look at a fence with which all is well."""
-    return {**FENCE, "state": OLD, "untried": None, "trial": {"identity": IDENTITY, "missing": []}, **more}
+    return {**FENCE, "state": OLD, "untried": None, "trial": {"identity": fleets.IDENTITY, "missing": []}, **more}
 
 
-def nodes(mode="leader", login="orders", **more) -> list:
-    made = [node(number, **more) for number in (1, 2, 3)]
-    for number, one in enumerate(made, 1):
-        one["look"] = look(number, mode)
-        one["look"]["config"]["login"] = login
-    return made
+def nodes(mode="leader", login="orders") -> list:
+    return fleets.three(mode, config={"login": login})
 
 
 def plan(fence, members=None, its_store=None, **more) -> dict:
-    view = {**(its_store or store()), **({"fence": fence} if fence else {})}
-    timelock = {**TIMELOCK, "namespaces": ["orders"]} if view["record"] else TIMELOCK
-    return plan_fleet(members or nodes(), {"orders": view}, timelock, settings(**more))["services"]["orders"]
-
-
-def test_without_the_option_there_is_no_fence():
-    made = plan(None)
-    assert (made["todo"], made["fence"], made["refusals"]) == ("migrate", None, [])
+    view = {**(its_store or fleets.store()), **({"fence": fence} if fence else {})}
+    return fleets.orders(members, view, fleets.LISTED if view["record"] else None, **more)
 
 
 def test_with_all_in_order_the_plan_says_who_is_shut_out_and_who_stands_in_its_place():
@@ -60,6 +39,7 @@ def test_with_all_in_order_the_plan_says_who_is_shut_out_and_who_stands_in_its_p
     assert (made["todo"], made["fence"], made["refusals"]) == ("migrate", FENCE, [])
     (note,) = made["notes"]
     assert "orders_2" in note and "backup" in note
+    assert (plan(None)["todo"], plan(None)["fence"]) == ("migrate", None)
 
 
 @pytest.mark.parametrize(
@@ -75,8 +55,16 @@ def test_with_all_in_order_the_plan_says_who_is_shut_out_and_who_stands_in_its_p
         (seen(state={**OLD, "elsewhere": ["billing"]}), "fence-shared", "billing"),
         (seen(state={**OLD, "replicas": ["standby-1"]}), "fence-shared", "standby-1"),
         (seen(trial={"refusal": "wrong password."}), "fence-login", "orders_2 cannot be used: wrong password."),
-        (seen(trial={"identity": IDENTITY, "missing": ["GRANT orders TO orders_2"]}), "fence-login", "GRANT orders"),
-        (seen(trial={"identity": {**IDENTITY, "schema": "other"}, "missing": []}), "fence-login", "schema is other"),
+        (
+            seen(trial={"identity": fleets.IDENTITY, "missing": ["GRANT orders TO orders_2"]}),
+            "fence-login",
+            "GRANT orders",
+        ),
+        (
+            seen(trial={"identity": {**fleets.IDENTITY, "schema": "other"}, "missing": []}),
+            "fence-login",
+            "schema is other",
+        ),
     ],
 )
 def test_what_speaks_against_it_is_refused_with_what_to_do(fence, code, words):
@@ -98,16 +86,16 @@ def test_nodes_with_two_logins_or_an_unknown_one_are_refused():
 
 
 def test_a_login_that_another_service_on_the_server_has_as_well_is_refused():
-    other = node(4, "billing", look=copy.deepcopy(nodes()[0]["look"]))
+    other = fleets.node(4, "billing", look=fleets.look(1))
     other["look"]["config"]["namespace"] = "billing"
     stores = {
-        "orders": {**store(), "fence": seen()},
-        "billing": store(identity={**IDENTITY, "database_oid": 2, "database": "billing"}),
+        "orders": {**fleets.store(), "fence": seen()},
+        "billing": fleets.store(identity={**fleets.IDENTITY, "database_oid": 2, "database": "billing"}),
     }
-    made = plan_fleet([*nodes(), other], stores, TIMELOCK, settings())["services"]["orders"]
+    made = fleets.orders([*nodes(), other], stores)
     assert codes(made) == ["fence-shared"] and "billing" in made["refusals"][0]["found"]
     stores["billing"]["identity"]["system_identifier"] = "another server"
-    assert codes(plan_fleet([*nodes(), other], stores, TIMELOCK, settings())["services"]["orders"]) == []
+    assert codes(fleets.orders([*nodes(), other], stores)) == []
 
 
 def test_a_login_that_another_service_on_the_cluster_has_as_well_is_refused():
@@ -122,13 +110,13 @@ def test_a_login_that_another_service_on_the_cluster_has_as_well_is_refused():
 
 def test_the_plan_says_which_sessions_of_no_node_will_be_ended():
     stranger = {"user": "orders", "application": "psql", "address": "10.0.0.66", "port": 1}
-    made = plan(seen(), its_store=store(sessions=[*store()["sessions"], stranger]))
+    made = plan(seen(), its_store=fleets.store(sessions=[*fleets.store()["sessions"], stranger]))
     assert made["refusals"] == []
     assert any("1 of orders (psql) from 10.0.0.66" in note for note in made["notes"])
 
 
 def test_an_unfinished_run_goes_on_with_its_own_fence_and_no_other():
-    unfinished = store(record=record(fence=FENCE))
+    unfinished = fleets.store(record=fleets.record(fence=FENCE))
     held = nodes("held")
     made = plan(seen(state=SHUT), held, unfinished)
     assert (made["todo"], made["fence"]) == ("migrate", FENCE)
@@ -138,7 +126,9 @@ def test_an_unfinished_run_goes_on_with_its_own_fence_and_no_other():
     assert codes(plan(seen(new=None, trial=None), held, unfinished)) == []
     unseen = seen(new=None, trial=None, state=None, refusal=NO_FENCE)
     assert codes(plan(unseen, held, unfinished)) == []
-    taken = store(record=record(fence=FENCE, taken={"orders": {"roles": [], "rights": {"data": ["SELECT"]}}}))
+    taken = fleets.store(
+        record=fleets.record(fence=FENCE, taken={"orders": {"roles": [], "rights": {"data": ["SELECT"]}}})
+    )
     assert codes(plan(unseen, held, taken)) == ["fence-changed"]
     midway = {**OLD, "enabled": False}
     assert codes(plan(seen(new=None, trial=None, state=midway), held, unfinished)) == ["fence-changed"]
@@ -146,44 +136,39 @@ def test_an_unfinished_run_goes_on_with_its_own_fence_and_no_other():
 
 
 def test_nodes_that_somebody_has_given_their_old_configuration_again_are_known_to_be_shut_out_by_the_handover():
-    done = invalidated(record=record(fence=FENCE, unfinished=False, holder=None))
-    assert codes(plan(seen(state=SHUT), its_store=done)) == []
-    made = plan(seen(new=None, trial=None, state=SHUT), its_store=done)
+    assert codes(plan(seen(state=SHUT), its_store=DONE)) == []
+    made = plan(seen(new=None, trial=None, state=SHUT), its_store=DONE)
     assert codes(made) == ["fence-changed"] and "orders_2" in made["refusals"][0]["found"]
     # Whoever has shut out another login of theirs since: that is none of this run's business.
     other = seen(new=None, trial=None, old="third", state=SHUT)
-    assert codes(plan(other, nodes(login="third"), done)) == []
+    assert codes(plan(other, nodes(login="third"), DONE)) == []
 
 
 def test_a_node_that_is_on_timelock_with_the_login_is_not_shut_out():
-    made = plan(seen(), [*nodes("timelock")[:1], *nodes("held")[1:]], invalidated(record=record()))
+    made = plan(seen(), [*nodes("timelock")[:1], *nodes("held")[1:]], fleets.invalidated(record=fleets.record()))
     assert codes(made) == ["fence-changed"] and "orders-1" in made["refusals"][0]["found"]
 
 
 def test_a_fence_that_is_down_after_the_handover_is_noted():
-    done = invalidated(record=record(fence=FENCE, unfinished=False, holder=None))
-    made = plan(seen(new=None, trial=None), nodes("timelock", "orders_2"), done)
+    made = plan(seen(new=None, trial=None), nodes("timelock", "orders_2"), DONE)
     assert (made["todo"], made["fence"]) == ("nothing", FENCE), "the way back has to know whom to let in again"
     assert any("old login orders" in note for note in made["notes"])
-    assert plan(seen(new=None, trial=None, state=SHUT), nodes("timelock", "orders_2"), done)["notes"] == []
+    assert plan(seen(new=None, trial=None, state=SHUT), nodes("timelock", "orders_2"), DONE)["notes"] == []
     unseen = seen(new=None, trial=None, state=None, refusal=NO_FENCE)
-    made = plan(unseen, nodes("timelock", "orders_2"), done)
+    made = plan(unseen, nodes("timelock", "orders_2"), DONE)
     assert (made["todo"], made["refusals"]) == ("nothing", [])
     assert any(NO_FENCE.found in note for note in made["notes"])
 
 
 def test_the_way_back_lets_in_whom_the_handover_shut_out_and_wants_the_option_for_it():
-    done = invalidated(record=record(fence=FENCE, unfinished=False, holder=None))
     members = nodes("timelock", "orders_2")
-    for one in members:
-        one["look"]["config"]["former"] = True
-    made = plan(seen(state=SHUT), members, done, direction="reverse")
+    made = plan(seen(state=SHUT), members, DONE, direction="reverse")
     assert (made["todo"], made["fence"]) == ("reverse", FENCE)
-    assert "fence-changed" in codes(plan(seen(new=None, state=SHUT), members, done, direction="reverse"))
+    assert "fence-changed" in codes(plan(seen(new=None, state=SHUT), members, DONE, direction="reverse"))
     powerless = seen(state={**SHUT, "missing_rights": ["A"]})
-    assert "fence-denied" in codes(plan(powerless, members, done, direction="reverse"))
+    assert "fence-denied" in codes(plan(powerless, members, DONE, direction="reverse"))
     unseen = seen(state=None, refusal=Refusal("fence-denied", "What orders may do is not shown."))
-    assert "fence-denied" in codes(plan(unseen, members, done, direction="reverse"))
+    assert "fence-denied" in codes(plan(unseen, members, DONE, direction="reverse"))
 
 
 def test_the_login_to_shut_out_is_that_of_the_nodes_unless_a_run_is_unfinished_or_all_are_on_timelock():
@@ -196,6 +181,6 @@ def test_the_login_to_shut_out_is_that_of_the_nodes_unless_a_run_is_unfinished_o
 
 
 def test_a_plan_that_was_kept_with_another_fence_is_stale():
-    kept = plan_fleet(nodes(), {"orders": {**store(), "fence": seen()}}, TIMELOCK, settings())
+    kept = fleets.plan(found=fleets.store(fence=seen()))
     assert codes(plan(seen(), kept=kept)) == []
     assert codes(plan(None, kept=kept)) == ["plan-stale"]

@@ -75,11 +75,11 @@ def test_a_node_that_may_have_served_is_not_led_to_servers_of_which_it_knows_non
     other = ["https://elsewhere:8421"]
     assert plan(changed=True, servers=other)["refusals"] == []
     refused = plan(changed=True, servers=other, store={"corroboration": SERVED})
-    assert [refusal["code"] for refusal in refused["refusals"]] == ["config-other-timelock"]
+    assert fleets.codes(refused) == ["config-other-timelock"]
 
 
 @pytest.mark.parametrize(("address", "codes"), [("tl-1", []), ("10.9.9.9", ["timelock-namespace-used"])])
 def test_the_namespace_stays_the_services_own_when_its_servers_are_listed_by_other_names(address, codes):
     record = fleets.record(servers=["https://old-name:8421"])
     planned = plan(store={"record": record}, resolve=lambda host: [address if host == "old-name" else host])
-    assert [refusal["code"] for refusal in planned["refusals"]] == codes
+    assert fleets.codes(planned) == codes

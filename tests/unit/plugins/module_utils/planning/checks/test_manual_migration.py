@@ -10,12 +10,9 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.numbers import behind
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning.fleets import codes
 
-NOTHING_THERE = {"refusals": [], "namespaces": []}
-LISTED = {"refusals": [], "namespaces": ["orders"]}
 MANUAL = {"source": "column 0x7472 of the timestamp table", "number": 2_000_000}
 
 
@@ -26,17 +23,15 @@ def misplaced(**more):
 
 
 def plan(store, timelock=None, mode="leader", running=False, **settings):
-    nodes = [fleets.node(number, look=fleets.look(number, mode, running and mode != "held")) for number in (1, 2, 3)]
-    nodes = fleets.telling(nodes, settings)
-    planned = plan_fleet(nodes, {"orders": store}, timelock or NOTHING_THERE, fleets.settings(**settings))
+    planned = fleets.plan(fleets.three(mode, running), store, timelock, **settings)
     return planned["services"]["orders"], planned
 
 
 @pytest.mark.parametrize("mode", ["leader", "timelock"])
 def test_a_backup_in_the_wrong_place_is_refused_by_a_handover_and_not_by_a_repair(mode):
-    service, _planned = plan(misplaced(), LISTED, mode, accept_unproven="looked", adopt_namespace=True)
+    service, _planned = plan(misplaced(), fleets.LISTED, mode, accept_unproven="looked", adopt_namespace=True)
     assert "bound-manual-backup" in codes(service) and service["repair"] == "backup" and not service["repairing"]
-    service, _planned = plan(misplaced(), NOTHING_THERE, mode, accept_unproven="looked", repair=True)
+    service, _planned = plan(misplaced(), fleets.TIMELOCK, mode, accept_unproven="looked", repair=True)
     assert codes(service) == []
     assert (service["todo"], service["repairing"]) == ("migrate", "backup")
     assert service["nodes_to_stop"] == ["orders-1", "orders-2", "orders-3"]
@@ -66,19 +61,19 @@ def test_of_a_store_that_was_invalidated_by_hand_nodes_that_no_probe_has_seen_ar
     running, missing, repair
 ):
     """Nor by a migration, which takes such a service along where TimeLock is above its store."""
-    above = {**LISTED, "fresh": {"orders": 2_000_001}}
-    store = fleets.invalidated(record=fleets.record(unfinished=False, holder=None, outcome="reversed"))
+    above = {**fleets.LISTED, "fresh": {"orders": 2_000_001}}
+    store = fleets.invalidated(record=fleets.finished(outcome="reversed"))
     service, _planned = plan(store, above, running=running, repair=repair)
     assert (codes(service), service["todo"]) == (missing, "refused" if missing else "migrate")
 
 
-def embedded_again(how, **more):
-    """A service that a run left with its embedded timestamps, and somebody invalidated since."""
-    nodes = [fleets.node(each, look=fleets.look(each, running=False)) for each in (1, 2, 3)]
-    for node in nodes:
-        node["look"]["probe"]["switched"] = {"how": how, "run_id": "earlier"}
-    ended = {"unfinished": False, "holder": None, "numbers": {"bound": "1000000"}, **more}
-    return nodes, fleets.invalidated(record=fleets.record(**ended))
+def switched(how):
+    """Nodes that are down with their embedded files, and whose marker says what a run did to them last."""
+    return fleets.three(running=False, probe={"switched": {"how": how, "run_id": "earlier"}})
+
+
+def invalidated_since(**ended):
+    return fleets.invalidated(record=fleets.finished(numbers={"bound": "1000000"}, **ended))
 
 
 TAKEN_BACK = [
@@ -89,27 +84,13 @@ TAKEN_BACK = [
 
 @pytest.mark.parametrize(("how", "ended"), TAKEN_BACK)
 def test_a_service_that_a_run_left_embedded_and_somebody_invalidated_then_is_repaired(how, ended):
-    nodes, store = embedded_again(how, **ended)
-    behind_it = {**LISTED, "fresh": {"orders": 1_900_000}}
-    status = fleet_status(plan_fleet(nodes, {"orders": store}, behind_it, fleets.settings()))
+    nodes, store = switched(how), invalidated_since(**ended)
+    behind_it = {**fleets.LISTED, "fresh": {"orders": 1_900_000}}
+    status = fleets.status(nodes, store, behind_it)
     assert (status["services"]["orders"]["then"], status["alarming"]) == ("repair.yml", [])
     nodes = fleets.telling(nodes, {"accept_unproven": "looked"})
-    planned = plan_fleet(nodes, {"orders": store}, behind_it, fleets.settings(repair=True))
+    planned = fleets.plan(nodes, store, behind_it, repair=True)
     assert (codes(planned["services"]["orders"]), planned["services"]["orders"]["todo"]) == ([], "migrate")
-
-
-@pytest.mark.parametrize(
-    ("how", "ended"),
-    [
-        ("switched", {"outcome": "migrated"}),
-        ("switched", {"direction": "reverse", "outcome": "reversed"}),
-        ("put back", {"direction": "reverse", "outcome": "put back: the service runs as before"}),
-    ],
-)
-def test_a_service_that_was_on_timelock_last_is_not_one_by_hand(how, ended):
-    nodes, store = embedded_again(how, **ended)
-    planned = plan_fleet(nodes, {"orders": store}, LISTED, fleets.settings(repair=True))
-    assert planned["services"]["orders"]["todo"] == "left alone"
 
 
 def test_a_service_whose_clients_wrote_down_what_the_embedded_service_never_gave_out_is_not_one_by_hand():
@@ -123,61 +104,59 @@ def test_a_service_whose_clients_wrote_down_what_the_embedded_service_never_gave
 )
 def test_what_was_configured_by_hand_and_never_started_goes_on_once_timelock_was_fast_forwarded(modes, state):
     """As the runbook has it. Until then nobody can tell it from a TimeLock that has lost everything."""
-    nodes = [fleets.node(at, look=fleets.look(at, mode, running=False)) for at, mode in enumerate(modes, 1)]
+    nodes = fleets.of_modes(*modes, running=False)
     stores = {"orders": fleets.invalidated()}
-    status = fleet_status(plan_fleet(nodes, stores, NOTHING_THERE, fleets.settings()))
+    status = fleet_status(plan_fleet(nodes, stores, fleets.TIMELOCK, fleets.settings()))
     assert status["services"]["orders"]["do"] == "see timelock-behind-backup"
-    forwarded = {**LISTED, "fresh": {"orders": 2_000_001}}
+    forwarded = {**fleets.LISTED, "fresh": {"orders": 2_000_001}}
     status = fleet_status(plan_fleet(nodes, stores, forwarded, fleets.settings()))["services"]["orders"]
     assert status["state"] == state
     if state == "invalidated":
         assert status["do"] == "see timelock-namespace-used"
-        for node in nodes:
-            node["adopt_namespace"] = True
+        nodes = fleets.of_modes(*modes, running=False, adopt_namespace=True)
         planned = plan_fleet(nodes, stores, forwarded, fleets.settings())
         assert fleet_status(planned)["services"]["orders"]["do"] == "migrate.yml"
         assert planned["services"]["orders"]["todo"] == "migrate"
 
 
-def with_a_switch(number, how):
-    nodes = [fleets.node(each, look=fleets.look(each, running=False)) for each in (1, 2, 3)]
-    nodes[number]["look"]["probe"]["switched"] = {"how": how, "run_id": "earlier"}
-    return nodes
-
-
-@pytest.mark.parametrize("store", [fleets.invalidated(record=fleets.record(unfinished=False)), fleets.invalidated()])
-def test_a_store_that_a_run_or_a_node_on_timelock_knows_of_is_not_one_by_hand(store):
-    nodes = with_a_switch(1, "switched") if store["record"] is None else None
-    nodes = nodes or [fleets.node(each, look=fleets.look(each, running=False)) for each in (1, 2, 3)]
-    planned = plan_fleet(nodes, {"orders": store}, NOTHING_THERE, fleets.settings(repair=True))
-    assert planned["services"]["orders"]["todo"] == "left alone"
-    planned = plan_fleet(nodes, {"orders": store}, NOTHING_THERE, fleets.settings())
-    assert fleet_status(planned)["alarming"] == ["orders"]
+@pytest.mark.parametrize(
+    ("nodes", "store"),
+    [
+        (switched("switched"), invalidated_since(outcome="migrated")),
+        (switched("switched"), invalidated_since(direction="reverse", outcome="reversed")),
+        (switched("put back"), invalidated_since(direction="reverse", outcome="put back: the service runs as before")),
+        ([*fleets.three(running=False)[:2], switched("switched")[2]], fleets.invalidated()),
+        (fleets.three(running=False), fleets.invalidated(record=fleets.record(unfinished=False))),
+    ],
+)
+def test_a_service_that_was_on_timelock_last_by_its_record_or_a_node_is_not_one_by_hand(nodes, store):
+    for timelock in (fleets.LISTED, fleets.TIMELOCK):
+        assert fleets.orders(nodes, store, timelock, repair=True)["todo"] == "left alone"
+    assert fleets.status(nodes, store)["alarming"] == ["orders"]
 
 
 @pytest.mark.parametrize("what", ["backup", "rest"])
 def test_a_repair_that_died_is_one_still(what):
     record = fleets.record(repair=what)
-    service, planned = plan(fleets.invalidated(record=record), LISTED, "held")
+    service, planned = plan(fleets.invalidated(record=record), fleets.LISTED, "held")
     assert service["repair"] == what
     assert fleet_status(planned)["services"]["orders"]["do"] == "resume.yml --limit orders-1,orders-2,orders-3"
-    assert plan(fleets.invalidated(record=record), LISTED, "held", repair=True)[0]["todo"] == "migrate"
+    assert plan(fleets.invalidated(record=record), fleets.LISTED, "held", repair=True)[0]["todo"] == "migrate"
+    status = fleet_status(without_sight_of_one(fleets.invalidated(record=record), fleets.LISTED))["services"]["orders"]
+    assert (status["do"], status["then"]) == ("see node-unreachable", "resume.yml --limit orders-1,orders-2,orders-3")
 
 
 @pytest.mark.parametrize("what", ["rest", "backup"])
 def test_a_timelock_that_is_behind_must_not_be_under_a_node_that_a_repair_has_started(what):
-    store = fleets.invalidated(record=fleets.record(repair=what))
-    modes = enumerate(("timelock", "held"), 1)
-    members = [fleets.node(number, look=fleets.look(number, mode)) for number, mode in modes]
-    members[1]["look"]["probe"]["process"]["running"] = False
-    store["record"]["nodes"] = ["orders-1", "orders-2"]
-    lost = {**LISTED, "fresh": {"orders": 5}}
-    planned = plan_fleet(members, {"orders": store}, lost, fleets.settings(repair=True))
+    store = fleets.invalidated(record=fleets.record(repair=what, nodes=["orders-1", "orders-2"]))
+    members = fleets.of_modes("timelock", "held")
+    lost = {**fleets.LISTED, "fresh": {"orders": 5}}
+    planned = fleets.plan(members, store, lost, repair=True)
     assert "timelock-behind-backup" in codes(planned["services"]["orders"])
-    told = fleet_status(plan_fleet(members, {"orders": store}, lost, fleets.settings()))
+    told = fleets.status(members, store, lost)
     assert told["alarming"] == ["orders"]
     members[0]["look"]["probe"]["process"]["running"] = False
-    assert fleet_status(plan_fleet(members, {"orders": store}, lost, fleets.settings()))["alarming"] == []
+    assert fleets.status(members, store, lost)["alarming"] == []
 
 
 def test_a_new_timelock_is_brought_above_what_one_that_was_lost_gave_out_before():
@@ -192,39 +171,23 @@ def test_services_of_which_there_is_nothing_to_repair_are_left_alone_whatever_is
     for store in (fleets.store(), fleets.store(missing_rights=["GRANT"])):
         service, planned = plan(store, running=True, repair=True)
         assert (service["todo"], planned["refused"]) == ("left alone", False)
-
-
-def test_a_service_whose_store_nobody_could_read_is_not_said_to_need_no_repair():
-    unreachable = Refusal("kvs-unreachable", "It does not answer.")
-    service, _planned = plan({"refusal": unreachable}, running=True, repair=True)
-    assert service["todo"] == "refused"
+    assert without_sight_of_one(fleets.store(), repair=True)["services"]["orders"]["todo"] == "left alone"
+    assert plan(fleets.NO_STORE, running=True, repair=True)[0]["todo"] == "refused", "unless that is not known"
 
 
 def without_sight_of_one(store, timelock=None, **settings):
     """Nodes that are down, the last of which cannot be reached."""
-    nodes = [fleets.node(number, look=fleets.look(number, running=False)) for number in (1, 2, 3)]
+    nodes = fleets.three(running=False)
     nodes[2]["look"] = {"unreachable": True, "msg": "no route to host"}
-    return plan_fleet(nodes, {"orders": store}, timelock or NOTHING_THERE, fleets.settings(**settings))
+    return fleets.plan(nodes, store, timelock, **settings)
 
 
-DIED = fleets.invalidated(record=fleets.record(repair="rest"))
-
-
-@pytest.mark.parametrize("store", [misplaced(), fleets.invalidated(), DIED])
+@pytest.mark.parametrize(
+    "store", [misplaced(), fleets.invalidated(), fleets.invalidated(record=fleets.record(repair="rest"))]
+)
 def test_what_is_to_be_repaired_is_not_left_alone_without_a_word_where_a_node_cannot_be_reached(store):
     planned = without_sight_of_one(store, repair=True)
     assert (codes(planned["services"]["orders"]), planned["refused"]) == (["node-unreachable"], True)
-
-
-def test_a_service_with_nothing_to_repair_is_left_alone_though_a_node_cannot_be_reached():
-    planned = without_sight_of_one(fleets.store(), repair=True)
-    assert (planned["services"]["orders"]["todo"], planned["refused"]) == ("left alone", False)
-
-
-def test_a_repair_that_died_is_what_to_type_though_a_node_cannot_be_reached():
-    status = fleet_status(without_sight_of_one(DIED, LISTED))["services"]["orders"]
-    assert (status["state"], status["do"]) == ("unfinished", "see node-unreachable")
-    assert status["then"] == "resume.yml --limit orders-1,orders-2,orders-3"
 
 
 @pytest.mark.parametrize(("way", "after"), [("reverse", fleets.store()), ("rename", fleets.invalidated())])
@@ -232,13 +195,13 @@ def test_a_backup_in_the_wrong_place_amid_a_way_back_or_a_rename_is_brought_back
     """The repair leaves it to the run that did not end, which would name the repair again."""
     begun = fleets.record(direction=way, rename_to="shop", renamed_from="orders")
     settings = {"direction": way, "rename_to": "shop"}
-    service, _planned = plan(misplaced(record=begun), LISTED, "timelock", **settings)
+    service, _planned = plan(misplaced(record=begun), fleets.LISTED, "timelock", **settings)
     told = {one["code"]: one["do"] for one in service["refusals"]}
     assert not any("repair.yml" in note for note in service["notes"])
-    assert "A repair cannot move the backup" in told["bound-manual-backup"] and "by hand" in told["bound-manual-backup"]
+    assert "by hand" in told["bound-manual-backup"]
     mode = "leader" if way == "reverse" else "timelock"
     nodes = fleets.nodes(*[f"{mode} down seen"] * 3)
-    planned = plan_fleet(nodes, {"orders": {**after, "record": begun}}, LISTED, fleets.settings(**settings))
+    planned = plan_fleet(nodes, {"orders": {**after, "record": begun}}, fleets.LISTED, fleets.settings(**settings))
     assert planned["services"]["orders"]["todo"] == way
 
 

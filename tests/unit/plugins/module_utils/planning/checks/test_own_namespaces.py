@@ -15,13 +15,6 @@ ENDED = {"unfinished": False, "holder": None}
 ELSEWHERE = {"servers": ["https://other:8421"]}
 
 
-def nodes(mode="leader", **more):
-    found = [fleets.node(number, **more) for number in (1, 2, 3)]
-    for node in found:
-        node["look"]["config"]["mode"] = mode
-    return found
-
-
 def asked(nodes, store, gone=True, take_over=None):
     return find_namespaces_of_services(nodes, {"orders": store}, fleets.SERVERS, take_over, lambda holder: gone)
 
@@ -29,12 +22,12 @@ def asked(nodes, store, gone=True, take_over=None):
 @pytest.mark.parametrize(
     ("service", "store"),
     [
-        (nodes(), fleets.store(record=fleets.record())),
-        (nodes(), fleets.store(record=fleets.record(**ENDED))),
-        (nodes(), fleets.invalidated()),
-        (nodes("timelock"), fleets.store()),
-        (nodes(adopt_namespace=True), fleets.store()),
-        (nodes("timelock"), fleets.invalidated(record=fleets.record(**ELSEWHERE))),
+        (fleets.three(), fleets.store(record=fleets.record())),
+        (fleets.three(), fleets.store(record=fleets.record(**ENDED))),
+        (fleets.three(), fleets.invalidated()),
+        (fleets.three("timelock"), fleets.store()),
+        (fleets.three(adopt_namespace=True), fleets.store()),
+        (fleets.three("timelock"), fleets.invalidated(record=fleets.record(**ELSEWHERE))),
     ],
     ids=["an unfinished run", "one that ended", "an invalidated store", "nodes", "the inventory", "both"],
 )
@@ -44,18 +37,18 @@ def test_a_namespace_is_the_services_own_by(service, store):
 
 def test_both_namespaces_of_an_unfinished_rename_are_its_own_though_its_nodes_have_only_one():
     record = fleets.record(direction="rename", namespace="shop", rename_to="orders")
-    assert asked(nodes("held"), fleets.invalidated(record=record)) == ["orders", "shop"]
+    assert asked(fleets.three("held"), fleets.invalidated(record=record)) == ["orders", "shop"]
 
 
 @pytest.mark.parametrize(
     ("service", "store"),
     [
-        (nodes(), fleets.store()),
-        (nodes(), {"refusal": "kvs-unreachable"}),
-        (nodes(), None),
+        (fleets.three(), fleets.store()),
+        (fleets.three(), {"refusal": "kvs-unreachable"}),
+        (fleets.three(), None),
         ([fleets.node(1, look=None)], fleets.invalidated()),
-        (nodes("timelock"), fleets.invalidated(record=fleets.record(namespace="shop"))),
-        (nodes(), fleets.invalidated(record=fleets.record(**ELSEWHERE))),
+        (fleets.three("timelock"), fleets.invalidated(record=fleets.record(namespace="shop"))),
+        (fleets.three(), fleets.invalidated(record=fleets.record(**ELSEWHERE))),
     ],
     ids=["no handover", "a store that is not read", "no store", "no look", "another namespace", "another TimeLock"],
 )
@@ -67,13 +60,11 @@ def test_none_is_asked_with(service, store):
 def test_a_namespace_that_a_run_gave_its_nodes_is_the_services_own_though_an_older_record_knows_another(
     as_switched, epoch, expected
 ):
-    service = nodes("timelock")
-    for node in service:
-        node["look"]["probe"] |= {"as_switched": as_switched, "epoch": {"epoch": epoch}}
+    service = fleets.three("timelock", probe={"as_switched": as_switched, "epoch": {"epoch": epoch}})
     assert asked(service, fleets.invalidated(record=fleets.record(namespace="shop", **ENDED))) == expected
 
 
 def test_the_namespace_of_a_service_that_another_run_holds_is_left_alone():
     held = fleets.store(record=fleets.record())
-    assert asked(nodes(), held, gone=False) == []
-    assert asked(nodes(), held, gone=False, take_over="earlier") == ["orders"]
+    assert asked(fleets.three(), held, gone=False) == []
+    assert asked(fleets.three(), held, gone=False, take_over="earlier") == ["orders"]

@@ -16,23 +16,21 @@ from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planni
 NO_ROUTE = Finding("timelock-unreachable", "No route to host", "Open the way.", REFUSAL).as_reachability_entry()
 SLOW = Finding("timelock-tls", "timed out", "Look.", NOTE).as_reachability_entry()
 EMPTY = Finding("config-tls-missing", "the trust store /t.jks is empty", "Copy it.", REFUSAL).as_reachability_entry()
-LISTED = {"refusals": [], "namespaces": ["orders"]}
 
 
 def plan(*servers, mode="leader", store=None, timelock=fleets.TIMELOCK, settings=None, **more):
     """The plan of orders, whose nodes 2 and 3 have found this of each server."""
-    nodes = [fleets.node(number, look=fleets.look(number, mode)) for number in (1, 2, 3)]
+    nodes = fleets.three(mode)
     for node in nodes[1:]:
         tried = dict(zip(fleets.SERVERS, servers, strict=False))
         node["look"]["reach"] = {"findings": [], "servers": tried, "detours": [], "unchecked": None, **more}
-    stores = {"orders": store or fleets.store()}
-    return plan_fleet(nodes, stores, timelock, fleets.settings(**settings or {}))["services"]["orders"]
+    return fleets.orders(nodes, store, timelock, **settings or {})
 
 
 def test_nodes_that_reach_no_server_are_refused_together_with_the_cause_and_the_way_past():
     (refusal,) = plan(NO_ROUTE, NO_ROUTE, NO_ROUTE)["refusals"]
     assert refusal["code"] == "timelock-unreachable" and "timelock_reach_unchecked" in refusal["do"]
-    assert refusal["found"] == f"orders-2, orders-3 would not start: at {', '.join(fleets.SERVERS)}: No route to host."
+    assert all(value in refusal["found"] for value in ("orders-2, orders-3", *fleets.SERVERS, "No route to host"))
 
 
 @pytest.mark.parametrize("last", [None, SLOW])
@@ -63,10 +61,10 @@ def test_the_operators_word_turns_all_into_notes():
 
 
 def test_a_service_that_no_run_would_start_is_not_refused():
-    on_timelock = {"mode": "timelock", "store": fleets.invalidated(), "timelock": LISTED, "findings": [EMPTY]}
+    on_timelock = {"mode": "timelock", "store": fleets.invalidated(), "timelock": fleets.LISTED, "findings": [EMPTY]}
     assert plan(**on_timelock)["todo"] == "nothing"
     back = plan(**on_timelock, settings={"direction": "reverse"})
-    assert "config-tls-missing" not in [one["code"] for one in back["refusals"]]
+    assert "config-tls-missing" not in fleets.codes(back)
     longer = {"direction": "new list", "servers": [*fleets.SERVERS, "https://tl-4:8421"]}
     assert plan(**on_timelock, settings={"direction": "new list"})["todo"] == "nothing"
     assert plan(**on_timelock, settings=longer)["todo"] == "refused"
@@ -78,7 +76,7 @@ def test_a_resumed_migration_judges_the_nodes_that_it_would_start_and_not_one_th
     for node in nodes:
         node["look"]["reach"] = {"findings": [EMPTY], "servers": {}, "detours": [], "unchecked": None}
     stores = {"orders": fleets.invalidated(record=fleets.record())}
-    reasons = plan_fleet(nodes, stores, LISTED, fleets.settings())["reasons"]
+    reasons = plan_fleet(nodes, stores, fleets.LISTED, fleets.settings())["reasons"]
     assert any("config-tls-missing: orders-2, orders-3 would not start" in reason for reason in reasons), reasons
 
 

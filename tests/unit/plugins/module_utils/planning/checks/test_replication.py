@@ -36,27 +36,27 @@ FINDINGS = [
     ],
 )
 def test_what_hinders_a_way_back_refuses_only_one_that_can_wait(mode, direction, record, refused, noted):
-    nodes = [fleets.node(number, look=fleets.look(number, mode)) for number in (1, 2, 3)]
+    nodes = fleets.three(mode)
     store = (fleets.store if mode == "leader" else fleets.invalidated)(
         record=record, replication=[finding.as_replication_entry() for finding in FINDINGS]
     )
     timelock = {"refusals": [], "namespaces": [] if mode == "leader" else ["orders"]}
-    plan = plan_fleet(nodes, {"orders": store}, timelock, fleets.settings(direction=direction))["services"]["orders"]
+    plan = fleets.orders(nodes, store, timelock, direction=direction)
     assert [one["found"] for one in plan["refusals"] if one["do"] == "Do."] == refused
     assert [note for note in plan["notes"] if note.endswith(" Do.")] == noted
 
 
 @pytest.mark.parametrize(("direction", "is_noted"), [("reverse", True), ("rename", False), ("migrate", False)])
 def test_what_a_change_of_the_bound_costs_is_noted_only_to_a_run_that_makes_one(direction, is_noted):
-    nodes = [fleets.node(number, look=fleets.look(number, "timelock")) for number in (1, 2, 3)]
+    nodes = fleets.three("timelock")
     store = fleets.invalidated(replication=[Finding("", "Reader.", "Do.", NOTE, BOUND_CHANGE).as_replication_entry()])
     settings = fleets.settings(direction=direction, rename_to="sales" if direction == "rename" else None)
-    plan = plan_fleet(nodes, {"orders": store}, {"refusals": [], "namespaces": ["orders"]}, settings)
+    plan = plan_fleet(nodes, {"orders": store}, fleets.LISTED, settings)
     assert ("Reader. Do." in plan["services"]["orders"]["notes"]) == is_noted
 
 
 def test_what_the_store_could_not_check_is_unchecked_in_the_plan_too():
-    nodes = [fleets.node(number) for number in (1, 2, 3)]
+    nodes = fleets.three()
     store = fleets.store(replication=[Finding("", "Hidden.", "Do.", UNCHECKED, ANY_RUN).as_replication_entry()])
-    plan = plan_fleet(nodes, {"orders": store}, fleets.TIMELOCK, fleets.settings())["services"]["orders"]
+    plan = fleets.orders(nodes, store, fleets.TIMELOCK)
     assert Finding("", "Hidden. Do.", kind=UNCHECKED) in ServicePlan.from_result(plan).notes_as_findings

@@ -16,7 +16,6 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.tra
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.shared_files import (
     find_shared_runtime_files,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.workflow import build_awx_workflow
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.waves import waves
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.client_config.conftest import LEADER, POSTGRES
@@ -54,10 +53,10 @@ def test_nor_in_jobs_of_a_workflow_that_run_at_once():
 )
 def test_a_plan_holds_for_a_changed_file_only_if_it_is_shared_and_the_own_block_is_as_it_was(shared, own, refused):
     def planned(digest, own_digest, kept=None):
-        nodes = [fleets.node(number) for number in (1, 2, 3)]
+        nodes = fleets.three()
         for node in nodes:
             node["look"]["digest"], node["look"]["config"]["own_digest"] = digest, own_digest
-        return plan_fleet(nodes, {"orders": fleets.store()}, fleets.TIMELOCK, fleets.settings(kept=kept))
+        return fleets.plan(nodes, kept=kept)
 
     kept = json.loads(json.dumps(planned("before", "same")))
     kept["services"]["orders"]["shares_with"] = shared

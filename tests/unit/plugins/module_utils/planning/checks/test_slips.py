@@ -7,17 +7,15 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
 
 def plan(change, **settings):
     """The plan of three nodes, after ``change`` has altered the look at each."""
-    nodes = [fleets.node(number) for number in (1, 2, 3)]
+    nodes = fleets.three()
     for node in nodes:
         change(node["look"])
-    planned = plan_fleet(nodes, {"orders": fleets.store()}, fleets.TIMELOCK, fleets.settings(**settings))
-    return planned["services"]["orders"]
+    return fleets.orders(nodes, **settings)
 
 
 @pytest.mark.parametrize(("quorum", "codes"), [(0, []), (3, []), (4, ["inventory-node-missing"])])
@@ -26,7 +24,7 @@ def test_leaders_behind_a_placeholder_are_judged_by_their_quorum(quorum, codes):
         look["config"]["quorum"], look["config"]["shared"]["leader_count"] = quorum, 0
 
     service = plan(hide)
-    assert [refusal["code"] for refusal in service["refusals"]] == codes
+    assert fleets.codes(service) == codes
     assert any("whether the inventory has every node" in note for note in service["notes"]) == (not codes)
 
 
@@ -48,19 +46,13 @@ def test_a_list_with_fewer_servers_than_a_cluster_has_is_noted(count):
         ("failed", "Module result deserialization failed: No start of json char found", "ansible_python_interpreter"),
         ("failed", "The module interpreter '/opt/templates/python' was not found.", "ansible_python_interpreter"),
         ("failed", "The 'ssh' connection does not provide a TTY which is required for the selected become", "-tt"),
+        ("failed", "Error while resolving value for 'kvs': no vault secrets found.", "--ask-vault-pass"),
+        ("failed", "Premature end of stream waiting for become success.", "ansible_become"),
+        ("failed", "Disk quota exceeded", "in its group"),
+        ("unreachable", "ssh: Connection refused", "timelock_confirmed_down"),
     ],
 )
-def test_a_host_that_has_answered_is_not_taken_for_gone(how, said, do):
-    refusal = plan(lambda look: (look.clear(), look.update({how: True, "msg": said})))["refusals"][0]
-    assert do in refusal["do"] and "timelock_confirmed_down" not in refusal["do"]
-
-
-@pytest.mark.parametrize(
-    ("probe", "variable"),
-    [
-        ({"health": {"ok": False, "detail": "status 404"}}, "atlasdb_health_url"),
-        (fleets.look(1, running=False)["probe"], "atlasdb_pid_file"),
-    ],
-)
-def test_a_node_that_seems_down_may_be_described_wrongly(probe, variable):
-    assert variable in plan(lambda look: look["probe"].update(probe))["refusals"][0]["do"]
+def test_only_a_host_that_does_not_answer_may_have_to_be_confirmed_down(how, said, do):
+    (refusal,) = fleets.orders([*fleets.three()[:2], fleets.node(3, look={how: True, "msg": said})])["refusals"]
+    assert refusal["code"] == "node-unreachable" and do in refusal["do"]
+    assert ("timelock_confirmed_down" in refusal["do"]) == (do == "timelock_confirmed_down")

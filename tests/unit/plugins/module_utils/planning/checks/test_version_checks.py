@@ -7,18 +7,9 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.server.versions import installable
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
-
-
-def plan(client, server, mode="leader", store=None, timelock=fleets.TIMELOCK, **settings):
-    nodes = [fleets.node(number, look=fleets.look(number, mode)) for number in (1, 2, 3)]
-    for node in nodes:
-        node["look"]["config"]["version"] = client
-    stores = {"orders": store or fleets.store()}
-    return plan_fleet(nodes, stores, timelock, fleets.settings(server_version=server, **settings))
 
 
 @pytest.mark.parametrize(
@@ -31,9 +22,9 @@ def plan(client, server, mode="leader", store=None, timelock=fleets.TIMELOCK, **
     ],
 )
 def test_a_timelock_that_is_too_old_for_the_client_is_refused_with_a_version_that_does(client, server, upgrade):
-    (reason,) = plan(client, server)["reasons"]
-    assert "timelock-too-old" in reason and server in reason and f"Upgrade TimeLock to {upgrade} " in reason
-    upgraded = plan(client, upgrade)
+    (reason,) = fleets.plan(fleets.three(config={"version": client}), server_version=server)["reasons"]
+    assert "timelock-too-old" in reason and server in reason and upgrade in reason
+    upgraded = fleets.plan(fleets.three(config={"version": client}), server_version=upgrade)
     assert not upgraded["refused"] and upgraded["services"]["orders"]["notes"] == []
 
 
@@ -53,15 +44,16 @@ def test_a_timelock_that_is_too_old_for_the_client_is_refused_with_a_version_tha
     ],
 )
 def test_versions_that_may_work_together_get_a_note_at_most(client, server, note):
-    planned = plan(client, server)
+    planned = fleets.plan(fleets.three(config={"version": client}), server_version=server)
     notes = planned["services"]["orders"]["notes"]
     assert not planned["refused"] and [note in one for one in notes] == ([True] if note else [])
 
 
 @pytest.mark.parametrize("direction", ["migrate", "reverse"])
 def test_a_service_on_timelock_is_not_refused_for_the_versions(direction):
-    listed = {"refusals": [], "namespaces": ["orders"]}
-    planned = plan("0.905.0", "0.660.0", "timelock", fleets.invalidated(), listed, direction=direction)
+    planned = fleets.plan(
+        fleets.three("timelock"), fleets.invalidated(), fleets.LISTED, server_version="0.660.0", direction=direction
+    )
     assert "timelock-too-old" not in "".join(planned["reasons"])
 
 

@@ -10,7 +10,6 @@ from bisect import bisect_left
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import punches as punch_look
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.nodes import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import Store
@@ -53,7 +52,7 @@ def _now(monkeypatch):
 
 
 def planned(store: Store, nodes: tuple, timelock: int | None, up_for: int, hours=0, mode="timelock", **more) -> dict:
-    made = [fleets.node(number, look=fleets.look(number, mode)) for number in (1, 2, 3)]
+    made = fleets.three(mode)
     for node, ahead in zip(made, nodes * 3, strict=False):
         node["look"]["probe"]["clock"] += 60 * ahead
         node["look"]["probe"]["process"]["started_at"] = fleets.CLOCK + 60 * (ahead - up_for)
@@ -62,7 +61,7 @@ def planned(store: Store, nodes: tuple, timelock: int | None, up_for: int, hours
     on_timelock = mode == "timelock"
     seen = (fleets.invalidated if on_timelock else fleets.store)(punches=punches)
     answers = {"refusals": [], "namespaces": ["orders"] if on_timelock else []}
-    return plan_fleet(made, {"orders": seen}, answers, fleets.settings(**more))
+    return fleets.plan(made, seen, answers, **more)
 
 
 def codes(plan: dict) -> list:

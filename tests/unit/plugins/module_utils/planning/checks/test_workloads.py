@@ -27,7 +27,7 @@ def workload(mode="leader", host="10.0.9.9", config=None, **facts):
 
 
 def refusals(node, store=None, **settings):
-    return [one["code"] for one in planned(node, store, **settings)["refusals"]]
+    return fleets.codes(planned(node, store, **settings))
 
 
 def planned(node, store=None, **settings):
@@ -124,6 +124,11 @@ def test_two_embedded_pods_without_a_leader_block_are_an_alarm(mode, ready, alar
     assert [one["code"] for one in drifted] == ["second-timestamp-service"] * alarms
 
 
+def test_a_pod_that_still_ends_beside_its_successor_is_an_alarm_and_nothing_is_to_be_scaled():
+    (alarm,) = planned(workload("embedded", replicas=1, ready=1, ending=["pod/a"]))["drifted"]
+    assert alarm["code"] == "second-timestamp-service" and "Wait" in alarm["do"] and "Scale" not in alarm["do"]
+
+
 def test_of_a_secret_only_the_changed_lines_are_shown():
     diff = "@@ -1,2 +1,2 @@\n licence: abc\n-leader: {}\n+timelock: {}\n"
     assert diff_to_show(diff, {}) == diff
@@ -162,6 +167,45 @@ def test_a_refusal_that_takes_a_deployment_asks_for_recreate_first(can_surge):
     assert ("deployment/orders the strategy Recreate" in refusal["do"]) == can_surge
 
 
-def test_one_replica_beside_its_deleted_pod_is_not_to_be_scaled():
-    (alarm,) = planned(workload("embedded", replicas=1, ready=1, ending=["pod/a"]))["drifted"]
-    assert alarm["code"] == "second-timestamp-service" and "Wait until the old pod" in alarm["do"]
+def held(mode="leader", **facts):
+    node = workload("held", **facts)
+    node["look"]["config"]["shared"]["mode"] = mode
+    probe = node["look"]["probe"]
+    probe["hold"], probe["process"]["running"] = {"epoch": 3, "since": "2026-01-01T00:00:00Z"}, False
+    return node
+
+
+def take(way_out, node, record):
+    stores = {"orders": fleets.store(record=record, sessions=[])}
+    plan = fleets.way_out([node], stores, fleets.TIMELOCK, playing=["orders-1"], way_out=way_out)
+    return plan["services"]["orders"]
+
+
+ENDED = fleets.record(nodes=["orders-1"], unfinished=False, holder=None, outcome="put back")
+
+
+@pytest.mark.parametrize("way_out", ["resume", "abort"])
+def test_a_hold_that_a_finished_run_has_left_is_named_and_released(way_out):
+    plan = planned(held(), fleets.store(record=ENDED, sessions=[]))
+    assert "run earlier, which has ended" in plan["refusals"][0]["found"]
+    assert plan["next"]["do"].startswith("resume.yml") and not plan["next"]["refusals"]
+    assert take(way_out, held(), ENDED)["todo"] == "put back"
+
+
+def test_a_hold_that_the_store_knows_nothing_of_is_released_only_on_the_operators_word():
+    assert fleets.codes(take("resume", held(), None)) == ["kvs-identity"]
+    assert take("resume", {**held(), "accept_identity": "nothing was lost"}, None)["todo"] == "put back"
+
+
+@pytest.mark.parametrize(("replicas", "codes"), [(1, []), (3, ["reverse-multi-node"])])
+def test_several_replicas_never_get_a_file_without_a_leader_block_back(replicas, codes):
+    plan = take("abort", held("embedded", replicas=replicas), fleets.record(nodes=["orders-1"]))
+    assert fleets.codes(plan) == codes
+    old_file_is_back = workload("embedded", replicas=replicas)
+    old_file_is_back["look"]["config"]["shared"]["mode"] = "embedded"
+    assert refusals(old_file_is_back, fleets.invalidated(), direction="reverse") == codes
+
+
+def test_a_rollback_that_the_status_weighs_is_refused_under_an_autoscaler_too():
+    node = workload("timelock", config={"leaderless": True}, replicas=1, autoscalers={"hpa/orders": 3})
+    assert refusals(node, fleets.invalidated(), direction="reverse") == ["workload-unsupported"]

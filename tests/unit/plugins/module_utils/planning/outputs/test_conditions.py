@@ -7,14 +7,11 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 from hypothesis import given, strategies as st
 
 NOON = 12 * 3600.0
-MIGRATED = fleets.record(unfinished=False, holder=None, outcome="migrated")
+MIGRATED = fleets.finished(outcome="migrated")
 START = "resume.yml --limit orders-1,orders-2,orders-3"
 
 
@@ -30,7 +27,7 @@ def status(second, age=5, store=None, third="timelock", process=(), timeout=300,
     own["process"].update(process, started_at=fleets.CLOCK - age if own["process"]["running"] else None)
     store = store or (fleets.invalidated(record=MIGRATED) if mode == "timelock" else fleets.store())
     timelock = {"refusals": [], "namespaces": ["orders"] if mode == "timelock" else []}
-    told = fleet_status(plan_fleet(nodes, {"orders": store}, timelock, fleets.settings()))
+    told = fleets.status(nodes, store, timelock)
     return told["services"]["orders"], "\n".join(told["lines"])
 
 
@@ -79,7 +76,7 @@ def test_a_process_that_a_run_has_seen_serve_is_not_starting_however_young(serve
 
 @pytest.mark.parametrize(
     "store",
-    [{"refusal": Refusal("kvs-unreachable", "Refused.")}, fleets.invalidated(record=fleets.record()), fleets.store()],
+    [fleets.NO_STORE, fleets.invalidated(record=fleets.record()), fleets.store()],
 )
 def test_waiting_is_not_enough_without_a_store_with_an_unfinished_run_or_in_a_wrong_state(store):
     assert status("timelock sick", store=store)[0]["do"] != "wait"

@@ -11,7 +11,6 @@ from pathlib import Path
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import action_plan
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs import verdict
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.document import (
     PLAN,
@@ -28,10 +27,10 @@ MADE = "2026-11-22T18:04:54.120+00:00"
 
 
 def planned(**settings):
-    nodes = [fleets.node(number) for number in (1, 2, 3)]
+    nodes = fleets.three()
     store = fleets.store(bound=2**62 + 1, corroboration=[{"source": "punch table", "number": 7}])
     return {
-        **plan_fleet(nodes, {"orders": store}, fleets.TIMELOCK, fleets.settings(**settings)),
+        **fleets.plan(nodes, store, fleets.TIMELOCK, **settings),
         "run_id": "r1",
     }
 

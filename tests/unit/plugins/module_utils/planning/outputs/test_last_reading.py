@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.node_state import (
     NodeState,
     describe_availability,
@@ -40,8 +39,8 @@ LEFT_AS_IT_WAS = describe_left("back", ["orders-1"], [{}], [{"changed": True}])
 PUT_BACK = {**FAILED, "timelock_recovery": {**vars(LEFT_AS_IT_WAS), **TIMES}}
 LEFT_HELD = {**FAILED, "timelock_recovery": {"way": "forward", "as_it_was": False, "words": "no node was put back"}}
 
-MIGRATED = fleets.invalidated(record=fleets.record(unfinished=False, holder=None, outcome="migrated"))
-EMBEDDED = fleets.store(record=fleets.record(unfinished=False, holder=None, outcome="put back"))
+MIGRATED = fleets.invalidated(record=fleets.finished(outcome="migrated"))
+EMBEDDED = fleets.store(record=fleets.finished(outcome="put back"))
 ON_TIMELOCK, LEADERS = ("timelock",) * 3, ("leader",) * 3
 LIMIT = "--limit orders-1,orders-2,orders-3"
 
@@ -53,7 +52,7 @@ def read(states, store, after=STEADY, spoil=lambda look: None):
         node["look"]["taken"] = {"wall": STEPS_ENDED + after}
     spoil(nodes[1]["look"])
     timelock = {"refusals": [], "namespaces": ["orders", "shop"]}
-    return plan_fleet(nodes, {"orders": store}, timelock, fleets.settings())["services"]["orders"]
+    return fleets.orders(nodes, store, timelock)
 
 
 def run_of(services):
@@ -148,7 +147,7 @@ def test_a_service_is_migrated_if_it_is_read_so_and_a_short_watch_is_told(after,
         ((ON_TIMELOCK, MIGRATED, STEADY, started(5)), "node-unhealthy", "orders is up."),
         ((ON_TIMELOCK, MIGRATED, STEADY, dict.clear), "node-lost", "orders is up on 2 of 3 nodes."),
         ((("timelock", "leader", "timelock"), MIGRATED), "node-on-old-service", "orders is up."),
-        ((ON_TIMELOCK, {"refusal": Refusal("kvs-unreachable", "Refused.")}), "kvs-unreachable", "orders is up."),
+        ((ON_TIMELOCK, fleets.NO_STORE), "kvs-unreachable", "orders is up."),
         ((LEADERS, EMBEDDED), "config-drifted", "orders is up."),
         (None, "node-lost", "orders could not be read at the end."),
     ],
@@ -252,7 +251,7 @@ def test_of_a_service_that_serves_in_part_a_run_says_where_it_is_which_node_is_m
 def test_a_workload_is_down_only_if_no_pod_serves(ready, headline):
     (node,) = fleets.nodes("timelock sick")
     before = read(LEADERS, EMBEDDED)
-    now = plan_fleet([node], {"orders": UNFINISHED}, fleets.TIMELOCK, fleets.settings())["services"]["orders"]
+    now = fleets.orders([node], UNFINISHED, fleets.TIMELOCK)
     node["look"]["probe"]["workload"] = {"replicas": 3, "ready": ready}
     now["node_states"] = {"orders-1": NodeState.from_node(Node.of(node))._asdict()}
     told = verdict(

@@ -46,7 +46,7 @@ def test_a_rename_of_two_services_prints_a_command_for_each_with_its_own_target(
 
 
 def test_no_service_would_move_if_a_host_is_refused_for_its_name():
-    nodes = [fleets.node(number) for number in (1, 2, 3)]
+    nodes = fleets.three()
     assert format_fleet_plan_table(plan(nodes))[1].endswith(" migrate")
     nodes[0]["name"] = "orders*"
     planned = plan(nodes)

@@ -49,7 +49,7 @@ def test_a_service_that_cannot_be_migrated_is_embedded_all_the_same_and_the_reas
     (("timelock",), True, []),
 ])  # fmt: skip
 def test_a_table_that_is_gone_must_not_be_where_a_node_would_begin_again_at_its_next_start(modes, running, alarming):
-    gone = fleets.store(state="absent", bound=None, code="bound-absent", reason="There is no table.")
+    gone = fleets.absent()
     unlisted = {**LISTED, "namespaces": []}
     status, told = now(gone, unlisted, modes, running, playing=["orders-1"])
     assert told["alarming"] == alarming
@@ -57,7 +57,7 @@ def test_a_table_that_is_gone_must_not_be_where_a_node_would_begin_again_at_its_
     assert "bound-absent" in status["codes"]
 
 
-ABSENT = fleets.store(state="absent", bound=None, code="bound-absent", reason="There is no table.")
+ABSENT = fleets.absent()
 
 
 def test_a_service_that_serves_on_timelock_and_never_had_a_table_is_migrated():
@@ -66,7 +66,7 @@ def test_a_service_that_serves_on_timelock_and_never_had_a_table_is_migrated():
     assert (status["state"], status["do"], status["codes"], told["alarming"]) == ("migrated", "nothing", [], [])
     assert any("began on TimeLock" in line for line in told["lines"])
     emptied = fleets.store(**{**ABSENT, "empty_table": True})
-    ended = fleets.store(**{**ABSENT, "record": fleets.record(unfinished=False, holder=None)})
+    ended = fleets.store(**{**ABSENT, "record": fleets.finished()})
     for store, modes in ((emptied, ("timelock",) * 3), (ended, ("timelock",) * 3), (ABSENT, ("timelock", "leader"))):
         assert "bound-absent" in now(store, LISTED, modes)[0]["codes"]
     assert "bound-absent" in now(ABSENT, LISTED, ("timelock",) * 3, direction="reverse")[0]["codes"]
@@ -74,9 +74,9 @@ def test_a_service_that_serves_on_timelock_and_never_had_a_table_is_migrated():
 
 @pytest.mark.parametrize(("mode", "store"), [("leader", fleets.store()), ("timelock", fleets.invalidated())])
 def test_nodes_with_different_stores_are_not_said_to_agree_with_the_one_that_was_looked_at(mode, store):
-    members = [fleets.node(number, look=fleets.look(number, mode)) for number in (1, 2, 3)]
+    members = fleets.three(mode)
     members[1]["look"]["config"]["shared"]["kvs"] = {"hosts": ["other"], "database": "orders"}
-    told = fleet_status(plan_fleet(members, {"orders": store}, LISTED, fleets.settings()))
+    told = fleets.status(members, store, LISTED)
     assert told["services"]["orders"]["agree"] == "?"
 
 
@@ -95,7 +95,7 @@ def test_a_timelock_that_is_behind_is_not_said_to_agree_where_that_is_no_alarm(t
     [
         (ABSENT, "bound-absent"),
         (fleets.store(state="ambiguous", bound=None, code="bound-ambiguous", reason="Two rows."), "bound-ambiguous"),
-        ({"refusal": Refusal("kvs-unreachable", "connection refused")}, "kvs-unreachable"),
+        (fleets.NO_STORE, "kvs-unreachable"),
         (fleets.store(record=fleets.record(unfinished=False, numbers={"bound": "9000000"})), "bound-below-record"),
     ],
 )
@@ -107,14 +107,14 @@ def test_nobody_is_told_to_start_a_node_on_a_store_of_which_that_is_not_known_to
 
 
 def test_held_nodes_of_a_store_that_cannot_be_read_are_not_said_to_be_unknown_to_it():
-    status, _told = now({"refusal": Refusal("kvs-unreachable", "connection refused")}, LISTED, ("held",) * 3)
+    status, _told = now(fleets.NO_STORE, LISTED, ("held",) * 3)
     assert (status["codes"], status["do"]) == (["kvs-unreachable"], "see kvs-unreachable")
 
 
 def test_nodes_that_are_held_by_a_lost_run_are_to_be_migrated_once_somebody_says_that_nothing_else_was_lost():
-    members = [fleets.node(number, look=fleets.look(number, "held", False)) for number in (1, 2, 3)]
+    members = fleets.three("held")
     members = fleets.telling(members, {"accept_identity": "a synchronous standby"})
-    told = fleet_status(plan_fleet(members, {"orders": fleets.store()}, fleets.TIMELOCK, fleets.settings()))
+    told = fleets.status(members)
     assert told["services"]["orders"]["do"] == "migrate.yml"
 
 
@@ -128,7 +128,7 @@ def test_a_number_that_may_be_an_old_one_must_not_be_under_nodes_that_serve(guar
 def test_a_bound_that_looks_like_one_of_a_way_back_and_is_none_is_held_against_what_is_on_record():
     both = {"bound": 3_000_001}
     numbers = {"bound": "2000000", "fresh": "20000000"}
-    ended = fleets.record(unfinished=False, holder=None, numbers=numbers)
+    ended = fleets.finished(numbers=numbers)
     status, told = now(fleets.store(**both, guarded=True, record=ended), LISTED)
     assert told["alarming"] == ["orders"] and status["do"] == "see bound-below-record"
     reversing = fleets.record(numbers=numbers, direction="reverse")
@@ -136,7 +136,7 @@ def test_a_bound_that_looks_like_one_of_a_way_back_and_is_none_is_held_against_w
 
 
 def _switched(mode="leader", epoch=3):
-    members = [fleets.node(number, look=fleets.look(number, mode)) for number in (1, 2, 3)]
+    members = fleets.three(mode)
     for member in members:
         member["look"]["probe"]["switched"] = {"how": "switched", "run_id": "earlier"}
         member["look"]["probe"]["epoch"] = {"service": "orders", "epoch": epoch, "run_id": "earlier"}
@@ -158,7 +158,7 @@ GIVEN_UP = [{"direction": way, "outcome": "put back: the service runs as before"
 
 
 def test_a_service_that_somebody_took_back_by_hand_is_said_to_be_that_and_no_alarm():
-    ended = fleets.record(unfinished=False, holder=None, outcome="migrated")
+    ended = fleets.finished(outcome="migrated")
     store = {"orders": fleets.store(bound=30_000_000, record=ended)}
     told = fleet_status(plan_fleet(_switched(), store, LISTED, fleets.settings()))
     assert told["alarming"] == [] and told["services"]["orders"]["state"] == "embedded"
@@ -167,10 +167,10 @@ def test_a_service_that_somebody_took_back_by_hand_is_said_to_be_that_and_no_ala
 
 @pytest.mark.parametrize("last", [{"outcome": "migrated"}, *GIVEN_UP])
 def test_one_whose_bound_is_below_what_timelock_gave_out_must_not_be(last):
-    ended = fleets.record(unfinished=False, holder=None, **last)
+    ended = fleets.finished(**last)
     for fresh, alarming in ((30_000_000, []), (30_000_001, ["orders"])):
         store, timelock = fleets.store(bound=30_000_000, record=ended), {**LISTED, "fresh": {"orders": fresh}}
-        told = fleet_status(plan_fleet(_switched(), {"orders": store}, timelock, fleets.settings()))
+        told = fleets.status(_switched(), store, timelock)
         assert told["alarming"] == alarming
         assert (told["services"]["orders"]["do"] == "see bound-contradicted") == bool(alarming)
 
@@ -197,14 +197,14 @@ def test_a_run_that_did_not_end_is_ended_for_its_service_alone_where_there_are_o
 
 
 def test_of_an_older_copy_that_is_active_under_nodes_on_timelock_that_is_what_to_look_up():
-    finished = fleets.record(unfinished=False, holder=None, numbers={"bound": "2500000"})
+    finished = fleets.finished(numbers={"bound": "2500000"})
     status, _told = now(fleets.store(record=finished), LISTED, ("timelock",) * 3)
     assert status["codes"] == ["bound-below-record", "store-reactivated"]
     assert status["do"] == "see store-reactivated"
 
 
 def test_an_older_copy_of_an_invalidated_store_under_nodes_on_timelock_is_noted():
-    finished = fleets.record(unfinished=False, holder=None, numbers={"bound": "2500000", "fresh": "2500001"})
+    finished = fleets.finished(numbers={"bound": "2500000", "fresh": "2500001"})
     status, told = now(fleets.invalidated(record=finished), LISTED, ("timelock",) * 3)
     assert (status["state"], status["do"], told["alarming"]) == ("migrated", "nothing", [])
     assert any(line.startswith("orders: note: ") and "2500000" in line for line in told["lines"])
@@ -243,7 +243,7 @@ def test_timestamps_that_clients_wrote_down_since_they_are_on_timelock_speak_not
         (fleets.store(state="invalidated", bound=None, backup=900,
                       corroboration=[{"source": "punch table", "number": 1_500}]), "has the timestamp 1500"),
         (fleets.store(state="invalidated", bound=None, backup=900,
-                      record=fleets.record(unfinished=False, holder=None, numbers={"bound": "900", "fresh": "1200"})),
+                      record=fleets.finished(numbers={"bound": "900", "fresh": "1200"})),
          "gave an earlier run the timestamp 1200"),
     ],
 )  # fmt: skip
@@ -283,14 +283,14 @@ def test_a_node_that_runs_with_its_old_configuration_on_an_invalidated_store_mus
 @pytest.mark.parametrize(("held_by", "alarming"), [("leader", ["orders"]), ("timelock", [])])
 @pytest.mark.parametrize("resuming", [True, False])
 def test_a_held_node_whose_old_process_did_not_stop_must_not_be_on_an_invalidated_store(resuming, held_by, alarming):
-    members = [fleets.node(number, look=fleets.look(number, "timelock")) for number in (1, 2, 3)]
+    members = fleets.three("timelock")
     members[1]["look"] = fleets.look(2, "held", running=True)
     members[1]["look"]["config"] = {**fleets.look(2, held_by)["config"], "mode": "held"}
     store = fleets.invalidated(record=fleets.record(unfinished=resuming))
-    told = fleet_status(plan_fleet(members, {"orders": store}, LISTED, fleets.settings()))
+    told = fleets.status(members, store, LISTED)
     assert told["alarming"] == alarming
     assert ("node-on-old-service" in told["services"]["orders"]["codes"]) == bool(alarming)
-    at_it = fleet_status(plan_fleet(members, {"orders": store}, LISTED, fleets.settings(holder_gone=lambda one: False)))
+    at_it = fleets.status(members, store, LISTED, holder_gone=lambda one: False)
     assert at_it["alarming"] == []
 
 
@@ -312,7 +312,7 @@ def test_a_node_that_was_not_restarted_since_its_file_was_changed_must_not_be_un
         return look
 
     members = [fleets.node(number, look=seen(number)) for number in (1, 2, 3)]
-    told = fleet_status(plan_fleet(members, {"orders": fleets.invalidated()}, LISTED, fleets.settings()))
+    told = fleets.status(members, fleets.invalidated(), LISTED)
     assert told["services"]["orders"]["state"] == state
     if state == "wrong":
         assert told["alarming"] == ["orders"]
@@ -355,8 +355,8 @@ def test_nodes_that_nobody_restarted_since_their_files_were_pushed_are_not_said_
     assert refusal["do"].startswith("Stop it. Check in" if may_have_served else "Do not restart")
 
 
-LEFT_EMBEDDED = fleets.record(unfinished=False, holder=None, outcome="put back: the service runs as before")
-ON_TIMELOCK = fleets.record(unfinished=False, holder=None, outcome="migrated")
+LEFT_EMBEDDED = fleets.finished(outcome="put back: the service runs as before")
+ON_TIMELOCK = fleets.finished(outcome="migrated")
 
 
 def test_nor_are_those_that_a_run_had_put_back_before(monkeypatch):
@@ -395,7 +395,7 @@ def test_nodes_that_serve_on_a_timelock_that_their_live_bound_has_passed_are_to_
     """As configuration management leaves it that goes on with files for TimeLock after a way back. A record that came
     back with an older copy of the store is behind what was done to the nodes."""
     timelock = {**LISTED, "fresh": {"orders": fresh} if fresh else {}}
-    store = fleets.store(record=fleets.record(unfinished=False, holder=None, **ended))
+    store = fleets.store(record=fleets.finished(**ended))
     status, _told, refusals = pushed(monkeypatch, ("served",) * 3, store, timelock, how)
     assert status["do"] == "see store-reactivated"
     assert refusals[0]["do"].startswith("Stop every node now") == stopped
@@ -405,7 +405,7 @@ def test_nodes_that_serve_on_a_timelock_that_their_live_bound_has_passed_are_to_
 def test_a_timelock_that_has_passed_the_bound_since_may_have_given_out_old_timestamps_before(
     monkeypatch, ended, how, asks
 ):
-    store = fleets.store(record=fleets.record(unfinished=False, holder=None, outcome=ended))
+    store = fleets.store(record=fleets.finished(outcome=ended))
     _status, _told, refusals = pushed(monkeypatch, ("served",) * 3, store, FRESH, how)
     assert ("may not have been when the first node started" in refusals[0]["do"]) == asks
 
@@ -421,7 +421,7 @@ def test_where_others_run_otherwise_it_is_stopped_and_named_beside_that(monkeypa
 
 def test_for_a_node_that_is_down_with_its_file_for_timelock_those_that_use_the_store_need_not_stop(monkeypatch):
     """Such as one that comes back after a way back."""
-    reversed_ = fleets.record(unfinished=False, holder=None, direction="reverse", outcome="reversed")
+    reversed_ = fleets.finished(direction="reverse", outcome="reversed")
     for record in (reversed_, None):
         for seen, do in (("down", "Start none of these"), ("served", "Stop the service")):
             store = fleets.store(record=record)
@@ -432,7 +432,7 @@ def test_for_a_node_that_is_down_with_its_file_for_timelock_those_that_use_the_s
 
 @pytest.mark.parametrize("unseen", ["not reached", "listens", "healthy"])
 def test_nobody_is_told_to_let_the_others_run_beside_a_node_that_may_serve_on_timelock(unseen):
-    members = [fleets.node(number) for number in (1, 2, 3)]
+    members = fleets.three()
     members[0]["look"] = fleets.look(1, "timelock", running=False)
     members[2]["look"] = fleets.look(3, "timelock", running=False)
     if unseen == "not reached":
@@ -441,7 +441,7 @@ def test_nobody_is_told_to_let_the_others_run_beside_a_node_that_may_serve_on_ti
         members[2]["look"]["probe"]["process"]["listening"] = [8080]
     else:
         members[2]["look"]["probe"]["health"] = {"ok": True, "detail": "200"}
-    planned = plan_fleet(members, {"orders": fleets.store()}, LISTED, fleets.settings())
+    planned = fleets.plan(members, fleets.store(), LISTED)
     told = {refusal["code"]: refusal["do"] for refusal in planned["services"]["orders"]["refusals"]}
     assert told["config-mixed-active"].startswith("Stop the service")
 
@@ -453,7 +453,7 @@ def test_a_migration_by_hand_of_which_only_the_configurations_were_changed_is_no
     assert now()[0]["do"] == "migrate.yml"
 
 
-NOT_ASKED = {"refusals": [Refusal("timelock-unreachable", "No quorum.")], "namespaces": []}
+NOT_ASKED = fleets.NO_QUORUM
 
 
 @pytest.mark.parametrize(
@@ -478,9 +478,9 @@ def test_nor_is_one_of_which_a_node_runs_on_timelock(monkeypatch, runs):
 
 
 def test_nor_is_one_that_names_another_timelock_which_nobody_asked():
-    members = [fleets.node(number, look=fleets.look(number, "timelock", False)) for number in (1, 2, 3)]
+    members = fleets.three("timelock", False)
     members[1]["look"]["config"]["timelock"] = {"servers": ["https://other:8421"]}
-    told = fleet_status(plan_fleet(members, {"orders": fleets.store()}, fleets.TIMELOCK, fleets.settings()))
+    told = fleets.status(members)
     assert "store-reactivated" in told["services"]["orders"]["codes"] and told["alarming"] == ["orders"]
 
 
@@ -502,8 +502,8 @@ def test_a_connection_is_not_enough_to_go_on_beside_a_node_whose_file_somebody_h
     on_timelock["probe"]["as_switched"] = as_switched
     members = [fleets.node(1, look=on_timelock), fleets.node(2, look=held)]
     record = fleets.record(nodes=["orders-1", "orders-2"])
-    planned = plan_fleet(members, {"orders": fleets.invalidated(record=record)}, LISTED, fleets.settings())
-    assert [one["code"] for one in planned["services"]["orders"]["refusals"]] == refused
+    planned = fleets.plan(members, fleets.invalidated(record=record), LISTED)
+    assert fleets.codes(planned["services"]["orders"]) == refused
 
 
 def test_a_node_that_a_living_run_may_have_stopped_since_is_no_alarm():
@@ -542,7 +542,7 @@ def test_where_a_service_is_says_every_playbook_alike_whatever_it_would_do(store
 
 
 def test_what_speaks_against_the_fleet_is_said_first_and_nodes_that_nobody_can_place_are_an_alarm():
-    members = [*(fleets.node(number) for number in (1, 2, 3)), fleets.node(4, "")]
+    members = [*fleets.three(), fleets.node(4, "")]
     timelock = {"refusals": [], "namespaces": []}
     for settings, codes in (({}, ["inventory-service-unnamed"]), ({"server_version": "0.642.0"}, [])):
         planned = plan_fleet(
@@ -571,10 +571,10 @@ def test_an_inventory_in_which_there_is_nothing_to_look_at_is_an_alarm():
     ],
 )
 def test_nodes_on_another_list_of_one_timelock_are_refused_and_no_alarm(servers, alarming):
-    members = [fleets.node(number, look=fleets.look(number, "timelock")) for number in (1, 2, 3)]
+    members = fleets.three("timelock")
     for member in members:
         member["look"]["servers"] = servers
-    planned = plan_fleet(members, {"orders": fleets.invalidated()}, FRESH, fleets.settings(servers=servers))
+    planned = fleets.plan(members, fleets.invalidated(), FRESH, servers=servers)
     told = fleet_status(planned)
     assert told["alarming"] == alarming and set(told["services"]["orders"]["codes"]) == {"config-other-timelock"}
     assert any("see 'Another list of TimeLock'" in line for line in told["lines"]) == (not alarming)
@@ -583,7 +583,7 @@ def test_nodes_on_another_list_of_one_timelock_are_refused_and_no_alarm(servers,
 @pytest.mark.parametrize("asked", [{"namespaces": []}, {"namespaces": ["orders"], "fresh": {"orders": 5}}])
 def test_a_service_that_is_given_another_timelock_than_the_run_asks_is_no_alarm_and_its_counter_not_asked(asked):
     others = ["https://tl-4:8421", "https://tl-5:8421"]
-    members = [fleets.node(number, look=fleets.look(number, "timelock")) for number in (1, 2, 3)]
+    members = fleets.three("timelock")
     for member in members:
         member["look"]["servers"] = others
         member["look"]["config"]["timelock"] = {"servers": others}
@@ -605,19 +605,19 @@ def test_what_a_reason_lets_a_run_go_on_with_must_not_be_all_the_same(modes, cod
         fleets.node(number, look=fleets.look(number, mode, mode != "held"), accept_unproven="looked on every host")
         for number, mode in enumerate(modes, 1)
     ]
-    planned = plan_fleet(members, {"orders": fleets.store(record=fleets.record())}, LISTED, fleets.settings())
+    planned = fleets.plan(members, fleets.store(record=fleets.record()), LISTED)
     assert planned["services"]["orders"]["todo"] == "migrate" and planned["reasons"] == []
     told = fleet_status(planned)
     assert (told["alarming"], told["services"]["orders"]["do"]) == (["orders"], f"see {code}")
     assert any(line.startswith(f"orders: {code}: ") for line in told["lines"])
 
 
-UNREADABLE = {"refusal": Refusal("kvs-unreachable", "connection refused")}
+UNREADABLE = fleets.NO_STORE
 TELLS_NOTHING = {"state": "ambiguous", "bound": None, "code": "bound-ambiguous", "reason": "Two rows."}
 
 
 @pytest.mark.parametrize("store", [
-    UNREADABLE, fleets.store(**TELLS_NOTHING), fleets.store(state="absent", bound=None, code="bound-absent", reason=""),
+    UNREADABLE, fleets.store(**TELLS_NOTHING), fleets.absent(),
     fleets.invalidated(record=fleets.record(direction="reverse")),
 ])  # fmt: skip
 @pytest.mark.parametrize(
@@ -638,9 +638,9 @@ def test_nodes_that_run_on_both_sides_must_not_be_whatever_the_store_says(store,
 
 
 def test_a_held_node_whose_process_did_not_stop_counts_among_those_that_run_on_both_sides():
-    members = [fleets.node(number, look=fleets.look(number, "timelock")) for number in (1, 2, 3)]
+    members = fleets.three("timelock")
     members[1]["look"] = fleets.look(2, "held", running=True)
-    told = fleet_status(plan_fleet(members, {"orders": UNREADABLE}, LISTED, fleets.settings()))
+    told = fleets.status(members, UNREADABLE, LISTED)
     assert told["alarming"] == ["orders"]
 
 
@@ -651,8 +651,8 @@ def test_a_living_way_back_that_stops_its_nodes_one_after_the_other_is_no_alarm(
 
 
 def test_a_node_that_nobody_could_look_at_is_not_counted_as_up_or_down():
-    nodes = [fleets.node(number) for number in (1, 2, 3)]
+    nodes = fleets.three()
     nodes[0]["look"] = {"unreachable": True, "msg": "no route"}
-    told = fleet_status(plan_fleet(nodes, {"orders": fleets.store()}, fleets.TIMELOCK, fleets.settings()))
+    told = fleets.status(nodes)
     status = told["services"]["orders"]
     assert (status["up"], status["configuration"], status["agree"]) == ("?", "1 ?, 2 leader", "?")

@@ -47,7 +47,7 @@ def plan(nodes=None, store=None, record=None, number="", direction="reverse", ti
 
 
 def wants_a_number(service):
-    return "reverse-timelock-lost" in [refusal["code"] for refusal in service["refusals"]]
+    return "reverse-timelock-lost" in fleets.codes(service)
 
 
 def test_no_number_is_wanted_where_every_node_is_held_since_before_the_invalidation():

@@ -9,20 +9,17 @@ from __future__ import annotations
 from datetime import datetime
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.time_estimates import estimate_durations
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
-
-LISTED = {"refusals": [], "namespaces": ["orders"]}
 
 
 def plan(modes=("leader",) * 3, store=None, timelock=fleets.TIMELOCK, quorum=2, **settings):
     nodes = [fleets.node(n, look=fleets.look(n, mode, running=mode != "held")) for n, mode in enumerate(modes, 1)]
     for node in nodes:
         node["look"]["config"]["quorum"] = quorum
-    return plan_fleet(nodes, {"orders": store or fleets.store()}, timelock, fleets.settings(**settings))
+    return fleets.plan(nodes, store or fleets.store(), timelock, **settings)
 
 
 @pytest.mark.parametrize(("quorum", "todo"), [(2, "rehearse"), (3, "refused"), (0, "refused")])
@@ -31,7 +28,7 @@ def test_one_node_at_a_time_needs_a_quorum_without_it(quorum, todo):
 
 
 def test_a_migrated_service_does_not_keep_the_others_from_their_turns():
-    planned = plan(("timelock",) * 3, fleets.invalidated(), LISTED, rehearsal="rolling")
+    planned = plan(("timelock",) * 3, fleets.invalidated(), fleets.LISTED, rehearsal="rolling")
     assert (planned["refused"], planned["services"]["orders"]["todo"]) == (False, "nothing")
 
 
@@ -47,7 +44,7 @@ def test_a_node_that_a_killed_rehearsal_has_left_held_comes_first_and_status_nam
     "store", [fleets.invalidated(record=fleets.record()), fleets.store(record=fleets.record(own_migration=True))]
 )
 def test_a_migration_that_is_past_its_point_of_no_return_is_not_rehearsed(store):
-    assert plan(("held",) * 3, store, LISTED, rehearsal="whole")["services"]["orders"]["todo"] == "left alone"
+    assert plan(("held",) * 3, store, fleets.LISTED, rehearsal="whole")["services"]["orders"]["todo"] == "left alone"
 
 
 @pytest.mark.parametrize("rehearsal", ["whole", "rolling"])
@@ -55,13 +52,13 @@ def test_a_migration_that_is_past_its_point_of_no_return_is_not_rehearsed(store)
     "store",
     [
         {"refusal": Refusal("kvs-denied", "Wrong password.")},
-        fleets.store(state="absent", bound=None, code="bound-absent", reason="No table."),
+        fleets.absent(),
         fleets.store(state="ambiguous", bound=None, code="bound-ambiguous", reason="Two rows."),
     ],
     ids=["unread", "absent", "ambiguous"],
 )
 def test_a_store_without_a_known_bound_gets_the_refusals_of_a_migration_and_no_word_of_another_run(store, rehearsal):
-    unusable = {"refusals": [Refusal("timelock-unreachable", "No answer.")], "namespaces": []}
+    unusable = fleets.NO_QUORUM
     migration, rehearsed = (
         plan(store=store, timelock=unusable, **asked)["services"]["orders"] for asked in ({}, {"rehearsal": rehearsal})
     )

@@ -261,7 +261,7 @@ def test_a_node_that_has_the_namespace_again_which_was_left_alarms_and_nothing_i
     listed = ("orders", "shop")
     back = nodes(*MIGRATED, namespaces=("shop", "orders", "shop"))
     fleet, service = plan(back, record=ended, listed=listed, direction=direction)
-    assert "config-drifted" in [refusal["code"] for refusal in service["refusals"]]
+    assert "config-drifted" in fleets.codes(service)
     now = fleet_status(fleet)
     assert now["alarming"] == ["orders"]
     said = "orders-2 has the old namespace orders again. The service's namespace was renamed to shop. Stop it now"
@@ -273,7 +273,7 @@ def test_a_node_that_has_the_namespace_again_which_was_left_alarms_and_nothing_i
 @pytest.mark.parametrize("before", [{"namespace": "orders"}, {"namespace": "orders", "renamed_from": "shop"}])
 def test_no_node_is_to_get_the_namespace_of_a_record_that_is_older_than_the_rename_of_its_service(before):
     """A backup of the store was restored, of before."""
-    record = fleets.record(unfinished=False, holder=None, outcome="migrated", epoch=1, **before)
+    record = fleets.finished(outcome="migrated", epoch=1, **before)
     made = nodes(*MIGRATED, namespaces=("shop", "shop", "shop"))
     for node in made:
         node["look"]["probe"].update(epoch={"epoch": 2, "run_id": "renaming"}, as_switched=True)

@@ -158,7 +158,7 @@ def test_the_way_back_counts_the_nodes_by_the_leader_block_that_they_will_get(le
     missing = [one for one in plan(made, MIGRATED)[1]["refusals"] if one["code"] == "inventory-node-missing"]
     assert [found in one["found"] for one in missing] == ([True] if found else [])
     accepted = plan(made, MIGRATED, accept_unproven="orders-3 is scrapped")[1]
-    assert "inventory-node-missing" not in [one["code"] for one in accepted["refusals"]]
+    assert "inventory-node-missing" not in fleets.codes(accepted)
 
 
 def test_where_fewer_nodes_are_there_than_elect_a_leader_the_plan_says_so():
@@ -237,7 +237,7 @@ def test_without_a_way_back_on_record_nobody_is_told_to_stop_nodes_that_are_righ
 def test_a_node_on_timelock_beside_a_bound_that_is_live_again_alarms(modes):
     """Its client may not migrate the store again, and issue below the bound all the same."""
     fleet, service = plan(nodes(*modes), GUARDED, BEGUN, direction="migrate")
-    assert "config-mixed-active" in [refusal["code"] for refusal in service["refusals"]]
+    assert "config-mixed-active" in fleets.codes(service)
     now = fleet_status(fleet)
     assert (now["alarming"], now["services"]["orders"]["do"]) == (["orders"], "see config-mixed-active")
 
@@ -276,7 +276,7 @@ def test_no_service_goes_forward_from_the_middle_of_the_way_back_and_status_says
     assert (status["state"], status["do"]) == ("on the way back", "resume.yml --limit orders-1,orders-2,orders-3")
 
 
-AWAY = {"refusals": [Refusal("timelock-unreachable", "No quorum.")], "namespaces": []}
+AWAY = fleets.NO_QUORUM
 
 
 def way_out(store=MIGRATED, timelock=AWAY, proved=False, mode="held", way="resume", **settings):
@@ -289,7 +289,7 @@ def way_out(store=MIGRATED, timelock=AWAY, proved=False, mode="held", way="resum
 def test_the_number_that_was_said_of_a_lost_timelock_is_printed_and_must_be_typed_again(way):
     """TimeLock may have come back, issued more, and gone again."""
     refused, typed = way_out(way=way), way_out(way=way, highest_issued="9000000")
-    assert [one["code"] for one in refused["refusals"]] == ["timelock-unreachable"]
+    assert fleets.codes(refused) == ["timelock-unreachable"]
     assert refused["next"]["do"].endswith(" -e timelock_lost=true -e timelock_highest_issued=9000000")
     assert (typed["todo"], typed["highest_issued"]) == ("reverse", "9000000")
 
@@ -299,7 +299,7 @@ def test_the_number_that_was_said_of_a_lost_timelock_is_printed_and_must_be_type
     [
         ({"store": GUARDED}, "9000000"),
         ({"proved": True}, "9000000"),
-        ({"timelock": {"refusals": [], "namespaces": ["orders"]}}, None),
+        ({"timelock": fleets.LISTED}, None),
     ],
 )
 def test_resume_needs_no_number_once_the_bound_is_live_the_number_is_proved_or_timelock_is_back(state, number):
@@ -323,7 +323,7 @@ def test_a_timelock_that_is_back_must_be_above_the_number_that_was_named_for_it(
     [({"unfinished": False, "holder": None}, True), ({**BEGUN, "sessions_recalled": True}, True), (BEGUN, False)],
 )
 def test_that_only_a_finished_run_has_seen_the_sessions_is_still_known_when_the_rollback_is_resumed(record, recalled):
-    down = [fleets.node(number, look=fleets.look(number, "timelock", running=False)) for number in (1, 2, 3)]
+    down = fleets.three("timelock", running=False)
     assert plan(down, MIGRATED, fleets.record(**record))[1]["sessions_recalled"] == recalled
 
 

@@ -24,7 +24,7 @@ def service(*lists, store=None, timelock=LISTED, direction="new list"):
         node["look"]["config"]["shared"]["timelock_servers"] = servers
     settings = {"direction": direction}
     nodes = fleets.telling(nodes, settings)
-    planned = plan_fleet(nodes, {"orders": store or fleets.invalidated()}, timelock, fleets.settings(**settings))
+    planned = fleets.plan(nodes, store or fleets.invalidated(), timelock, **settings)
     return planned["services"]["orders"]
 
 
@@ -40,7 +40,7 @@ def test_nodes_with_another_list_get_the_new_one(lists, todo):
 
 
 def test_a_list_that_has_reached_only_some_nodes_is_finished_by_the_next_command():
-    record = fleets.record(unfinished=False, holder=None, outcome="migrated", new_list=fleets.SERVERS)
+    record = fleets.finished(outcome="migrated", new_list=fleets.SERVERS)
     read = service(fleets.SERVERS, OLD, store=fleets.invalidated(record=record), direction="migrate")
     status = status_of(ServicePlan.from_result(read))
     assert "config-nodes-disagree" in status["codes"] and status["first"] is None
@@ -59,7 +59,7 @@ def test_a_list_that_has_reached_only_some_nodes_is_finished_by_the_next_command
     ],
 )
 def test_a_list_of_another_cluster_and_a_service_that_is_not_on_timelock_are_refused(lists, changes, code):
-    assert code in [refusal["code"] for refusal in service(*lists, **changes)["refusals"]]
+    assert code in fleets.codes(service(*lists, **changes))
 
 
 def test_a_node_that_a_run_has_left_held_is_taken_up_again():
@@ -88,22 +88,22 @@ def test_nodes_that_do_not_serve_come_first_and_one_that_is_only_down_is_not_hel
 
     looks[2]["probe"]["process"]["listening"] = [8080]
     planned = plan_fleet(nodes, {"orders": fleets.invalidated()}, LISTED, settings)["services"]["orders"]
-    assert [refusal["code"] for refusal in planned["refusals"]] == ["probe-blind"]
+    assert fleets.codes(planned) == ["probe-blind"]
 
 
 def _down_beside(first, store):
     nodes = [fleets.node(1, look=first), fleets.node(2, look=fleets.look(2, "timelock", running=False))]
-    return plan_fleet(nodes, {"orders": store}, LISTED, fleets.settings(direction="new list"))["services"]["orders"]
+    return fleets.orders(nodes, store, LISTED, direction="new list")
 
 
 def test_no_node_is_started_beside_a_process_from_before_its_file_for_timelock(monkeypatch):
     monkeypatch.setattr(timestamp_source_checks, "_is_connected_to_timelock", lambda _service, _node: False)
     old = fleets.look(1, "timelock")
     old["probe"]["process"]["older_than_file"] = True
-    assert [one["code"] for one in _down_beside(old, fleets.invalidated())["refusals"]] == ["node-on-old-service"]
+    assert fleets.codes(_down_beside(old, fleets.invalidated())) == ["node-on-old-service"]
 
 
 def test_a_service_that_never_had_a_timestamp_table_is_started_too():
-    absent = fleets.store(state="absent", bound=None, code="bound-absent", reason="There is no table.")
+    absent = fleets.absent()
     planned = _down_beside(fleets.look(1, "timelock", running=False), absent)
     assert (planned["refusals"], planned["turns"]) == ([], [["orders-1", "orders-2"]])

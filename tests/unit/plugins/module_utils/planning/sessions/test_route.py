@@ -9,7 +9,6 @@ from __future__ import annotations
 import pytest
 from ansible.parsing.dataloader import DataLoader
 from ansible.template import Templar
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.nodes import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.procedure import get_procedure
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.sessions.route import (
@@ -96,7 +95,7 @@ def plan(
     read.update(UnusedPoolerClientScanner("orders", read, own, fleet, asked).scan(named))
     timelock = {"refusals": [], "namespaces": ["orders"] if read["record"] or read["backup"] else []}
     members = fleets.telling(members, settings)
-    return plan_fleet(members, {"orders": read}, timelock, fleets.settings(**settings))["services"]["orders"]
+    return fleets.orders(members, read, timelock, **settings)
 
 
 def in_the_way(service):

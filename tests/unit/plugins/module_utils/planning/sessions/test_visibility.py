@@ -12,7 +12,6 @@ import json
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.document import PLAN, document
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
 VIEW = {"kind": "hosts", "addresses": ["10.0.9.1", "10.0.9.2"], "ports": [9042, 9160], "hosts": ["cas-1"], "unseen": []}
@@ -78,7 +77,7 @@ def test_a_node_whose_connections_the_stores_hosts_do_not_show_is_refused():
 
 def test_a_node_whose_idle_sessions_the_database_ends_is_refused_with_that_setting():
     ending = {"concerns": "idle sessions", "found": "It has idle_session_timeout.", "do": "Unset it.", "code": None}
-    planned = plan([fleets.node(number) for number in (1, 2, 3)], fleets.store(sessions=[], replication=[ending]))
+    planned = plan(fleets.three(), fleets.store(sessions=[], replication=[ending]))
     (refusal,) = planned["services"]["orders"]["refusals"]
     assert (refusal["code"], refusal["do"]) == ("probe-blind", "Unset it.") and ending["found"] in refusal["found"]
 
@@ -193,7 +192,7 @@ def test_a_service_whose_store_does_not_answer_is_told_apart_by_the_keyspace_of_
         one["look"]["config"]["shared"]["kvs"] = {"keyspace": "orders"}
     users = node(4, "users")
     users["look"]["config"]["shared"]["kvs"] = {"keyspace": keyspace} if keyspace else None
-    stores = {"orders": cluster([*nodes, users]), "users": {"refusal": Refusal("kvs-unreachable", "No answer.")}}
+    stores = {"orders": cluster([*nodes, users]), "users": fleets.NO_STORE}
     planned = plan_fleet([*nodes, users], stores, fleets.TIMELOCK, fleets.settings())
     assert codes(planned) == ["proof-missing"] * unknown
 
@@ -202,7 +201,7 @@ def test_a_service_whose_store_does_not_answer_is_told_apart_by_the_keyspace_of_
 def test_what_was_weighed_before_the_invalidation_does_not_keep_a_run_from_its_end(invalidated):
     """Until then the other service may have come since the run that was killed."""
     store = {**cluster([], session("10.0.0.4", 1)), "record": fleets.record()}
-    members, settings = [fleets.node(each, look=fleets.look(each, "held", running=False)) for each in (1, 2, 3)], {}
+    members, settings = fleets.three("held"), {}
     if invalidated:
         store.update(state="invalidated", bound=None, backup=2_000_000)
     else:
@@ -214,7 +213,7 @@ def test_what_was_weighed_before_the_invalidation_does_not_keep_a_run_from_its_e
     assert codes(planned) == [] and planned["services"]["orders"]["known_clients"] == ["10.0.0.4"]
 
 
-OF_ORDERS = {"refusals": [], "namespaces": ["orders"]}
+OF_ORDERS = fleets.LISTED
 
 
 def test_two_services_whose_nodes_share_an_address_cannot_be_told_apart():
@@ -253,16 +252,16 @@ def test_sessions_at_the_store_of_a_service_that_is_migrated_are_no_ones_concern
     planned = plan_fleet(
         nodes,
         {"orders": {**store, "backup": 2_000_000}},
-        {"refusals": [], "namespaces": ["orders"]},
+        fleets.LISTED,
         fleets.settings(),
     )
     assert planned["services"]["orders"]["todo"] == "nothing"
 
 
 def test_a_client_is_unknown_also_while_an_unfinished_run_holds_all_nodes():
-    nodes = [fleets.node(number, look=fleets.look(number, "held", running=False)) for number in (1, 2, 3)]
+    nodes = fleets.three("held")
     store = {**cluster([], session("10.0.7.7", 1)), "record": fleets.record()}
-    planned = plan_fleet(nodes, {"orders": store}, {"refusals": [], "namespaces": ["orders"]}, fleets.settings())
+    planned = fleets.plan(nodes, store, fleets.LISTED)
     assert codes(planned) == ["kvs-session-open"]
 
 
