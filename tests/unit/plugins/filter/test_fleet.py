@@ -12,20 +12,15 @@ from ansible_collections.atlasdb.timelock.plugins.filter import fleet
 from jinja2 import StrictUndefined
 
 
-def test_a_server_s_url_comes_from_its_address_and_the_common_settings():
-    hostvars = {"tl-1": {}, "tl-2": {"ansible_host": "10.0.0.2", "timelock_port": 9000}}
-    urls = fleet.server_urls(["tl-1", "tl-2"], hostvars, "https", 8421, "/timelock/api")
-    assert urls == ["https://tl-1:8421/timelock/api", "https://10.0.0.2:9000/timelock/api"]
-
-
 def test_a_server_s_url_has_the_address_for_clients_and_not_the_one_that_ansible_logs_in_at():
     hostvars = {
         "tl-1": {"ansible_host": "192.168.0.1", "timelock_server_address": "tl-1.example.com"},
-        "tl-2": {"ansible_host": "fd00::2"},
+        "tl-2": {"ansible_host": "fd00::2", "timelock_port": 9000},
         "tl-3": {"ansible_host": "192.168.0.3", "timelock_server_address": "[fd00::3]"},
+        "tl-4": {},
     }
-    urls = fleet.server_urls([*hostvars], hostvars, "https", 8421, "")
-    assert urls == ["https://tl-1.example.com:8421", "https://[fd00::2]:8421", "https://[fd00::3]:8421"]
+    ends = ("tl-1.example.com:8421", "[fd00::2]:9000", "[fd00::3]:8421", "tl-4:8421")
+    assert fleet.server_urls([*hostvars], hostvars, "https", 8421, "/api") == [f"https://{end}/api" for end in ends]
 
 
 @pytest.mark.parametrize(
@@ -99,12 +94,6 @@ def test_the_login_of_a_fence_goes_to_the_store_alone_and_only_whole():
         assert "new_login" not in fleet.fleet_stores(["one"], hostvars)[0]
 
 
-def test_one_session_to_ignore_need_not_be_a_list():
-    look = {"kvs": {"type": "postgres"}}
-    hostvars = {"one": {"atlasdb_service_name": "a", "atlasdb_look": look, "timelock_ignore_sessions": MONITOR}}
-    assert fleet.fleet_stores(["one"], hostvars)[0]["ignore_sessions"] == [MONITOR]
-
-
 def test_a_service_has_the_store_of_its_first_node_that_knows_one():
     hostvars = {
         "orders-1": {"atlasdb_service_name": "orders", "atlasdb_look": {"failed": True}},
@@ -143,18 +132,15 @@ def test_a_server_of_which_a_variable_cannot_be_read_is_named():
         fleet.server_urls(["tl-1"], hostvars, "https", 8421, "")
 
 
-MONITOR = {"user": "monitor", "application": "exporter"}
-
-
 @pytest.mark.parametrize("order", [("orders-1", "users-1"), ("users-1", "orders-1")])
 def test_what_is_said_of_one_service_is_said_of_no_other_whichever_comes_first(order):
-    look = {"kvs": {"type": "cassandra"}}
+    look, monitor = {"kvs": {"type": "cassandra"}}, {"user": "monitor", "application": "exporter"}
     hostvars = {
         "orders-1": {"atlasdb_service_name": "orders", "atlasdb_look": look},
         "users-1": {
             "atlasdb_service_name": "users", "atlasdb_look": look,
             "timelock_accept_unproven": "a pooler", "timelock_accept_identity": "a failover",
-            "timelock_kvs_known_clients": ["10.0.3.17"], "timelock_ignore_sessions": [MONITOR],
+            "timelock_kvs_known_clients": ["10.0.3.17"], "timelock_ignore_sessions": monitor,
         },
     }  # fmt: skip
     nodes = {node["service"]: node for node in fleet.fleet_nodes(order, hostvars)}
@@ -162,7 +148,7 @@ def test_what_is_said_of_one_service_is_said_of_no_other_whichever_comes_first(o
     reasons = ("accept_unproven", "accept_identity")
     sessions = ("known_clients", "ignore_sessions")
     assert [nodes["users"][name] for name in reasons] == ["a pooler", "a failover"]
-    assert [stores["users"][name] for name in sessions] == [["10.0.3.17"], [MONITOR]]
+    assert [stores["users"][name] for name in sessions] == [["10.0.3.17"], [monitor]]
     assert [nodes["orders"][name] for name in reasons] == ["", ""]
     assert [stores["orders"][name] for name in sessions] == [[], []]
 
@@ -173,14 +159,12 @@ def test_a_reason_that_is_false_is_none_and_one_that_is_true_stays_for_the_plan_
         assert node["accept_unproven"] == told
 
 
-def test_only_facts_of_failed_services_are_counted():
-    assert fleet.failed_services({"timelock_failed_3": True, "timelock_plan": {}}, {}, []) == ["timelock_failed_3"]
-
-
 def test_a_service_whose_first_node_is_lost_to_the_play_is_a_failed_one_though_nobody_said_so():
     services = {name: {"number": at, "coordinator": f"{name}-1"} for at, name in enumerate(("orders", "users"))}
     assert fleet.failed_services({}, services, ["orders-1", "users-2"]) == ["timelock_failed_0"]
-    assert fleet.failed_services({"timelock_failed_0": True}, services, ["orders-1"]) == ["timelock_failed_0"]
+    assert fleet.failed_services({"timelock_failed_0": True, "timelock_plan": {}}, services, ["orders-1"]) == [
+        "timelock_failed_0"
+    ]
     in_hook = {"timelock_in_hook_0": False, "timelock_in_hook_1": True}
     assert fleet.failed_services(in_hook, services, []) == ["timelock_failed_1"]
 

@@ -22,7 +22,4 @@ def test_hosts_of_the_store_that_nobody_looked_at_are_refused_unless_that_is_acc
     with pytest.raises(Refusal, match=r"proof-missing: Nobody has looked at the sockets of 10\.0\.9\.3"):
         require_nobody([], UNSEEN, None)
     require_nobody([], UNSEEN, "firewalled")
-
-
-def test_nobody_is_no_reason_to_refuse():
     require_nobody([], [], None)

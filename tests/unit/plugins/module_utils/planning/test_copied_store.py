@@ -87,7 +87,7 @@ def test_a_copy_of_a_rehearsed_store_is_not_rehearsed_and_may_be_migrated(more):
 def test_a_copy_without_the_record_blames_neither_timelock_nor_a_person(store):
     screen = planned(fleets.nodes(*("leader down",) * 3), store)[2]
     assert "has no record of a run that did that" in screen and "'The store is a copy'" in screen
-    assert "lost data" not in screen and "Somebody" not in screen
+    assert "lost" not in screen and "Somebody" not in screen
 
 
 @pytest.mark.parametrize("state", ["leader", "leader down"])

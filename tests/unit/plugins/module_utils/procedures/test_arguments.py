@@ -81,7 +81,7 @@ def test_a_node_whose_hook_has_failed_before_its_stop_is_not_called_lost():
     failure = {"step": "stop", "code": "unexpected", "msg": "The balancer says no."}
     _first, second, third = build_node_results(SETTINGS, [prepared(), {"timelock_failure": failure}, {}])["stopped"]
     assert (second["code"], third) == ("hook-failed", {})
-    assert second["found"] == "atlasdb_before_stop_tasks failed: The balancer says no."
+    assert failure["msg"] in second["found"]
 
 
 @pytest.mark.parametrize(
@@ -93,28 +93,18 @@ def test_a_node_whose_hook_has_failed_before_its_stop_is_not_called_lost():
         (True, "migrate", "migrate", {"migration": "automated"}, NODES),  # a repair
         (True, "migrate", "automated", {"migration": "automated"}, NODES[:1]),
         (True, "reverse", "automated", {"migration": "automated", "start_first": NODES[:2]}, NODES),
+        (False, "migrate", "migrate", {"resuming": True, "has_served": False}, NODES[:1]),
+        (False, "migrate", "migrate", {"resuming": True, "has_served": True}, NODES),
+        (False, "migrate", "automated", {"resuming": True, "has_served": True}, NODES[:1]),
+        (False, "rename", "rename", {"resuming": True, "has_served": True, "todo": "rename", "renamed": []}, NODES[:1]),
+        (False, "rename", "rename", {"resuming": True, "todo": "rename", "renamed": NODES[:1]}, NODES),
+        (False, "rename", "rename", {"todo": "rename", "renames_back": True}, NODES),
     ],
 )
-def test_all_nodes_start_together_where_that_is_asked_for_unless_a_client_migrates_itself(
+def test_all_nodes_start_together_if_asked_for_or_tried_before_unless_a_client_migrates_itself(
     together, direction, way, plan, first
 ):
     settings = SETTINGS | {"start_together": together, "direction": direction, "procedure": way}
-    assert build_service_context(settings, [prepared(**plan), {}, {}])["first_nodes"] == first
-
-
-@pytest.mark.parametrize(
-    ("way", "plan", "first"),
-    [
-        ("migrate", {"resuming": True, "has_served": False}, NODES[:1]),
-        ("migrate", {"resuming": True, "has_served": True}, NODES),
-        ("automated", {"resuming": True, "has_served": True}, NODES[:1]),
-        ("rename", {"resuming": True, "has_served": True, "todo": "rename", "renamed": []}, NODES[:1]),
-        ("rename", {"resuming": True, "todo": "rename", "renamed": NODES[:1]}, NODES),
-        ("rename", {"todo": "rename", "renames_back": True}, NODES),
-    ],
-)
-def test_they_do_so_too_where_their_configuration_was_tried_before(way, plan, first):
-    settings = SETTINGS | {"direction": plan.get("todo", "migrate"), "procedure": way}
     assert build_service_context(settings, [prepared(**plan), {}, {}])["first_nodes"] == first
 
 

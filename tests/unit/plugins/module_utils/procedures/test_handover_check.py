@@ -85,13 +85,9 @@ OTHERS = [
 
 
 @pytest.mark.parametrize(("pinned", "now"), OTHERS)
-def test_ts_is_read_from_the_key_value_service_that_is_on_record_alone(pinned, now):
+def test_ts_is_read_and_read_back_from_the_key_value_service_that_is_on_record_alone(pinned, now):
     found = {**ACTIVE, "record": {"identity": pinned}, "identity": now}
     assert refused("bound", store=found) == "kvs-identity"
-
-
-@pytest.mark.parametrize(("pinned", "now"), OTHERS)
-def test_nothing_starts_where_another_key_value_service_is_read_back_than_ts_was_read_from(pinned, now):
     store, expected = {**INVALIDATED, "identity": now}, {**ACTIVE, "identity": pinned}
     assert refused("handed_over", store=store, expected=expected, fresh_timestamp="21") == "kvs-identity"
 
@@ -110,50 +106,32 @@ def test_judgements_are_made_in_their_order_and_the_first_that_refuses_is_told()
 def test_a_service_that_was_down_for_too_long_is_given_up_while_it_can_be_put_back():
     assert refused("in_time", plan=UP_TO_NOW, elapsed=5.1, limit=5.0) == "window-too-long"
     assert check("in_time", plan=UP_TO_NOW, elapsed=4.9, limit=5.0) == {}
-
-
-def test_a_service_that_cannot_be_put_back_or_that_has_no_limit_is_never_given_up():
+    assert check("in_time", plan=UP_TO_NOW, elapsed=500.0, limit=0.0) == {}
     for plan in ({"store": "invalidated", "own_begun": False}, {"store": "active", "own_begun": True}):
         assert check("in_time", plan=plan, elapsed=500.0, limit=5.0) == {}
-    assert check("in_time", plan=UP_TO_NOW, elapsed=500.0, limit=0.0) == {}
+
+
+STILL_RUNS = {"failed": True, "code": "node-still-running", "found": "Process 7 is alive.", "do": "Wait."}
 
 
 @pytest.mark.parametrize(
-    ("result", "code"),
+    ("results", "later", "code"),
     [
-        ({}, "node-lost"),
-        ({"skipped": True}, "node-lost"),
-        ({"unreachable": True, "msg": "timed out"}, "node-lost"),
-        ({"failed": True, "msg": "boom"}, "node-lost"),
-        ({"failed": True, "code": "node-still-running", "found": "It runs.", "do": "Stop it."}, "node-still-running"),
+        ([OK], None, "node-lost"),
+        ([OK, {}], None, "node-lost"),
+        ([OK, {"skipped": True}], None, "node-lost"),
+        ([OK, {"unreachable": True, "msg": "timed out"}], None, "node-lost"),
+        ([OK, {"failed": True, "msg": "boom"}], None, "node-lost"),
+        ([OK, STILL_RUNS], None, "node-still-running"),
+        ([OK, OK], {"failed": True, "fresh_timestamp": 9, "attempts": 15}, "node-not-on-timelock"),
+        ([OK, OK], {"failed": True, "code": "timelock-no-leader", "found": "No leader."}, "timelock-no-leader"),
+        ([OK, OK], {"failed": True, "msg": "The connection was lost."}, "timelock-unreachable"),
     ],
 )
-def test_one_node_without_success_fails_the_step(result, code):
-    assert refused("nodes", nodes=["a", "b"], results=[OK, result]) == code
-
-
-def test_a_node_without_a_result_fails_the_step():
-    assert refused("nodes", nodes=["a", "b"], results=[OK]) == "node-lost"
-
-
-def test_the_proofs_of_all_nodes_are_handed_on():
+def test_a_step_fails_with_one_node_or_a_namespace_that_is_not_seen_to_move(results, later, code):
+    moving = {"moved": False, "later": later} if later else {}
+    assert refused("nodes", nodes=["a", "b"], results=results, **moving) == code
     assert check("nodes", nodes=["a", "b"], results=[OK, OK])["proofs"] == [{"kind": "hold"}] * 2
-
-
-def test_a_namespace_that_moves_only_by_our_own_calls_fails_the_step():
-    still = {"failed": True, "fresh_timestamp": 9, "attempts": 15}
-    assert refused("nodes", nodes=["a"], results=[OK], moved=False, later=still) == "node-not-on-timelock"
-
-
-@pytest.mark.parametrize(
-    ("later", "code"),
-    [
-        ({"failed": True, "code": "timelock-no-leader", "found": "No leader."}, "timelock-no-leader"),
-        ({"failed": True, "msg": "The connection was lost."}, "timelock-unreachable"),
-    ],
-)
-def test_a_timelock_that_did_not_say_whether_the_namespace_moves_is_named_as_such(later, code):
-    assert refused("nodes", nodes=["a"], results=[OK], moved=False, later=later) == code
 
 
 def test_the_first_node_of_a_way_back_serves_and_takes_timestamps_from_its_bound_where_that_could_be_seen():
@@ -322,66 +300,47 @@ def test_no_node_goes_back_to_a_store_below_what_was_read_of_it(plan, expected, 
     assert check("way", store=ACTIVE, lock={"epoch": 1}, raised={}, plan=plan, expected=expected)["way"] == way
 
 
-def test_a_service_counts_as_put_back_only_when_every_node_is():
-    assert check("left", way="back", nodes=["a"], results=[{"changed": True}])["as_it_was"]
-    left = check("left", way="back", nodes=["a", "b"], results=[{}, {"failed": True, "msg": "no"}])
-    assert not left["as_it_was"] and "b: no" in left["words"]
-    stops = [{"changed": True}, {"failed": True, "held": True}]
-    left = check("left", way="back", nodes=["a", "b"], results=[{"changed": True}, {"skipped": True}], stops=stops)
-    assert not left["as_it_was"] and "except b: its previous file is not for TimeLock" in left["words"]
-    ending = {
-        "failed": True,
-        "code": "node-still-running",
-        "found": "Process 7 of a is alive.",
-        "do": "Wait.",
-    }
-    words = check("left", way="back", playbook="repair.yml", nodes=["a"], results=[ending])["words"]
-    assert words == "put back, except a: Process 7 of a is alive. Wait"
-    shut_out = check("left", way="shut_out")
-    assert not shut_out["as_it_was"] and "no node was restored, since the old database login" in shut_out["words"]
+UNDONE = {"changed": True, "after_start": "The balancer says no."}
 
 
-def test_a_service_that_is_put_back_and_not_where_its_clients_look_for_it_is_told_so():
-    undone = {"changed": True, "after_start": "The balancer says no."}
-    left = check("left", way="back", nodes=["a", "b"], results=[{"after_start": None}, undone])
-    assert left["as_it_was"]
-    assert "put back, but atlasdb_after_start_tasks failed on b: The balancer says no: do by" in left["words"]
-    left = check("left", way="back", nodes=["a", "b"], results=[{"failed": True, "msg": "no"}, undone])
-    assert not left["as_it_was"]
-    assert "except a: no." in left["words"] and "failed on b: The balancer says no: do by hand" in left["words"]
-    lost = check("left", way="back", nodes=["a", "b"], results=[{"after_start": None}, {}])
-    assert (
-        lost["as_it_was"] and "but atlasdb_after_start_tasks failed on b: Ansible dropped the node in" in lost["words"]
-    )
-
-
-def test_a_node_whose_tasks_after_the_start_failed_fails_the_step_behind_one_that_does_not_serve():
-    undone = {"changed": True, "after_start": "The balancer says no."}
-    with pytest.raises(Refusal, match="hook-failed: .*_tasks failed on b: The balancer says no; c: The") as refused:
-        check("nodes", nodes=["a", "b", "c"], results=[{"after_start": None}, undone, undone])
-    assert refused.value.code == "hook-failed"
-    down = {"failed": True, "code": "node-unhealthy", "found": "F.", "do": "D."}
-    with pytest.raises(Refusal) as refused:
-        check("nodes", nodes=["b", "c"], results=[undone, down])
-    assert refused.value.code == "node-unhealthy"
+@pytest.mark.parametrize(
+    ("results", "more", "as_it_was", "values"),
+    [
+        ([OK, OK], {}, True, []),
+        ([OK, {"failed": True, "msg": "no"}], {}, False, ["b: no"]),
+        ([OK, STILL_RUNS], {}, False, ["b: Process 7"]),
+        ([OK, {"skipped": True}], {"stops": [OK, {"failed": True, "held": True}]}, False, ["except b"]),
+        ([{"after_start": None}, UNDONE], {}, True, ["atlasdb_after_start_tasks", "b: The balancer"]),
+        ([{"failed": True, "msg": "no"}, UNDONE], {}, False, ["a: no", "b: The balancer"]),
+        ([{"after_start": None}, {}], {}, True, ["atlasdb_after_start_tasks", "b: "]),
+    ],
+)
+def test_a_service_counts_as_put_back_only_when_every_node_is_and_a_failed_hook_is_named(
+    results, more, as_it_was, values
+):
+    left = check("left", way="back", nodes=["a", "b"], results=results, **more)
+    assert left["as_it_was"] == as_it_was and all(value in left["words"] for value in values)
 
 
 @pytest.mark.parametrize("way", ["forward", "older", "shut_out", "unknown", "as_left", "half_renamed", "reactivated"])
-def test_the_steps_say_why_a_service_is_not_put_back_and_name_no_command_and_no_state_of_a_node(way):
+def test_of_a_service_that_is_not_put_back_the_steps_name_no_command_and_no_state_of_a_node(way):
     """Those come from the last reading."""
-    done = [{"changed": True}]
-    left = check("left", way=way, playbook="repair.yml", nodes=["orders-1"], stops=done, starts=done, results=done)
-    assert not left["as_it_was"] and left["words"].startswith("no node was restored, since ")
-    assert not any(word in left["words"] for word in (".yml", "orders-1", "held", "down"))
+    left = check("left", way=way, playbook="repair.yml", nodes=["orders-1"], stops=[OK], starts=[OK], results=[OK])
+    assert not left["as_it_was"] and not any(word in left["words"] for word in (".yml", "orders-1", "held", "down"))
+
+
+def test_a_node_whose_tasks_after_the_start_failed_fails_the_step_behind_one_that_does_not_serve():
+    with pytest.raises(Refusal, match="hook-failed: .* b: The balancer says no; c: The"):
+        check("nodes", nodes=["a", "b", "c"], results=[{"after_start": None}, UNDONE, UNDONE])
+    assert refused("nodes", nodes=["b", "c"], results=[UNDONE, STILL_RUNS]) == "node-still-running"
 
 
 def test_a_plan_that_no_longer_holds_is_refused_with_all_its_reasons():
     reasons = [
         {"code": code, "found": "F.", "do": "D.", "msg": f"{code}: F. D."} for code in ("bound-absent", "kvs-denied")
     ]
-    with pytest.raises(Refusal, match="Also kvs-denied") as refusal:
+    with pytest.raises(Refusal, match="^bound-absent: .*kvs-denied"):
         check("planned", plan={"todo": "refused", "refusals": reasons})
-    assert refusal.value.code == "bound-absent"
 
 
 def test_proofs_that_are_about_to_be_too_old_are_to_be_taken_again():

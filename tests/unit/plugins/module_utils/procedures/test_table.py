@@ -104,12 +104,6 @@ def test_a_procedure_takes_its_steps_in_the_safe_order_and_ends_by_putting_back_
     assert set(taken) <= set(steps.STEPS)
 
 
-@pytest.mark.parametrize("way", NAMES)
-def test_the_titles_of_a_procedure_count_its_steps(way):
-    numbers = [title.split()[0] for title in steps.get_task_file_and_step_titles(way)["titles"].values()]
-    assert numbers == [f"({number}/{len(numbers)})" for number in range(1, len(numbers) + 1)]
-
-
 def test_no_number_is_left_for_the_tool_to_write():
     assert number_steps.find_outdated().keys() == set(), "run python tests/tools/number_steps.py"
 

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from ansible_collections.atlasdb.timelock.plugins.module_utils.run.journal import append
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
 RUN_ID = "20261122T180454Z-1046d7"
@@ -20,8 +21,16 @@ def plan(**settings) -> dict:
     nodes = fleets.three()
     for node in nodes:
         node["look"]["planned"]["diff"] = "--- install before\n+++ install after\n-  leader: {}\n+  timelock: {}\n"
-    planned = fleets.plan(nodes, **settings)
-    return {**planned, "run_id": RUN_ID}
+    return {**fleets.plan(nodes, **settings), "run_id": RUN_ID}
+
+
+def params(folder, ended=None, planned=None, journal=None, **more) -> dict:
+    """What its report is made of. The ``journal`` is written into the ``folder``."""
+    for line in lines() if journal is None else journal:
+        append(str(folder / f"{RUN_ID}.jsonl"), line)
+    settings = {"playbook": "migrate.yml", "server_version": "0.905.1", "validate_certs": True, **more}
+    verdict = {"services": {"orders": ended or end()}}
+    return {"directory": str(folder), "plan": planned or plan(), "verdict": verdict, **settings}
 
 
 def end(**more) -> dict:

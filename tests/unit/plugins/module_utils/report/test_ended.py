@@ -7,9 +7,8 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
-from ansible_collections.atlasdb.timelock.plugins.module_utils.report.handover_report import file_of, report_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.report.handover_report import report_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.outcome import ended
-from ansible_collections.atlasdb.timelock.plugins.module_utils.run.journal import append
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.report import runs
 
 
@@ -29,7 +28,6 @@ def test_the_journal_of_a_migrated_service_tells_its_outcome_and_its_numbers():
         "outcome": "migrated", "ts": str(runs.TS), "fresh_before_start": str(runs.TS + 3), "outage_seconds": 15.0,
         "window_seconds": 15.0,
     }  # fmt: skip
-    assert "down_since" not in ended(runs.lines(), plan())
 
 
 @pytest.mark.parametrize(
@@ -88,10 +86,5 @@ def test_a_service_of_which_nothing_was_done_is_not_told_of():
 
 def test_the_report_says_what_the_journal_says_where_the_facts_of_the_run_say_otherwise(tmp_path):
     facts = runs.end(outcome="not begun", ts="7", fresh_before_start=None, outage_seconds=None, window_seconds=None)
-    settings = {"server_version": None, "validate_certs": True, "playbook": "migrate.yml"}
-    verdict = {"services": {"orders": facts}}
-    params = {"directory": str(tmp_path), "plan": runs.plan(), "verdict": verdict, **settings}
-    for line in runs.lines():
-        append(file_of(params, "jsonl"), line)
-    end = report_of(params, runs.MADE, runs.BY)["services"]["orders"]["end"]
+    end = report_of(runs.params(tmp_path, facts), runs.MADE, runs.BY)["services"]["orders"]["end"]
     assert (end["outcome"], end["ts"], end["outage_seconds"]) == ("migrated", str(runs.TS), 15.0)

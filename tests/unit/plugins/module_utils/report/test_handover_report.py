@@ -12,28 +12,14 @@ import stat
 from pathlib import Path
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.report.handover_report import (
-    file_of,
-    report_of,
-    summary,
-    write,
-)
-from ansible_collections.atlasdb.timelock.plugins.module_utils.run.journal import append
+from ansible_collections.atlasdb.timelock.plugins.module_utils.report.handover_report import report_of, summary, write
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.report import runs
 
 PAGE = Path(__file__).parents[5] / "docs/json.md"
 
 
-def params(folder, end=None):
-    verdict = {"services": {"orders": end or runs.end()}}
-    settings = {"playbook": "migrate.yml", "server_version": None, "validate_certs": True}
-    return {"directory": str(folder), "plan": runs.plan(), "verdict": verdict, **settings}
-
-
 def test_a_report_is_the_plan_with_how_it_ended_and_what_the_journal_tells(tmp_path):
-    given = params(tmp_path)
-    for line in runs.lines():
-        append(file_of(given, "jsonl"), line)
+    given = runs.params(tmp_path, server_version=None)
     report = json.loads(json.dumps(report_of(given, runs.MADE, runs.BY)))
     assert (report["kind"], report["run_id"]) == ("report", runs.RUN_ID)
     assert (report["made"], report["by"]) == (runs.MADE, runs.BY)
@@ -54,12 +40,14 @@ def _explained(heading):
 
 
 def test_a_run_without_a_journal_has_a_report(tmp_path):
-    end = report_of(params(tmp_path, runs.end(outcome="not begun")), runs.MADE, runs.BY)["services"]["orders"]["end"]
+    end = report_of(runs.params(tmp_path, runs.end(outcome="not begun"), journal=[]), runs.MADE, runs.BY)["services"][
+        "orders"
+    ]["end"]
     assert (end["outcome"], end["steps"], end["effects"], end["unchecked"]) == ("not begun", [], [], [])
 
 
 def test_the_summary_says_how_each_service_ended_and_no_more(tmp_path):
-    report = report_of(params(tmp_path), runs.MADE, runs.BY)
+    report = report_of(runs.params(tmp_path), runs.MADE, runs.BY)
     told = summary(report)
     assert told["run_id"] == runs.RUN_ID and told["by"] == runs.BY
     assert told["services"]["orders"]["outcome"] == "migrated" and told["services"]["orders"]["ts"] == str(runs.TS)

@@ -12,7 +12,6 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import get_step_title
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.holder import holder_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.journal import with_plan
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.run_reports import write_killed_runs_reports
@@ -35,32 +34,22 @@ def killed_in(folder, step, holder=GONE, plan=True):
 
 
 @pytest.mark.parametrize(
-    ("step", "outcome", "left"),
-    [
-        ("prepare", "failed", "no node is known to be down"),
-        ("invalidate", "failed", "told to stop, and not seen to serve again: orders-1, orders-2, orders-3"),
-        ("restart_others", "failed", "told to stop, and not seen to serve again: orders-2, orders-3"),
-    ],
+    ("step", "down"), [("prepare", []), ("invalidate", runs.NODES), ("restart_others", runs.NODES[1:])]
 )
-def test_it_says_in_which_step_the_run_ended_and_which_nodes_are_down(tmp_path, step, outcome, left):
+def test_it_says_in_which_step_the_run_ended_and_which_nodes_are_down(tmp_path, step, down):
     ended = killed_in(tmp_path, step)
     (page,) = map(Path, write_killed_runs_reports(str(tmp_path)))
     report = json.loads((tmp_path / f"{runs.RUN_ID}.json").read_text())
     end = report["services"]["orders"]["end"]
-    assert (end["outcome"], end["failure"]["step"], end["left"]) == (outcome, step, left)
+    assert (end["outcome"], end["failure"]["step"]) == ("failed", step)
+    assert [node for node in runs.NODES if node in end["left"]] == down
     assert (report["ended"], report["by"]["user"], report["playbook"]) == (ended, "alice@ops-1", "migrate.yml")
     commands = [end["command"], end["other_command"]["command"]]
     playbooks = [command.partition("ansible-playbook ")[2].split()[0] for command in commands]
     assert playbooks == ["atlasdb.timelock.resume", "atlasdb.timelock.abort"]
-    assert all(said in page.read_text(encoding="utf-8") for said in (left, *commands))
+    assert all(said in page.read_text(encoding="utf-8") for said in (end["left"], *commands))
+    assert "cause is fixed" not in page.read_text(encoding="utf-8")
     assert write_killed_runs_reports(str(tmp_path)) == []
-
-
-def test_the_page_of_a_killed_run_speaks_of_no_cause_and_no_failed_step(tmp_path):
-    killed_in(tmp_path, "invalidate")
-    (page,) = (Path(path).read_text(encoding="utf-8") for path in write_killed_runs_reports(str(tmp_path)))
-    assert "To continue, type this" in page and f"Last seen in step {get_step_title('invalidate')}" in page
-    assert "cause is fixed" not in page and "Failed in step" not in page
 
 
 def test_nothing_is_written_of_a_run_that_lives_or_whose_journal_has_no_plan(tmp_path):

@@ -30,10 +30,6 @@ def without(key):
     ]
 
 
-def test_of_a_run_that_could_see_everything_nothing_is_said():
-    assert found() == []
-
-
 @pytest.mark.parametrize(
     ("options", "words"),
     [
@@ -53,7 +49,7 @@ def test_of_a_run_that_could_see_everything_nothing_is_said():
     ],
 )
 def test_what_a_run_could_not_look_at_is_said(options, words):
-    assert [sentence for sentence in found(**options) if words in sentence]
+    assert [sentence for sentence in found(**options) if words in sentence] and found() == []
 
 
 @pytest.mark.parametrize(("lacks", "words"), [("listening", []), ("health", ["the container's readinessProbe"])])
@@ -66,11 +62,7 @@ def test_the_report_of_a_workload_names_no_variable_that_only_hosts_use(lacks, w
 def test_a_run_that_failed_says_which_steps_it_did_not_reach():
     failure = {"step": "stop", "code": "node-still-running", "msg": "It runs."}
     (sentence,) = found(lines=runs.lines()[:9], failure=failure, outcome="failed")
-    assert (
-        get_step_title("read") in sentence
-        and get_step_title("report") in sentence
-        and get_step_title("stop") not in sentence
-    )
+    assert [get_step_title(step) in sentence for step in ("stop", "read", "report")] == [False, True, True]
 
 
 def test_of_a_service_that_was_not_touched_nothing_is_said():

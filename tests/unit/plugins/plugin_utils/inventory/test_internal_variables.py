@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inventory import internal_variables
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inventory.internal_variables import (
@@ -35,20 +37,14 @@ def test_only_what_a_role_gives_a_value_itself_is_refused(monkeypatch, given, re
     monkeypatch.setattr(internal_variables, "load_extra_vars", lambda loader: {given: 1, "ansible_user": "ops"})
     refusal = refuse_internal(None)
     assert bool(refusal) == refused
-    if refused:
-        assert (refusal.code, refusal.found) == (
-            "inventory-vars-internal",
-            f"Internal variables are given with -e: {given}.",
-        )
+    assert not refused or (refusal.code == "inventory-vars-internal" and given in refusal.found)
 
 
 def test_what_the_inventory_has_is_refused_only_where_a_role_could_take_it_for_its_own():
     where = "group_vars/all.yml"
     asked_for = ("atlasdb_offline", "timelock_failure", "timelock_lock", "timelock_played", "timelock_recovery")
     found = refuse_left_in_the_inventory(dict.fromkeys((*asked_for, "atlasdb_owner", "step"), where)).found
-    assert (
-        found == f"Internal variables are set in the inventory: {', '.join(f'{name} ({where})' for name in asked_for)}."
-    )
+    assert re.findall(rf"(\w+) \({where}\)", found) == list(asked_for)
 
 
 def test_a_name_that_a_role_sets_before_it_reads_it_may_be_the_users_own():

@@ -32,6 +32,13 @@ def documented():
             yield from entry["options"].items()
 
 
+def refusal_of(options):
+    with pytest.raises(Refusal) as caught:
+        refuse_options(options, value_of)
+    assert caught.value.code == "inventory-vars-invalid"
+    return caught.value
+
+
 def value_of(value):
     if isinstance(value, AnsibleError):
         raise value
@@ -39,14 +46,17 @@ def value_of(value):
 
 
 def test_an_option_that_cannot_be_read_is_named():
-    with pytest.raises(Refusal) as caught:
-        refuse_options({"timelock_window_limit": AnsibleError("'night' is undefined")}, value_of)
-    assert caught.value.found == "timelock_window_limit cannot be read: 'night' is undefined."
-    with pytest.raises(Refusal) as caught:
-        refuse_options({"atlasdb_kvs_overrides": AnsibleError("Decryption failed.")}, value_of)
-    assert "--ask-vault-pass" in caught.value.do
-    with pytest.raises(Refusal):
-        refuse_options({"timelock_reverse_margin": AnsibleValueOmittedError()}, value_of)
+    found = refusal_of({"timelock_window_limit": AnsibleError("'night' is undefined")}).found
+    assert "timelock_window_limit" in found and "'night'" in found
+    assert "--ask-vault-pass" in refusal_of({"atlasdb_kvs_overrides": AnsibleError("Decryption failed.")}).do
+    assert "timelock_reverse_margin" in refusal_of({"timelock_reverse_margin": AnsibleValueOmittedError()}).found
+
+
+def test_each_of_several_slips_keeps_its_advice_and_only_that_on_a_list_speaks_of_json():
+    slips = {"atlasdb_after_start_tasks": None, "timelock_waves": "many"}
+    first, second = (refusal_of({name: value}).do for name, value in slips.items())
+    assert first in refusal_of(slips).do and second in refusal_of(slips).do
+    assert "JSON" in second and "JSON" not in refusal_of({"atlasdb_stop_timeout": "long"}).do
 
 
 def test_every_option_is_looked_at():
@@ -163,10 +173,7 @@ def test_one_value_is_as_good_as_a_list_of_one(name, elements, text):
     ],
 )
 def test_what_no_task_could_use_is_refused(name, value):
-    with pytest.raises(Refusal) as caught:
-        refuse_options({name: value, "timelock_port": 8421}, value_of)
-    assert caught.value.code == "inventory-vars-invalid"
-    assert caught.value.found.startswith(f"{name} is {value!r}, which is not ")
+    assert refusal_of({name: value, "timelock_port": 8421}).found.startswith(f"{name} is {value!r},")
 
 
 @pytest.mark.parametrize(
@@ -179,21 +186,14 @@ def test_what_no_task_could_use_is_refused(name, value):
         ("atlasdb_kvs_overrides", [{"password": "hunter2"}]),
         ("atlasdb_kvs_overrides", "dba:hunter2"),
         ("timelock_ignore_sessions", [{"user": "metrics", "password": "hunter2"}]),
+        ("timelock_kvs_poolers", ["hunter2:65536"]),
+        ("timelock_kvs_poolers", ["postgres://o:hunter2@pgbouncer-2:6432"]),
+        ("timelock_kvs_poolers", {"hunter2": 1}),
     ],
 )
 def test_what_may_hold_a_secret_is_refused_without_its_value(name, value):
-    with pytest.raises(Refusal) as caught:
-        refuse_options({name: value}, value_of)
-    assert caught.value.found.startswith(f"{name} is not ") and "hunter2" not in str(caught.value)
-
-
-def test_how_a_list_is_typed_is_said_only_where_one_is_meant():
-    said = {}
-    for name in ("atlasdb_service_ports", "atlasdb_stop_timeout"):
-        with pytest.raises(Refusal) as caught:
-            refuse_options({name: "http"}, value_of)
-        said[name] = "as JSON" in caught.value.do
-    assert said == {"atlasdb_service_ports": True, "atlasdb_stop_timeout": False}
+    refusal = refusal_of({name: value})
+    assert name in refusal.found and "hunter2" not in str(refusal)
 
 
 def test_the_plan_of_the_fleet_is_held_up_by_its_own_options_alone():
@@ -206,9 +206,7 @@ def test_the_plan_of_the_fleet_is_held_up_by_its_own_options_alone():
     "name", ["atlasdb_after_start_tasks", "atlasdb_before_stop_tasks", "timelock_client_log", "timelock_plan_file"]
 )
 def test_a_line_without_a_value_is_refused_before_a_task_fails_on_it(name):
-    with pytest.raises(Refusal) as caught:
-        refuse_options({name: None, "timelock_migration": "automated"}, value_of)
-    assert caught.value.found == f"{name} has no value."
+    assert name in refusal_of({name: None, "timelock_migration": "automated"}).found
     refuse_options({name: ""}, value_of)
 
 
@@ -250,20 +248,9 @@ def test_a_version_of_which_yaml_makes_another_one_is_warned_of(written):
     assert "the group orders" in warning and "all three parts" in warning
 
 
-def test_each_of_several_slips_keeps_its_advice():
-    with pytest.raises(Refusal, match=r"remove that line\. Correct it\. A list"):
-        refuse_options({"atlasdb_after_start_tasks": None, "timelock_waves": "many"}, value_of)
-
-
 @pytest.mark.parametrize("name", ["timelock_plan_file", "timelock_status_file"])
 def test_the_inventory_is_not_overwritten(tmp_path, name):
     inventory = tmp_path / "prod.yml"
     inventory.touch()
     with pytest.raises(Refusal, match="is the inventory itself"):
         refuse_options({name: str(inventory), "ansible_inventory_sources": [str(inventory)]}, value_of, OF_THE_PLAN)
-
-
-@pytest.mark.parametrize("value", [["pgbouncer-2:65536"], ["postgres://o:canary@pgbouncer-2:6432"], {"pgbouncer-2": 1}])
-def test_a_pooler_that_is_no_host_and_port_is_refused_and_not_shown(value):
-    with pytest.raises(Refusal, match=r"timelock_kvs_poolers is not a list of host:port\."):
-        refuse_options({"timelock_kvs_poolers": value}, value_of)

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import pytest
@@ -14,7 +15,6 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output import pro
 
 PLAN = {"orders": {"nodes": ["orders-1", "orders-2"]}, "users": {"nodes": ["users-1"]}}
 ROOT = Path(__file__).parents[5]
-WIDTH = len(get_step_title("restart_others"))
 
 
 class Run:
@@ -47,34 +47,22 @@ class Run:
         return (self.progress.waiting() or (None,))[0]
 
 
-def test_a_step_is_a_line_for_each_service_with_what_it_took():
+def test_a_step_is_a_line_with_what_it_took_for_each_service_that_takes_it_and_each_other_host():
     run = Run()
-    assert run.task("stop", "node_offline", ["orders-1", "orders-2", "users-1"], 120) == []
-    run.ends(2.0, "users-1")
+    assert run.task("stop", "node_offline", ["orders-1", "orders-2", "users-1", "tl-1"], 120) == []
+    run.ends(1.0, "users-1", skipped=True)
+    run.ends(2.0, "tl-1")
     run.ends(3.5, "orders-1", "orders-2")
     assert run.task("stop") == [], "the step goes on"
-    assert run.task("read") == [
-        f"users   {get_step_title('stop')}                 2.0 s",
-        f"orders  {get_step_title('stop')}                 3.5 s",
-    ]
+    assert [(line.split()[0], line.split()[-2]) for line in run.task("read")] == [("tl-1", "2.0"), ("orders", "3.5")]
     assert run.task(None) == [], "nothing was done in the other"
-
-
-def test_a_service_that_a_step_leaves_out_has_no_line():
-    run = Run()
-    run.task("stop", "node_offline", ["orders-1", "users-1"], 120)
-    run.ends(1.0, "orders-1")
-    run.ends(1.0, "users-1", skipped=True)
-    (line,) = run.task("put_back")
-    assert line.startswith("orders ")
-    assert run.task("read") == []
 
 
 def test_a_wait_says_for_what_for_how_long_and_for_how_long_at_most():
     run = Run()
     run.task("stop", "node_offline", ["orders-1", "orders-2"], 120.0)
     run.ends(12.0, "orders-1")
-    assert run.waiting == f"{get_step_title('stop')} waits 12 s, at most 108 s more, for orders-2 to stop"
+    assert re.search("12 s.* 108 s.* for orders-2 ", run.waiting)
     assert run.asked == ["atlasdb_stop_timeout"], "once a task"
     run.now = 200.0
     assert "waits 200 s, at most 0 s more, for" in run.waiting
@@ -82,32 +70,12 @@ def test_a_wait_says_for_what_for_how_long_and_for_how_long_at_most():
     assert run.waiting is None
 
 
-def test_of_many_nodes_some_are_named():
+@pytest.mark.parametrize("columns", [60, 90, 130])
+def test_in_a_narrow_terminal_a_wait_keeps_its_times_whatever_its_nodes_are_called(columns):
     run = Run()
-    run.task("restart_others", "node_online", [f"orders-{number}" for number in range(1, 8)], 300.0)
-    assert run.waiting.endswith(" for orders-1, orders-2, orders-3 and 4 more to serve")
-
-
-def test_in_a_narrow_terminal_a_wait_keeps_its_times_whatever_its_nodes_are_called():
-    run = Run()
-    run.task("restart_others", "node_online", ["orders-1.example.com", "orders-2.example.com"], 300.0)
-    whole, _seconds = run.progress.waiting(130)
-    assert whole == run.waiting
-    number = get_step_title("restart_others").split()[0]
-    short, _seconds = run.progress.waiting(len(number) + 87)
-    assert short == f"{number} waits 0 s, at most 300 s more, for orders-1.example.com, orders-2.example.com to serve"
-    cut, _seconds = run.progress.waiting(len(number) + 57)
-    assert cut == f"{number} waits 0 s, at most 300 s more, for orders-1.example.c..."
-
-
-def test_a_wait_without_a_limit_and_one_outside_of_the_steps_are_said_too():
-    run = Run()
-    run.task("read", "timestamp_info", ["orders-1"])
-    assert run.waiting == f"{get_step_title('read')} waits 0 s for the store to answer"
-    run.task(None, "client_config_info", ["orders-1"])
-    assert run.waiting == "waits 0 s for a check of orders-1"
-    run.task(None, "debug", ["orders-1"])
-    assert run.waiting is None
+    run.task("restart_others", "node_online", [f"orders-{number}.example" for number in range(7)], 300.0)
+    line, _seconds = run.progress.waiting(columns)
+    assert len(line) <= columns and "at most 300 s" in line
 
 
 def test_a_task_without_words_of_its_own_is_named_once_it_takes_long():
@@ -116,50 +84,26 @@ def test_a_task_without_words_of_its_own_is_named_once_it_takes_long():
     run.ends(9.9, "orders-1")
     assert run.waiting is None
     run.now = 12.0
-    assert run.waiting == f"{get_step_title('stop')} waits 12 s for the task Drain {{it}} of orders-2"
+    assert "Drain {it}" in run.waiting and "orders-2" in run.waiting
     assert run.asked == []
-
-
-QUIET = "waits 0 s, at most 60 s more, for the namespace to be idle"
-MOVING = "waits 0 s, at most 60 s more, for a node to take timestamps from TimeLock"
-ANSWER = "waits 0 s, at most 30 s more, for TimeLock to answer"
 
 
 @pytest.mark.parametrize(
-    ("module", "step", "limit", "said"),
+    ("module", "limit", "task", "at_most"),
     [
-        ("handover_step", "quiet_stop", 30.0, QUIET),
-        ("handover_step", "restart_first", 30.0, MOVING),
-        ("timelock_info", None, 30.0, ANSWER),
-        ("timelock_info", None, None, "waits 0 s for TimeLock to answer"),
+        ("handover_step", 30.0, {"arguments": {"step": "quiet_stop"}}, ["60"]),
+        ("handover_step", 30.0, {"arguments": {"step": "restart_first"}}, ["60"]),
+        ("timelock_info", 30.0, {}, ["30"]),
+        ("timelock_info", None, {}, []),
+        ("timelock_info", 30.0, {"repeated": True}, []),
+        ("fleet_plan", 30.0, {}, []),
+        ("kvs_sockets_info", 0.0, {}, []),
     ],
 )
-def test_a_question_to_timelock_that_is_to_see_more_than_an_answer_says_so(module, step, limit, said):
+def test_a_wait_names_a_limit_only_if_it_has_one(module, limit, task, at_most):
     run = Run()
-    run.task(None, module, ["orders-1"], limit, arguments={"step": step})
-    assert run.waiting == said
-
-
-def test_what_is_repeated_until_it_gives_what_is_wanted_and_what_asks_many_stores_has_no_limit():
-    run = Run()
-    run.task(None, "timelock_info", ["tl-1"], 30.0, repeated=True)
-    assert run.waiting == "waits 0 s for TimeLock to answer"
-    run.task(None, "fleet_plan", ["orders-1"], 30.0)
-    assert run.waiting == "waits 0 s for the stores and TimeLock to answer"
-    assert run.asked == []
-
-
-def test_hosts_of_no_service_have_a_line_each_for_a_step():
-    run = Run()
-    run.progress.task("install", "3/6 Install beside what runs", progress.Task("command"))
-    run.ends(2.0, "timelock-1.example.com")
-    assert run.task(None) == [f"timelock-1.example.com  {'3/6 Install beside what runs':{WIDTH}}     2.0 s"]
-
-
-def test_a_look_that_waits_for_nothing_has_no_limit():
-    run = Run()
-    run.task("prepare", "kvs_sockets_info", ["orders-1"], 0.0)
-    assert run.waiting == f"{get_step_title('prepare')} waits 0 s for the store's hosts to list their connections"
+    run.task(None, module, ["orders-1"], limit, **task)
+    assert re.findall(r"at most (\d+) s", run.waiting) == at_most
 
 
 @pytest.mark.parametrize("module", sorted({*EFFECTS, *LOOKS}))

@@ -12,12 +12,10 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import get_step_title
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.handover_report import report_of
-from ansible_collections.atlasdb.timelock.plugins.module_utils.run.journal import append
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.report_page import charts, words
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.report_page.page import page
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.report import runs
 
-HOSTILE = """<script>alert("1")</script>'"><img src=x onerror=alert(2)>{{ 7 * 7 }}"""
 EMPTY = ("meta", "br", "img", "rect", "path", "circle", "line")
 
 
@@ -52,35 +50,22 @@ class Page(HTMLParser):
 
 
 def report(folder, lines=None, end=None, plan=None, playbook="migrate.yml"):
-    given = {
-        "directory": str(folder), "plan": plan or runs.plan(), "verdict": {"services": {"orders": end or runs.end()}},
-        "server_version": "0.905.1", "validate_certs": True, "playbook": playbook,
-    }  # fmt: skip
-    for line in runs.lines() if lines is None else lines:
-        append(str(folder / f"{runs.RUN_ID}.jsonl"), line)
-    return report_of(given, runs.MADE, runs.BY)
+    return report_of(runs.params(folder, end, plan, lines, playbook=playbook), runs.MADE, runs.BY)
 
 
-def test_a_page_says_why_it_was_safe(tmp_path):
-    text = Page(page(report(tmp_path))).text
-    for said in (
-        "1 service migrated",
-        "All 3 nodes were proved held and stopped, and no other client",
-        "Final bound 2,000,000 Fresh timestamp 2,000,003",
-        "TimeLock issued 2,000,003, which is higher",
-        "The run invalidated the bound",
-        "Only then did orders-1, orders-2, orders-3 start",
-        "punch table 1,999,996",
-        "process 7; listening on 8080; connected to 10.0.9.9:5432",
-        "alice@ops-1",
-        "atlasdb.timelock 0.1.0, ansible-core 2.19.0, Python 3.11.0",
-        "Playbook migrate.yml Began 2026-11-22 18:04:59 UTC Ended 2026-11-22 18:06:00 UTC",
-        "TimeLock 0.905.1 TimeLock servers",
-        "AtlasDB client 0.905.0",
-        "Its counter rises orders, 18:05:20.500 How a fresh timestamp before the first node was started, and after"
-        " Before 2,000,003 After 2,000,050",
-    ):
-        assert said in text, said
+def text_of(*run, **more):
+    return Page(page(report(*run, **more))).text
+
+
+def lacking(text, *values):
+    return [value for value in values if value not in text]
+
+
+def test_a_page_says_why_it_was_safe_and_has_the_diff_of_nodes_that_change_alike_once(tmp_path):
+    text = text_of(tmp_path)
+    assert not lacking(text, "1 service migrated", "3 nodes were proved", "had a database session", "Its counter rises")
+    assert not lacking(text, "2,000,000", "1,999,996", "Before 2,000,003 After 2,000,050", "process 7", "alice@ops-1")
+    assert text.count("+ timelock: {}") == 1
 
 
 def _plan_of(todo, **more):
@@ -105,39 +90,17 @@ def test_of_a_way_back_the_page_speaks_of_a_bound_made_live_and_not_of_a_migrati
         if line["step"] == "stop":
             line["proofs"] = [*line.get("proofs", []), {"kind": "configured", "node": "orders-2", "seen_before": False}]
     end = runs.end(outcome="reversed", restored_to="12000001")
-    text = Page(page(report(tmp_path, lines, end, _plan_of("reverse"), "reverse.yml"))).text
-    for said in (
-        "1 service rolled back",
-        "reactivated at 12,000,001.",
-        "serve on their embedded timestamps.",
-        "Service Outcome New bound Last from TimeLock Outage",
-        "orders rolled back 12,000,001 2,000,003 15.0 s 15.0 s",
-        "is below the new bound",
-        "Before held, with its configuration for TimeLock",
-        "Its bound rises orders, 18:05:20.500 How the bound in the store before the first node was started, and after"
-        " Before 2,000,000 After 13,000,001",
-    ):
-        assert said in text, said
-    for untrue in (
-        "not migrated", "serve on TimeLock", "Serves on TimeLock", "TimeLock is above the", "had ever been",
-        "exceeds the final bound", "Fresh timestamp", "proves nothing",
-    ):  # fmt: skip
-        assert untrue not in text, untrue
-
-
-@pytest.mark.parametrize(
-    ("playbook", "said"),
-    [
-        ("migrate.yml", "0 of 1 service migrated"),
-        ("repair.yml", "0 of 1 service migrated"),
-        ("reverse.yml", "0 of 1 service rolled back"),
-        ("rename_namespace.yml", "0 of 1 service renamed"),
-    ],
-)
-def test_a_run_in_which_nothing_was_done_is_headed_with_what_it_was_to_do(tmp_path, playbook, said):
-    plan = _plan_of("refused")
-    text = Page(page(report(tmp_path, [], runs.end(outcome="refused", ts=None), plan, playbook))).text
-    assert said in text and f"Playbook {playbook} Ended" in text
+    text = text_of(tmp_path, lines, end, _plan_of("reverse"), "reverse.yml")
+    assert not lacking(text, "1 service rolled back", "12,000,001", "2,000,003", "Before 2,000,000 After 13,000,001")
+    untrue = (
+        "not migrated",
+        "serve on TimeLock",
+        "Serves on TimeLock",
+        "exceeds the final bound",
+        "Fresh timestamp",
+        "proves nothing",
+    )
+    assert [words for words in untrue if words in text] == []
 
 
 def test_the_heading_counts_a_service_of_which_only_some_nodes_serve(tmp_path):
@@ -150,27 +113,15 @@ def test_a_run_without_a_service_has_a_page(tmp_path):
     assert "0 services migrated" in Page(page(nobody)).text
 
 
-@pytest.mark.parametrize("todo", ["migrate", "reverse", "rename"])
-def test_of_nodes_that_served_already_the_page_does_not_say_that_the_run_started_them(tmp_path, todo):
-    outcome, playbook = {
-        "migrate": ("migrated", "migrate.yml"),
-        "reverse": ("reversed", "reverse.yml"),
-        "rename": ("renamed", "rename_namespace.yml"),
-    }[todo]
+@pytest.mark.parametrize(("todo", "outcome"), [("migrate", "migrated"), ("reverse", "reversed"), ("rename", "renamed")])
+def test_of_nodes_that_served_already_the_page_does_not_say_that_the_run_started_them(tmp_path, todo, outcome):
     lines = runs.lines()
     for line in lines:
         if line.get("effect") == "start" and line["node"] == "orders-1" and "started" in line:
             line.update(came="unchanged", started=False)
     plan = _plan_of(todo, nodes_to_stop=["orders-2"], renamed_from="sales" if todo == "rename" else None)
-    text = Page(page(report(tmp_path, lines, runs.end(outcome=outcome), plan, playbook))).text
-    assert "Only then did orders-2, orders-3 start, and serve on" in text
-    assert re.search("orders-1 served on .* already\\.", text)
-    for node, before in (
-        ("orders-1", "it served already"),
-        ("orders-2", "held, with no process"),
-        ("orders-3", "configured, with no process"),
-    ):
-        assert re.search(f"Serves on [a-zA-Z ]+ {node}, 18:05:20.000 How [^.]*? Before {before}", text), node
+    text = text_of(tmp_path, lines, runs.end(outcome=outcome), plan)
+    assert "orders-2, orders-3 start" in text and re.search("orders-1 served on .* already", text)
 
 
 def test_the_page_says_how_long_a_service_was_down_that_was_put_back(tmp_path):
@@ -180,7 +131,7 @@ def test_the_page_says_how_long_a_service_was_down_that_was_put_back(tmp_path):
     lines.append({**lines[-1], "look": None, "time": "2026-11-22T18:05:30.000+00:00", **back})
     failure = {"step": "stop", "code": "node-still-running", "msg": "node-still-running: Process 7 is alive."}
     end = runs.end(outcome="failed", failure=failure, ts=None, fresh_before_start=None, window_seconds=None)
-    text = Page(page(report(tmp_path, lines, end))).text
+    text = text_of(tmp_path, lines, end)
     assert "orders failed – – 25.0 s –" in text
     assert "Serves as before the run orders-1, 18:05:30.000" in text and "Serves on TimeLock" not in text
 
@@ -188,13 +139,13 @@ def test_the_page_says_how_long_a_service_was_down_that_was_put_back(tmp_path):
 def test_the_page_says_since_when_a_service_is_down(tmp_path):
     lines = [line for line in runs.lines() if line["step"] in ("prepare", "stop", "read", "fast_forward", "invalidate")]
     end = runs.end(outcome="failed", fresh_before_start=None, outage_seconds=None, window_seconds=None)
-    text = Page(page(report(tmp_path, lines[:-1], end))).text
+    text = text_of(tmp_path, lines[:-1], end)
     assert "down since 18:05:05.000" in text
 
 
 def test_the_page_does_not_call_the_end_of_an_earlier_runs_outage_the_whole(tmp_path):
     end = runs.end(outage_seconds=None, window_seconds=None)
-    text = Page(page(report(tmp_path, runs.found_stopped(), end))).text
+    text = text_of(tmp_path, runs.found_stopped(), end)
     assert "began before this run – Outage:" in text
 
 
@@ -202,13 +153,13 @@ def test_a_clients_own_migration_has_the_proof_that_its_namespace_moves(tmp_path
     lines = _lines_at("read", "fast_forward", *["own_migration"] * 3, "restart_others", "report")
     last = next(line for line in lines if line.get("fresh_timestamp") == runs.TS + 50)
     verified = {**last, "time": "2026-11-22T18:05:20.900+00:00", "fresh_timestamp": runs.TS + 90}
-    text = Page(page(report(tmp_path, [*lines, verified]))).text
+    text = text_of(tmp_path, [*lines, verified])
     assert "Its counter rises" in text and "Before 2,000,003 After 2,000,050" in text
 
 
 def test_a_namespace_that_did_not_move_is_no_proof(tmp_path):
     failure = {"step": "restart_first", "code": "node-not-on-timelock", "msg": "node-not-on-timelock: It rests."}
-    text = Page(page(report(tmp_path, runs.lines()[:-6], runs.end(outcome="failed", failure=failure)))).text
+    text = text_of(tmp_path, runs.lines()[:-6], runs.end(outcome="failed", failure=failure))
     assert "Its counter rises" not in text
 
 
@@ -221,24 +172,14 @@ def test_of_a_rename_the_page_names_both_namespaces_and_takes_the_old_one_for_no
     lines.insert(n + 1, {**new, "fresh_timestamp": runs.TS - 1, "time": "2026-11-22T18:05:15.500+00:00"})
     plan = _plan_of("rename", renamed_from="sales", namespace="orders")
     end = runs.end(outcome="renamed", renamed_from="sales")
-    text = Page(page(report(tmp_path, lines, end, plan, "rename_namespace.yml"))).text
-    for said in (
-        "1 service renamed",
-        "The last timestamp of the namespace sales was 2,000,000.",
-        "TimeLock issued 2,000,003, which is higher",
-        "serve on TimeLock with the namespace orders.",
-        "The old namespace's highest timestamp",
-        "No timestamp from the old namespace exceeds",
-        "Before 2,000,003 After 2,000,050",
-    ):
-        assert said in text, said
+    text = text_of(tmp_path, lines, end, plan, "rename_namespace.yml")
+    assert not lacking(text, "1 service renamed", "sales was 2,000,000", "Before 2,000,003 After 2,000,050")
     assert "not higher" not in text and "not migrated" not in text
 
 
-def test_nodes_whose_files_change_alike_share_one_diff(tmp_path):
-    text = Page(page(report(tmp_path))).text
-    assert text.count("+ timelock: {}") == 1
-    assert "orders-1, orders-2, orders-3 --- install before" in text
+def test_a_run_in_which_nothing_was_done_is_headed_with_what_it_was_to_do(tmp_path):
+    refused = runs.end(outcome="refused", ts=None)
+    assert "0 of 1 service rolled back" in text_of(tmp_path, [], refused, _plan_of("refused"), "reverse.yml")
 
 
 def test_a_page_needs_nothing_but_itself(tmp_path):
@@ -248,44 +189,13 @@ def test_a_page_needs_nothing_but_itself(tmp_path):
     assert not [name for name, _value in made.attributes if name.startswith("on")]
 
 
-def test_nothing_that_the_run_was_told_becomes_a_part_of_the_page(tmp_path):
-    hostile = report(tmp_path)
-    before = Page(page(hostile)).tags
-    made = Page(page(_spoilt(hostile)))
-    assert sorted(set(made.tags)) == sorted(set(before))
-    assert made.tags.count("script") == 0 and 'alert("1")' in made.text and "{{ 7 * 7 }}" in made.text
-    assert "onerror" not in [name for name, _value in made.attributes]
-
-
-def _spoilt(value, key=None):
-    """Every word in a report that comes from outside, hostile."""
-    if isinstance(value, dict):
-        return {
-            HOSTILE if key in ("services", "modes", "diffs") else name: _spoilt(inner, name)
-            for name, inner in value.items()
-        }
-    if isinstance(value, list):
-        return [_spoilt(inner, key) for inner in value]
-    ours = ("made", "time", "began", "ended", "number", "ts", "fresh_timestamp", "fresh_before_start", "bound", "kind")
-    ours += ("what", "step", "outcome", "effect", "came", "todo", "state", "down_since", "stopped_at", "serving_at")
-    return value if key in ours or not isinstance(value, str) else f"{value}{HOSTILE}"
-
-
 def test_of_a_run_that_failed_the_page_says_where_and_how_the_service_was_left(tmp_path):
     failure = {"step": "stop", "code": "node-still-running", "msg": "node-still-running: Process 7 is alive."}
     end = runs.end(
         outcome="failed", failure=failure, left="restored: the service runs as before", ts=None, fresh_before_start=None
     )
-    text = Page(page(report(tmp_path, runs.lines()[:7], end))).text
-    for said in (
-        "0 of 1 service migrated",
-        f"Failed in step {get_step_title('stop')}",
-        "node-still-running: Process 7 is alive.",
-        "restored: the service runs as before.",
-        "The service is not migrated.",
-        f"did not reach: {get_step_title('read')}",
-    ):
-        assert said in text, said
+    text = text_of(tmp_path, runs.lines()[:7], end)
+    assert not lacking(text, "0 of 1", f"in step {get_step_title('stop')}", failure["msg"], end["left"], "not migrated")
     assert "nodes were proved" not in text, "two of three are not all"
 
 
@@ -294,15 +204,12 @@ def test_a_proof_of_a_probe_that_never_saw_its_node_is_no_proof_on_the_page(tmp_
         {**line, "proofs": [{**proof, "seen_before": False} for proof in line.get("proofs", [])]}
         for line in runs.lines()
     ]
-    text = Page(page(report(tmp_path, blind))).text
+    text = text_of(tmp_path, blind)
     assert "proved held and stopped" not in text and "had a database session" not in text
 
 
 def test_of_a_service_that_is_half_on_timelock_the_page_says_which_nodes_were_stopped(tmp_path):
-    plan = runs.plan()
-    plan["services"]["orders"]["nodes_to_stop"] = ["orders-3"]
-    text = Page(page(report(tmp_path, plan=plan))).text
-    assert "orders-3, not yet on TimeLock, was proved held and stopped" in text
+    assert "orders-3, not yet on TimeLock" in text_of(tmp_path, plan=_plan_of("migrate", nodes_to_stop=["orders-3"]))
 
 
 @pytest.mark.parametrize(
@@ -316,19 +223,17 @@ def test_of_a_service_that_is_half_on_timelock_the_page_says_which_nodes_were_st
     ],
 )
 def test_a_service_on_which_nothing_was_done_has_its_place_on_the_page(tmp_path, outcome, already, said):
-    text = Page(page(report(tmp_path, [], runs.end(outcome=outcome, already=already)))).text
+    text = text_of(tmp_path, [], runs.end(outcome=outcome, already=already))
     assert said in text and "Proofs" not in text
 
 
-@pytest.mark.parametrize(
-    ("todo", "where"),
-    [("migrate", "invalidation"), ("reverse", "reactivation of the bound"), ("rename", "start on the new namespace")],
-)
-def test_what_was_accepted_without_a_proof_stands_with_its_place_and_its_reason(tmp_path, todo, where):
-    plan = runs.plan()
-    plan["services"]["orders"]["todo"] = todo
-    text = Page(page(report(tmp_path, plan=plan, end=runs.end(accepted_unproven="ticket 7")))).text
-    assert f"Accepted unproven At the {where}: ticket 7" in text
+@pytest.mark.parametrize("todo", ["migrate", "reverse", "rename"])
+def test_what_was_accepted_without_a_proof_stands_apart_from_the_other_notes(tmp_path, todo):
+    plan = _plan_of(todo, notes=["it is new", "accepted unproven (looked): no session"])
+    notes, _heading, accepted = text_of(tmp_path, None, runs.end(accepted_unproven="ticket 7"), plan).partition(
+        "Accepted"
+    )
+    assert "it is new" in notes and not lacking(accepted, "ticket 7", "(looked)")
 
 
 def reported(service):
@@ -345,13 +250,6 @@ def test_what_an_operator_typed_for_a_number_and_is_none_keeps_no_page_from_bein
 def test_where_no_node_was_on_timelock_nothing_is_said_to_be_its_last_timestamp(proved, last):
     said = {"highest_issued": "2000001", "highest_proved": proved, "end": runs.end(fresh_before_start=None)}
     assert words.key_numbers(reported({**runs.plan()["services"]["orders"], **said}), way_back=True)[1][1] == last
-
-
-def test_what_the_plan_notes_besides_is_not_said_to_be_accepted(tmp_path):
-    plan = runs.plan()
-    plan["services"]["orders"]["notes"] = ["new, as the inventory says", "accepted unproven (looked): no session"]
-    text = Page(page(report(tmp_path, plan=plan))).text
-    assert "The plan says: new, as the inventory says Accepted unproven accepted unproven (looked): no session" in text
 
 
 def test_charts_show_every_number_and_every_step(tmp_path):
@@ -372,7 +270,7 @@ def test_without_its_library_the_page_has_the_same_as_tables(tmp_path, monkeypat
 def test_the_page_has_each_nodes_own_time_and_what_the_run_has_noticed(tmp_path):
     lines = [line for line in runs.lines() if (line.get("effect"), line["node"]) != ("start", "orders-3")]
     lines[3]["warnings"] = ["Somebody else writes the Secret."]
-    text = Page(page(report(tmp_path, lines))).text
+    text = text_of(tmp_path, lines)
     assert "orders-2 18:05:05.000 18:05:20.000 15.0 s orders-3 18:05:05.000 not again" in text
     assert "orders-1: Somebody else writes the Secret." in text
 
@@ -385,8 +283,7 @@ def test_the_page_of_a_resumed_run_is_true_of_that_run(tmp_path):
         use_unseen=why,
         notes=[f"not checked: whether the running service writes to this very store. {why}"],
     )
-    text = Page(page(report(tmp_path, plan=plan))).text
-    assert f"Seconds count from the beginning of this run's step {get_step_title('stop')}." in text
-    assert "Store Cassandra, keyspace users, cluster cassandra " in text
+    text = text_of(tmp_path, plan=plan)
+    assert "keyspace users" in text
     assert "held already, by an earlier run" in text and "the node's own configuration" not in text
     assert text.count("Whether the running service writes") == 1

@@ -27,12 +27,8 @@ MADE = "2026-11-22T18:04:54.120+00:00"
 
 
 def planned(**settings):
-    nodes = fleets.three()
     store = fleets.store(bound=2**62 + 1, corroboration=[{"source": "punch table", "number": 7}])
-    return {
-        **fleets.plan(nodes, store, fleets.TIMELOCK, **settings),
-        "run_id": "r1",
-    }
+    return {**fleets.plan(found=store, **settings), "run_id": "r1"}
 
 
 def explained(heading):

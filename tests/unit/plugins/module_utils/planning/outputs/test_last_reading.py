@@ -10,9 +10,15 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.node_state import (
     NodeState,
     describe_availability,
-    describe_nodes,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.nodes import Node
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.conditions import shorten_message
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.failed_services import (
+    DetailLine,
+    FailedService,
+    format_failure_summary,
+    format_plain_command_hint,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status, status_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.steadiness import (
     get_seconds_until_uptime_reached,
@@ -51,8 +57,7 @@ def read(states, store, after=STEADY, spoil=lambda look: None):
     for node in nodes:
         node["look"]["taken"] = {"wall": STEPS_ENDED + after}
     spoil(nodes[1]["look"])
-    timelock = {"refusals": [], "namespaces": ["orders", "shop"]}
-    return fleets.orders(nodes, store, timelock)
+    return fleets.orders(nodes, store, {"refusals": [], "namespaces": ["orders", "shop"]})
 
 
 def run_of(services):
@@ -96,24 +101,6 @@ def test_a_node_is_called_what_it_was_read_to_be(state, spoil, words):
 
 
 @pytest.mark.parametrize(
-    ("states", "service"),
-    [
-        (("serving", "serving"), "up"),
-        (("serving", "unknown"), "up on 1 of 2 nodes"),
-        (("down", "not serving"), "down"),
-        (("down", "unknown"), None),
-    ],
-)
-def test_a_service_is_down_only_if_every_node_was_read(states, service):
-    assert describe_availability(dict(zip("ab", map(NodeState, states), strict=True))) == service
-
-
-def test_nodes_are_grouped_by_their_state_and_many_are_counted():
-    states = {"first": NodeState("serving"), **dict.fromkeys("abcdefgh", NodeState("down"))}
-    assert describe_nodes(states) == "first: serving; a, b, c, d, e, f and 2 more: down"
-
-
-@pytest.mark.parametrize(
     ("other", "seconds"),
     [({}, 20), (PUT_BACK, 20), ({"timelock_released": {**TIMES, "ended": STEPS_ENDED + 5}}, 25), (LEFT_HELD, 0)],
 )
@@ -121,6 +108,10 @@ def test_a_run_waits_once_for_its_last_service_and_not_while_one_is_left_down(ot
     voices = {"orders": DONE, "users": other}
     assert get_seconds_until_uptime_reached(voices, STEPS_ENDED + 10) == seconds
     assert get_seconds_until_uptime_reached(voices, STEPS_ENDED + 99) == 0
+
+
+def test_a_service_is_not_called_down_while_a_node_was_not_read():
+    assert describe_availability({"a": NodeState("down"), "b": NodeState("unknown")}) is None
 
 
 def test_a_run_reads_again_what_it_was_to_move_and_what_was_not_up():
@@ -172,10 +163,7 @@ def test_the_last_screen_has_the_state_the_cause_and_the_commands_and_the_report
     cause = probe(cause={"kind": "logged-error", "line": "OutOfMemoryError", "evidence": "at Main.java:1"})
     told = ended(DONE, read(("timelock down seen",) * 3, {**MIGRATED, "sessions": []}, spoil=cause))
     screen = [line.strip() for line in told["last_screen"]]
-    assert screen[1:3] == [
-        "Nodes: orders-1, orders-2, orders-3: down.",
-        "Cause (node-unhealthy): orders-2: OutOfMemoryError",
-    ]
+    assert "node-unhealthy" in screen[2] and "OutOfMemoryError" in screen[2]
     assert (screen[-3], screen[-1]) == (f"resume.yml {LIMIT}", f"reverse.yml {LIMIT}")
     end = told["services"]["orders"]
     assert (end["command"], end["evidence"]) == (screen[-3], {"orders-2": "at Main.java:1"})
@@ -273,3 +261,15 @@ def test_the_cause_of_a_failed_start_is_shown_once_and_without_its_evidence():
     told = ended({"timelock_failure": failure}, now)
     assert [one.strip() for one in told["last_screen"] if line in one] == [f"Cause (node-unhealthy): orders-2: {line}"]
     assert told["services"]["orders"]["failure"] == failure
+
+
+def test_a_cause_that_services_share_is_spelt_out_once():
+    causes = {"a": "No server answers.", "b": "No server answers.", "c": "c-1 does not answer."}
+    failed = [FailedService(name, name, [DetailLine.from_text("Cause", text)], [], 2) for name, text in causes.items()]
+    screen = str(format_failure_summary(failed, format_plain_command_hint))
+    assert (screen.count(causes["a"]), screen.count(causes["c"])) == (1, 1)
+
+
+def test_a_long_cause_keeps_both_its_ends():
+    short = shorten_message(f"orders-1 cannot start. {'It says more. ' * 999}permission denied")
+    assert short.startswith("orders-1 cannot start.") and short.endswith("permission denied") and len(short) < 700

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What the plan shows besides each service's own state."""
+"""What the plan shows besides each service's own state: commands, diffs, and what will stop."""
 
 from __future__ import annotations
 
@@ -12,7 +12,10 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.
     format_fleet_plan_table,
     format_hook_warnings,
 )
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.stops import describe_stops
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.table import format_diff_lines
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.verdict import Terminal, verdict
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
 
@@ -65,6 +68,44 @@ def test_a_hook_that_may_fail_is_said_once_and_only_of_a_service_that_would_move
     nodes = [fleets.node(number) for number in (1, 2)]
     for node in nodes:
         node["look"]["hook_warnings"] = ["'pool' is undefined"]
-    said = "Warning: a hook may fail on orders-1, orders-2: 'pool' is undefined."
-    assert format_hook_warnings(nodes, {"orders": {"todo": "migrate"}}) == [said]
+    (said,) = format_hook_warnings(nodes, {"orders": {"todo": "migrate"}})
+    assert "orders-1, orders-2" in said and "'pool'" in said
     assert format_hook_warnings(nodes, {"orders": {"todo": "nothing"}}) == []
+
+
+def test_nodes_whose_files_change_alike_stand_above_one_diff_that_cannot_steer_the_terminal():
+    diffs = {"orders-1": "+a\n", "orders-2": "+\x1b[2J\n", "orders-3": "+a\n", "orders-4": ""}
+    lines = format_diff_lines({"orders": ServicePlan(diffs=diffs), "refused": ServicePlan()})
+    assert lines == ["orders-1, orders-3:", "+a", "orders-2:", "+\\x1b[2J"]
+
+
+NODES = ["a", "b", "c"]
+TURNS = [["a"], ["b"], ["c"]]
+
+
+def service(name="orders", nodes=NODES, down=(), **more):
+    up = {node: node not in down for node in nodes}
+    return ServicePlan(name, **{"todo": "migrate", "nodes": nodes, "nodes_to_stop": nodes, "up": up, **more})
+
+
+@pytest.mark.parametrize(
+    ("plan", "sentence"),
+    [
+        (service(), "All 3 nodes of orders"),
+        (service(nodes=["a"]), "All of orders"),
+        (service(nodes=["a"], turns=[["a"]]), "All of orders"),
+        (service(todo="rehearse", turns=TURNS), "Nodes of orders will restart one at a time."),
+        (service(nodes_to_stop=["c"]), "Only c will stop."),
+        (service(down=NODES), "No serving node"),
+        (service(todo="start", down=["c"], turns=[["c"]]), "No serving node"),
+    ],
+)
+def test_the_sentence_is_true_of_the_nodes_that_serve(plan, sentence):
+    (line,) = describe_stops({"orders": plan}, {"orders": 5.2})
+    assert line.startswith(sentence) and line.endswith("about 5 s.") == sentence.startswith("All")
+
+
+def test_services_with_the_same_outage_share_a_sentence_and_one_that_does_not_move_has_none():
+    plans = {name: service(name) for name in ("new", "mail", "orders", "users")} | {"done": service(todo="nothing")}
+    longest, shared, unknown = describe_stops(plans, {"mail": 4, "orders": 300, "users": 4.2})
+    assert "5 min" in longest and "users, mail" in shared and "4 s" in shared and " new " in unknown

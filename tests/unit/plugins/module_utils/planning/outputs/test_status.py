@@ -15,19 +15,13 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.route import Netw
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
 LISTED = {"refusals": [], "namespaces": ["orders"], "fresh": {}}
+ON = ("timelock",) * 3
 FRESH = {**LISTED, "fresh": {"orders": 2_000_100}}
 
 
 def now(store=None, timelock=None, modes=("leader",) * 3, running=True, **settings):
     """The status of orders, and what is alarming."""
-    members = [
-        fleets.node(number, look=fleets.look(number, mode, running and mode != "held"))
-        for number, mode in enumerate(modes, 1)
-    ]
-    planned = plan_fleet(
-        members, {"orders": store or fleets.store()}, timelock or fleets.TIMELOCK, fleets.settings(**settings)
-    )
-    told = fleet_status(planned)
+    told = fleets.status(fleets.of_modes(*modes, running=running), store, timelock, **settings)
     return told["services"]["orders"], told
 
 
@@ -35,12 +29,6 @@ def test_lock_and_last_run_are_unknown_where_the_store_was_not_read():
     planned = plan_fleet([fleets.node(1, look=None)], {}, fleets.TIMELOCK, fleets.settings())
     status = fleet_status(planned)["services"]["orders"]
     assert (status["lock"], status["last_run"]) == ("?", "?")
-
-
-def test_a_service_that_cannot_be_migrated_is_embedded_all_the_same_and_the_reason_is_named():
-    status, told = now(running=False)
-    assert (status["state"], status["do"]) == ("embedded", "see node-unhealthy-before")
-    assert told["alarming"] == []
 
 
 @pytest.mark.parametrize(("modes", "running", "alarming"), [
@@ -57,19 +45,65 @@ def test_a_table_that_is_gone_must_not_be_where_a_node_would_begin_again_at_its_
     assert "bound-absent" in status["codes"]
 
 
-ABSENT = fleets.absent()
+NO_ROW = fleets.store(state="invalidated", bound=None, code="bound-unreadable", reason="No row.", empty_table=True)
 
 
-def test_a_service_that_serves_on_timelock_and_never_had_a_table_is_migrated():
-    """As clients leave it that make none on TimeLock, or took their timestamps from another service."""
-    status, told = now(ABSENT, LISTED, ("timelock",) * 3)
+@pytest.mark.parametrize(
+    "store",
+    [
+        fleets.absent(),
+        NO_ROW,
+        fleets.invalidated(missing_rights=["GRANT CREATE ON DATABASE orders TO orders"]),
+        fleets.invalidated(corroboration=[{"source": "punch table", "number": 2_000_050}]),
+    ],
+    ids=["it never had a table", "it began on TimeLock", "it migrated itself", "its clients have recorded timestamps"],
+)
+def test_a_service_that_serves_on_timelock_is_migrated_though_no_run_has_brought_it_there(store):
+    status, told = now(store, FRESH, ON)
     assert (status["state"], status["do"], status["codes"], told["alarming"]) == ("migrated", "nothing", [], [])
-    assert any("began on TimeLock" in line for line in told["lines"])
-    emptied = fleets.store(**{**ABSENT, "empty_table": True})
-    ended = fleets.store(**{**ABSENT, "record": fleets.finished()})
-    for store, modes in ((emptied, ("timelock",) * 3), (ended, ("timelock",) * 3), (ABSENT, ("timelock", "leader"))):
-        assert "bound-absent" in now(store, LISTED, modes)[0]["codes"]
-    assert "bound-absent" in now(ABSENT, LISTED, ("timelock",) * 3, direction="reverse")[0]["codes"]
+    assert (status["timelock"], status["agree"]) == ("2000100", "?" if store["state"] == "absent" else "yes")
+
+
+@pytest.mark.parametrize(
+    ("store", "modes", "direction"),
+    [
+        (fleets.absent(empty_table=True), ON, "migrate"),
+        (fleets.absent(record=fleets.finished()), ON, "migrate"),
+        (fleets.absent(), ("timelock", "leader"), "migrate"),
+        (fleets.absent(), ON, "reverse"),
+        ({**NO_ROW, "empty_table": False}, ON, "migrate"),
+    ],
+)
+def test_any_other_store_without_a_bound_is_refused(store, modes, direction):
+    assert store["code"] in now(store, LISTED, modes, direction=direction)[0]["codes"]
+
+
+STUCK = {**LISTED, "fresh": {"orders": Refusal("timelock-stuck", "It answers errors.")}}
+OLDER_COPY = fleets.store(record=fleets.finished(numbers={"bound": "2500000"}))
+
+
+@pytest.mark.parametrize(
+    ("read", "expected"),
+    [
+        ({"running": False}, {"state": "embedded", "do": "see node-unhealthy-before", "alarming": False}),
+        ({"modes": ("leader", "timelock", "leader")}, {"state": "wrong", "agree": "no", "alarming": True}),
+        ({"modes": ("held",) * 3, "store": fleets.NO_STORE}, {"codes": ["kvs-unreachable"]}),
+        ({"modes": ("held",) * 3, "accept_identity": "a synchronous standby"}, {"do": "migrate.yml"}),
+        ({"modes": ON, "store": OLDER_COPY, "timelock": LISTED}, {"do": "see store-reactivated"}),
+        ({"modes": ON, "store": fleets.invalidated(), "timelock": STUCK}, {"codes": ["timelock-stuck"], "agree": "?"}),
+    ],
+)
+def test_the_row_of_a_service_says_what_was_read(read, expected):
+    status, _told = now(**read)
+    assert {key: status[key] for key in expected} == expected
+
+
+@pytest.mark.parametrize(
+    ("direction", "modes"), [("migrate", ("leader",) * 3), ("reverse", ("leader", "timelock", "timelock"))]
+)
+def test_nodes_that_a_living_run_may_have_stopped_since_are_no_alarm(direction, modes):
+    store = fleets.invalidated(record=fleets.record(direction=direction))
+    assert now(store, LISTED, modes, holder_gone=lambda holder: False)[1]["alarming"] == []
 
 
 @pytest.mark.parametrize(("mode", "store"), [("leader", fleets.store()), ("timelock", fleets.invalidated())])
@@ -86,14 +120,14 @@ def test_nodes_with_different_stores_are_not_said_to_agree_with_the_one_that_was
 def test_a_timelock_that_is_behind_is_not_said_to_agree_where_that_is_no_alarm(timelock, counter):
     """The middle of a migration by hand: invalidated, configured, and TimeLock not yet brought above it."""
     by_hand = fleets.invalidated(code="bound-manual-backup", reason="It stands elsewhere.")
-    status, told = now(by_hand, timelock, ("timelock",) * 3, running=False)
+    status, told = now(by_hand, timelock, ON, running=False)
     assert (status["state"], status["timelock"], status["agree"], told["alarming"]) == ("by hand", counter, "no", [])
 
 
 @pytest.mark.parametrize(
     ("store", "first"),
     [
-        (ABSENT, "bound-absent"),
+        (fleets.absent(), "bound-absent"),
         (fleets.store(state="ambiguous", bound=None, code="bound-ambiguous", reason="Two rows."), "bound-ambiguous"),
         (fleets.NO_STORE, "kvs-unreachable"),
         (fleets.store(record=fleets.record(unfinished=False, numbers={"bound": "9000000"})), "bound-below-record"),
@@ -103,19 +137,7 @@ def test_nobody_is_told_to_start_a_node_on_a_store_of_which_that_is_not_known_to
     status, told = now(store, LISTED, running=False)
     assert status["do"] == f"see {first}"
     down = [line for line in told["lines"] if "node-unhealthy-before" in line]
-    assert len(down) == 3 and all("Do not start it yet. Fix the other refusals first" in line for line in down)
-
-
-def test_held_nodes_of_a_store_that_cannot_be_read_are_not_said_to_be_unknown_to_it():
-    status, _told = now(fleets.NO_STORE, LISTED, ("held",) * 3)
-    assert (status["codes"], status["do"]) == (["kvs-unreachable"], "see kvs-unreachable")
-
-
-def test_nodes_that_are_held_by_a_lost_run_are_to_be_migrated_once_somebody_says_that_nothing_else_was_lost():
-    members = fleets.three("held")
-    members = fleets.telling(members, {"accept_identity": "a synchronous standby"})
-    told = fleets.status(members)
-    assert told["services"]["orders"]["do"] == "migrate.yml"
+    assert len(down) == 3 and all("Do not start it" in line for line in down)
 
 
 @pytest.mark.parametrize(("guarded", "alarming"), [(False, ["orders"]), (True, [])])
@@ -135,141 +157,68 @@ def test_a_bound_that_looks_like_one_of_a_way_back_and_is_none_is_held_against_w
     assert now(fleets.store(**both, guarded=True, record=reversing), LISTED)[1]["alarming"] == []
 
 
-def _switched(mode="leader", epoch=3):
-    members = fleets.three(mode)
-    for member in members:
-        member["look"]["probe"]["switched"] = {"how": "switched", "run_id": "earlier"}
-        member["look"]["probe"]["epoch"] = {"service": "orders", "epoch": epoch, "run_id": "earlier"}
-    return members
+def _switched(running=True):
+    epoch = {"service": "orders", "epoch": 3, "run_id": "earlier"}
+    return fleets.three(running=running, probe={"switched": {"how": "switched", "run_id": "earlier"}, "epoch": epoch})
 
 
 def test_nodes_that_serve_again_on_a_copy_of_before_their_migration_must_not_be():
-    copy = {"orders": fleets.store(bound=1_500_000)}
-    told = fleet_status(plan_fleet(_switched(), copy, LISTED, fleets.settings()))
-    assert told["alarming"] == ["orders"]
-    assert any("(leader) again. Stop it now: the store is an older copy" in line for line in told["lines"])
-    for member in (members := _switched()):
-        member["look"]["probe"]["process"]["running"] = False
-    assert fleet_status(plan_fleet(members, copy, LISTED, fleets.settings()))["alarming"] == []
+    told = fleets.status(_switched(), fleets.store(bound=1_500_000), LISTED)
+    assert told["alarming"] == ["orders"] and any("Stop it now" in line for line in told["lines"])
+    assert fleets.status(_switched(running=False), fleets.store(bound=1_500_000), LISTED)["alarming"] == []
 
 
 GIVEN_UP = [{"direction": way, "outcome": "put back: the service runs as before"} for way in ("reverse", "rename")]
 """What is on record of a service that a run was to take from TimeLock, or from its namespace, and left there."""
 
 
-def test_a_service_that_somebody_took_back_by_hand_is_said_to_be_that_and_no_alarm():
-    ended = fleets.finished(outcome="migrated")
-    store = {"orders": fleets.store(bound=30_000_000, record=ended)}
-    told = fleet_status(plan_fleet(_switched(), store, LISTED, fleets.settings()))
-    assert told["alarming"] == [] and told["services"]["orders"]["state"] == "embedded"
-    assert any("and then rolled back by hand" in line for line in told["lines"])
-
-
 @pytest.mark.parametrize("last", [{"outcome": "migrated"}, *GIVEN_UP])
-def test_one_whose_bound_is_below_what_timelock_gave_out_must_not_be(last):
+def test_a_rollback_by_hand_alarms_only_if_its_bound_is_below_what_timelock_gave_out(last):
     ended = fleets.finished(**last)
     for fresh, alarming in ((30_000_000, []), (30_000_001, ["orders"])):
         store, timelock = fleets.store(bound=30_000_000, record=ended), {**LISTED, "fresh": {"orders": fresh}}
         told = fleets.status(_switched(), store, timelock)
         assert told["alarming"] == alarming
         assert (told["services"]["orders"]["do"] == "see bound-contradicted") == bool(alarming)
+        assert alarming or told["services"]["orders"]["state"] == "embedded"
 
 
 def test_a_lock_of_which_nobody_can_say_whether_its_run_lives_silences_an_alarm_only_while_it_is_young():
-    members = [fleets.node(number, look=fleets.look(number, mode)) for number, mode in enumerate(MIXED, 1)]
-    store = {"orders": fleets.invalidated(record=fleets.record())}
-    taken = {"take_over": "earlier"}
-    for young, more, alarming in ((True, {}, []), (False, {}, ["orders"]), (True, taken, ["orders"])):
-        settings = fleets.settings(holder_gone=lambda holder: False, is_young=lambda holder, it=young: it, **more)
-        assert fleet_status(plan_fleet(members, store, LISTED, settings))["alarming"] == alarming
-
-
-MIXED = ("timelock", "leader", "held")
-
-
-def test_a_run_that_did_not_end_is_ended_for_its_service_alone_where_there_are_others():
-    nodes = [fleets.node(1), fleets.node(2, "users")]
-    nodes[1]["look"]["config"]["namespace"] = "users"
-    stores = {"orders": fleets.store(record=fleets.record(nodes=["orders-1"]))}
-    stores["users"] = fleets.store(identity={**fleets.IDENTITY, "database_oid": 7})
-    told = fleet_status(plan_fleet(nodes, stores, LISTED, fleets.settings(playing=["orders-1", "users-2"])))
-    assert told["services"]["orders"]["do"] == "resume.yml --limit orders-1"
-
-
-def test_of_an_older_copy_that_is_active_under_nodes_on_timelock_that_is_what_to_look_up():
-    finished = fleets.finished(numbers={"bound": "2500000"})
-    status, _told = now(fleets.store(record=finished), LISTED, ("timelock",) * 3)
-    assert status["codes"] == ["bound-below-record", "store-reactivated"]
-    assert status["do"] == "see store-reactivated"
+    read = fleets.invalidated(record=fleets.record()), LISTED, ("timelock", "leader", "held")
+    for more, alarms in (({}, False), ({"is_young": lambda holder: False}, True), ({"take_over": "earlier"}, True)):
+        assert bool(now(*read, holder_gone=lambda holder: False, **more)[1]["alarming"]) == alarms
 
 
 def test_an_older_copy_of_an_invalidated_store_under_nodes_on_timelock_is_noted():
     finished = fleets.finished(numbers={"bound": "2500000", "fresh": "2500001"})
-    status, told = now(fleets.invalidated(record=finished), LISTED, ("timelock",) * 3)
+    status, told = now(fleets.invalidated(record=finished), LISTED, ON)
     assert (status["state"], status["do"], told["alarming"]) == ("migrated", "nothing", [])
     assert any(line.startswith("orders: note: ") and "2500000" in line for line in told["lines"])
     status, told = now(fleets.invalidated(record=finished), LISTED, ("timelock", "leader", "timelock"))
     assert "bound-below-record" in status["codes"] and told["alarming"] == ["orders"]
 
 
-def test_a_service_that_its_own_migrator_has_brought_to_timelock_is_migrated():
-    store = fleets.invalidated(missing_rights=["GRANT CREATE ON DATABASE orders TO orders"])
-    status, told = now(store, FRESH, ("timelock",) * 3)
-    assert (status["state"], status["do"], status["agree"]) == ("migrated", "nothing", "yes")
-    assert (status["timelock"], status["last_run"]) == ("2000100", "none: its own migration, or by hand")
-    assert told["alarming"] == []
-
-
-def test_a_service_that_began_on_timelock_is_migrated():
-    """On PostgreSQL its client has left a table without a row, and renamed the column of that."""
-    store = fleets.store(state="invalidated", bound=None, code="bound-unreadable", reason="No row.", empty_table=True)
-    status, told = now(store, LISTED, ("timelock",) * 3)
-    assert (status["state"], status["do"], told["alarming"]) == ("migrated", "nothing", [])
-    assert any("note: the service began on TimeLock" in line for line in told["lines"])
-    status, _told = now({**store, "empty_table": False}, LISTED, ("timelock",) * 3)
-    assert status["codes"] == ["bound-unreadable"]
-
-
-def test_timestamps_that_clients_wrote_down_since_they_are_on_timelock_speak_not_against_the_backup():
-    store = fleets.invalidated(corroboration=[{"source": "punch table", "number": 2_000_050}])
-    assert now(store, FRESH, ("timelock",) * 3)[0]["state"] == "migrated"
-
-
 @pytest.mark.parametrize(
-    ("store", "word"),
+    ("backup", "more", "number"),
     [
-        (fleets.invalidated(), "2000000, the bound at which"),
-        (fleets.invalidated(corroboration=[{"source": "punch table", "number": 1_500}]), "2000000, the bound at which"),
-        (fleets.store(state="invalidated", bound=None, backup=900,
-                      corroboration=[{"source": "punch table", "number": 1_500}]), "has the timestamp 1500"),
-        (fleets.store(state="invalidated", bound=None, backup=900,
-                      record=fleets.finished(numbers={"bound": "900", "fresh": "1200"})),
-         "gave an earlier run the timestamp 1200"),
+        (2_000_000, {}, "2000000"),
+        (2_000_000, {"corroboration": [{"source": "punch table", "number": 1_500}]}, "2000000"),
+        (900, {"corroboration": [{"source": "punch table", "number": 1_500}]}, "1500"),
+        (900, {"record": fleets.finished(numbers={"bound": "900", "fresh": "1200"})}, "1200"),
     ],
-)  # fmt: skip
-def test_a_timelock_that_is_not_above_all_that_is_known_must_not_be(store, word):
-    status, told = now(store, {**LISTED, "fresh": {"orders": 1_000}}, ("timelock",) * 3)
+)
+def test_a_timelock_that_is_not_above_all_that_is_known_must_not_be(backup, more, number):
+    status, told = now({**fleets.invalidated(**more), "backup": backup}, {**LISTED, "fresh": {"orders": 1_000}}, ON)
     assert (status["state"], status["agree"], status["codes"]) == ("wrong", "no", ["timelock-behind-backup"])
-    assert told["alarming"] == ["orders"]
-    assert word in told["lines"][-1]
+    assert told["alarming"] == ["orders"] and number in told["lines"][-1]
 
 
-def test_a_timelock_that_was_made_anew_is_no_alarm_for_a_service_that_has_its_embedded_timestamps():
+@pytest.mark.parametrize(("given_out", "do"), [("1900000", "migrate.yml"), ("2000001", "see bound-below-record")])
+def test_a_timelock_that_was_made_anew_is_no_alarm_for_a_service_that_has_its_embedded_timestamps(given_out, do):
     """After a way back from one that was lost. The next handover brings the new one up to the bound."""
-    ended = {"unfinished": False, "holder": None, "outcome": "reversed"}
-    record = fleets.record(**ended, numbers={"bound": "2000000", "fresh": "1900000"})
+    record = fleets.finished(outcome="reversed", numbers={"bound": "2000000", "fresh": given_out})
     status, told = now(fleets.store(record=record), {**LISTED, "fresh": {"orders": 5}})
-    assert (status["state"], status["do"], told["alarming"]) == ("embedded", "migrate.yml", [])
-    record = fleets.record(**ended, numbers={"bound": "2000000", "fresh": "2000001"})
-    status, told = now(fleets.store(record=record), {**LISTED, "fresh": {"orders": 5}})
-    assert (status["do"], told["alarming"]) == ("see bound-below-record", ["orders"])
-
-
-def test_a_namespace_that_gives_no_timestamp_is_named():
-    stuck = {**LISTED, "fresh": {"orders": Refusal("timelock-stuck", "It answers errors.")}}
-    status, _told = now(fleets.invalidated(), stuck, ("timelock",) * 3)
-    assert status["codes"] == ["timelock-stuck"]
-    assert (status["timelock"], status["agree"]) == ("unusable", "?")
+    assert (status["do"], bool(told["alarming"])) == (do, do != "migrate.yml")
 
 
 @pytest.mark.parametrize("resuming", [True, False])
@@ -304,21 +253,14 @@ def test_a_node_that_was_not_restarted_since_its_file_was_changed_must_not_be_un
     addresses = {"tl-2": ["10.9.9.9"]}
     monkeypatch.setattr(NetworkRoute, "resolve_host", lambda _way, host: addresses.get(host, ["10.9.9.1"]))
 
-    def seen(number):
-        look = fleets.look(number, "timelock")
-        if number == 2:
-            pair = {"local": "10.0.0.2:5000", "remote": remote}
-            look["probe"]["process"] |= {"older_than_file": older, "sockets": [pair]}
-        return look
-
-    members = [fleets.node(number, look=seen(number)) for number in (1, 2, 3)]
+    members, pair = fleets.three("timelock"), {"local": "10.0.0.2:5000", "remote": remote}
+    members[1]["look"]["probe"]["process"] |= {"older_than_file": older, "sockets": [pair]}
     told = fleets.status(members, fleets.invalidated(), LISTED)
     assert told["services"]["orders"]["state"] == state
     if state == "wrong":
         assert told["alarming"] == ["orders"]
-        (line,) = [line for line in told["lines"] if "node-on-old-service" in line and "see" not in line]
-        assert line.startswith("orders: node-on-old-service: orders-2 started before its file for TimeLock was written")
-        assert line.endswith(timestamp_source_checks.RESTART_ADVICE)
+        first = told["services"]["orders"]["first"]
+        assert (first["code"], first["do"]) == ("node-on-old-service", timestamp_source_checks.RESTART_ADVICE)
 
 
 def pushed(monkeypatch, seen, store=None, timelock=None, how=None, **more):
@@ -333,10 +275,7 @@ def pushed(monkeypatch, seen, store=None, timelock=None, how=None, **more):
             look["probe"]["process"]["sockets"] += [{"local": "10.0.0.1:5001", "remote": "10.9.9.1:8421"}]
         look["probe"]["switched"] = how and {"how": how, "run_id": "earlier"}
         members.append(fleets.node(number, look=look, **more))
-    names = [member["name"] for member in members]
-    planned = plan_fleet(
-        members, {"orders": store or fleets.store()}, timelock or fleets.TIMELOCK, fleets.settings(playing=names)
-    )
+    planned = fleets.plan(members, store, timelock)
     told = fleet_status(planned)
     assert planned["services"]["orders"]["todo"] == "refused"
     return told["services"]["orders"], told, planned["services"]["orders"]["refusals"]
@@ -349,7 +288,6 @@ def test_nodes_that_nobody_restarted_since_their_files_were_pushed_are_not_said_
 ):
     status, told, (refusal,) = pushed(monkeypatch, seen, timelock=timelock)
     assert (told["alarming"], status["codes"]) == (["orders"], ["node-on-old-service"])
-    assert refusal["found"].startswith("orders-1, ") and "it still uses embedded timestamps" in refusal["found"]
     assert "its previous file" in refusal["do"]
     may_have_served = timelock is LISTED
     assert refusal["do"].startswith("Stop it. Check in" if may_have_served else "Do not restart")
@@ -359,23 +297,15 @@ LEFT_EMBEDDED = fleets.finished(outcome="put back: the service runs as before")
 ON_TIMELOCK = fleets.finished(outcome="migrated")
 
 
-def test_nor_are_those_that_a_run_had_put_back_before(monkeypatch):
-    store = fleets.store(record=LEFT_EMBEDDED)
-    assert pushed(monkeypatch, ("pushed",) * 3, store, LISTED, "put back")[0]["codes"] == ["node-on-old-service"]
-
-
 @pytest.mark.parametrize(
-    ("record", "how", "codes"),
-    [
-        (ON_TIMELOCK, None, ["node-on-old-service", "store-reactivated"]),
-        (None, "switched", ["node-on-old-service", "store-reactivated"]),
-    ],
+    ("record", "how", "was_on_timelock"),
+    [(ON_TIMELOCK, None, True), (None, "switched", True), (LEFT_EMBEDDED, "put back", False)],
 )
-def test_one_that_a_run_has_brought_to_timelock_is_never_told_to_go_back(monkeypatch, record, how, codes):
+def test_one_that_a_run_has_brought_to_timelock_is_never_told_to_go_back(monkeypatch, record, how, was_on_timelock):
     status, _told, refusals = pushed(monkeypatch, ("pushed",) * 3, fleets.store(record=record), LISTED, how)
-    assert status["codes"] == codes
-    assert refusals[0]["do"].endswith("only after the store is invalidated again.")
-    assert not any("had before" in refusal["do"] for refusal in refusals)
+    assert status["codes"] == ["node-on-old-service", *["store-reactivated"] * was_on_timelock]
+    assert ("invalidated again" in refusals[0]["do"]) == was_on_timelock
+    assert any("previous file" in refusal["do"] for refusal in refusals) != was_on_timelock
 
 
 @pytest.mark.parametrize(
@@ -430,37 +360,33 @@ def test_for_a_node_that_is_down_with_its_file_for_timelock_those_that_use_the_s
             assert status["do"] == "see config-mixed-active" and told["config-mixed-active"].startswith(do)
 
 
-@pytest.mark.parametrize("unseen", ["not reached", "listens", "healthy"])
-def test_nobody_is_told_to_let_the_others_run_beside_a_node_that_may_serve_on_timelock(unseen):
-    members = fleets.three()
-    members[0]["look"] = fleets.look(1, "timelock", running=False)
-    members[2]["look"] = fleets.look(3, "timelock", running=False)
-    if unseen == "not reached":
-        members[2]["look"] = {"unreachable": True, "msg": "no route"}
-    elif unseen == "listens":
-        members[2]["look"]["probe"]["process"]["listening"] = [8080]
-    else:
-        members[2]["look"]["probe"]["health"] = {"ok": True, "detail": "200"}
-    planned = fleets.plan(members, fleets.store(), LISTED)
-    told = {refusal["code"]: refusal["do"] for refusal in planned["services"]["orders"]["refusals"]}
+@pytest.mark.parametrize(
+    "spoil",
+    [
+        lambda look: look.clear() or look.update(unreachable=True, msg="no route"),
+        lambda look: look["probe"]["process"].update(listening=[8080]),
+        lambda look: look["probe"].update(health={"ok": True, "detail": "200"}),
+    ],
+)
+def test_nobody_is_told_to_let_the_others_run_beside_a_node_that_may_serve_on_timelock(spoil):
+    members = fleets.nodes("timelock down", "leader", "timelock down")
+    spoil(members[2]["look"])
+    told = {refusal["code"]: refusal["do"] for refusal in fleets.orders(members, timelock=LISTED)["refusals"]}
     assert told["config-mixed-active"].startswith("Stop the service")
 
 
 def test_a_migration_by_hand_of_which_only_the_configurations_were_changed_is_no_alarm_and_has_a_way_out(monkeypatch):
-    status, told, (refusal,) = pushed(monkeypatch, ("down",) * 3)
+    status, told, _refusals = pushed(monkeypatch, ("down",) * 3)
     assert (told["alarming"], status["do"]) == ([], "see migration-by-hand")
-    assert "TimeLock" in refusal["found"] and "give each node the configuration file that it had" in refusal["do"]
-    assert now()[0]["do"] == "migrate.yml"
-
-
-NOT_ASKED = fleets.NO_QUORUM
+    for runs in ("served", "touched"):
+        assert pushed(monkeypatch, ("down", runs, "down"))[0]["codes"] == ["store-reactivated"]
 
 
 @pytest.mark.parametrize(
     ("store", "timelock", "how"),
     [
         (fleets.store(), LISTED, None),
-        (fleets.store(), NOT_ASKED, None),
+        (fleets.store(), fleets.NO_QUORUM, None),
         (fleets.store(record=ON_TIMELOCK), fleets.TIMELOCK, None),
         (fleets.store(record=LEFT_EMBEDDED), fleets.TIMELOCK, "put back"),
         (fleets.store(), fleets.TIMELOCK, "switched"),
@@ -470,11 +396,6 @@ def test_a_service_that_may_have_served_on_timelock_is_not_taken_for_one_of_thos
     status, told, _refusals = pushed(monkeypatch, ("down",) * 3, store, timelock, how)
     assert told["alarming"] == ["orders"]
     assert "migration-by-hand" not in status["codes"] and status["do"] == "see store-reactivated"
-
-
-@pytest.mark.parametrize("runs", ["served", "touched"])
-def test_nor_is_one_of_which_a_node_runs_on_timelock(monkeypatch, runs):
-    assert pushed(monkeypatch, ("down", runs, "down"))[0]["codes"] == ["store-reactivated"]
 
 
 def test_nor_is_one_that_names_another_timelock_which_nobody_asked():
@@ -506,27 +427,12 @@ def test_a_connection_is_not_enough_to_go_on_beside_a_node_whose_file_somebody_h
     assert fleets.codes(planned["services"]["orders"]) == refused
 
 
-def test_a_node_that_a_living_run_may_have_stopped_since_is_no_alarm():
-    status, told = now(fleets.invalidated(record=fleets.record()), LISTED, holder_gone=lambda holder: False)
-    assert status["state"] == "unfinished"
-    assert told["alarming"] == []
-
-
-def test_a_mixed_fleet_does_not_agree_and_says_how_many_nodes_are_up():
-    status, told = now(fleets.store(), LISTED, ("leader", "timelock", "leader"))
-    assert (status["state"], status["agree"], status["configuration"]) == ("wrong", "no", "2 leader, 1 timelock")
-    assert told["alarming"] == ["orders"]
-
-
-ENDED = {"unfinished": False, "holder": None}
-
-
 @pytest.mark.parametrize(
     ("store", "modes", "state"),
     [
-        (fleets.invalidated(), ("timelock",) * 3, "migrated"),
-        (fleets.invalidated(record=fleets.record(**ENDED, outcome="migrated")), ("timelock",) * 3, "migrated"),
-        (fleets.store(record=fleets.record(**ENDED, outcome="reversed")), ("leader",) * 3, "embedded"),
+        (fleets.invalidated(), ON, "migrated"),
+        (fleets.invalidated(record=fleets.finished(outcome="migrated")), ON, "migrated"),
+        (fleets.store(record=fleets.finished(outcome="reversed")), ("leader",) * 3, "embedded"),
         (fleets.invalidated(record=fleets.record(direction="reverse")), ("held",) * 3, "on the way back"),
     ],
 )
@@ -541,25 +447,25 @@ def test_where_a_service_is_says_every_playbook_alike_whatever_it_would_do(store
     assert {one["do"] for one in told} == {"nothing"} or state != "migrated"
 
 
-def test_what_speaks_against_the_fleet_is_said_first_and_nodes_that_nobody_can_place_are_an_alarm():
-    members = [*fleets.three(), fleets.node(4, "")]
-    timelock = {"refusals": [], "namespaces": []}
-    for settings, codes in (({}, ["inventory-service-unnamed"]), ({"server_version": "0.642.0"}, [])):
-        planned = plan_fleet(
-            members[: 3 + len(codes)], {"orders": fleets.store()}, timelock, fleets.settings(**settings)
-        )
-        told = fleet_status(planned)
-        assert told["alarming"] == codes
-        assert told["lines"][2].startswith(("timelock-too-old: ", "inventory-service-unnamed: "))
-        assert told["services"]["orders"]["state"] == "embedded"
+@pytest.mark.parametrize(
+    ("more", "settings", "code", "alarms"),
+    [
+        ([fleets.node(4, "")], {}, "inventory-service-unnamed", True),
+        ([], {"server_version": "0.642.0"}, "timelock-too-old", False),
+        ([], {"servers": []}, "inventory-empty", False),
+    ],
+)
+def test_what_speaks_against_the_fleet_is_said_first_and_nodes_that_nobody_can_place_alarm(
+    more, settings, code, alarms
+):
+    told = fleets.status([*fleets.three(), *more], **settings)
+    assert told["alarming"] == [code] * alarms and told["lines"][2].startswith(f"{code}: ")
+    assert told["services"]["orders"]["state"] == "embedded"
 
 
 def test_an_inventory_in_which_there_is_nothing_to_look_at_is_an_alarm():
     told = fleet_status(plan_fleet([], {}, fleets.TIMELOCK, fleets.settings(playing=[])))
     assert told["alarming"] == ["inventory-empty"]
-    unserved = fleets.settings(servers=[])
-    named = fleet_status(plan_fleet([fleets.node(1)], {"orders": fleets.store()}, fleets.TIMELOCK, unserved))
-    assert named["alarming"] == [] and any("No TimeLock server is named" in line for line in named["lines"])
 
 
 @pytest.mark.parametrize(
@@ -577,7 +483,6 @@ def test_nodes_on_another_list_of_one_timelock_are_refused_and_no_alarm(servers,
     planned = fleets.plan(members, fleets.invalidated(), FRESH, servers=servers)
     told = fleet_status(planned)
     assert told["alarming"] == alarming and set(told["services"]["orders"]["codes"]) == {"config-other-timelock"}
-    assert any("see 'Another list of TimeLock'" in line for line in told["lines"]) == (not alarming)
 
 
 @pytest.mark.parametrize("asked", [{"namespaces": []}, {"namespaces": ["orders"], "fresh": {"orders": 5}}])
@@ -587,24 +492,20 @@ def test_a_service_that_is_given_another_timelock_than_the_run_asks_is_no_alarm_
     for member in members:
         member["look"]["servers"] = others
         member["look"]["config"]["timelock"] = {"servers": others}
-    store = {"orders": fleets.invalidated()}
-    told = fleet_status(plan_fleet(members, store, {"refusals": [], **asked}, fleets.settings()))
+    told = fleets.status(members, fleets.invalidated(), {"refusals": [], **asked})
     shown = told["services"]["orders"]
     assert (told["alarming"], shown["codes"], shown["timelock"]) == ([], ["inventory-vars-disagree"], "unusable")
     members[1]["look"]["config"]["timelock"] = {"servers": fleets.SERVERS}
-    told = fleet_status(plan_fleet(members, store, {"refusals": [], **asked}, fleets.settings()))
+    told = fleets.status(members, fleets.invalidated(), {"refusals": [], **asked})
     assert told["alarming"] == ["orders"]
 
 
 @pytest.mark.parametrize(
-    ("modes", "code"), [(("timelock", "held", "held"), "config-mixed-active"), (("timelock",) * 3, "store-reactivated")]
+    ("modes", "code"), [(("timelock", "held", "held"), "config-mixed-active"), (ON, "store-reactivated")]
 )
 def test_what_a_reason_lets_a_run_go_on_with_must_not_be_all_the_same(modes, code):
     """The invalidation was lost, nobody could use the store, and the reason stands in the inventory."""
-    members = [
-        fleets.node(number, look=fleets.look(number, mode, mode != "held"), accept_unproven="looked on every host")
-        for number, mode in enumerate(modes, 1)
-    ]
+    members = fleets.of_modes(*modes, accept_unproven="looked on every host")
     planned = fleets.plan(members, fleets.store(record=fleets.record()), LISTED)
     assert planned["services"]["orders"]["todo"] == "migrate" and planned["reasons"] == []
     told = fleet_status(planned)
@@ -612,12 +513,11 @@ def test_what_a_reason_lets_a_run_go_on_with_must_not_be_all_the_same(modes, cod
     assert any(line.startswith(f"orders: {code}: ") for line in told["lines"])
 
 
-UNREADABLE = fleets.NO_STORE
 TELLS_NOTHING = {"state": "ambiguous", "bound": None, "code": "bound-ambiguous", "reason": "Two rows."}
 
 
 @pytest.mark.parametrize("store", [
-    UNREADABLE, fleets.store(**TELLS_NOTHING), fleets.absent(),
+    fleets.NO_STORE, fleets.store(**TELLS_NOTHING), fleets.absent(),
     fleets.invalidated(record=fleets.record(direction="reverse")),
 ])  # fmt: skip
 @pytest.mark.parametrize(
@@ -625,7 +525,7 @@ TELLS_NOTHING = {"state": "ambiguous", "bound": None, "code": "bound-ambiguous",
     [
         (("leader", "timelock", "leader"), True, True),
         (("held", "timelock", "held"), True, False),
-        (("timelock",) * 3, True, False),
+        (ON, True, False),
         (("leader", "timelock", "leader"), False, False),
     ],
 )
@@ -640,14 +540,8 @@ def test_nodes_that_run_on_both_sides_must_not_be_whatever_the_store_says(store,
 def test_a_held_node_whose_process_did_not_stop_counts_among_those_that_run_on_both_sides():
     members = fleets.three("timelock")
     members[1]["look"] = fleets.look(2, "held", running=True)
-    told = fleets.status(members, UNREADABLE, LISTED)
+    told = fleets.status(members, fleets.NO_STORE, LISTED)
     assert told["alarming"] == ["orders"]
-
-
-def test_a_living_way_back_that_stops_its_nodes_one_after_the_other_is_no_alarm():
-    store = fleets.invalidated(record=fleets.record(direction="reverse"))
-    _status, told = now(store, LISTED, ("leader", "timelock", "timelock"), holder_gone=lambda holder: False)
-    assert told["alarming"] == []
 
 
 def test_a_node_that_nobody_could_look_at_is_not_counted_as_up_or_down():

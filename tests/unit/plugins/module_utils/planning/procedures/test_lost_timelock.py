@@ -7,15 +7,12 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
 TS, EPOCH = 2_000_000, 3
 EMPTY = {"refusals": [], "namespaces": [], "fresh": {}}
 NAMES = ["orders-1", "orders-2", "orders-3"]
-GONE = {"refusals": [Refusal("timelock-unreachable", "No quorum.")], "namespaces": [], "fresh": {}}
 
 
 def effect(name, node="orders-1", came="changed"):
@@ -30,19 +27,14 @@ def journal(**came):
 
 
 def held(number):
-    node = fleets.node(number)
-    node["look"] = fleets.look(number, "held", running=False)
-    node["look"]["probe"]["hold"]["epoch"] = EPOCH
-    return node
+    return fleets.nodes("held", "held", "held")[number - 1]
 
 
 def plan(nodes=None, store=None, record=None, number="", direction="reverse", timelock=None):
     on_record = fleets.record(**{"epoch": EPOCH, "direction": "migrate", "journal": journal(), **(record or {})})
     found = fleets.invalidated(record=on_record, guarded=False, **(store or {}))
-    settings = fleets.settings(direction=direction, highest_issued=number)
     nodes = nodes or [held(1), held(2), held(3)]
-    settings["playing"] = [node["name"] for node in nodes]
-    fleet = plan_fleet(nodes, {"orders": found}, timelock or GONE, settings)
+    fleet = fleets.plan(nodes, found, timelock or fleets.NO_QUORUM, direction=direction, highest_issued=number)
     return fleet, fleet["services"]["orders"]
 
 
@@ -87,16 +79,12 @@ def probe(**changes):
     lambda look: look["config"].update(mode="timelock"),
     lambda look: look["config"].update(mode="leader"),
     lambda look: look.update(config=None),
+    lambda look: look.clear() or look.update(unreachable=True, msg="no route"),
+    dict.clear,
 ])  # fmt: skip
 def test_it_is_wanted_where_one_node_may_have_been_on_timelock(spoil):
     node = held(2)
     spoil(node["look"])
-    assert wants_a_number(plan([held(1), node, held(3)])[1])
-
-
-@pytest.mark.parametrize("look", [None, {"unreachable": True, "msg": "no route"}])
-def test_it_is_wanted_where_one_cannot_be_read(look):
-    node = {**held(2), "look": look}
     assert wants_a_number(plan([held(1), node, held(3)])[1])
 
 
@@ -127,7 +115,7 @@ def test_it_is_wanted_where_something_in_the_store_is_above_its_backup():
         assert wants_a_number(plan(store=store)[1]) == bool(above)
 
 
-@pytest.mark.parametrize("timelock", [GONE, EMPTY], ids=["it does not answer", "a new one has nothing"])
+@pytest.mark.parametrize("timelock", [fleets.NO_QUORUM, EMPTY], ids=["it does not answer", "a new one has nothing"])
 def test_where_timelock_is_lost_status_says_what_to_type(timelock):
     told = "type: abort.yml --limit orders-1,orders-2,orders-3"
     for direction in ("migrate", "reverse"):
@@ -139,9 +127,7 @@ def test_where_timelock_is_lost_status_says_what_to_type(timelock):
 
 def test_a_way_back_that_did_not_end_goes_on_by_the_number_on_record_while_no_node_has_a_file_for_timelock():
     begun = {"direction": "reverse", "highest_issued": str(TS + 1), "journal": []}
-    configured = fleets.node(2)
-    configured["look"] = fleets.look(2, "leader", running=False)
-    configured["look"]["probe"]["seen_before"] = True
+    configured = fleets.nodes("held", "leader down seen")[1]
     _fleet, service = plan([held(1), configured, held(3)], record=begun)
     assert (service["refusals"], service["highest_issued"]) == ([], str(TS + 1))
     for number in ("", str(TS + 1)):

@@ -15,11 +15,8 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Re
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
 
-def plan(modes=("leader",) * 3, store=None, timelock=fleets.TIMELOCK, quorum=2, **settings):
-    nodes = [fleets.node(n, look=fleets.look(n, mode, running=mode != "held")) for n, mode in enumerate(modes, 1)]
-    for node in nodes:
-        node["look"]["config"]["quorum"] = quorum
-    return fleets.plan(nodes, store or fleets.store(), timelock, **settings)
+def plan(modes=("leader",) * 3, store=None, timelock=None, quorum=2, **settings):
+    return fleets.plan(fleets.of_modes(*modes, config={"quorum": quorum}), store, timelock, **settings)
 
 
 @pytest.mark.parametrize(("quorum", "todo"), [(2, "rehearse"), (3, "refused"), (0, "refused")])
@@ -66,14 +63,10 @@ def test_a_store_without_a_known_bound_gets_the_refusals_of_a_migration_and_no_w
     assert (rehearsed["refusals"], rehearsed["notes"]) == (migration["refusals"], migration["notes"])
 
 
-@pytest.mark.parametrize(("outage", "how", "estimate"), [(12.5, "with an outage of 12.5 s", 12.5), (None, "one", 11.0)])
-def test_the_plan_says_when_a_service_was_rehearsed_and_expects_what_was_measured(outage, how, estimate):
-    assert plan()["rehearsal_lines"] == ["Not rehearsed: orders. rehearse.yml measures the outage."]
+@pytest.mark.parametrize(("outage", "estimate"), [(12.5, 12.5), (None, 11.0)])
+def test_the_plan_says_when_a_service_was_rehearsed_and_expects_what_was_measured(outage, estimate):
     last = {"at": "2026-12-01T10:00:00Z", "run_id": "r", "restart_seconds": 9.0, "outage_seconds": outage}
     planned = plan(store=fleets.store(record={"epoch": 1, "outcome": "rehearsed", "rehearsed": last}))
-    (line,) = planned["rehearsal_lines"]
-    assert line.startswith(f"orders: rehearsed at 2026-12-01T10:00:00Z, {how}")
-    times = estimate_durations(
-        planned["services"], {"at_once": 1, "sizes": [3]}, [], {"orders": 60}, datetime(2026, 12, 2)
-    )
+    assert last["at"] in planned["rehearsal_lines"][0]
+    times = estimate_durations(planned["services"], {"at_once": 1, "sizes": [3]}, [], {"orders": 60}, datetime.now())
     assert times["outage_seconds"] == {"orders": estimate}

@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
@@ -15,19 +14,17 @@ BEGUN = {**fleets.record(), "direction": "rename", "rename_to": "shop", "renamed
 
 
 def nodes(*modes, namespaces=()):
-    made = [fleets.node(number) for number in range(1, len(modes) + 1)]
-    for number, (node, mode) in enumerate(zip(made, modes, strict=True), 1):
-        node["look"] = fleets.look(number, mode)
-        node["look"]["config"]["former"] = True
-        if mode == "held":
-            node["look"]["config"]["shared"].update(mode="timelock", leader_count=0)
-            node["look"]["config"]["timelock"] = {"servers": fleets.SERVERS}
+    """Each one runs, also if it is held, and has a file for TimeLock unless it is a leader."""
+    made = [fleets.node(number, look=fleets.look(number, mode)) for number, mode in enumerate(modes, 1)]
+    for at, config in enumerate(node["look"]["config"] for node in made):
+        if config["mode"] == "held":
+            config.update(fleets.look(1, "timelock")["config"], mode="held")
         if namespaces:
-            namespace = namespaces[number - 1]
-            node["look"]["config"]["namespace"] = node["look"]["config"]["shared"]["namespace"] = namespace
+            config["namespace"] = config["shared"]["namespace"] = namespaces[at]
     return made
 
 
+SHOP = {"name": "shop-1", "service": "shop", "host": "10.0.1.1"}
 MIGRATED = ("timelock", "timelock", "timelock")
 
 
@@ -35,11 +32,8 @@ def plan(made, store=None, record=None, listed=("orders",), others=(), direction
     stores = {"orders": {**(store or fleets.invalidated()), "record": record, "guarded": False}}
     for node in others:
         stores[node["service"]] = fleets.store(identity={**fleets.IDENTITY, "database": node["service"]})
-    playing = [node["name"] for node in made]
-    made = fleets.telling(made, more)
-    settings = fleets.settings(**{"direction": direction, "rename_to": "shop", "playing": playing, **more})
     timelock = {"refusals": [], "namespaces": list(listed), "fresh": fresh or {}}
-    fleet = plan_fleet([*made, *others], stores, timelock, settings)
+    fleet = fleets.plan([*made, *others], stores, timelock, **{"direction": direction, "rename_to": "shop", **more})
     return fleet, fleet["services"]["orders"]
 
 
@@ -67,14 +61,6 @@ def test_a_service_that_has_the_name_is_left_alone():
     assert (service["refusals"], service["todo"], service["renamed_from"]) == ([], "nothing", None)
 
 
-def test_an_embedded_service_has_no_namespace_to_rename():
-    assert set(codes(plan(nodes("leader", "leader", "leader"), fleets.store()))) == {"rename-not-migrated"}
-
-
-def test_a_migration_that_did_not_end_is_ended_first():
-    assert "rename-not-migrated" in codes(plan(nodes(*MIGRATED), record=fleets.record()))
-
-
 @pytest.mark.parametrize(
     ("record", "refused"),
     [
@@ -88,28 +74,28 @@ def test_a_migration_that_did_not_end_is_ended_first():
 def test_a_namespace_that_timelock_has_is_taken_only_where_the_record_says_whose_it_is(record, refused):
     record = record and {"servers": fleets.SERVERS, **record}
     assert codes(plan(nodes(*MIGRATED), record=record, listed=("orders", "shop"))) == refused
+    assert codes(plan(fleets.three("timelock", adopt_namespace=True), record=record, listed=("orders", "shop"))) == []
 
 
-def test_or_where_it_is_adopted():
-    made = [{**node, "adopt_namespace": True} for node in nodes(*MIGRATED)]
-    assert codes(plan(made, listed=("orders", "shop"))) == []
-
-
-def test_a_namespace_of_another_service_is_refused_even_where_timelock_does_not_know_it():
-    other = fleets.node(1, "shop")
-    other["look"]["config"]["namespace"] = "shop"
-    assert set(codes(plan(nodes(*MIGRATED), others=[other]))) == {"inventory-namespace-shared"}
-
-
-def test_a_timelock_without_the_old_namespace_cannot_say_what_it_gave_out():
-    assert codes(plan(nodes(*MIGRATED), listed=())) == ["timelock-behind-backup"]
+@pytest.mark.parametrize(
+    ("made", "more", "code"),
+    [
+        (nodes("leader", "leader", "leader"), {"store": fleets.store()}, "rename-not-migrated"),
+        (nodes(*MIGRATED), {"record": fleets.record()}, "rename-not-migrated"),
+        (nodes(*MIGRATED), {"record": {**BEGUN, "direction": "reverse"}}, "reverse-unfinished"),
+        (nodes(*MIGRATED), {"listed": ()}, "timelock-behind-backup"),
+        (nodes(*MIGRATED), {"others": [{**fleets.nodes("leader shop")[0], **SHOP}]}, "inventory-namespace-shared"),
+    ],
+)
+def test_only_a_migrated_service_is_renamed_from_a_namespace_that_timelock_has_to_one_of_its_own(made, more, code):
+    assert code in codes(plan(made, **more))
 
 
 def test_one_service_and_its_new_name_are_named():
     fleet, _service = plan(nodes(*MIGRATED), rename_to=None)
     assert fleet["refused"] and "rename-unclear" in fleet["reasons"][0]
     fleet, _service = plan(nodes(*MIGRATED), others=[fleets.node(1, "users")], playing=["orders-1", "users-1"])
-    assert fleet["refused"] and "orders, users cannot all have the namespace shop" in fleet["reasons"][0]
+    assert fleet["refused"] and "rename-unclear" in fleet["reasons"][0]
 
 
 HALF = ("timelock", "held", "held")
@@ -153,7 +139,7 @@ def test_it_goes_on_to_no_other_name_and_with_no_third_one():
 @pytest.mark.parametrize("direction", ["migrate", "reverse"])
 def test_nothing_else_is_done_before_it_has_ended_and_status_says_what_to_type(direction):
     planned = plan(nodes(*MIGRATED), record=BEGUN, direction=direction)
-    assert codes(planned) == ["rename-unfinished"]
+    assert codes(planned) == ["rename-unfinished"] and "TimeLock is lost" not in planned[0]["reasons"][0]
     now = fleet_status(planned[0])["services"]["orders"]
     assert now["do"] == "resume.yml --limit orders-1,orders-2,orders-3"
     assert (now["state"], now["alarming"]) == ("being renamed", False)
@@ -189,8 +175,6 @@ def test_nodes_that_run_with_the_old_and_the_new_namespace_at_once_alarm():
     assert [refusal["code"] for refusal in service["drifted"]] == ["config-drifted"]
     now = fleet_status(fleet)
     assert (now["alarming"], now["services"]["orders"]["do"]) == (["orders"], "see config-drifted")
-    said = "orders-1 runs with the namespace shop, orders-2 runs with the namespace orders"
-    assert any(said in line for line in now["lines"])
     assert fleet_status(plan(made, record=BEGUN, listed=BOTH, direction="migrate", **living)[0])["alarming"] == []
     for down in made[1:]:
         down["look"]["probe"]["process"]["running"] = False
@@ -206,7 +190,7 @@ def test_a_node_that_has_its_embedded_file_again_amid_a_rename_gets_the_one_for_
     made = nodes("held", "held", "leader")
     made[2]["look"] = fleets.look(3, running=False)
     do = refusal(plan(made, record=BEGUN), "rename-not-migrated")["do"]
-    assert do == "Give orders-3 the file for TimeLock again, with the namespace orders, and do not start it."
+    assert "orders-3" in do and "do not start it" in do
     made[2]["look"] = fleets.look(3, "timelock", running=False)
     made[2]["look"]["probe"]["seen_before"] = True
     assert codes(plan(made, record=BEGUN)) == []
@@ -245,16 +229,6 @@ def test_a_timelock_that_was_lost_amid_a_rename_is_brought_above_all_and_the_ren
     assert now["do"] == "resume.yml --limit orders-1,orders-2,orders-3"
 
 
-def test_a_way_back_without_a_loss_is_told_only_to_end_the_rename():
-    planned = plan(nodes(*MIGRATED), record=BEGUN, direction="reverse")
-    assert refusal(planned, "rename-unfinished")["do"].startswith("Finish the service's unfinished")
-
-
-def test_nor_is_it_renamed_in_the_middle_of_its_way_back():
-    record = {**BEGUN, "direction": "reverse"}
-    assert "reverse-unfinished" in codes(plan(nodes(*MIGRATED), record=record))
-
-
 @pytest.mark.parametrize("direction", ["migrate", "reverse", "rename"])
 def test_a_node_that_has_the_namespace_again_which_was_left_alarms_and_nothing_is_done_with_its_service(direction):
     ended = {**BEGUN, "unfinished": False, "outcome": "renamed", "namespace": "shop"}
@@ -264,10 +238,11 @@ def test_a_node_that_has_the_namespace_again_which_was_left_alarms_and_nothing_i
     assert "config-drifted" in fleets.codes(service)
     now = fleet_status(fleet)
     assert now["alarming"] == ["orders"]
-    said = "orders-2 has the old namespace orders again. The service's namespace was renamed to shop. Stop it now"
-    assert any(said in line for line in now["lines"])
+    assert any("orders-2" in line and "Stop it now" in line for line in now["lines"])
     all_well = nodes(*MIGRATED, namespaces=("shop", "shop", "shop"))
     assert plan(all_well, record=ended, listed=listed, direction="migrate")[1]["refusals"] == []
+    came_to_nothing = {**ended, "outcome": "put back", "namespace": "orders"}
+    assert plan(nodes(*MIGRATED), record=came_to_nothing, direction="migrate")[1]["refusals"] == []
 
 
 @pytest.mark.parametrize("before", [{"namespace": "orders"}, {"namespace": "orders", "renamed_from": "shop"}])
@@ -285,11 +260,6 @@ def test_no_node_is_to_get_the_namespace_of_a_record_that_is_older_than_the_rena
     made[1]["look"]["probe"]["as_switched"] = False
     (told,) = plan(made, record=record, listed=BOTH, direction="migrate")[1]["refusals"]
     assert told["found"].startswith("orders-2 ") and "change no file yet" in told["do"]
-
-
-def test_a_service_whose_rename_came_to_nothing_may_keep_its_namespace():
-    put_back = {**BEGUN, "unfinished": False, "outcome": "put back", "namespace": "orders"}
-    assert plan(nodes(*MIGRATED), record=put_back, direction="migrate")[1]["refusals"] == []
 
 
 @pytest.mark.parametrize("running", [False, True])

@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
@@ -20,23 +19,22 @@ BEGUN = {
     "servers": fleets.SERVERS,
     "identity": fleets.IDENTITY, "nodes": ["orders-1", "orders-2", "orders-3"],
 }  # fmt: skip
+ENDED, NAMED = {**BEGUN, "unfinished": False, "outcome": "reversed"}, {**BEGUN, "highest_issued": "9000000"}
+HELD = ("held",) * 3
 
 
-def nodes(*modes, former=True, version="0.905.0"):
-    made = [fleets.node(number) for number in range(1, len(modes) + 1)]
-    for number, (node, mode) in enumerate(zip(made, modes, strict=True), 1):
-        node["look"] = fleets.look(number, mode)
-        node["look"]["config"].update(former=former, version=version)
+def nodes(*modes, **config):
+    """Each one runs, also if it is held."""
+    made = [fleets.node(number, look=fleets.look(number, mode)) for number, mode in enumerate(modes, 1)]
+    for node in made:
+        node["look"]["config"].update(config)
     return made
 
 
 def plan(made, store, record=None, namespaces=("orders",), direction="reverse", fresh=None, **more):
     found = fleets.store(**{"guarded": False, **store}, record=record)
     timelock = {"refusals": [], "namespaces": list(namespaces), "fresh": {} if fresh is None else {"orders": fresh}}
-    playing = [node["name"] for node in made]
-    made = fleets.telling(made, more)
-    settings = fleets.settings(direction=direction, playing=playing, **more)
-    fleet = plan_fleet(made, {"orders": found}, timelock, settings)
+    fleet = fleets.plan(made, found, timelock, direction=direction, **more)
     return fleet, fleet["services"]["orders"]
 
 
@@ -46,8 +44,7 @@ def codes(planned):
 
 @pytest.mark.parametrize("direction", ["reverse", "rename"])
 def test_nobody_is_told_to_start_a_node_with_its_old_file_on_an_invalidated_store(direction):
-    made = nodes("timelock", "leader")
-    made[1]["look"] = fleets.look(2, running=False)
+    made = fleets.nodes("timelock", "leader down")
     planned = plan(made, MIGRATED, direction=direction, rename_to="shop")
     assert "proof-missing" in codes(planned)
     assert not any("into service" in one["do"] for one in planned[1]["refusals"])
@@ -64,15 +61,6 @@ def test_all_nodes_are_stopped_and_started_together_whatever_their_quorum(quorum
     assert service["nodes_to_stop"] == service["start_first"] == ["orders-1", "orders-2", "orders-3"]
 
 
-def test_timestamps_of_timelock_above_the_backup_are_no_contradiction():
-    witness = [{"source": "punch table", "number": BACKUP + 7}]
-    assert codes(plan(nodes("timelock"), {**MIGRATED, "corroboration": witness})) == []
-
-
-def test_a_service_with_embedded_timestamps_has_nothing_to_take_back():
-    assert codes(plan(nodes("leader", "leader"), {}, namespaces=())) == ["reverse-not-migrated"]
-
-
 def test_one_whose_migration_was_cut_short_before_that_is_told_how_its_nodes_come_up_again():
     (found,) = plan(nodes("held", "held"), {}, fleets.record(nodes=["orders-1", "orders-2"]))[1]["refusals"]
     assert found["code"] == "reverse-not-migrated"
@@ -84,35 +72,41 @@ def test_one_whose_migration_was_cut_short_before_that_is_told_how_its_nodes_com
 
 
 @pytest.mark.parametrize(
-    ("fresh", "code"),
+    ("made", "store", "more", "refused"),
     [
-        (BACKUP + 1, []),
-        (BACKUP, ["reverse-timelock-lost"]),
-        (Refusal("timelock-stuck", "It answers errors."), ["timelock-stuck"]),
+        (nodes("timelock"), {**MIGRATED, "corroboration": [{"source": "punch table", "number": BACKUP + 7}]}, {}, []),
+        (nodes("timelock"), MIGRATED, {"fresh": BACKUP + 1}, []),
+        (nodes("timelock"), MIGRATED, {"fresh": BACKUP}, ["reverse-timelock-lost"]),
+        (nodes("timelock"), MIGRATED, {"fresh": Refusal("timelock-stuck", "It answers errors.")}, ["timelock-stuck"]),
+        (nodes("timelock"), MIGRATED, {"namespaces": ()}, ["reverse-timelock-lost"]),
+        (nodes(*HELD), MIGRATED, {"record": NAMED, "fresh": 8_000_000}, ["reverse-timelock-lost"]),
+        (nodes(*HELD), MIGRATED, {"record": NAMED, "fresh": 9_000_001}, []),
+        (nodes("leader", "leader"), {}, {"namespaces": ()}, ["reverse-not-migrated"]),
+        (nodes("timelock", "timelock", version="0.910.0"), MIGRATED, {}, ["reverse-multi-node"] * 2),
+        (nodes("timelock", "timelock", version="0.909.9"), MIGRATED, {}, []),
+        (nodes("timelock", version="0.1175.0"), MIGRATED, {}, []),
+        (nodes("timelock", "timelock", former=False), MIGRATED, {}, ["config-missing"] * 2),
+        (nodes("timelock", former=False), MIGRATED, {}, []),
     ],
 )
-def test_a_timelock_whose_counter_says_that_it_is_not_the_one_of_before_is_refused_by_the_plan(fresh, code):
-    assert codes(plan(nodes("timelock"), MIGRATED, fresh=fresh)) == code
+def test_a_rollback_needs_a_timelock_above_all_that_is_known_and_nodes_that_elect_a_leader(made, store, more, refused):
+    assert codes(plan(made, store, **more)) == refused
 
 
-def test_a_service_that_came_back_is_left_alone():
-    ended = {**BEGUN, "unfinished": False, "outcome": "reversed"}
-    _fleet, service = plan(nodes("leader", "leader", "leader"), {}, ended)
-    assert (service["refusals"], service["todo"]) == ([], "nothing")
-
-
-@pytest.mark.parametrize(("version", "count", "code"), [
-    ("0.910.0", 3, ["reverse-multi-node"] * 3),
-    ("0.909.9", 3, []),
-    ("0.1175.0", 1, []),
-])  # fmt: skip
-def test_several_nodes_cannot_go_back_with_a_client_that_leads_with_one_only(version, count, code):
-    assert codes(plan(nodes(*["timelock"] * count, version=version), MIGRATED)) == code
-
-
-@pytest.mark.parametrize(("count", "code"), [(2, ["config-missing"] * 2), (1, [])])
-def test_several_nodes_need_their_old_configuration_and_one_does_not(count, code):
-    assert codes(plan(nodes(*["timelock"] * count, former=False), MIGRATED)) == code
+@pytest.mark.parametrize(
+    ("made", "store", "record", "todo", "stops_all"),
+    [
+        (nodes("leader", "held", "timelock"), MIGRATED, BEGUN, "reverse", True),
+        (fleets.three(running=False), GUARDED, BEGUN, "reverse", True),
+        (fleets.three(running=False), {}, BEGUN, "reverse", True),
+        (fleets.three(), GUARDED, BEGUN, "reverse", False),
+        (fleets.three(), {}, ENDED, "nothing", False),
+        (fleets.three(running=False), {}, ENDED, "nothing", False),
+    ],
+)
+def test_a_rollback_that_was_cut_short_stops_every_node_again_unless_one_serves(made, store, record, todo, stops_all):
+    _fleet, service = plan(made, store, record)
+    assert (service["refusals"], service["todo"], service["nodes_to_stop"]) == ([], todo, BEGUN["nodes"] * stops_all)
 
 
 @pytest.mark.parametrize(
@@ -126,16 +120,6 @@ def test_only_one_node_gets_an_embedded_file_if_that_has_no_leader_block(count, 
     planned = plan(made[:count], MIGRATED)
     assert (codes(planned), list(planned[1]["nodes_left_out"])) == (code, left_out)
     assert not any("a file like theirs" in why["do"] for why in planned[1]["nodes_left_out"].values())
-
-
-def test_without_timelocks_numbers_there_is_no_way_back():
-    assert codes(plan(nodes("timelock"), MIGRATED, namespaces=())) == ["reverse-timelock-lost"]
-
-
-def test_a_way_back_that_was_cut_short_before_the_bound_was_live_stops_every_node_again():
-    _fleet, service = plan(nodes("leader", "held", "timelock"), MIGRATED, BEGUN)
-    assert (service["refusals"], service["todo"]) == ([], "reverse")
-    assert service["nodes_to_stop"] == ["orders-1", "orders-2", "orders-3"]
 
 
 @pytest.mark.parametrize("began", ["reverse", "migrate"])
@@ -152,9 +136,7 @@ def test_it_goes_on_without_a_node_that_its_operator_says_is_gone_for_good(began
     [(3, 2, "3 nodes, but the inventory has 2"), (0, 3, "quorumSize 3"), (2, 2, None), (None, 1, None)],
 )
 def test_the_way_back_counts_the_nodes_by_the_leader_block_that_they_will_get(leaders, quorum, found):
-    made = nodes("timelock", "timelock")
-    for node in made:
-        node["look"]["config"].update(leaders_back=leaders, quorum=quorum)
+    made = nodes("timelock", "timelock", leaders_back=leaders, quorum=quorum)
     missing = [one for one in plan(made, MIGRATED)[1]["refusals"] if one["code"] == "inventory-node-missing"]
     assert [found in one["found"] for one in missing] == ([True] if found else [])
     accepted = plan(made, MIGRATED, accept_unproven="orders-3 is scrapped")[1]
@@ -162,12 +144,7 @@ def test_the_way_back_counts_the_nodes_by_the_leader_block_that_they_will_get(le
 
 
 def test_where_fewer_nodes_are_there_than_elect_a_leader_the_plan_says_so():
-    made = nodes("held", "held")
-    for node in made:
-        node["look"]["config"]["quorum"] = 3
-    _fleet, service = plan(made, MIGRATED)
-    (note,) = [note for note in service["notes"] if "needs 3 nodes, and the service has 2" in note]
-    assert "'A node is gone for good' in the runbook" in note
+    assert any("needs 3 nodes" in note for note in plan(nodes("held", "held", quorum=3), MIGRATED)[1]["notes"])
 
 
 @pytest.mark.parametrize("mode", ["held", "embedded", "timelock"])
@@ -187,23 +164,6 @@ def test_a_held_node_that_was_on_another_timelock_is_refused():
     assert codes(plan(made, MIGRATED, BEGUN)) == ["config-other-timelock"]
 
 
-def test_a_way_back_that_was_cut_short_once_a_node_served_stops_none():
-    _fleet, service = plan(nodes("leader", "leader", "leader"), GUARDED, BEGUN)
-    assert (service["refusals"], service["todo"], service["nodes_to_stop"]) == ([], "reverse", [])
-
-
-def test_one_that_was_cut_short_with_a_live_bound_and_no_node_on_it_proves_every_node_gone_again():
-    down = nodes("leader", "leader", "leader")
-    for number, node in enumerate(down, 1):
-        node["look"] = {**fleets.look(number, "leader", running=False), "config": node["look"]["config"]}
-    for store in (GUARDED, {}):
-        _fleet, service = plan(down, store, BEGUN)
-        assert (service["refusals"], service["todo"]) == ([], "reverse")
-        assert service["nodes_to_stop"] == ["orders-1", "orders-2", "orders-3"]
-    _fleet, service = plan(down, {}, {**BEGUN, "unfinished": False, "outcome": "reversed"})
-    assert (service["todo"], service["nodes_to_stop"], service["down"]) == ("nothing", [], True)
-
-
 EMPTY = {**MIGRATED, "backup": None, "code": "bound-unreadable", "reason": "No row.", "empty_table": True}
 """As a client on PostgreSQL leaves it that began on TimeLock."""
 
@@ -215,16 +175,7 @@ def test_a_service_that_began_on_timelock_goes_to_embedded_timestamps_also_when_
         assert codes(plan(nodes(mode), EMPTY, begun)) == []
     assert codes(plan(nodes("held"), {**EMPTY, "empty_table": False}, begun)) == ["bound-unreadable"]
     assert codes(plan(nodes("held"), EMPTY, {**begun, "direction": "migrate"})) == ["bound-unreadable"]
-
-
-def test_nobody_goes_forward_from_the_middle_of_that():
-    assert codes(plan(nodes("held"), EMPTY, {**BEGUN, "nodes": ["orders-1"]}, direction="migrate")) == [
-        "reverse-unfinished"
-    ]
-
-
-def test_a_live_bound_under_a_node_on_timelock_is_refused():
-    assert "config-mixed-active" in codes(plan(nodes("leader", "timelock", "leader"), GUARDED, BEGUN))
+    assert codes(plan(nodes("held"), EMPTY, begun, direction="migrate")) == ["reverse-unfinished"]
 
 
 def test_without_a_way_back_on_record_nobody_is_told_to_stop_nodes_that_are_rightly_on_timelock():
@@ -238,6 +189,7 @@ def test_a_node_on_timelock_beside_a_bound_that_is_live_again_alarms(modes):
     """Its client may not migrate the store again, and issue below the bound all the same."""
     fleet, service = plan(nodes(*modes), GUARDED, BEGUN, direction="migrate")
     assert "config-mixed-active" in fleets.codes(service)
+    assert "config-mixed-active" in codes(plan(nodes(*modes), GUARDED, BEGUN))
     now = fleet_status(fleet)
     assert (now["alarming"], now["services"]["orders"]["do"]) == (["orders"], "see config-mixed-active")
 
@@ -254,14 +206,11 @@ def test_a_way_back_that_is_at_it_or_was_killed_does_not():
 
 
 @pytest.mark.parametrize("direction", ["reverse", "rename"])
-@pytest.mark.parametrize(("running", "healthy"), [(False, False), (True, False)])
+@pytest.mark.parametrize("state", ["leader down", "leader sick"])
 @pytest.mark.parametrize("store", [MIGRATED, GUARDED, {}])
-def test_in_the_middle_of_a_way_back_nobody_is_told_to_start_a_node(store, running, healthy, direction):
+def test_in_the_middle_of_a_way_back_nobody_is_told_to_start_a_node(store, state, direction):
     """It may have been killed before the bound was raised above what TimeLock has given out since."""
-    made = nodes("leader", "leader", "held")
-    for number in (1, 2):
-        made[number - 1]["look"] = fleets.look(number, "leader", running)
-        made[number - 1]["look"]["probe"]["health"]["ok"] = healthy
+    made = [*fleets.nodes(state, state), nodes(*HELD)[2]]
     fleet, service = plan(made, store, {**BEGUN, "direction": direction, "rename_to": "shop"}, direction="migrate")
     assert codes((fleet, service))[0] == f"{direction}-unfinished"
     assert "node-unhealthy-before" not in codes((fleet, service))
@@ -276,10 +225,7 @@ def test_no_service_goes_forward_from_the_middle_of_the_way_back_and_status_says
     assert (status["state"], status["do"]) == ("on the way back", "resume.yml --limit orders-1,orders-2,orders-3")
 
 
-AWAY = fleets.NO_QUORUM
-
-
-def way_out(store=MIGRATED, timelock=AWAY, proved=False, mode="held", way="resume", **settings):
+def way_out(store=MIGRATED, timelock=fleets.NO_QUORUM, proved=False, mode="held", way="resume", **settings):
     found = fleets.store(**store, record={**BEGUN, "highest_issued": "9000000", "highest_proved": proved})
     planned = fleets.way_out(nodes(mode, mode, mode), {"orders": found}, timelock, way_out=way, **settings)
     return planned["services"]["orders"]
@@ -306,16 +252,7 @@ def test_resume_needs_no_number_once_the_bound_is_live_the_number_is_proved_or_t
     resumed = way_out(**state)
     assert (resumed["todo"], resumed["highest_issued"]) == ("reverse", number)
     assert "timelock_lost" not in resumed["next"]["do"]
-
-
-def test_a_proved_number_does_not_hold_once_a_node_has_a_file_for_timelock():
-    assert way_out(proved=True, mode="timelock")["highest_issued"] is None
-
-
-@pytest.mark.parametrize(("fresh", "refused"), [(8_000_000, ["reverse-timelock-lost"]), (9_000_001, [])])
-def test_a_timelock_that_is_back_must_be_above_the_number_that_was_named_for_it(fresh, refused):
-    begun = {**BEGUN, "highest_issued": "9000000"}
-    assert codes(plan(nodes("held", "held", "held"), MIGRATED, begun, fresh=fresh)) == refused
+    assert way_out(proved=True, mode="timelock")["highest_issued"] is None, "a node has a file for TimeLock"
 
 
 @pytest.mark.parametrize(
@@ -330,9 +267,7 @@ def test_that_only_a_finished_run_has_seen_the_sessions_is_still_known_when_the_
 @pytest.mark.parametrize(("there", "alarming"), [(("held", "held", "held"), []), (("held", "timelock"), ["orders"])])
 def test_it_does_so_too_where_a_new_timelock_answers_in_place_of_the_lost_one(there, alarming):
     """Which is an alarm only where a node runs that would take timestamps of it."""
-    made = nodes(*there)
-    for held in made[: there.count("held")]:
-        held["look"]["probe"]["process"]["running"] = False
+    made = fleets.of_modes(*there)
     fleet, _service = plan(made, MIGRATED, {**BEGUN, "highest_issued": "9000000"}, namespaces=(), direction="migrate")
     now = fleet_status(fleet)
     assert now["alarming"] == alarming
@@ -390,9 +325,7 @@ def test_where_a_new_timelock_has_other_servers_the_lost_one_is_named_for_its_wa
 
 
 def test_that_it_is_lost_is_noted_and_that_its_clients_are_down_must_be_accepted():
-    made = nodes("timelock")
-    made[0]["look"] = fleets.look(1, "timelock", running=False)
-    made[0]["look"]["config"].update(former=True)
+    made = fleets.nodes("timelock down")
     assert codes(plan(made, MIGRATED, highest_issued="9000000")) == ["proof-missing"]
     nobody_there = {**MIGRATED, "sessions": []}
     _fleet, service = plan(made, nobody_there, highest_issued="9000000", accept_unproven="looked")

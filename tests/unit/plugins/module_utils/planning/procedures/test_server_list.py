@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks import timestamp_source_checks
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import instructions, status_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
@@ -22,10 +21,7 @@ def service(*lists, store=None, timelock=LISTED, direction="new list"):
     for node, servers in zip(nodes, lists, strict=True):
         node["look"]["config"]["timelock"]["servers"] = servers
         node["look"]["config"]["shared"]["timelock_servers"] = servers
-    settings = {"direction": direction}
-    nodes = fleets.telling(nodes, settings)
-    planned = fleets.plan(nodes, store or fleets.invalidated(), timelock, **settings)
-    return planned["services"]["orders"]
+    return fleets.orders(nodes, store or fleets.invalidated(), timelock, direction=direction)
 
 
 OLD = [*fleets.SERVERS[:2], "https://tl-9:8421"]
@@ -70,24 +66,20 @@ def test_a_node_that_a_run_has_left_held_is_taken_up_again():
     held["probe"]["hold"] = {"run_id": "earlier", "playbook": "server_list.yml", "since": "2026-12-21T01:02:03Z"}
     store = fleets.invalidated(record={"epoch": 3, "unfinished": False, "namespace": "orders", "servers": OLD})
     for direction, todo in (("new list", "new list"), ("migrate", "refused")):
-        settings = fleets.settings(direction=direction)
-        planned = plan_fleet(nodes, {"orders": store}, LISTED, settings)["services"]["orders"]
+        planned = fleets.orders(nodes, store, LISTED, direction=direction)
         assert planned["todo"] == todo, planned["refusals"]
         assert planned["held_since"] == {"orders-2": "2026-12-21T01:02:03Z"}
 
 
 def test_nodes_that_do_not_serve_come_first_and_one_that_is_only_down_is_not_held():
-    looks = [fleets.look(number, "timelock", running=number != 3) for number in (1, 2, 3)]
-    looks[0]["config"]["timelock"]["servers"] = OLD
-    looks[1]["probe"]["health"]["ok"] = False
-    nodes = [fleets.node(number, look=look) for number, look in enumerate(looks, 1)]
-    settings = fleets.settings(direction="new list")
-    planned = plan_fleet(nodes, {"orders": fleets.invalidated()}, LISTED, settings)["services"]["orders"]
+    nodes = fleets.nodes("timelock", "timelock sick", "timelock down")
+    nodes[0]["look"]["config"]["timelock"]["servers"] = OLD
+    planned = fleets.orders(nodes, fleets.invalidated(), LISTED, direction="new list")
     assert planned["turns"] == [["orders-2", "orders-3"], ["orders-1"]]
     assert planned["nodes_to_stop"] == ["orders-1", "orders-2"]
 
-    looks[2]["probe"]["process"]["listening"] = [8080]
-    planned = plan_fleet(nodes, {"orders": fleets.invalidated()}, LISTED, settings)["services"]["orders"]
+    nodes[2]["look"]["probe"]["process"]["listening"] = [8080]
+    planned = fleets.orders(nodes, fleets.invalidated(), LISTED, direction="new list")
     assert fleets.codes(planned) == ["probe-blind"]
 
 

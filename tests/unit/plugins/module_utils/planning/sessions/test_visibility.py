@@ -10,7 +10,6 @@ import copy
 import json
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.document import PLAN, document
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
@@ -47,8 +46,7 @@ def plan(nodes, store, others=(), **settings):
     """The plan of orders, and of users with ``others`` as nodes, at one store."""
     stores = {"orders": store, "users": {**copy.deepcopy(store), "identity": None}}
     playing = [one["name"] for one in (*nodes, *others)]
-    members = fleets.telling([*nodes, *others], settings)
-    return plan_fleet(members, stores, fleets.TIMELOCK, fleets.settings(playing=playing, **settings))
+    return fleets.plan([*nodes, *others], stores, playing=playing, **settings)
 
 
 def refusals(planned, service="orders"):
@@ -127,8 +125,7 @@ UNSEEN = {**node(4, "users"), "look": {}, "addresses": ["10.0.0.4"]}
 def limited(*more, unseen=UNSEEN, **settings):
     """The plan of orders alone, beside a service that nobody looked at, and whose node is connected to the store."""
     stores = {"orders": cluster(NODES, session("10.0.0.4", 1), *more), "users": None}
-    members = fleets.telling([*NODES, unseen], settings)
-    return plan_fleet(members, stores, fleets.TIMELOCK, fleets.settings(**settings))
+    return fleets.plan([*NODES, unseen], stores, **settings)
 
 
 def test_a_service_at_the_same_store_that_nobody_looked_at_may_be_the_same_one_under_another_name():
@@ -147,8 +144,7 @@ def test_of_a_service_that_nobody_looked_at_it_is_accepted_that_it_has_a_keyspac
 
 
 def test_a_service_that_nobody_looked_at_and_that_has_no_session_is_unknown_where_one_comes_later():
-    stores = {"orders": cluster(NODES), "users": None}
-    planned = plan_fleet([*NODES, UNSEEN], stores, fleets.TIMELOCK, fleets.settings())
+    planned = fleets.plan([*NODES, UNSEEN], {"orders": cluster(NODES), "users": None})
     assert codes(planned) == [] and planned["services"]["orders"]["known_clients"] == []
 
 
@@ -156,7 +152,7 @@ def kept(users, **changes):
     """The plan of both services as its file gives it back, with another store for users."""
     stores = {"orders": cluster([*NODES, *users]), "users": {**cluster([*NODES, *users], **changes), "identity": None}}
     playing = [one["name"] for one in (*NODES, *users)]
-    planned = plan_fleet([*NODES, *users], stores, fleets.TIMELOCK, fleets.settings(playing=playing))
+    planned = fleets.plan([*NODES, *users], stores, playing=playing)
     assert codes(planned) == codes(planned, "users") == []
     return json.loads(json.dumps(document(PLAN, {**planned, "run_id": "r1"}, "now", {})))
 
@@ -193,27 +189,19 @@ def test_a_service_whose_store_does_not_answer_is_told_apart_by_the_keyspace_of_
     users = node(4, "users")
     users["look"]["config"]["shared"]["kvs"] = {"keyspace": keyspace} if keyspace else None
     stores = {"orders": cluster([*nodes, users]), "users": fleets.NO_STORE}
-    planned = plan_fleet([*nodes, users], stores, fleets.TIMELOCK, fleets.settings())
+    planned = fleets.plan([*nodes, users], stores)
     assert codes(planned) == ["proof-missing"] * unknown
 
 
-@pytest.mark.parametrize("invalidated", [False, True])
-def test_what_was_weighed_before_the_invalidation_does_not_keep_a_run_from_its_end(invalidated):
+@pytest.mark.parametrize(
+    ("state", "reason", "refused"),
+    [(fleets.store, "", ["proof-missing"]), (fleets.store, "users has users_1", []), (fleets.invalidated, "", [])],
+)
+def test_what_was_weighed_before_the_invalidation_does_not_keep_a_run_from_its_end(state, reason, refused):
     """Until then the other service may have come since the run that was killed."""
-    store = {**cluster([], session("10.0.0.4", 1)), "record": fleets.record()}
-    members, settings = fleets.three("held"), {}
-    if invalidated:
-        store.update(state="invalidated", bound=None, backup=2_000_000)
-    else:
-        again = plan_fleet([*members, UNSEEN], {"orders": store, "users": None}, OF_ORDERS, fleets.settings())
-        assert codes(again) == ["proof-missing"] and again["services"]["orders"]["known_clients"] == []
-        settings = {"accept_unproven": "users has users_1"}
-    members = fleets.telling([*members, UNSEEN], settings)
-    planned = plan_fleet(members, {"orders": store, "users": None}, OF_ORDERS, fleets.settings(**settings))
-    assert codes(planned) == [] and planned["services"]["orders"]["known_clients"] == ["10.0.0.4"]
-
-
-OF_ORDERS = fleets.LISTED
+    stores = {"orders": state(sessions=[session("10.0.0.4", 1)], view=VIEW, record=fleets.record()), "users": None}
+    service = fleets.orders([*fleets.three("held"), UNSEEN], stores, fleets.LISTED, accept_unproven=reason)
+    assert (fleets.codes(service), service["known_clients"]) == (refused, [] if refused else ["10.0.0.4"])
 
 
 def test_two_services_whose_nodes_share_an_address_cannot_be_told_apart():
@@ -230,7 +218,7 @@ def test_services_on_one_host_that_use_different_stores_can_be_told_apart():
     users = [node(4, "users", address="10.0.0.2")]
     for other in (fleets.store(), cluster(users, addresses=["10.0.5.1"], unseen=[])):
         stores = {"orders": cluster(NODES), "users": {**other, "identity": None}}
-        planned = plan_fleet([*NODES, *users], stores, fleets.TIMELOCK, fleets.settings())
+        planned = fleets.plan([*NODES, *users], stores)
         assert codes(planned) == []
         assert ("users" in planned["clients"]) == (other["view"]["kind"] == "hosts")
 
@@ -245,17 +233,8 @@ def test_the_address_that_every_host_has_tells_no_service_from_another():
 
 
 def test_sessions_at_the_store_of_a_service_that_is_migrated_are_no_ones_concern():
-    nodes = [node(number) for number in (1, 2, 3)]
-    for one in nodes:
-        one["look"]["config"] = fleets.look(1, "timelock")["config"]
-    store = {**cluster([], session("10.0.7.7", 1), unseen=["x"]), "state": "invalidated", "bound": None}
-    planned = plan_fleet(
-        nodes,
-        {"orders": {**store, "backup": 2_000_000}},
-        fleets.LISTED,
-        fleets.settings(),
-    )
-    assert planned["services"]["orders"]["todo"] == "nothing"
+    store = fleets.invalidated(sessions=[session("10.0.7.7", 1)], view={**VIEW, "unseen": ["x"]})
+    assert fleets.orders(fleets.three("timelock"), store, fleets.LISTED)["todo"] == "nothing"
 
 
 def test_a_client_is_unknown_also_while_an_unfinished_run_holds_all_nodes():
@@ -291,8 +270,7 @@ def test_another_process_that_is_connected_to_the_store_from_a_nodes_host_cannot
 
 
 def test_where_nobody_sees_the_sessions_of_others_a_plan_says_which_services_it_has_not_looked_at():
-    stores = {"orders": own_hosts(), "users": None}
-    planned = plan_fleet([*NODES, UNSEEN], stores, fleets.TIMELOCK, fleets.settings())
+    planned = fleets.plan([*NODES, UNSEEN], {"orders": own_hosts(), "users": None})
     (note,) = planned["services"]["orders"]["notes"]
     assert codes(planned) == [] and "users" in note and "plan all services" in note
     assert plan(NODES, own_hosts())["services"]["orders"]["notes"] == []

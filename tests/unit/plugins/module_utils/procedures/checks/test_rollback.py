@@ -37,9 +37,8 @@ def test_the_bound_is_the_margin_above_the_fresh_timestamp_whatever_its_size():
     ],
 )
 def test_a_timelock_that_is_below_what_was_given_out_has_lost_it(known):
-    with pytest.raises(Refusal) as refused:
+    with pytest.raises(Refusal, match="^reverse-timelock-lost: "):
         reverse_to(7, **known)
-    assert refused.value.code == "reverse-timelock-lost"
 
 
 def given_back(fresh="15000000", raised=None, planned=None, **store):
@@ -87,9 +86,8 @@ def test_under_nodes_that_serve_on_it_already_a_bound_is_not_raised_and_must_be_
     ],
 )
 def test_nothing_is_started_on_any_other(store, code):
-    with pytest.raises(Refusal) as refused:
+    with pytest.raises(Refusal, match=f"^{code}: "):
         given_back(**store)
-    assert refused.value.code == code
 
 
 @pytest.mark.parametrize(
@@ -168,6 +166,5 @@ def test_without_the_lock_nothing_was_touched():
     ],
 )
 def test_a_bound_that_stays_is_told_from_a_store_that_does_not_say(store, code):
-    with pytest.raises(Refusal) as refused:
+    with pytest.raises(Refusal, match=f"^{code}: "):
         judged("uses_bound", {"nodes": ["a"], "results": [{"proofs": []}], "store": store, "expected": {"bound": 20}})
-    assert refused.value.code == code

@@ -66,9 +66,8 @@ def test_nodes_may_start_where_all_is_proved():
     ],
 )
 def test_nothing_starts_where_anything_of_it_is_missing(more, code):
-    with pytest.raises(Refusal) as refused:
+    with pytest.raises(Refusal, match=f"^{code}: "):
         renamed(**more)
-    assert refused.value.code == code
 
 
 @pytest.mark.parametrize("known", [{"backup": TS}, {"record": {"numbers": {"fresh": str(TS)}}}])
