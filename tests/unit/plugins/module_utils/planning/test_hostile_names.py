@@ -129,24 +129,16 @@ def test_a_plan_is_one_whatever_nodes_stores_and_timelock_say(data):
     check(plan_fleet(nodes, stores, timelock, settings))
 
 
-@pytest.mark.parametrize(
-    "name", ["a b", "!a", "&a", "~a", "@a", "a,b", "a*", "a?", "a[0]", "{{ a }}", "a:b", "a\tb", "é\x1b"]
-)
-def test_a_host_that_a_play_cannot_name_alone_is_refused(name):
-    nodes = [fleets.node(1, name=name), fleets.node(2), fleets.node(3)]
-    planned = fleets.plan(nodes, playing=[name])
-    assert planned["refused"] and fleets.codes(planned) == ["inventory-name-unusable"]
-    assert repr(name) in planned["reasons"][0]
+PATTERNS = ["a b", "!a", "&a", "~a", "@a", "a,b", "a*", "a?", "a[0]", "{{ a }}", "a:b", "a\tb", "é\x1b"]
 
 
 @pytest.mark.parametrize(
-    "name", ["orders-1", "orders_1.example.org", "10.0.0.1", "::1", "fe80::1", "Österreich", "-x", "a'b"]
+    "name", [*PATTERNS, "orders_1.example.org", "10.0.0.1", "::1", "fe80::1", "Österreich", "-x", "a'b"]
 )
-def test_a_host_that_is_one_to_ansible_too_is_not_refused(name):
-    nodes = [fleets.node(1, name=name), fleets.node(2), fleets.node(3)]
-    playing = [name, "orders-2", "orders-3"]
-    planned = fleets.plan(nodes, playing=playing)
-    assert not planned["refused"], planned["reasons"]
+def test_a_host_is_refused_only_if_a_play_cannot_name_it_alone(name):
+    planned = fleets.plan([fleets.node(1, name=name), *fleets.three()[1:]], playing=[name, "orders-2", "orders-3"])
+    assert fleets.codes(planned) == ["inventory-name-unusable"] * (name in PATTERNS)
+    assert planned["refused"] == (name in PATTERNS) == any(repr(name) in reason for reason in planned["reasons"])
 
 
 @example("or\nders")

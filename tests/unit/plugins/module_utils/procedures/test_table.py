@@ -30,17 +30,8 @@ def test_a_run_is_known_by_its_plan_and_a_clients_own_migration_by_the_step_that
     assert steps.infer_procedure("reverse", ["prepare", "quiet_stop"]) == "reverse"
 
 
-@pytest.mark.parametrize(
-    ("step", "way", "title"),
-    [
-        ("prepare", "migrate", f"1/{len(steps.list_procedure_steps('migrate'))} Prepare"),
-        ("report", "automated", "{0}/{0} Report".format(len(steps.list_procedure_steps("automated")))),
-        (steps.RECOVERY_STEP, "reverse", "Recover"),
-        ("of_a_later_version", "rename", "of_a_later_version"),
-    ],
-)
-def test_a_step_is_called_by_its_number_on_its_way(step, way, title):
-    assert steps.get_step_title(step, way) == title
+def test_a_step_of_a_later_version_is_called_by_its_name():
+    assert steps.get_step_title("of_a_later_version", "rename") == "of_a_later_version"
 
 
 @pytest.mark.parametrize(

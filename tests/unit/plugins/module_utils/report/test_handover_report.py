@@ -59,10 +59,11 @@ def test_a_file_is_its_owners_alone_whatever_the_umask(tmp_path, umask):
     path = tmp_path / "a" / "reports" / "r1.json"
     before = os.umask(umask)
     try:
+        write(str(path), "first")
         write(str(path), "text")
     finally:
         os.umask(before)
-    assert path.read_text() == "text"
+    assert [one.read_text() for one in path.parent.iterdir()] == ["text"], "a second report replaces the first"
     assert stat.S_IMODE(os.stat(path).st_mode) == 0o600
     assert stat.S_IMODE(os.stat(path.parent).st_mode) == 0o700
 
@@ -75,9 +76,3 @@ def test_what_cannot_be_written_leaves_nothing_behind(tmp_path, monkeypatch):
     with pytest.raises(OSError):
         write(str(tmp_path / "r1.json"), "text")
     assert os.listdir(tmp_path) == []
-
-
-def test_a_second_report_of_a_run_replaces_the_first(tmp_path):
-    for text in ("first", "second"):
-        write(str(tmp_path / "r1.json"), text)
-    assert [path.read_text() for path in tmp_path.iterdir()] == ["second"]

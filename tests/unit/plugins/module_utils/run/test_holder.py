@@ -76,8 +76,9 @@ def test_a_suspended_run_is_called_so_with_the_way_to_wake_it(ended):
     assert elsewhere is None and refuse_suspended(ended, "Held.") is None
 
 
-def test_a_process_that_has_ended_is_gone(ended):
+def test_a_process_that_has_ended_is_gone_also_if_another_has_its_number_now(ended):
     assert holder_gone(ended) and not holder_lives(ended)
+    assert holder_gone({**holder_of("one", os.getpid()), "start": "1"})
 
 
 def test_a_process_that_has_ended_is_gone_before_anybody_has_waited_for_it():
@@ -86,10 +87,6 @@ def test_a_process_that_has_ended_is_gone_before_anybody_has_waited_for_it():
         process.kill()
         os.waitid(os.P_PID, process.pid, os.WEXITED | os.WNOWAIT)
         assert holder_gone(holder)
-
-
-def test_a_process_whose_number_another_one_has_now_is_gone():
-    assert holder_gone({**holder_of("one", os.getpid()), "start": "1"})
 
 
 @pytest.mark.parametrize("key", ["user", "host", "boot_id", "pid_namespace"])
@@ -135,8 +132,4 @@ def test_a_worker_whose_controller_was_killed_holds_nothing_in_the_name_of_whoev
 )
 def test_a_lock_is_young_for_an_hour(ago, young):
     at = None if ago is None else time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() - ago))
-    assert is_young({"since": at}) == young
-
-
-def test_a_lock_that_was_just_taken_is_young():
-    assert is_young(holder_of("one", os.getpid()))
+    assert is_young({"since": at}) == young and is_young(holder_of("one", os.getpid()))

@@ -10,7 +10,7 @@ import fcntl
 import json
 import os
 import re
-from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor
+from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -117,20 +117,12 @@ def test_a_line_holds_nothing_of_a_result_but_what_is_known_to_be_no_secret():
     assert "s3cret" not in told and "czNjcmV0" not in told
 
 
-def test_lines_of_many_writers_are_all_there_and_whole(tmp_path):
-    path = str(tmp_path / "reports" / "r1.jsonl")
-    with ThreadPoolExecutor(16) as pool:
-        list(pool.map(lambda number: append(path, {"number": number, "filling": "x" * 3000}), range(200)))
-    lines = [json.loads(line) for line in Path(path).read_text().splitlines()]
-    assert sorted(line["number"] for line in lines) == list(range(200))
-
-
 def _write_some(path: str) -> None:
     for _number in range(100):
-        append(path, entry("stop", WHO))
+        append(path, {**entry("stop", WHO), "filling": "x" * 3000})
 
 
-def test_lines_of_many_processes_stand_in_the_order_of_their_times(tmp_path, monkeypatch):
+def test_lines_of_many_processes_are_whole_and_stand_in_the_order_of_their_times(tmp_path, monkeypatch):
     monkeypatch.setattr(journal, "_TURN_SECONDS", 600)
     path = str(tmp_path / "r1.jsonl")
     with ProcessPoolExecutor(8) as pool:

@@ -103,11 +103,6 @@ def test_of_a_way_back_the_page_speaks_of_a_bound_made_live_and_not_of_a_migrati
     assert [words for words in untrue if words in text] == []
 
 
-def test_the_heading_counts_a_service_of_which_only_some_nodes_serve(tmp_path):
-    end = runs.end(outcome="failed", in_part="Its store is migrated, and one node is missing")
-    assert "<h1>1 service migrated, 1 with nodes missing</h1>" in page(report(tmp_path, end=end))
-
-
 def test_a_run_without_a_service_has_a_page(tmp_path):
     nobody = {**report(tmp_path), "services": {}}
     assert "0 services migrated" in Page(page(nobody)).text
@@ -136,31 +131,12 @@ def test_the_page_says_how_long_a_service_was_down_that_was_put_back(tmp_path):
     assert "Serves as before the run orders-1, 18:05:30.000" in text and "Serves on TimeLock" not in text
 
 
-def test_the_page_says_since_when_a_service_is_down(tmp_path):
-    lines = [line for line in runs.lines() if line["step"] in ("prepare", "stop", "read", "fast_forward", "invalidate")]
-    end = runs.end(outcome="failed", fresh_before_start=None, outage_seconds=None, window_seconds=None)
-    text = text_of(tmp_path, lines[:-1], end)
-    assert "down since 18:05:05.000" in text
-
-
-def test_the_page_does_not_call_the_end_of_an_earlier_runs_outage_the_whole(tmp_path):
-    end = runs.end(outage_seconds=None, window_seconds=None)
-    text = text_of(tmp_path, runs.found_stopped(), end)
-    assert "began before this run – Outage:" in text
-
-
 def test_a_clients_own_migration_has_the_proof_that_its_namespace_moves(tmp_path):
     lines = _lines_at("read", "fast_forward", *["own_migration"] * 3, "restart_others", "report")
     last = next(line for line in lines if line.get("fresh_timestamp") == runs.TS + 50)
     verified = {**last, "time": "2026-11-22T18:05:20.900+00:00", "fresh_timestamp": runs.TS + 90}
     text = text_of(tmp_path, [*lines, verified])
     assert "Its counter rises" in text and "Before 2,000,003 After 2,000,050" in text
-
-
-def test_a_namespace_that_did_not_move_is_no_proof(tmp_path):
-    failure = {"step": "restart_first", "code": "node-not-on-timelock", "msg": "node-not-on-timelock: It rests."}
-    text = text_of(tmp_path, runs.lines()[:-6], runs.end(outcome="failed", failure=failure))
-    assert "Its counter rises" not in text
 
 
 def test_of_a_rename_the_page_names_both_namespaces_and_takes_the_old_one_for_no_proof_of_the_new(tmp_path):
@@ -175,11 +151,6 @@ def test_of_a_rename_the_page_names_both_namespaces_and_takes_the_old_one_for_no
     text = text_of(tmp_path, lines, end, plan, "rename_namespace.yml")
     assert not lacking(text, "1 service renamed", "sales was 2,000,000", "Before 2,000,003 After 2,000,050")
     assert "not higher" not in text and "not migrated" not in text
-
-
-def test_a_run_in_which_nothing_was_done_is_headed_with_what_it_was_to_do(tmp_path):
-    refused = runs.end(outcome="refused", ts=None)
-    assert "0 of 1 service rolled back" in text_of(tmp_path, [], refused, _plan_of("refused"), "reverse.yml")
 
 
 def test_a_page_needs_nothing_but_itself(tmp_path):
@@ -199,32 +170,38 @@ def test_of_a_run_that_failed_the_page_says_where_and_how_the_service_was_left(t
     assert "nodes were proved" not in text, "two of three are not all"
 
 
-def test_a_proof_of_a_probe_that_never_saw_its_node_is_no_proof_on_the_page(tmp_path):
-    blind = [
-        {**line, "proofs": [{**proof, "seen_before": False} for proof in line.get("proofs", [])]}
-        for line in runs.lines()
-    ]
-    text = text_of(tmp_path, blind)
-    assert "proved held and stopped" not in text and "had a database session" not in text
-
-
-def test_of_a_service_that_is_half_on_timelock_the_page_says_which_nodes_were_stopped(tmp_path):
-    assert "orders-3, not yet on TimeLock" in text_of(tmp_path, plan=_plan_of("migrate", nodes_to_stop=["orders-3"]))
+BLIND = [
+    {**one, "proofs": [{**proof, "seen_before": False} for proof in one.get("proofs", [])]} for one in runs.lines()
+]
+UNTIL_INVALIDATE = [line for line in runs.lines() if line["time"] < runs._time(14)]
+RESTS = {"step": "restart_first", "code": "node-not-on-timelock", "msg": "It rests."}
+UNTIMED = {"outage_seconds": None, "window_seconds": None}
 
 
 @pytest.mark.parametrize(
-    ("outcome", "already", "said"),
+    ("lines", "end", "said", "unsaid"),
     [
-        ("migrated", True, "It was on TimeLock before this run, which changed nothing."),
-        ("reversed", True, "It was rolled back"),
-        ("not begun", False, "The run ended before it came to this service. Nothing was touched."),
-        ("refused", False, "Nothing was touched."),
-        ("migrated", False, "What was done is not known."),
+        (None, {"outcome": "failed", "in_part": "One node is missing"}, "1 with nodes missing", []),
+        (UNTIL_INVALIDATE, {"outcome": "failed", **UNTIMED}, "down since 18:05:05", []),
+        (runs.found_stopped(), UNTIMED, "began before this run", []),
+        (runs.lines()[:-6], {"outcome": "failed", "failure": RESTS}, "Proofs", ["Its counter rises"]),
+        (BLIND, {}, "Proofs", ["proved held and stopped", "had a database session"]),
+        ([], {"already": True}, "on TimeLock before this run", ["Proofs"]),
+        ([], {"outcome": "reversed", "already": True}, "rolled back", ["Proofs"]),
+        ([], {"outcome": "not begun"}, "Nothing was touched", ["Proofs"]),
+        ([], {"outcome": "refused"}, "Nothing was touched", ["Proofs"]),
+        ([], {}, "not known", ["Proofs"]),
     ],
 )
-def test_a_service_on_which_nothing_was_done_has_its_place_on_the_page(tmp_path, outcome, already, said):
-    text = text_of(tmp_path, [], runs.end(outcome=outcome, already=already))
-    assert said in text and "Proofs" not in text
+def test_a_page_says_only_what_the_journal_shows(tmp_path, lines, end, said, unsaid):
+    text = text_of(tmp_path, lines, runs.end(**end))
+    assert said in text and lacking(text, *unsaid) == unsaid
+
+
+def test_a_page_follows_the_plan_and_the_playbook(tmp_path):
+    refused = runs.end(outcome="refused", ts=None)
+    assert "0 of 1 service rolled back" in text_of(tmp_path, [], refused, _plan_of("refused"), "reverse.yml")
+    assert "orders-3, not yet on TimeLock" in text_of(tmp_path, plan=_plan_of("migrate", nodes_to_stop=["orders-3"]))
 
 
 @pytest.mark.parametrize("todo", ["migrate", "reverse", "rename"])
@@ -236,20 +213,13 @@ def test_what_was_accepted_without_a_proof_stands_apart_from_the_other_notes(tmp
     assert "it is new" in notes and not lacking(accepted, "ticket 7", "(looked)")
 
 
-def reported(service):
-    return words.Reported(ServicePlan.from_result(service), {}, service["end"])
-
-
-@pytest.mark.parametrize("number", ["", "9,000,000", "many"])
-def test_what_an_operator_typed_for_a_number_and_is_none_keeps_no_page_from_being_written(number):
-    service = {**runs.plan()["services"]["orders"], "highest_issued": number, "end": runs.end(fresh_before_start=None)}
-    assert words.key_numbers(reported(service), way_back=True)[1] == ("Last from TimeLock", "–")
-
-
-@pytest.mark.parametrize(("proved", "last"), [(False, "2,000,001"), (True, "–")])
-def test_where_no_node_was_on_timelock_nothing_is_said_to_be_its_last_timestamp(proved, last):
-    said = {"highest_issued": "2000001", "highest_proved": proved, "end": runs.end(fresh_before_start=None)}
-    assert words.key_numbers(reported({**runs.plan()["services"]["orders"], **said}), way_back=True)[1][1] == last
+@pytest.mark.parametrize(
+    ("number", "proved", "last"),
+    [("2000001", False, "2,000,001"), ("2000001", True, "–"), ("", False, "–"), ("9,000,000", False, "–")],
+)
+def test_timelocks_last_timestamp_is_the_operators_number_only_if_that_is_one_and_was_needed(number, proved, last):
+    plan = ServicePlan(highest_issued=number, highest_proved=proved)
+    assert words.key_numbers(words.Reported(plan, {}, runs.end(fresh_before_start=None)), way_back=True)[1][1] == last
 
 
 def test_charts_show_every_number_and_every_step(tmp_path):

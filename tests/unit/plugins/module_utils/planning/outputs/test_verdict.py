@@ -72,16 +72,15 @@ def test_that_a_bound_rests_on_an_operators_number_is_told_where_it_was_restored
     assert "accepted unproven" not in " ".join(proved["lines"])
 
 
-@pytest.mark.parametrize("task", [f"timelock_{one}" for one in ("invalidated", "restored", "after", "opened")])
-def test_whatever_went_without_a_proof_says_why_and_says_it_once(task):
+@pytest.mark.parametrize(
+    "task", ["invalidated", "invalidated_instead", "restored", "read_back", "raised", "opened", "decision"]
+)
+def test_whatever_went_without_a_proof_says_why_once_also_after_a_rollback(task):
     accepted = {"accepted_unproven": "looked"}
-    told = end({**MIGRATED, task: accepted, "timelock_decision": accepted})
-    assert str(told["lines"]).count("looked") == 1
-
-
-def test_what_a_migration_went_without_is_still_said_after_its_rollback():
-    first = {**MIGRATED, "timelock_failure": FAILURE, "timelock_invalidated": {"accepted_unproven": "looked"}}
-    assert "looked" in str(end({"timelock_first_attempt": first, "timelock_released": {"epoch": 2}})["lines"])
+    voice = {**MIGRATED, f"timelock_{task}": {**MIGRATED.get(f"timelock_{task}", {}), **accepted}}
+    rolled_back = {"timelock_first_attempt": {**voice, "timelock_failure": FAILURE}, "timelock_released": {"epoch": 2}}
+    for told in (voice, {**voice, "timelock_decision": accepted}, rolled_back):
+        assert str(end(told)["lines"]).count("looked") == 1
 
 
 def test_in_check_mode_a_service_that_would_migrate_is_no_failure():

@@ -60,17 +60,55 @@ def codes(planned, service="orders"):
 NODES = [node(number) for number in (1, 2, 3)]
 
 
-def test_a_service_all_of_whose_nodes_are_seen_on_the_stores_hosts_is_to_be_migrated():
-    planned = plan(NODES, cluster(NODES))
-    service = planned["services"]["orders"]
-    assert (codes(planned), service["todo"], service["view"]) == ([], "migrate", VIEW)
-    assert service["sessions_seen"] == ["orders-1", "orders-2", "orders-3"]
+def own_hosts(*sessions):
+    """A store whose hosts nobody looks at: the nodes' own hosts show their connections."""
+    return fleets.store(sessions=list(sessions), view={**VIEW, "kind": "nodes", "hosts": []})
 
 
-def test_a_node_whose_connections_the_stores_hosts_do_not_show_is_refused():
-    planned = plan(NODES, cluster(NODES[:2]))
-    assert refusals(planned)[0][0] == "probe-blind" and "of orders-3:" in refusals(planned)[0][1]
+@pytest.mark.parametrize("store", [cluster(NODES), own_hosts(), own_hosts(session("10.0.0.1", 5000))])
+def test_a_service_all_of_whose_nodes_are_seen_is_to_be_migrated(store):
+    service = plan(NODES, store)["services"]["orders"]
+    assert (service["todo"], service["view"]) == ("migrate", store["view"])
+    assert (
+        service["sessions_seen"] == ["orders-1", "orders-2", "orders-3"] and service["proofs"]["orders-1"]["sessions"]
+    )
+
+
+@pytest.mark.parametrize(
+    ("third", "store"),
+    [
+        (node(3), cluster(NODES[:2])),
+        (node(3), cluster(NODES[:2], session("10.0.0.3", 5000, BOTH[0]))),
+        (node(3, sockets=[]), cluster(NODES[:2])),
+        (node(3, connected=[]), own_hosts()),
+        (node(3, connected=["10.0.9.9:9160"]), own_hosts()),
+        (node(3, connected=["10.0.9.1:9161"]), own_hosts()),
+    ],
+)
+def test_a_node_is_refused_unless_each_of_its_connections_to_the_store_is_seen(third, store):
+    planned = plan([*NODES[:2], third], store)
+    ((code, found),) = refusals(planned)
+    assert code == "probe-blind" and "orders-3" in found
     assert planned["services"]["orders"]["sessions_seen"] == ["orders-1", "orders-2"]
+
+
+@pytest.mark.parametrize(
+    ("nodes", "store", "known", "code"),
+    [
+        ([*NODES[:2], fleets.three(running=False)[2]], cluster(NODES[:2]), [], "node-unhealthy-before"),
+        (NODES, cluster(NODES), ["10.0.0.2/32"], "proof-missing"),
+        (NODES, own_hosts(session("10.0.7.7", 5000)), [], "kvs-session-open"),
+        (
+            fleets.three("held"),
+            {**cluster([], session("10.0.7.7", 1)), "record": fleets.record()},
+            [],
+            "kvs-session-open",
+        ),
+    ],
+    ids=["a node is down", "a node has a known client's address", "the store shows a client", "all nodes are held"],
+)
+def test_there_is_one_refusal_where(nodes, store, known, code):
+    assert codes(plan(nodes, store, known_clients=known)) == [code]
 
 
 def test_a_node_whose_idle_sessions_the_database_ends_is_refused_with_that_setting():
@@ -78,22 +116,6 @@ def test_a_node_whose_idle_sessions_the_database_ends_is_refused_with_that_setti
     planned = plan(fleets.three(), fleets.store(sessions=[], replication=[ending]))
     (refusal,) = planned["services"]["orders"]["refusals"]
     assert (refusal["code"], refusal["do"]) == ("probe-blind", "Unset it.") and ending["found"] in refusal["found"]
-
-
-def test_a_node_must_be_seen_by_every_node_of_the_store_that_it_is_connected_to():
-    store = cluster(NODES)
-    store["sessions"] = [one for one in store["sessions"] if (one["address"], one["at"]) != ("10.0.0.2", BOTH[1])]
-    assert codes(plan(NODES, store)) == ["probe-blind"]
-
-
-def test_a_node_that_is_not_connected_to_the_store_at_all_is_refused():
-    idle = node(3, sockets=[])
-    assert codes(plan([*NODES[:2], idle], cluster([*NODES[:2], idle]))) == ["probe-blind"]
-
-
-def test_a_node_that_is_down_is_not_looked_for_besides():
-    down = fleets.node(3, look=fleets.look(3, running=False))
-    assert codes(plan([*NODES[:2], down], cluster(NODES[:2]))) == ["node-unhealthy-before"]
 
 
 def test_a_host_that_nobody_looked_at_is_refused_unless_that_is_accepted():
@@ -223,10 +245,6 @@ def test_services_on_one_host_that_use_different_stores_can_be_told_apart():
         assert ("users" in planned["clients"]) == (other["view"]["kind"] == "hosts")
 
 
-def test_a_node_whose_address_is_said_to_be_a_known_clients_cannot_be_told_from_it():
-    assert codes(plan(NODES, cluster(NODES), known_clients=["10.0.0.2/32"])) == ["proof-missing"]
-
-
 def test_the_address_that_every_host_has_tells_no_service_from_another():
     users = [node(4, "users", sockets=[{"local": "127.0.0.1:1", "remote": "127.0.0.1:8421"}])]
     assert plan(NODES, cluster(NODES), users)["clients"]["users"]["addresses"] == []
@@ -235,31 +253,6 @@ def test_the_address_that_every_host_has_tells_no_service_from_another():
 def test_sessions_at_the_store_of_a_service_that_is_migrated_are_no_ones_concern():
     store = fleets.invalidated(sessions=[session("10.0.7.7", 1)], view={**VIEW, "unseen": ["x"]})
     assert fleets.orders(fleets.three("timelock"), store, fleets.LISTED)["todo"] == "nothing"
-
-
-def test_a_client_is_unknown_also_while_an_unfinished_run_holds_all_nodes():
-    nodes = fleets.three("held")
-    store = {**cluster([], session("10.0.7.7", 1)), "record": fleets.record()}
-    planned = fleets.plan(nodes, store, fleets.LISTED)
-    assert codes(planned) == ["kvs-session-open"]
-
-
-# Without the store's hosts: what the nodes' own hosts show
-
-
-def own_hosts(*sessions):
-    return fleets.store(sessions=list(sessions), view={**VIEW, "kind": "nodes", "hosts": []})
-
-
-def test_nodes_are_seen_on_their_own_hosts_where_nobody_may_look_at_the_stores():
-    planned = plan(NODES, own_hosts())
-    assert codes(planned) == [] and planned["services"]["orders"]["proofs"]["orders-1"]["sessions"]
-
-
-@pytest.mark.parametrize("connected", [[], ["10.0.9.9:9160"], ["10.0.9.1:9161"]])
-def test_a_node_that_its_own_host_does_not_show_connected_to_the_store_is_refused(connected):
-    planned = plan([NODES[0], node(2, connected=connected), NODES[2]], own_hosts())
-    assert refusals(planned)[0][0] == "probe-blind" and "orders-2" in refusals(planned)[0][1]
 
 
 def test_another_process_that_is_connected_to_the_store_from_a_nodes_host_cannot_be_told_from_the_node():
@@ -274,9 +267,3 @@ def test_where_nobody_sees_the_sessions_of_others_a_plan_says_which_services_it_
     (note,) = planned["services"]["orders"]["notes"]
     assert codes(planned) == [] and "users" in note and "plan all services" in note
     assert plan(NODES, own_hosts())["services"]["orders"]["notes"] == []
-
-
-def test_a_client_that_the_store_itself_shows_and_nobody_knows_is_refused():
-    known = {"user": "orders", "application": "", "address": "10.0.0.1", "port": 5000}
-    assert codes(plan(NODES, own_hosts(known))) == []
-    assert codes(plan(NODES, own_hosts({**known, "address": "10.0.7.7"}))) == ["kvs-session-open"]
