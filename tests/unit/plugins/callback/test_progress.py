@@ -142,6 +142,19 @@ def test_side_by_side_each_service_has_its_own_steps_and_waits(printed, monkeypa
     assert [line.split()[:2] for line in _said(printed, "v2_runner_on_ok", ended)] == [["users", "of-users"]]
 
 
+@pytest.mark.parametrize(
+    ("counts", "said"),
+    [
+        ({"changed": 2}, "== changed=4 over 2 hosts"),
+        ({"failures": 1, "unreachable": 1}, "== changed=0 failed=2 unreachable=2 over 2 hosts"),
+    ],
+)
+def test_the_last_line_says_what_failed(printed, counts, said):
+    summary = {"changed": 0, "failures": 0, "unreachable": 0, **counts}
+    stats = SimpleNamespace(processed=["orders-1", "orders-2"], summarize=lambda host: summary)
+    assert _said(printed, "v2_playbook_on_stats", stats) == [said]
+
+
 @given(NAMES, NAMES)
 def test_no_name_and_no_message_reaches_the_terminal_as_more_than_text(name, words):
     printed = _printing()
