@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import base64
 import contextlib
+import html
 import json
 import os
 import re
@@ -326,7 +327,7 @@ def test_what_is_not_verified_is_said_in_the_plan_and_in_the_report(story):
         sentence = "The store's identity: validate_certs of its connection is off."
         told = json.loads(path.read_text())["services"][service.name]
         assert told["trust"] == "off" and sentence in told["end"]["unchecked"]
-        assert sentence in path.with_suffix(".html").read_text()
+        assert sentence in html.unescape(path.with_suffix(".html").read_text())
 
 
 def _effects(path, service: str) -> list:

@@ -172,7 +172,7 @@ def test_addresses_that_only_the_controller_knows_are_given_by_overrides(cassand
         (SERVERS, "    servers: {type: default, thriftHosts: ['a:9160']}\n", "config-invalid", "default"),
         ("replicationFactor: 3", "ssl: maybe", "config-invalid", "ssl"),
         ("replicationFactor: 3", "ssl: ${TLS}", "config-secret-encrypted", "ssl of the store"),
-        (SERVERS, "    servers: a\n", "config-invalid", "servers is not a list"),
+        (SERVERS, "    servers: a\n", "config-invalid", "servers must be a list"),
         ("password: cassandra", "password: '${enc:AES:abc}'", "config-secret-encrypted", "password of the store"),
         ("username: cassandra", "username: ${USER}", "config-secret-encrypted", "username of the store"),
     ],

@@ -47,7 +47,7 @@ def test_no_write_of_the_record_drops_a_node_that_is_not_confirmed_down():
         lambda sides: taken(record, ALICE, 0, Claim(sides, before)),
     ):
         assert write(confirmed).document["sides"]["nodes"] == {"n1": "held"}
-        with pytest.raises(Refusal, match="inventory-changed: .* n2 "):
+        with pytest.raises(Refusal, match="inventory-changed: .* n2,"):
             write(without)
 
 
