@@ -44,8 +44,8 @@ def check_nodes_reach_timelock(service: ServiceFacts, action_plan: ActionPlan) -
 def _add_node_names_to_finding(finding: Finding, nodes: str) -> Finding:
     """Return a ``finding`` of the TimeLock connection test, reworded to name the ``nodes`` that it concerns."""
     if finding.kind is UNCHECKED:
-        do = "Check yourself that the service can connect to TimeLock from there, or its start will fail"
-        return build_unchecked_note(f"on {nodes}, {finding.found}. {do}", NODE_REACH)
+        check = "Check yourself that the service can connect to TimeLock from there, or its start will fail"
+        return build_unchecked_note(f"on {nodes}, {finding.found}. {check}", NODE_REACH)
     if finding.is_refusal:
         do = f"{finding.do} {_SKIP_CHECK_ADVICE}" if finding.code == ROUTE_FINDING_CODE else finding.do
         return Refusal(finding.code, f"{nodes} would not start: {finding.found}.", do, NAMED_NODE)
