@@ -20,8 +20,6 @@ DOCUMENTATION:
       required: true
   positional: protocol
   extends_documentation_fragment: atlasdb.timelock.roles_only
-EXAMPLES: |
-  timelock_urls: "{{ ['tl-1:8421', 'https://tl-2:8421/'] | atlasdb.timelock.base_urls('https') }}"
 RETURN:
   _value:
     description: The URL of each server.

@@ -29,9 +29,6 @@ DOCUMENTATION:
       default: false
   positional: folder, sources, read_again
   extends_documentation_fragment: atlasdb.timelock.roles_only
-EXAMPLES: |
-  timelock_report_dir: >-
-    {{ 'timelock-reports' | atlasdb.timelock.beside_inventory(inventory_dir, ansible_inventory_sources) }}
 RETURN:
   _value:
     description: The path.

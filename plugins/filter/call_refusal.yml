@@ -21,8 +21,6 @@ DOCUMENTATION:
       type: list
       elements: str
   extends_documentation_fragment: atlasdb.timelock.roles_only
-EXAMPLES: |
-  reason: "{{ 'plan.json' | atlasdb.timelock.call_refusal(hostvars['localhost']) }}"
 RETURN:
   _value:
     description: The refusal as a message, or an empty text.

@@ -21,8 +21,6 @@ DOCUMENTATION:
       type: bool
       required: true
   extends_documentation_fragment: atlasdb.timelock.roles_only
-EXAMPLES: |
-  playbook: "{{ 'rename' | atlasdb.timelock.called_as(false, false) }}"
 RETURN:
   _value:
     description: The name of its file.

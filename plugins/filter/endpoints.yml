@@ -15,8 +15,6 @@ DOCUMENTATION:
       elements: str
       required: true
   extends_documentation_fragment: atlasdb.timelock.roles_only
-EXAMPLES: |
-  timelock_endpoints: "{{ ['https://tl-1.example.com:8421/timelock/api'] | atlasdb.timelock.endpoints }}"
 RETURN:
   _value:
     description: The C(HOST:PORT) of each URL.

@@ -22,8 +22,6 @@ DOCUMENTATION:
       required: true
   extends_documentation_fragment:
     [atlasdb.timelock.roles_only, atlasdb.timelock.roles_only.services, atlasdb.timelock.roles_only.hostvars]
-EXAMPLES: |
-  times: "{{ plan.services | atlasdb.timelock.expected_times(batches, '/var/lib/timelock-reports', hostvars) }}"
 RETURN:
   _value:
     description: C(outage_seconds) by service, C(run_seconds), and both in words as C(lines).

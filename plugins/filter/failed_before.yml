@@ -13,8 +13,6 @@ DOCUMENTATION:
       elements: str
       required: true
   extends_documentation_fragment: atlasdb.timelock.roles_only
-EXAMPLES: |
-  reason: "{{ (ansible_play_hosts_all | difference(ansible_play_hosts) | atlasdb.timelock.failed_before).msg }}"
 RETURN:
   _value:
     description: The refusal, as the result of a failed task.

@@ -32,8 +32,6 @@ DOCUMENTATION:
       default: []
       version_added: 0.3.0
   extends_documentation_fragment: atlasdb.timelock.roles_only
-EXAMPLES: |
-  failed: "{{ hostvars['localhost'] | atlasdb.timelock.failed_services(plan.services, lost) }}"
 RETURN:
   _value:
     description: The name of the fact that marks each failed service.

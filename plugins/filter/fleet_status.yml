@@ -9,8 +9,6 @@ DOCUMENTATION:
   description:
     - Turns a plan into a status.
   extends_documentation_fragment: [atlasdb.timelock.roles_only, atlasdb.timelock.roles_only.plan]
-EXAMPLES: |
-  lines: "{{ (plan | atlasdb.timelock.fleet_status).lines }}"
 RETURN:
   _value:
     description:

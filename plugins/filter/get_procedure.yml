@@ -17,8 +17,6 @@ DOCUMENTATION:
       type: bool
       default: false
   extends_documentation_fragment: atlasdb.timelock.roles_only
-EXAMPLES: |
-  playbook: "{{ ('migrate' | atlasdb.timelock.get_procedure(true)).playbook }}"
 RETURN:
   _value:
     description:

@@ -14,8 +14,6 @@ DOCUMENTATION:
       choices: [migrate, automated, reverse, rename, new list, rehearse, rolling, turn back, rename back]
       required: true
   extends_documentation_fragment: atlasdb.timelock.roles_only
-EXAMPLES: |
-  steps: "{{ 'migrate' | atlasdb.timelock.handover_steps }}"
 RETURN:
   _value:
     description:

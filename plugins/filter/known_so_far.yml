@@ -13,8 +13,6 @@ DOCUMENTATION:
       type: dict
       required: true
   extends_documentation_fragment: [atlasdb.timelock.roles_only, atlasdb.timelock.roles_only.hostvars]
-EXAMPLES: |
-  known_so_far: "{{ timelock_settings | atlasdb.timelock.known_so_far(hostvars) }}"
 RETURN:
   _value:
     description:

@@ -12,8 +12,6 @@ DOCUMENTATION:
   positional: hostvars
   extends_documentation_fragment:
     [atlasdb.timelock.roles_only, atlasdb.timelock.roles_only.plan, atlasdb.timelock.roles_only.hostvars]
-EXAMPLES: |
-  seconds: "{{ (plan | atlasdb.timelock.last_reading(hostvars)).seconds }}"
 RETURN:
   _value:
     description:

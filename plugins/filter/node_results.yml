@@ -13,8 +13,6 @@ DOCUMENTATION:
       type: dict
       required: true
   extends_documentation_fragment: [atlasdb.timelock.roles_only, atlasdb.timelock.roles_only.hostvars]
-EXAMPLES: |
-  node_results: "{{ timelock_settings | atlasdb.timelock.node_results(hostvars) }}"
 RETURN:
   _value:
     description:

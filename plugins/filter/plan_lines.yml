@@ -36,10 +36,6 @@ DOCUMENTATION:
       type: bool
       required: true
   extends_documentation_fragment: atlasdb.timelock.roles_only
-EXAMPLES: |
-  lines: >-
-    {{ plan | atlasdb.timelock.plan_lines(
-       at_once=1, widest=3, forks=5, validate_certs=true, is_applied=false, with_diff=false) }}
 RETURN:
   _value:
     description: The lines.

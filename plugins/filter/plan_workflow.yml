@@ -27,8 +27,6 @@ DOCUMENTATION:
       type: dict
       required: true
   extends_documentation_fragment: atlasdb.timelock.roles_only
-EXAMPLES: |
-  nodes: "{{ ('plan.json' | atlasdb.timelock.plan_workflow(settings, found)).nodes }}"
 RETURN:
   _value:
     description:

@@ -12,8 +12,6 @@ DOCUMENTATION:
       type: str
       required: true
   extends_documentation_fragment: atlasdb.timelock.roles_only
-EXAMPLES: |
-  message: "{{ 'no entry point' | atlasdb.timelock.refusal_for }}"
 RETURN:
   _value:
     description: The refusal, with its code and what to do.

@@ -12,8 +12,6 @@ DOCUMENTATION:
       type: dict
       required: true
   extends_documentation_fragment: atlasdb.timelock.roles_only
-EXAMPLES: |
-  results: "{{ hostvars[inventory_hostname] | atlasdb.timelock.registered_results }}"
 RETURN:
   _value:
     description: Each result, under the name of its variable.

@@ -19,8 +19,6 @@ DOCUMENTATION:
       elements: dict
       required: true
   extends_documentation_fragment: atlasdb.timelock.roles_only
-EXAMPLES: |
-  locks: "{{ freed.results | atlasdb.timelock.released_locks(nodes) }}"
 RETURN:
   _value:
     description: C(lines) has a line for each service, and C(all_are_free) says whether every lock is free now.

@@ -17,8 +17,6 @@ DOCUMENTATION:
       required: true
       choices: [plan, status]
   extends_documentation_fragment: [atlasdb.timelock.roles_only, atlasdb.timelock.roles_only.plan]
-EXAMPLES: |
-  text: "{{ plan | atlasdb.timelock.run_document('status') | to_nice_json }}"
 RETURN:
   _value:
     description: The document. It contains no secret.

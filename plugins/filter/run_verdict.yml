@@ -26,8 +26,6 @@ DOCUMENTATION:
       version_added: 0.4.0
   extends_documentation_fragment:
     [atlasdb.timelock.roles_only, atlasdb.timelock.roles_only.plan, atlasdb.timelock.roles_only.hostvars]
-EXAMPLES: |
-  verdict: "{{ plan | atlasdb.timelock.run_verdict(hostvars, journal, ansible_check_mode) }}"
 RETURN:
   _value:
     description:

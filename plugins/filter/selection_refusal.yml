@@ -22,8 +22,6 @@ DOCUMENTATION:
       type: bool
       default: true
   extends_documentation_fragment: [atlasdb.timelock.roles_only, atlasdb.timelock.roles_only.hostvars]
-EXAMPLES: |
-  reason: "{{ ansible_play_hosts | atlasdb.timelock.selection_refusal(hostvars, 'atlasdb_look') }}"
 RETURN:
   _value:
     description: The refusal as a message, or an empty text.

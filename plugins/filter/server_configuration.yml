@@ -30,8 +30,6 @@ DOCUMENTATION:
       type: str
       required: true
   extends_documentation_fragment: atlasdb.timelock.roles_only
-EXAMPLES: |
-  text: "{{ cluster | atlasdb.timelock.server_configuration('tl-1:8421', false, password) }}"
 RETURN:
   _value:
     description: The text, YAML.

@@ -27,8 +27,6 @@ DOCUMENTATION:
       description: The maximum number of services that move side by side.
       type: int
   extends_documentation_fragment: [atlasdb.timelock.roles_only, atlasdb.timelock.roles_only.services]
-EXAMPLES: |
-  sizes: "{{ (plan.services | atlasdb.timelock.service_waves([1, 5])).sizes }}"
 RETURN:
   _value:
     description:

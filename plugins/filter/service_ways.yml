@@ -13,8 +13,6 @@ DOCUMENTATION:
       type: bool
       required: true
   extends_documentation_fragment: [atlasdb.timelock.roles_only, atlasdb.timelock.roles_only.services]
-EXAMPLES: |
-  ways: "{{ plan.services | atlasdb.timelock.service_ways(false) }}"
 RETURN:
   _value:
     description: For each service that moves, the input of P(atlasdb.timelock.handover_steps#filter).

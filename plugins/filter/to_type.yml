@@ -19,8 +19,6 @@ DOCUMENTATION:
       type: str
       required: true
   extends_documentation_fragment: atlasdb.timelock.roles_only
-EXAMPLES: |
-  lines: "{{ 'migrate.yml' | atlasdb.timelock.to_type('To go on') }}"
 RETURN:
   _value:
     description: A line that says what the command is for, and the command.

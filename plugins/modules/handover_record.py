@@ -182,12 +182,10 @@ found:
   description: What was found, with its values.
   returned: when refused
   type: str
-  sample: "orders is locked by run 17 of alice on controller-1 (process 4711) since 2026-11-22T16:00:00Z."
 do:
   description: What to do next.
   returned: when refused
   type: str
-  sample: "Wait for that run to end."
 """
 
 from ..module_utils.operations.handover_record import ARGUMENT_SPEC, RULES, handover_record

@@ -114,12 +114,10 @@ found:
   description: What was found, with its values.
   returned: when refused
   type: str
-  sample: The collection uses the login orders itself, and so cannot disable it.
 do:
   description: What to do next.
   returned: when refused
   type: str
-  sample: "Give the collection another login with atlasdb_kvs_overrides."
 """
 
 from ..module_utils.operations.kvs_login import ARGUMENT_SPEC, kvs_login

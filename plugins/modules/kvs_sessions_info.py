@@ -167,12 +167,10 @@ found:
   description: What was found, with its values.
   returned: when refused
   type: str
-  sample: "No connection to db.example.com:5432/orders: connection refused."
 do:
   description: What to do next.
   returned: when refused
   type: str
-  sample: "Check host, port and TLS of the store, and that it runs."
 """
 
 from ..module_utils.operations.kvs_sessions_info import ARGUMENT_SPEC, kvs_sessions_info

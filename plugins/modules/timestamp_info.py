@@ -189,7 +189,6 @@ found:
   description: Why the module could not read the store, in a sentence with its values.
   returned: when refused
   type: str
-  sample: No connection to db.example.com:5432/orders
 do:
   description: What to do next.
   returned: when refused

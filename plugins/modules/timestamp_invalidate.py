@@ -133,12 +133,10 @@ found:
   description: What was found, with its values.
   returned: when refused
   type: str
-  sample: The bound is 6000001, and 5000000 was expected.
 do:
   description: What to do next.
   returned: when refused
   type: str
-  sample: Find out who has changed it, stop that, and run the playbook again.
 """
 
 from ..module_utils.operations.timestamp_invalidate import ARGUMENT_SPEC, RULES, timestamp_invalidate

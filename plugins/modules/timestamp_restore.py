@@ -127,12 +127,10 @@ found:
   description: What was found, with its values.
   returned: when refused
   type: str
-  sample: TimeLock's fresh timestamp 4000000 is not above the bound 5000000.
 do:
   description: What to do next.
   returned: when refused
   type: str
-  sample: "Start nothing; check the TimeLock servers before running again."
 """
 
 from ..module_utils.operations.timestamp_restore import ARGUMENT_SPEC, timestamp_restore
