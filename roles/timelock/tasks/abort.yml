@@ -24,7 +24,7 @@
 
 - name: (4/4) Report
   ansible.builtin.import_tasks: steps/by_coordinator.yml
-  vars: {timelock_step: back_report, timelock_step_file: steps/report_times.yml, timelock_task: abort_report}
+  vars: {timelock_step: back_report, timelock_step_file: steps/report.yml, timelock_task: abort_report}
 
 - name: After a failure, restore the service or leave it held
   ansible.builtin.include_tasks: failure/recover.yml

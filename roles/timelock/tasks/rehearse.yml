@@ -33,7 +33,7 @@
 
 - name: (6/6) Report
   ansible.builtin.import_tasks: steps/by_coordinator.yml
-  vars: {timelock_step: rehearsal_report, timelock_step_file: steps/report_times.yml, timelock_task: rehearsal_report}
+  vars: {timelock_step: rehearsal_report, timelock_step_file: steps/report.yml, timelock_task: rehearsal_report}
 
 - name: After a failure, restore the service or leave it held
   ansible.builtin.include_tasks: failure/recover.yml

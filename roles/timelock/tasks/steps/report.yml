@@ -4,7 +4,7 @@
 ---
 - name: Report
   block:
-    - name: Check the result, record it, and release the lock
+    - name: Record the result, and release the lock
       atlasdb.timelock.handover_step:
         step: "{{ timelock_task }}"
       delegate_to: "{{ timelock_delegate }}"
