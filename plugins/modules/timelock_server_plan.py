@@ -110,17 +110,7 @@ EXAMPLES = r"""
   atlasdb.timelock.timelock_server_plan:
     nodes: "{{ looks }}"
     group: "{{ groups['timelock_servers'] }}"
-    cluster:
-      version: 0.1175.0
-      members: [tl-1:8421, tl-2:8421, tl-3:8421]
-      data_directory: /opt/timelock/var/data/paxos
-      sqlite_directory: /opt/timelock/var/data/sqlitePaxos
-      admin_port: 8422
-      tls:
-        keystore: /opt/timelock/var/security/keystore.p12
-        keystore_type: PKCS12
-        truststore: /opt/timelock/var/security/truststore.pem
-        truststore_type: PEM
+    cluster: "{{ cluster }}"
   register: plan
 """
 

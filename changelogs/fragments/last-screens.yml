@@ -1,6 +1,9 @@
 ---
 minor_changes:
   - >-
+    Messages, notes and the report use the words of the glossary, such as "restored", "rolled back" and "final bound".
+    Codes, JSON keys and stored values are unchanged. A script that reads the screen may need a change.
+  - >-
     The alternative command after a failed run says what it does, and which serving nodes it stops.
   - >-
     The plan's columns ``PROOFS`` and ``WOULD`` are now ``DETECTED`` and ``ACTION``, and the status's ``AGREE`` is
