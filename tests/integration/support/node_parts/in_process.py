@@ -11,7 +11,6 @@ import errno
 import gc
 import importlib
 import json
-import math
 import os
 import signal
 import subprocess
@@ -47,17 +46,15 @@ class Fault:
 class Clock:
     """The time of a stop or a start, for a test in which a short timeout is to run out, but not too early.
 
-    It stands until ``starts_when`` is true, and again once ``stops_at`` seconds have passed; for PATIENCE at most.
+    It stands until ``starts_when`` is true, for PATIENCE at most.
     """
 
     starts_when: Callable[[], object]
-    stops_at: float = math.inf
     sleep = staticmethod(time.sleep)
 
     def __post_init__(self):
         self._made = time.monotonic()
         self._started = None
-        self._passed = 0.0
 
     def monotonic(self) -> float:
         if time.monotonic() > self._made + PATIENCE:
@@ -66,10 +63,7 @@ class Clock:
             if not self.starts_when():
                 return self._made
             self._started = time.monotonic()
-        # A busy machine would leap to stops_at, where a short pause that precedes the next step never ends.
-        leap = self.stops_at / 15
-        self._passed = min(time.monotonic() - self._started, self._passed + leap, self.stops_at)
-        return self._made + self._passed
+        return self._made + time.monotonic() - self._started
 
 
 class Running:
