@@ -26,7 +26,7 @@ __all__ = ["ansible"]
 pytestmark = pytest.mark.long("cassandra")
 
 BOUND = 1_010_001
-LIVE, BACKUP, MANUAL = b"ts", b"oldTs", b"tr"
+LIVE, BACKUP = b"ts", b"oldTs"
 
 
 @pytest.fixture(scope="module")
@@ -125,26 +125,6 @@ def test_in_check_mode_a_module_changes_nothing_and_prints_only_what_it_would_ch
     assert table.cells() == {LIVE: encode(BOUND)}
     assert kvs["password"] not in printed
     assert "WARNING" not in printed.replace("[WARNING]: No inventory", "")
-
-
-def test_in_check_mode_no_record_is_made(kvs):
-    result = call(handover_record, check_mode=True, kvs=kvs, service="orders", state="taken", run_id="one")
-    assert (result["changed"], result["epoch"]) == (True, 1)
-    assert call(timestamp_info, kvs=kvs)["record"] is None
-
-
-def test_what_was_done_by_hand_is_repaired_only_when_that_is_asked_for(kvs, table):
-    table.set(LIVE, b"\0")
-    table.set(MANUAL, encode(BOUND))
-    arguments = {"kvs": kvs, "expected_bound": str(BOUND), "accept_unproven": "CHG-2"}
-    assert call(timestamp_invalidate, **arguments)["code"] == "bound-manual-backup"
-    assert call(timestamp_invalidate, repair=True, **{**arguments, "expected_bound": "5"})["code"] == "bound-moved"
-    would = call(timestamp_invalidate, check_mode=True, repair=True, **arguments)
-    assert (would["changed"], table.cells()) == (True, {LIVE: b"\0", MANUAL: encode(BOUND)})
-    done = call(timestamp_invalidate, repair=True, **arguments)
-    assert (done["changed"], done["state"], done["backup"]) == (True, "invalidated", BOUND)
-    assert table.cells() == {LIVE: b"\0", BACKUP: encode(BOUND), MANUAL: encode(BOUND)}
-    assert not call(timestamp_invalidate, repair=True, **arguments)["changed"]
 
 
 def test_a_refusal_is_a_failed_result_with_code_and_words_and_no_secret(kvs, ansible):

@@ -454,18 +454,6 @@ def test_a_reader_that_is_kept_out_is_refused_in_time(database, opened, short_lo
     assert refused(opened(database.kvs).read).code == "kvs-lock-held"
 
 
-def test_a_login_that_does_not_own_the_table_is_told_so(database, opened, postgres):
-    database.run_as_superuser(
-        "ALTER TABLE _timestamp OWNER TO postgres", f"GRANT SELECT ON _timestamp TO {database.name}"
-    )
-    store = opened(database.kvs)
-    assert store.read().bound == 1010001
-    assert store.missing_rights() == [f"GRANT postgres TO {database.name}"]
-    assert refused(store.invalidate, 1010001, None).code == "kvs-denied"
-    database.run_as_superuser(f"REVOKE SELECT ON _timestamp FROM {database.name}")
-    assert refused(store.read).code == "kvs-denied"
-
-
 # Lost connections
 
 

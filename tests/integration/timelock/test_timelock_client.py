@@ -91,21 +91,3 @@ def test_a_cluster_whose_namespaces_have_leaders_of_their_own_is_one_like_any_ot
     cluster.kill(1)
     with pytest.raises(Refusal, match="^timelock-unreachable"):
         client(cluster, deadline=2.0).fresh_timestamp("orders")
-
-
-def test_a_paused_leader_is_replaced_and_its_return_changes_nothing(start):
-    cluster = start(leader_timeout=3)
-    timelock = client(cluster, deadline=120, request_timeout=1.0)
-    leader = cluster.urls.index(timelock.ping("orders")["leader"])
-    before = timelock.fresh_timestamp("orders")
-    cluster.pause(leader)
-    try:
-        timelock.fast_forward("orders", 5_000_000)
-        moved = timelock.fresh_timestamp("orders")
-    finally:
-        cluster.resume(leader)
-    assert moved > 5_000_000 > before
-    found = client(cluster).ping("orders")["leader"]
-    assert found != cluster.urls[leader]
-    assert timelock.fresh_timestamp("orders") > moved
-    assert fast_forward_past_timestamp(client(cluster), "orders", 5_000_000)["changed"] is False

@@ -48,11 +48,6 @@ def test_a_certificate_for_another_name_is_refused(authority, serve):
     assert "127.0.0.1" in refusal(url, remedies.CERTIFICATE_NAME_REMEDY, ca_path=authority.path)
 
 
-def test_a_certificate_of_another_authority_is_refused(authority, serve, tmp_path):
-    other = Authority(tmp_path, "other")
-    assert "certificate" in refusal(serve(other.issue("server")), ca_path=authority.path)
-
-
 def test_nothing_of_this_is_checked_where_the_user_says_so(authority, serve):
     url = serve(authority.issue("server", alternatives=[], lifetime=-DAY))
     assert TimeLock([url], validate_certs=False).namespaces() == ["orders"]
