@@ -24,7 +24,7 @@ from releases.test_left_by_the_release import CLEANUP, LEFT, fill_in
 PLACEHOLDERS = {
     "service": SERVICE, "password": "of-the-simulator", "store_port": 5432, "system_identifier": 7, "position": 1,
     "database_oid": 1, "table_oid": 1, "uid": 0, "gid": 0, "port": PORT, "port_0": PORT, "port_1": PORT + 1,
-    **dict.fromkeys(("lab", "folder", "host", "user", "boot_id", "pid_namespace"), "of-the-lab"),
+    **dict.fromkeys(("lab", "folder", "user", "boot_id", "pid_namespace"), "of-the-lab"), "host": "controller-1",
     **{f"timelock_{number}": url for number, url in enumerate(SERVERS)},
     **{f"timelock_address_{number}": url.removeprefix("https://") for number, url in enumerate(SERVERS)},
 }  # fmt: skip
