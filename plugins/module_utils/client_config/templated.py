@@ -43,7 +43,7 @@ def templated(
     try:
         new = to_timelock(rendered, runtime_text, timelock=timelock, login=login, **options)
     except Refusal as refusal:
-        raise Refusal("config-template", f"The template's result gives {refusal.code}: {refusal.found}") from None
+        raise Refusal("config-template", f"The template's result has error {refusal.code}: {refusal.found}") from None
     if "install" in new.changed_files:
         raise Refusal("config-template", f"The template's result still needs these edits: {' '.join(new.summary)}")
     after = read_config(rendered, new.runtime_text, harmless_keys=harmless_keys, **options)
@@ -83,7 +83,7 @@ def _scalars(node: DocumentNode | None) -> Iterator[Scalar]:
 
 def _require_usable(after: ClientConfig) -> None:
     for problem in after.problems:
-        raise Refusal("config-template", f"The template's result gives {problem.code}: {problem.found}")
+        raise Refusal("config-template", f"The template's result has error {problem.code}: {problem.found}")
     if after.mode != TIMELOCK:
         raise Refusal(
             "config-template", f"The template's result has the timestamp source '{after.mode}', not TimeLock."

@@ -489,8 +489,8 @@ class Starting:
         paths = " and ".join(one["path"] for one in self.rewritten if one["how"] != SAME)
         if missing is None or undone:
             found = f"The start of {name} has rewritten {paths}, which undid this run's change."
-            found = add_evidence(f"{found} {self._take_down()}", told.evidence if missing else "", "")
-            raise Refusal("config-rewritten", found)
+            # The evidence stays whole: any line of it may be the one that names the writer.
+            raise Refusal("config-rewritten", f"{found} {self._take_down()} {told.evidence if missing else ''}".strip())
         taken = describe_port_holders(self._node.probe.port_holders(look))
         kind, line = told.choose_cause(kinds.FailureCause(missing.kind, missing.what), taken)
         if outcome is not None and outcome.status in (None, 126, 127) and not look.running and not taken:

@@ -43,7 +43,7 @@ def shorten_failures() -> None:
 
         def on_failed(self: Any, result: CallbackTaskResult, ignore_errors: bool = False) -> None:
             lines = _take_failure(result, ignore_errors) if is_task_in(result.task, "roles") else None
-            if lines and type(self) is callback and not Display().verbosity:
+            if lines and self.__class__ is callback and not Display().verbosity:
                 result.result.pop("exception", None)
                 self._dump_results = lambda *_args, **_kwargs: "\n".join(wrap_lines(lines))
             try:

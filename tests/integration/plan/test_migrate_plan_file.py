@@ -158,7 +158,8 @@ def test_a_kept_plan_that_does_not_hold_any_more_is_refused(story):
     assert changed.startswith("plan-stale: ") and "configuration files" in changed
     assert f"from {story.bound} to {story.bound - 1}" in _reason(story, story.late)
     node = story.templated.nodes[0].name
-    assert _reason(story, story.templated).startswith(f"config-template: {node}: config-other-timelock: ")
+    templated = _reason(story, story.templated)
+    assert templated.startswith(f"config-template: {node}: ") and "config-other-timelock: " in templated
     assert _reason(story, story.blind).startswith("probe-blind: ")
 
 

@@ -55,7 +55,7 @@ def test_the_advice_on_keytools_default_store_leads_to_a_service_that_serves_wit
         del urls[lab.timelock.leader() - 1]
         shorter = _trusting(lab.layout.trust_store, timelock_server_urls=urls)
         reason = _refused(services, *shorter, playbook="server_list.yml", asked=(node.service.name,))
-        assert "timelock-tls" in reason and f"{mended} is PKCS12" in reason
+        assert "timelock-tls" in reason and f"{mended} is encrypted PKCS12" in reason
 
 
 @pytest.mark.long("faults")

@@ -111,7 +111,7 @@ def test_a_service_moves_to_a_timelock_with_a_wrong_clock_and_gets_another_list_
         report, page = services.report()
         end = report["services"][service.name]["end"]
         assert (report["playbook"], end["outcome"]) == ("rename_namespace.yml", "renamed")
-        for said in (f"{int(end['ts']):,}", "1 service renamed", "that the old namespace can", "Its counter rises"):
+        for said in (f"{int(end['ts']):,}", "1 service renamed", "old namespace exceeds the", "Its counter rises"):
             assert said in page, said
         assert "had ever been issued" not in page and "not migrated" not in page
         services.assert_migrated()

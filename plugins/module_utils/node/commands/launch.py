@@ -151,7 +151,7 @@ def describe_supplied(launch: LaunchOptions) -> str:
     """Return sentences on what the run has given a start that has failed, and what it has left out."""
     if launch.setting is None:
         return ""
-    variables = f", and its variables {list_names([name for name, _ in launch.supplied])}" if launch.supplied else ""
+    variables = f", and its variables {list_names(list(dict(launch.supplied)))}" if launch.supplied else ""
     withheld = f" It left out {list_names(launch.withheld)} as probably outdated." if launch.withheld else ""
     return f" The run gave the start command the previous process's limits and umask{variables}.{withheld}"
 
