@@ -5,7 +5,7 @@ bugfixes:
   - A systemd unit starts even if neither the hold's drop-in nor its marker can be removed. A warning names the file to
     remove before the next reboot.
   - The cause of a failed start is found in a JSON log with renamed fields, keeps the end of a long error, and quotes a
-    logged error when the health check times out. The message has at most about 800 characters.
+    logged error when the health check times out.
 minor_changes:
   - The held file of a migration, rehearsal or repair has a checklist for restoring the nodes when no playbook can run.
     That of ``server_list`` no longer offers a release by hand.

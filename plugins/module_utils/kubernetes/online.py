@@ -10,7 +10,6 @@ import time
 from dataclasses import replace
 from typing import Any
 
-from ..node.failed_start.cause import add_evidence
 from ..node.failed_start.kinds import ADVICE_BY_KIND
 from ..node.files.epoch import Run
 from ..node.files.switching import SWITCHED
@@ -78,7 +77,7 @@ def wait_until_ready(workload: Workload, run: Run) -> dict[str, Any]:
             set_statefulset_start_ordinal(workload, replicas, 0)
             cause = diagnose_failure(workload)
             do = ADVICE_BY_KIND.get(cause.kind, _SEE_LOG_ADVICE)
-            found = add_evidence(f"{cause.line}. {workload.name} does not serve after its start.", cause.evidence, do)
+            found = f"{cause.line}. {workload.name} does not serve after its start. {cause.evidence}".rstrip()
             raise FailedStart("node-unhealthy", found, do, cause.kind, cause.line)
         if workload.is_paused:
             workload.set_replicas_and_gate(workload.replicas, held_by=None)

@@ -26,7 +26,7 @@ from .commands import launch, logind
 from .commands.as_service import resolve_hosts_as_service
 from .commands.command import Command, Outcome
 from .failed_start import kinds
-from .failed_start.cause import StartDiagnoser, add_evidence
+from .failed_start.cause import StartDiagnoser
 from .files import disk, hold, switching
 from .files.epoch import Run
 from .files.lock import is_wanted
@@ -489,7 +489,6 @@ class Starting:
         paths = " and ".join(one["path"] for one in self.rewritten if one["how"] != SAME)
         if missing is None or undone:
             found = f"The start of {name} has rewritten {paths}, which undid this run's change."
-            # The evidence stays whole: any line of it may be the one that names the writer.
             raise Refusal("config-rewritten", f"{found} {self._take_down()} {told.evidence if missing else ''}".strip())
         taken = describe_port_holders(self._node.probe.port_holders(look))
         kind, line = told.choose_cause(kinds.FailureCause(missing.kind, missing.what), taken)
@@ -504,7 +503,7 @@ class Starting:
         found += f" The start has rewritten {paths}." if paths else ""
         do = kinds.ADVICE_BY_KIND.get(kind, do)
         do += launch.describe_supplied(command.launch) if command and kind not in kinds.NODE_LOCAL_KINDS else ""
-        found = add_evidence(f"{found} Service manager: {look.state.words}.{ended}", told.evidence, do)
+        found = f"{found} Service manager: {look.state.words}.{ended} {told.evidence}".rstrip()
         raise FailedStart(missing.code, found, do, kind, line)
 
     def _outlive_login(self, how: launch.LaunchOptions, look: Look) -> bool:

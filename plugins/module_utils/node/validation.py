@@ -20,7 +20,7 @@ from .commands.as_service import ExecutionContext
 from .commands.command import Command
 from .commands.launch import LaunchOptions
 from .commands.program import Setting
-from .failed_start.cause import add_evidence, excerpt_log
+from .failed_start.cause import excerpt_log
 from .files import disk, switching
 from .files.file_view import ProcessFileView
 from .files.names import Beside
@@ -126,7 +126,7 @@ def _run_validate_command(
         "Fix that error in the node's file or in the inventory; --check --diff shows what the run would change."
         " If the configuration is right, correct atlasdb_validate_command."
     )
-    raise Refusal("config-invalid", add_evidence(found, printed and f"It printed: [{printed}].", do), do)
+    raise Refusal("config-invalid", f"{found} It printed: [{printed}]." if printed else found, do)
 
 
 def _choose_cwd_and_launch_options(

@@ -16,8 +16,8 @@ import contextlib
 import json
 import mmap
 import os
+import re
 import sys
-import textwrap
 from collections.abc import Iterable, Mapping
 from typing import Any
 
@@ -41,6 +41,7 @@ from .run_reports import write_report_from_journal
 _UNFINISHED_HEADLINE = "The run ended before it was finished."
 _STATUS_HINT = "To see the state of the services"
 _WIDEST_LINE = 900
+_WHOLE_SENTENCES = re.compile("|".join(f".{{1,{_WIDEST_LINE}}}{end}" for end in ("$", "[.;] ", " ", "")))
 _SERVERS_PLAYBOOK = "timelock_servers.yml"
 _PLAYBOOKS_WITHOUT_STATUS_HINT = (STATUS, _SERVERS_PLAYBOOK, "awx_workflow.yml")
 """The playbooks after whose interruption status.yml is not suggested, since it would show nothing new."""
@@ -170,16 +171,15 @@ def _write_report_and_describe_result(folder: str, lines: list[JournalLine]) -> 
 
 
 def wrap_lines(lines: Iterable[str]) -> list[str]:
-    """Return the ``lines`` with the very long ones broken at spaces. A command stays whole, to be copied."""
-    return [
-        part
-        for line in lines
-        for part in (
-            [line]
-            if len(line) <= _WIDEST_LINE or "ansible-playbook " in line
-            else textwrap.wrap(line, _WIDEST_LINE, subsequent_indent="  ", break_on_hyphens=False)
-        )
-    ]
+    """Return the ``lines`` with the very long ones broken, if possible between sentences or SQL statements."""
+    wrapped: list[str] = []
+    for line in lines:
+        if len(line) <= _WIDEST_LINE or "ansible-playbook " in line:
+            wrapped.append(line)
+            continue
+        first, *others = _WHOLE_SENTENCES.findall(line)
+        wrapped += [first.rstrip(), *(f"  {part.rstrip()}" for part in others)]
+    return wrapped
 
 
 def _print_error_lines(lines: list[str]) -> None:

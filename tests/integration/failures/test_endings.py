@@ -153,6 +153,6 @@ def test_what_a_subscriber_needs_after_an_automatic_rollback_is_asked_for_and_on
         failed_starts.fail(services.nodes[0])
         run = services.play("migrate.yml")
         assert "if the start on TimeLock fails, the run rolls back" in run.output
-        (need,) = re.findall(r"(?m)^  Also: (.*)", screen(run))
+        _closed_store, need = re.findall(r"(?m)^  Also: (.*)", screen(run))
         publisher.follow(need)
         publisher.assert_subscribers_go_on()

@@ -61,7 +61,7 @@ def test_a_node_that_waits_on_a_closed_store_is_called_that_and_its_punches_are_
         write_whole(node.config_path, embedded, 0o600)
         run, _plan, status = read_status(services)
         assert (status["up"], status["conditions"]) == ("0/1", {node.name: "waiting"}), run.tail
-        assert "restart it" in status["first"]["do"]
+        assert "restart the node" in status["first"]["do"]
 
         node.stop()
         node.start()

@@ -14,6 +14,7 @@ import subprocess
 import time
 
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.last_screen import wrap_lines
 
 from nodes.test_node_modules import done, make, problems_of, refused, soon_gone
 from nodes.test_node_start import before_start, held
@@ -124,7 +125,8 @@ def test_a_failed_start_fits_on_a_screen_and_keeps_the_end_of_its_cause_whatever
     script = f"for n in 1 2 3 4; do seq -f '%0900g' 30 | tee $n.log; echo '{error}' >>$n.log; done"
     result = failing(host, script, host.folder / "var/log/o.log")
     assert result["cause"].startswith("IOException: cannot") and result["cause"].endswith("permission denied")
-    assert result["found"].startswith(result["cause"]) and len(result["msg"]) <= 800
+    assert result["found"].startswith(result["cause"]) and len(result["cause"]) <= 160
+    assert max(map(len, wrap_lines([result["msg"]]))) < 1000
 
 
 @pytest.mark.skipif(not mounts.MAY_MOUNT, reason="not permitted: a mount")

@@ -31,8 +31,6 @@ from .root_cause import cut_middle, find_root_cause
 _MAX_EXCERPT_LINES = 10
 _MAX_LINE_LENGTH = 400
 _MAX_CAUSE_LENGTH = 160
-_MAX_MESSAGE_LENGTH = 720
-_MIN_EVIDENCE_LENGTH = 160
 _STACK_FRAME = re.compile(r"\s+(at \S+\(.*|\.\.\. \d+ .*)|! (at |\.\.\. ).*")
 """A line of a Java stack trace that is no message. A trace has dozens, which would push its cause out."""
 _NO_CAUSE_SUFFIX = "; no cause in the log"
@@ -175,12 +173,6 @@ class StartDiagnoser:
 def _shorten(text: str, end: str = "") -> str:
     """Return ``text`` printable and cut to fit one line of a screen, followed by ``end``."""
     return cut_middle(printable(text).rstrip("."), _MAX_CAUSE_LENGTH - len(end)) + end
-
-
-def add_evidence(found: str, evidence: str, do: str) -> str:
-    """Return ``found`` with as much ``evidence`` as fits on a screen beside ``do``. node_info returns all of it."""
-    room = max(_MAX_MESSAGE_LENGTH - len(found) - len(do), _MIN_EVIDENCE_LENGTH)
-    return f"{found} {cut_middle(printable(evidence), room)}".rstrip()
 
 
 def excerpt_log(text: str, secrets: set[str]) -> str:

@@ -27,3 +27,9 @@ def test_a_long_log_is_shown_once_in_short_lines_with_its_cause_once_and_no_secr
     assert len(first) > 2 and max(map(len, first)) < 1000 and "hunters" not in str(first)
     assert str(first + again).count(CAUSE) == 1 and again[0].endswith("Fix it.")
     assert result["found"] == found
+
+
+def test_a_long_line_is_not_broken_inside_a_statement_that_is_to_be_copied():
+    statement = "COMMENT ON COLUMN t.c IS 'prepared are the subscribers of one and of another';"
+    lines = failed_tasks.wrap_lines([" ".join([statement] * 40)])
+    assert len(lines) > 2 and sum(line.count(statement) for line in lines) == 40
