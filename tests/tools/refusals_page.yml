@@ -32,17 +32,9 @@ The inventory and the controller:
     Your variable would override a role's internal result. For example, `timelock_release_lock` is an option, but
     `timelock_released` is not.
   inventory-vars-invalid: |
-    The possible causes are:
-
-    - An option is empty or invalid, such as `10m` for seconds. A timeout of 0 does not mean "no limit".
-    - An option uses an undefined variable, or a vault without its password.
-    - `-e NAME=VALUE` passes a string, which works only for numbers, booleans and simple lists (`a,b`). Pass other types
-      as JSON: `-e '{"NAME": [...]}'`. An empty survey answer is a string too: omit the variable to get its default.
-    - `atlasdb_config_path` is not set for a node, usually because Ansible does not read that variables file for the
-      host.
-    - A fence, a hook or the clean-up is misspelt, or set [where no run reads it](inventory.md#where-to-set-variables).
-    - Reports would be written into an inventory folder, or a plan file or status file would overwrite the inventory.
-    - A [hook](inventory.md#hooks) cannot be loaded, or has a task that will fail.
+    An option is missing, invalid or [not read](inventory.md#where-to-set-variables), a [hook](inventory.md#hooks) would
+    fail, or a file would be written into the inventory. A timeout of 0 does not mean "no limit". `-e NAME=VALUE` and a
+    survey pass strings, even empty ones: pass a dictionary as JSON, and omit a variable to get its default.
   inventory-changed: |
     The handover record lists a node that is missing from the service's group. That node could run unnoticed, now or
     after a reboot, with a different timestamp source than the others.
@@ -69,17 +61,9 @@ The nodes' configuration:
     saved](runbook.md#back-to-embedded-timestamps).
   config-invalid: |
     AtlasDB would not start with this file, [the service's own checker](inventory.md#the-services-own-checker) rejects
-    it, or the collection cannot edit it without touching other lines. The message names the file and the line.
-
-    - *The file is larger than 4 MiB*: the path probably points to a log or an archive.
-    - *There is no AtlasDB block, or there are two*: name the block with `atlasdb_config_root`.
-    - *A key is unknown*: if it does not affect which database is used, add it to `atlasdb_config_harmless_keys`.
-    - *AtlasDB reads an unquoted value differently*: `dbName: 007` is the database `7`, `no` is `false`, and an alias
-      (`*name`) is the string `name`. Check which value the service uses, and write it in quotes.
-    - *A Java option overrides the file*, such as `-Ddw.atlasdb.keyValueService.keyspace` or `socksProxyHost`. Set its
-      value in `atlasdb_kvs_overrides`, or move it into every node's file. If it changes neither store nor namespace,
-      add it to `atlasdb_config_harmless_keys`. Options are read from the command line, from `JAVA_TOOL_OPTIONS`,
-      `JDK_JAVA_OPTIONS` and `_JAVA_OPTIONS`, and from files that these name.
+    it, or the collection cannot edit it safely. A file may have 4 MiB. If an unknown key, or a Java option such as
+    `-Ddw.*`, changes neither store nor namespace, add it to `atlasdb_config_harmless_keys`. If there is no AtlasDB
+    block or there are two, set `atlasdb_config_root`.
   config-nodes-disagree: |
     Nodes of one service differ in namespace, store or timestamp source. Usually they are different services: then
     correct the inventory, not the files. *In the status* also: a node is still held by [a run that finished without
@@ -99,8 +83,8 @@ The nodes' configuration:
     cannot run modules, because the node's disk is broken or its temporary folder is full. On Kubernetes, the file or
     its template does not come from a mutable ConfigMap or Secret.
   config-template: |
-    `atlasdb_config_template` does not render a TimeLock configuration for this service. `plan --diff` without the
-    template shows what the file should contain.
+    `atlasdb_config_template` does not render a TimeLock configuration for this service, or has more than 4 MiB.
+    `plan --diff` without the template shows what the file should contain.
   config-version-unknown: |
     `atlasdb_version` is not set, and the node's jar names do not show it. The version decides where the TimeLock block
     belongs. If it is misplaced, a node starts with embedded timestamps. In `timelock_servers.yml`:
@@ -372,7 +356,7 @@ TimeLock's servers:
     touched. See `journalctl -u timelock`, and `var/log` in its root directory.
   server-bootstrap-unfinished: |
     *After another failure.* The run ended before every server of a new cluster was restarted with `is-new-service` off.
-    The message shows [each server's state](timelock-servers.md#a-bootstrap-has-failed).
+    Until then, such a server does not come back by itself after a crash or a reboot.
 
 The nodes and their proofs:
   node-unreachable: |
@@ -405,23 +389,15 @@ The nodes and their proofs:
     *Window.* The service's process is gone, but its port is still open. The listener is a second process of the
     service, or would keep the node from starting.
   probe-blind: |
-    *Plan, window.* A probe does not detect the running node, so it could not prove a stop. The possible causes are:
+    *Plan, window.* A probe does not detect the running node, so it could not prove a stop. If the message names no
+    cause, look for:
 
-    - a wrong unit, port or store address;
-    - PostgreSQL's `idle_session_timeout`, which ends the sessions of an idle node;
-    - a [pooler](inventory.md#postgresql-behind-a-pooler) that does not list its clients, and whose hosts are not in
-      `postgres_poolers`;
-    - an entry of `timelock_ignore_sessions` that matches the nodes' own sessions. `timelock_accept_unproven` overrides
-      this only for a service that is already on TimeLock;
-    - `atlasdb_service_manager: command` without a working command or pid file. Commands run without a shell, so wrap
-      `&&`, `>` or `$(...)` in `/bin/sh -c 'COMMAND'`;
-    - a pid file that names a [foreign process](procedures.md#hold-and-stop-the-nodes), such as a supervisor, or has
-      a pid from inside a container;
-    - a systemd user unit or a rootless container without `atlasdb_manager_user`, or a container with `--rm`;
-    - `/proc` mounted with `hidepid`, and a task that does not run as root;
-    - a systemd unit that is masked (`systemctl unmask`), or created by `systemd-run`: give the service its own unit;
-    - on Cassandra, address translation that hides the node's connections from the hosts in `cassandra_nodes`;
-    - on Kubernetes, a pod without a visible session at the store, as behind a pooler: use a fence;
+    - a wrong unit, port, pid file or store address. A pid file may name a [foreign
+      process](procedures.md#hold-and-stop-the-nodes), such as a supervisor, or have a pid from inside a container;
+    - a unit that `systemd-run` has created: give the service its own unit;
+    - something that hides the node's sessions: a [pooler](inventory.md#postgresql-behind-a-pooler), address translation
+      in front of Cassandra, `idle_session_timeout`, or an entry of `timelock_ignore_sessions`.
+      `timelock_accept_unproven` overrides that entry only for a service that is already on TimeLock;
     - a store to which the running service does not write. Clients since 0.158.6 write a timestamp every minute. If the
       last one is older, the configuration or `atlasdb_kvs_overrides` points to a copy or an abandoned table.
   proof-missing: |
@@ -430,18 +406,14 @@ The nodes and their proofs:
 
     *Plan.* The run would not be able to get a proof:
 
-    - *A node is down*, and no run has seen it before, as after a manual migration. Check every host for its processes,
-      and confirm this in `timelock_accept_unproven`.
+    - *A node is down*, and no run has seen it before: see [A node is gone for
+      good](runbook.md#a-node-is-gone-for-good).
     - *A pod's end was [not reported](kubernetes.md#if-something-interferes)*, in this run or an earlier one.
-    - *A workload on Cassandra* has [neither a fence nor `cassandra_nodes`](kubernetes.md#cassandra).
-    - *A Cassandra host was not probed.* Add it to `cassandra_nodes`, or make it reachable.
-    - *A pooler* does not respond, or its host cannot be reached as root. Fix that, or use a fence.
-    - *A node's address is shared with another service's node, or listed in `timelock_kvs_known_clients`*, so their
-      connections cannot be told apart.
-    - *Another service has sessions, and its keyspace is unknown*, usually because of `--limit`. [Plan all
-      services](inventory.md#hundreds-of-services) with `timelock_plan_file`, and apply that plan with `--limit`. Or
-      list its nodes' addresses in `timelock_kvs_known_clients`.
-    - *Another process on a node's host is connected to Cassandra*, and `cassandra_nodes` is not set.
+    - *The store's clients cannot all be seen*: see [Cassandra](inventory.md#cassandra), also [for a
+      workload](kubernetes.md#cassandra), and [poolers](inventory.md#postgresql-behind-a-pooler).
+    - *A node's connections cannot be told from others*, because it shares its address with another service's node,
+      another process or an entry of `timelock_kvs_known_clients`. If `--limit` leaves out a service of the same
+      Cassandra, [plan all services](inventory.md#hundreds-of-services) first.
   hook-failed: |
     A hook failed. *Before the stop*, the service is restored. *After a start*, the node serves but may be missing from
     its load balancer, for example. The other nodes are still started.
@@ -506,10 +478,10 @@ The run and its lock:
     The unfinished run had a [hook](inventory.md#hooks) or `timelock_cleanup_tasks`, but `resume` or `abort` has none.
     Or the hook would now fail, for example on a missing variable. Nodes could stay out of their load balancer.
   plan-stale: |
-    *Plan, prepare.* Something other than the bound has changed since the plan. Or the plan file has no plan or is [too
-    large](inventory.md#sizes-of-files). Or a [workflow](execution-environment.md#a-workflow-for-a-large-fleet) job does
-    not match its plan. Or one `ansible-playbook` command names two playbooks that change services: run them separately.
-    Or `--start-at-task` skips a playbook's beginning. Or, at any step, a workload or its cluster [was
+    *Plan, prepare.* Something other than the bound has changed since the plan. Or the plan file has no plan, or more
+    than 64 MiB. Or a [workflow](execution-environment.md#a-workflow-for-a-large-fleet) job does not match its plan. Or
+    one `ansible-playbook` command names two playbooks that change services: run them separately. Or `--start-at-task`
+    skips a playbook's beginning. Or, at any step, a workload or its cluster [was
     replaced](kubernetes.md#a-run-keeps-its-cluster).
   operator-locked: |
     *Plan, prepare.* Another run has locked the service or TimeLock's servers, or one of its commands is still running
