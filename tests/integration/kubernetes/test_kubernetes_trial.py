@@ -55,7 +55,7 @@ def grant(workload, resources: str) -> None:
     """The documented Role, and those of the documented further rules that are for these resources."""
     section = PAGE.partition("## Kubernetes\n")[2].replace("orders", workload.name).replace("shop", workload.namespace)
     role = yaml.safe_load(re.search(r"```yaml\n(.*?)```", section, re.DOTALL)[1])
-    further = yaml.safe_load(re.search(r"### A trial.*?```yaml\n(.*?)```", section, re.DOTALL)[1])
+    further = yaml.safe_load(re.search(r"### A test connection.*?```yaml\n(.*?)```", section, re.DOTALL)[1])
     role["rules"] += [rule for rule in further if rule["resources"][0] in resources.split()]
     reference = {"apiGroup": "rbac.authorization.k8s.io", "kind": "Role", "name": role["metadata"]["name"]}
     binding = {"subjects": [{"kind": "User", "name": OPERATOR}], "roleRef": reference}
