@@ -104,7 +104,9 @@ RARER_CASES = {
     "sudo-no-password": saying("sudo", "sudo: a password is required", *WANTS_PASSWORD),
     "sudo-no-terminal": saying("sudo", "sudo: sorry, you must have a tty to run sudo", "terminal", "requiretty"),
     "sudo-no-user": saying("sudo", "sudo: unknown user orders", "the user to become", "ansible_become_user"),
-    "sudo-locked": saying("sudo", "sudo: account validation failure, is your account locked?", "expired", "unlocked"),
+    "sudo-locked": saying(
+        "sudo", "sudo: account validation failure, is your account locked?", "an expired password", "unlocked"
+    ),
     "su-asks": Case("su", "ask 'Password: '", *WANTS_PASSWORD, has_password=False),
     "doas-no-password": saying("doas", "doas: Authentication required", *WANTS_PASSWORD),
     "doas-denies": saying("doas", "doas: Operation not permitted", *NOT_ALLOWED, has_password=True),
