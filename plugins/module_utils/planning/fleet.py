@@ -151,7 +151,8 @@ def _plan_services(nodes: list[FleetNode], stores: StoreSnapshots, timelock: dic
         service = mark_nodes_that_cannot_serve(ServiceFacts(name, read[name], store, said, request))
         service = _with_confirmation(set_aside_waiting_punches(service), members, settings)
         taking_part = [member for member in members if member["name"] in service.node_names]
-        split = inventory.split_services(name, taking_part, settings["playing"])
+        # The last reading of a run has the nodes that took part in place of the operator's selection.
+        split = [] if settings.get("own_run") else inventory.split_services(name, taking_part, settings["playing"])
         service = without_timelock(service) if settings.get("is_automatic") else service
         plan = plan_service(service, [*split, *found])._replace(**shared[name])
         begins_outage = plan.todo in RUN_ACTIONS and not (way_out or plan.resuming or plan.down)

@@ -694,3 +694,4 @@ def test_a_broken_node_keeps_no_other_down_however_the_first_run_ends(playbook, 
     assert not simulation.screen.refused
     simulation.replay([] if simulation.screen.text else [RESUME])
     assert set(serving(simulation)) == {ONE, TWO}, simulation.story
+    assert "inventory-service-split" not in simulation.screen.text, simulation.screen.text
