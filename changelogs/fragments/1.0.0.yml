@@ -15,11 +15,12 @@ security_fixes:
     0.1.0 to 0.6.0 could make timestamps go back by starting embedded nodes that each led themselves. A rollback,
     restore or rehearsal started several nodes or pods if each had any leader block, even if the blocks named only the
     node itself, had the same ``localServer``, or had different ``leaders``. ``status`` raised no alarm. Nodes now start
-    together only if one election covers them, and ``status`` reports any others as ``second-timestamp-service``.
+    together only if one election covers them and any node that cannot be read. ``status`` reports several elections as
+    ``second-timestamp-service``.
   - >-
-    0.1.0 to 0.6.0 could break backups of PostgreSQL. After any run, even a rehearsal, ``pg_dump`` failed with
-    ``permission denied for schema atlasdb_timelock`` for every login that could not read that schema. Every login may
-    now read the handover record. For a record of an earlier version, ``status`` prints the statements that mend it.
+    0.1.0 to 0.6.0 could stop backups of PostgreSQL from working. After any run, even a rehearsal, ``pg_dump`` failed
+    with ``permission denied for schema atlasdb_timelock`` for every login that could not read that schema. Every login
+    may now read the handover record. For a record of an earlier version, ``status`` prints the statements that mend it.
   - >-
     0.4.0 to 0.6.0 could lead you to a second embedded pod, so that timestamps went back. That happens in each rollout
     of a Deployment with one embedded pod, unless its strategy is ``Recreate``. The manual's first step, deploying the
@@ -159,7 +160,6 @@ bugfixes:
   - >-
     resume - a fence that is added to an unfinished migration is refused while an absent node may be on TimeLock with
     the old login.
-  - resume, abort - no node is started under the ``localServer`` of a node that may be running and cannot be read.
   - status - the playbook fails on ``internal-error``.
 known_issues:
   - >-
