@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Release 0.5.0 itself is killed in a rollback or a rename, which its recorded data lacks, and this version goes on."""
+"""A release itself is killed in a rollback or a rename, which its recorded data lacks, and this version goes on."""
 
 from __future__ import annotations
 
@@ -16,13 +16,13 @@ __all__ = ["lab"]
 
 pytestmark = pytest.mark.long("kills")
 
-COMMIT = "9eef5e99"
+COMMITS = {"0.5.0": "9eef5e99", "0.6.0": "7c7a0010"}
 
 
-@pytest.fixture(scope="module")
-def release(tmp_path_factory):
-    collection = playbooks.unpack_release(COMMIT, tmp_path_factory.mktemp("release"))
-    return collection or pytest.skip(f"This clone lacks the commit {COMMIT}: run git fetch --unshallow.")
+@pytest.fixture(scope="module", params=COMMITS.values(), ids=COMMITS.keys())
+def release(request, tmp_path_factory):
+    collection = playbooks.unpack_release(request.param, tmp_path_factory.mktemp("release"))
+    return collection or pytest.skip(f"This clone lacks the commit {request.param}: run git fetch --unshallow.")
 
 
 def _resume_one_and_abort_the_other(services: Fleet, release, playbook: str, moment: str) -> None:
@@ -32,7 +32,7 @@ def _resume_one_and_abort_the_other(services: Fleet, release, playbook: str, mom
         patch.setenv("ANSIBLE_COLLECTIONS_PATH", str(release.parents[2]))
         migrated = services.play(str(release / "playbooks/migrate.yml"))
         assert migrated.ok, migrated.tail
-        assert services.report()[0]["by"]["collection"] == "0.5.0"
+        assert services.report()[0]["by"]["collection"] in COMMITS
         for service in services.services:
             own = ("--limit", service.name, "-e", f"timelock_rename_to={service.name}_shop")
             kill_at(services, str(release / "playbooks" / playbook), moment, *own)
