@@ -98,14 +98,18 @@ def _fail_before_the_invalidation(services: Fleet, *arguments: str) -> None:
 
 def _left(services: Fleet, service: Service, values: dict, plan: dict, reports: list[Path]) -> dict:
     lab = services.lab
-    dumped = dump("pg_dump", lab.postgres, "--inserts", "--no-owner", "--exclude-schema=public", service.name)
-    statements = [line for line in dumped.splitlines() if line and not line.startswith(("--", "SET ", "SELECT "))]
+
+    def statements(*options: str) -> str:
+        lines = dump("pg_dump", lab.postgres, "--no-owner", *options, service.name).splitlines()
+        return "\n".join(line for line in lines if line and not line.startswith(("--", "SET ", "SELECT ")))
+
     (row,) = by_hand.read_store(lab, service.name)
     fresh = by_hand.fresh_timestamp(lab, service.name)
     return {
         "timestamp": row,
         "timelock": fresh if fresh > 1 else None,  # a namespace that was not there begins with 1
-        "record": _template("\n".join(statements), values),
+        "closing": statements("--schema-only", "--table=_timestamp").partition(");")[2],  # all but CREATE TABLE
+        "record": _template(statements("--inserts", "--exclude-schema=public"), values),
         "nodes": [_files(node, values) for node in service.nodes],
         "plan": _template(json.dumps(plan), values),
         "reports": {_template(path.name, values): _template(path.read_text(), values) for path in reports},
@@ -138,7 +142,7 @@ def _template(text: str, values: dict) -> str:
     others = {name: str(value) for name, value in values.items() if name not in (*BY_KEY, *NOT_KEPT)}
     for name, value in sorted(others.items(), key=lambda one: -len(one[1])):
         text = re.sub(rf"(?<![a-zA-Z\d]){re.escape(value)}(?![a-zA-Z\d])", f"${{{name}}}", text)
-    return text.replace(str(playbooks.ROOT), "/opt/checkout")
+    return text.replace(sys.prefix, "/opt/python").replace(str(playbooks.ROOT), "/opt/checkout")
 
 
 def workloads_left() -> dict:

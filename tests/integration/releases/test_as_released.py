@@ -28,15 +28,15 @@ AS_RELEASED = Path(__file__).with_name("as_released")
 NODES = ("orders-1", "orders-2", "users-1")
 
 
-@pytest.fixture(scope="module")
-def services(lab, tmp_path_factory):
-    """orders and users, with embedded timestamps. Each test leaves them so."""
+@pytest.fixture
+def services(lab, tmp_path):
+    """orders and users, with embedded timestamps."""
     *orders, users = (NodeSettings(name, 0) for name in NODES)
     lab.add([
         ServiceSettings("orders", "sls", DEFAULT_VERSION, True, orders),
         ServiceSettings("users", "command", DEFAULT_VERSION, False, [users]),
     ])  # fmt: skip
-    made = Fleet(lab, tmp_path_factory.mktemp("fleet"), list(lab.services.values()))
+    made = Fleet(lab, tmp_path / "fleet", list(lab.services.values()))
     path = made.nodes[-1].config_path
     parameters = "      connectionParameters: {application_name: users}\n      dbName:"
     path.write_text(path.read_text().replace("      dbName:", parameters))
@@ -79,20 +79,26 @@ def assert_hooks_ran(run: Run) -> None:
     assert sorted(told[3:]) == [f"{node} joins" for node in NODES], told
 
 
-def test_what_was_written_for_0_1_0_migrates_shows_the_status_and_goes_back(services, tmp_path):
-    user, own = User(services, tmp_path, "0.1.0", "prod/hosts.yml"), ("-e", "timelock_version=0.905.0")
+def migrate_and_go_back_as_with_0_1_0(services: Fleet, folder: Path) -> None:
+    user, own = User(services, folder, "0.1.0", "prod/hosts.yml"), ("-e", "timelock_version=0.905.0")
     run = user.play("site.yml", *own)
     assert run.said("Say what they found") == ["embedded users, problems: 0, active, sessions: True, servers: 3"]
     assert_hooks_ran(run)
     services.assert_migrated()
-    assert {path.suffix for path in tmp_path.glob("prod/timelock-reports/*")} >= {".html", ".json", ".jsonl"}
+    assert {path.suffix for path in folder.glob("prod/timelock-reports/*")} >= {".html", ".json", ".jsonl"}
 
-    user.play("status.yml", *own, "-e", f"timelock_status_file={tmp_path}/status.json")
-    status = json.loads((tmp_path / "status.json").read_text())["services"]
+    user.play("status.yml", *own, "-e", f"timelock_status_file={folder}/status.json")
+    status = json.loads((folder / "status.json").read_text())["services"]
     assert {name: one["status"]["state"] for name, one in status.items()} == {"orders": "migrated", "users": "migrated"}
 
     assert_hooks_ran(user.play("own_plays.yml", *own))
     services.assert_as_before()
+
+
+def migrate_as_with_0_2_0(services: Fleet, folder: Path) -> None:
+    User(services, folder, "0.2.0", "production").play("site.yml")
+    services.assert_migrated()
+    assert list(folder.glob("production/.timelock-reports/*.html"))
 
 
 BACK_SIDE_BY_SIDE = """
@@ -107,53 +113,44 @@ BACK_SIDE_BY_SIDE = """
       vars: {atlasdb_before_stop_tasks: "{{ hook }}"}
 """
 
-
-def test_what_was_written_for_0_2_0_migrates_and_a_role_s_parameters_count_side_by_side(services, tmp_path):
-    user = User(services, tmp_path, "0.2.0", "production")
-    user.play("site.yml")
-    services.assert_migrated()
-    assert list(tmp_path.glob("production/.timelock-reports/*.html"))
-
-    (tmp_path / "back.yml").write_text(BACK_SIDE_BY_SIDE)
-    (tmp_path / "hooks.yml").write_text("hook: '{{ lab.tasks }}/leave.yml'\n")
-    touch = {"path": "{{ lab.tasks }}/{{ inventory_hostname }}.left", "state": "touch"}
-    (tmp_path / "leave.yml").write_text(yaml.safe_dump([{"ansible.builtin.file": touch}]))
-    user.play("back.yml")
-    services.assert_as_before()
-    assert {path.stem for path in tmp_path.glob("*.left")} == set(NODES)
-
-
 SAID = {
     "0.3.0": ["leader, active, logins: 1"],
     "0.4.0": ["leader, asked: True, runs: True", "orders-1 joins, on Linux", "orders-2 joins, on Linux"],
     "0.5.0": ["coming: False, ended: False, timed: True"],
     "0.6.0": ["runs: True, guarded is known: True, hook faults: 0, on record: embedded"],
+    "1.0.0": ["obstacles: 0, wrong password: True, unreached: 0, active"],
 }
 """What the modules and hooks of each version's site.yml tell."""
 
 
-def test_what_was_written_for_the_later_releases_migrates_and_goes_back(services, tmp_path):
-    """In one run, with the variables of all their inventories, and the module calls of each site.yml before it."""
+def go_back_and_migrate_as_with_the_later_releases(services: Fleet, folder: Path) -> None:
+    """With the variables of all their inventories, and the module calls of each site.yml before the migration."""
     *earlier, newest = SAID
-    user, folders = User(services, tmp_path, newest, "inventory.yml"), [AS_RELEASED / version for version in earlier]
-    plays = []
-    for folder in folders:
-        *calls, migration = yaml.safe_load((folder / "site.yml").read_text())
-        assert migration.items() <= yaml.safe_load((tmp_path / "site.yml").read_text())[-1].items()
-        plays += calls
-    (tmp_path / "all.yml").write_text(yaml.safe_dump([*plays, {"ansible.builtin.import_playbook": "site.yml"}]))
-    shutil.copy(AS_RELEASED / "0.4.0/join.yml", tmp_path)
-    inventories = [f"--inventory={shutil.copy(one / 'inventory.yml', tmp_path / f'{one.name}.yml')}" for one in folders]
+    user = User(services, folder, newest, "inventory.yml")
+    shutil.copy(AS_RELEASED / "0.4.0/join.yml", folder)
+    copies = [shutil.copy(AS_RELEASED / one / "inventory.yml", folder / f"{one}.yml") for one in earlier]
+    inventories = [f"--inventory={copy}" for copy in copies]
 
+    # A role's parameters count side by side too.
+    (folder / "back.yml").write_text(BACK_SIDE_BY_SIDE)
+    (folder / "hooks.yml").write_text("hook: '{{ lab.tasks }}/leave.yml'\n")
+    touch = {"path": "{{ lab.tasks }}/{{ inventory_hostname }}.left", "state": "touch"}
+    (folder / "leave.yml").write_text(yaml.safe_dump([{"ansible.builtin.file": touch}]))
+    user.play("back.yml", *inventories)
+    services.assert_as_before()
+    assert {path.stem for path in folder.glob("*.left")} == set(NODES)
+
+    sites = [yaml.safe_load((AS_RELEASED / version / "site.yml").read_text()) for version in SAID]
+    migration = {key: value for site in sites for key, value in site[-1].items()}
+    assert all(site[-1].items() <= migration.items() for site in sites)
+    (folder / "all.yml").write_text(yaml.safe_dump([*(play for site in sites for play in site[:-1]), migration]))
     told = user.play("all.yml", *inventories).said("Say what they found", "Tell the load balancer")
     assert sorted(told) == sorted(line for lines in SAID.values() for line in lines)
     services.assert_migrated()
-    user.play("reverse.yml", *inventories, "-e", json.dumps({"timelock_waves": [2]}))
-    services.assert_as_before()
 
 
-def test_the_plan_sees_options_that_only_an_import_sets(services, tmp_path):
-    user = User(services, tmp_path, "0.1.0", "prod/hosts.yml")
+def plan_with_options_that_only_an_import_sets(services: Fleet, folder: Path) -> None:
+    user = User(services, folder, "0.1.0", "prod/hosts.yml")
     options = {
         "atlasdb_service_name": "{{ team }}-{{ inventory_hostname.partition('-')[0] }}",
         "team": "shop",
@@ -164,13 +161,21 @@ def test_the_plan_sees_options_that_only_an_import_sets(services, tmp_path):
         "timelock_adopt_namespace": True,
         "atlasdb_restart_seconds": 600,
         "timelock_waves": [1],
-        "timelock_plan_file": str(tmp_path / "plan.json"),
+        "timelock_plan_file": str(folder / "plan.json"),
     }
     wrapper = [{"ansible.builtin.import_playbook": "atlasdb.timelock.plan", "vars": options}]
-    (tmp_path / "wrapper.yml").write_text(yaml.safe_dump(wrapper))
+    (folder / "wrapper.yml").write_text(yaml.safe_dump(wrapper))
     run = user.play("wrapper.yml", "--limit", "users-1", "-e", "timelock_migration=manual")
-    plan = json.loads((tmp_path / "plan.json").read_text())
+    plan = json.loads((folder / "plan.json").read_text())
     assert {name: one["migration"] for name, one in plan["services"].items()} == {"shop-users": "manual"}
     assert plan["servers"] == [url.replace("127.0.0.1", "localhost") for url in services.lab.settings.timelock_urls]
     assert plan["expected"]["outage_seconds"]["shop-users"] >= 600
     assert any("note: " in line and "application_name, a key that" in line for line in run.said()), run.tail
+
+
+def test_what_was_written_for_each_release_is_carried_out(services, tmp_path):
+    """Each part begins where the last has ended, so that no run is spent on tidying up."""
+    plan_with_options_that_only_an_import_sets(services, tmp_path / "plan")
+    migrate_and_go_back_as_with_0_1_0(services, tmp_path / "0.1.0")
+    migrate_as_with_0_2_0(services, tmp_path / "0.2.0")
+    go_back_and_migrate_as_with_the_later_releases(services, tmp_path / "later")

@@ -6,13 +6,14 @@
 `left-by-VERSION.json` has what that version left of services of the lab: timestamp row, record, and the files of the
 nodes. Two runs were killed, before the fast-forward and after the invalidation. From 0.2.0 on there are also the plan
 that these runs applied, journals and reports, and a node that server_list.yml held; from 0.3.0 on a killed rehearsal;
-from 0.6.0 on a closed store, a killed run with a clean-up file, and a service that a failed run has restored.
-What belongs to one lab or machine is a placeholder there, and so are the hashes of files that hold one. `record.py`
-writes these files, and those of a TimeLock server and of workloads.
+from 0.6.0 on a closed store, a killed run with a clean-up file, and a service that a failed run has restored; from
+1.0.0 on the key and the comment of a closed table. What belongs to one lab or machine is a placeholder there, and so
+are the hashes of files that hold one. `record.py` writes these files, and those of a TimeLock server and of workloads.
 """
 
 from __future__ import annotations
 
+import copy
 import hashlib
 import json
 import os
@@ -21,6 +22,7 @@ from string import Template
 from urllib.parse import urlsplit
 
 import pytest
+import yaml
 from ansible_collections.atlasdb.timelock.plugins.module_utils.kubernetes import workload
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.holder import holder_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.server import record
@@ -28,6 +30,7 @@ from packaging.version import Version
 
 from lab import by_hand
 from lab.lab import Lab
+from lab.playbooks import ROOT
 from lab.service import Service
 from support.fleets.fleet import Fleet, fleet, lab
 from unit.plugins.module_utils.kubernetes.cluster import NEW, OLD, SPEC, Cluster, Run
@@ -55,9 +58,11 @@ LEFT["0.1.0"] = {
     for state, left in LEFT["0.1.0"].items()
 }
 
-OF_EACH_RELEASE = {version: ["invalidated"] for version in LEFT} | {
+EARLIER = sorted(LEFT.keys() - {yaml.safe_load((ROOT / "galaxy.yml").read_text())["version"]}, key=Version)
+"""Every other test of the lab goes on with what this version leaves."""
+OF_EACH_RELEASE = {version: ["invalidated"] for version in EARLIER} | {
     "0.1.0": ["invalidated", "migrated"],
-    max(LEFT, key=Version): ["invalidated", "migrated", "planned"],
+    EARLIER[-1]: ["invalidated", "migrated", "planned"],
 }
 """The states that CI gives to real nodes and a real store. test_left_in_the_simulator.py has every state."""
 
@@ -124,17 +129,17 @@ def test_the_record_of_a_server_says_that_it_serves_with_the_files_that_it_has(t
 
 
 @pytest.mark.parametrize(("version", "state"), [(version, one) for version in WORKLOADS for one in WORKLOADS[version]])
-def test_a_workload_that_a_release_left_is_migrated_and_goes_back(monkeypatch, version, state):
-    cluster = Cluster()
-    monkeypatch.setattr(workload, "Kubectl", cluster)
-    cluster.objects = WORKLOADS[version][state]
-    cluster.workload = cluster.objects["deployment/orders"]
-    there, back = Run(2), Run(3)
-    assert not any(result.get("failed") for result in there.migrate())
-    assert [pod["read"] for pod in cluster.pods] == [NEW] * 2
-    results = [back.stage(OLD, embedded=True, from_timelock=True), back.stop(), back.start()]
-    assert not any(result.get("failed") for result in results)
-    assert [pod["read"] for pod in cluster.pods] == [OLD] * 2 and cluster.workload["spec"]["template"]["spec"] == SPEC
+def test_a_workload_that_a_release_left_is_restored_or_migrated_and_goes_back(monkeypatch, version, state):
+    ways = [(Run.migrate, NEW), (Run.roll_back, OLD)]
+    for runs in [ways] if state == "migrated" else [ways, [(lambda run: [run.put_back()], OLD), *ways]]:
+        cluster = Cluster()
+        monkeypatch.setattr(workload, "Kubectl", cluster)
+        cluster.objects = copy.deepcopy(WORKLOADS[version][state])
+        cluster.workload = cluster.objects["deployment/orders"]
+        for epoch, (calls, files) in enumerate(runs, 2):
+            assert not any(result.get("failed") for result in calls(Run(epoch)))
+            assert [pod["read"] for pod in cluster.pods] == [files] * 2
+        assert cluster.workload["spec"]["template"]["spec"] == SPEC
 
 
 def _limit(services: list[Service]) -> tuple[str, str]:
@@ -175,7 +180,8 @@ def _leave(services: Fleet, service: Service, left: dict) -> dict:
     elif by_hand.BACKUP in row:
         # A rollback has closed the store.
         with by_hand.tables(lab, service.name) as session:
-            session.execute(f"ALTER TABLE _timestamp ADD COLUMN {by_hand.BACKUP} int8")
+            session.execute(f"ALTER TABLE _timestamp ADD COLUMN {by_hand.BACKUP} int8; {left.get('closing', '')}")
+            session.execute(f"UPDATE _timestamp SET {by_hand.BACKUP} = %s", (row[by_hand.BACKUP],))
     for node, files in zip(service.nodes, left["nodes"], strict=True):
         for name, text in fill_in(files, own).items():
             node.config_path.with_name(name).write_text(text)
