@@ -103,7 +103,7 @@ def test_a_session_that_goes_in_time_stops_nothing_and_plan_and_report_list_what
             console.close()
     assert run.ok, run.tail
     watched.assert_migrated()
-    listed = "ignored (timelock_ignore_sessions): [{user: 'monitor', application: ''}], now "
+    listed = "ignores [{user: 'monitor', application: ''}] (timelock_ignore_sessions), which now "
     assert any(listed in line for line in run.said()) and listed in watched.report()[1]
 
 
