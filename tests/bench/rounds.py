@@ -34,7 +34,7 @@ from lab.service import Node, Service
 
 BARE = Path(__file__).with_name("bare.yml")
 PROGRAMS = Path(sys.executable).parent
-RELEASE, RELEASE_VERSION = "9eef5e99", "0.5.0"
+RELEASE, RELEASE_VERSION = "7c7a0010", "0.6.0"
 FORKS = 5
 ADDRESSES = [f"127.0.1.{number}" for number in range(1, 4)]
 NODES_OF_A_PLANNED_SERVICE = 4
