@@ -14,14 +14,13 @@ from ..client_config.node_facts import NodeConfig
 from ..client_config.reading import ClientConfig
 from ..client_config.store_settings import read_login
 from ..findings import NOTE, REFUSAL, UNCHECKED, WOULD_NOT_START, WRONG_PASSWORD, Finding, FindingData
-from ..planning.checks.start_checks import is_locked_out, judge_denial_of_disabled_login
 from ..planning.grouping import group_by_key
 from ..planning.nodes import Node
-from ..planning.store_snapshot import StoreSnapshot
+from ..planning.store_snapshot import StoreSnapshot, is_locked_out
 from ..refusal import Refusal
 from ..run.operation import Result
 from ..snapshot import LoginTestResult, NodeSnapshot, StartTrial, StartTrials
-from ..stores.interface import StartingClients, Store
+from ..stores.interface import StartingClients, Store, judge_denial_of_disabled_login
 from ..stores.opening import open_store
 from .kvs_login_info import try_login_by_route
 

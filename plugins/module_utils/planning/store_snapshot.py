@@ -158,6 +158,13 @@ def is_login_fence_requested(store: StoreSnapshot) -> bool:
     return bool((store.get("fence") or {}).get("new"))
 
 
+def is_locked_out(store: StoreSnapshot, login: str | None) -> bool:
+    """Return whether the recorded fence has disabled the ``login``, which a rollback enables only after the stop."""
+    fence, reading = (store.get("record") or {}).get("fence"), store.get("fence")
+    state = reading["state"] if reading and reading["old"] == login else None
+    return bool(fence and fence["old"] == login and state and not state["enabled"])
+
+
 def will_fence_old_login(store: StoreSnapshot, procedure: Procedure) -> bool:
     """Return whether a run of this ``procedure`` locks the service's old database login out."""
     return is_login_fence_requested(store) and procedure.may_fence_old_login

@@ -6,10 +6,11 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import dataclass
 
 from ..bound import StoreState
-from ..findings import Finding
+from ..findings import REFUSAL, UNCHECKED, Finding, FindingKind
 from ..identity import Identity
 from ..proofs import Guard
 from ..refusal import Refusal
@@ -37,6 +38,8 @@ MANUAL_BACKUP = "column 0x7472 of the timestamp table"
 """The source there that is the backup of a migration by hand on Cassandra."""
 
 _LINE_ENDS = "\r\n"
+_REJECTED_PASSWORD = re.compile("password authentication failed for user|password are incorrect")
+"""The words of PostgreSQL and Cassandra themselves. A pooler may reject any password of a disabled login."""
 
 
 @dataclass(frozen=True)
@@ -362,6 +365,13 @@ def unseen(refusal: Refusal) -> FateUnknown:
 def describe_state(state: StoreState) -> str:
     """``state`` as a sentence."""
     return state.reason or f"The store is {state.state} at {state.backup if state.bound is None else state.bound}."
+
+
+def judge_denial_of_disabled_login(denial: str) -> FindingKind | None:
+    """Return None if the ``denial`` shows a right password: both stores check that before the right to log in."""
+    if "is not permitted to log in" in denial:
+        return None
+    return REFUSAL if _REJECTED_PASSWORD.search(denial) else UNCHECKED
 
 
 def stray_space(password: str | None) -> tuple[str, str] | None:

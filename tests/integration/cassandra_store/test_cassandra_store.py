@@ -26,10 +26,10 @@ from types import SimpleNamespace
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import LARGEST_BOUND
 from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import REFUSAL
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks import start_checks
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.route import get_current_route
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores import interface
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import (
     connection as cassandra_connection,
     record as cassandra_record,
@@ -895,7 +895,7 @@ def test_where_cql_is_not_found_on_its_usual_port_its_own_is_asked_for():
 def test_a_disabled_login_shows_whether_its_password_is_right(service):
     service.cql("CREATE ROLE fenced WITH LOGIN = false AND PASSWORD = 'right'")
     denials = [refused(open_store, {**service.kvs, "user": "fenced", "password": one}) for one in ("right", "rotated")]
-    assert [start_checks.judge_denial_of_disabled_login(one.found) for one in denials] == [None, REFUSAL]
+    assert [interface.judge_denial_of_disabled_login(one.found) for one in denials] == [None, REFUSAL]
 
 
 @pytest.mark.parametrize("keyspace", ["", None, "a-b", 'a"b', "x" * 49])

@@ -6,7 +6,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping
 from typing import Literal
 
@@ -17,17 +16,17 @@ from ...findings import (
     UNCHECKED,
     WOULD_NOT_START,
     Finding,
-    FindingKind,
     build_note,
     build_unchecked_note,
 )
 from ...refusal import Refusal
 from ...snapshot import StartTrial
+from ...stores.interface import judge_denial_of_disabled_login
 from ..action_plan import RUN_ACTIONS, ActionPlan
 from ..facts import Findings, ServiceFacts
 from ..grouping import group_by_key
 from ..nodes import Node
-from ..store_snapshot import StoreSnapshot
+from ..store_snapshot import is_locked_out
 
 _Files = Literal["present", "planned"]
 _LOGIN_ADVICE = (
@@ -46,8 +45,6 @@ _OTHER_DATABASE_ADVICE = (
     "If the service's data is at that address, set hosts, port and database in atlasdb_kvs_overrides to it. If not,"
     " correct the address in the node's configuration file."
 )
-_REJECTED_PASSWORD = re.compile("password authentication failed for user|password are incorrect")
-"""The words of PostgreSQL and Cassandra themselves. A pooler may reject any password of a disabled login."""
 
 
 def check_nodes_would_start(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
@@ -89,20 +86,6 @@ def _judge_trial(service: ServiceFacts, node: Node, files: _Files) -> Findings:
     hidden = Finding("", "The password in the configuration is encrypted or a placeholder.", kind=UNCHECKED)
     of_login = of_login or (None if trial["shows_password"] else hidden)
     return [*map(Finding.from_data, trial["findings"]), *filter(None, [of_login])]
-
-
-def is_locked_out(store: StoreSnapshot, login: str | None) -> bool:
-    """Return whether the recorded fence has disabled the ``login``, which a rollback enables only after the stop."""
-    fence, reading = (store.get("record") or {}).get("fence"), store.get("fence")
-    state = reading["state"] if reading and reading["old"] == login else None
-    return bool(fence and fence["old"] == login and state and not state["enabled"])
-
-
-def judge_denial_of_disabled_login(denial: str) -> FindingKind | None:
-    """Return None if the ``denial`` shows a right password: both stores check that before the right to log in."""
-    if "is not permitted to log in" in denial:
-        return None
-    return REFUSAL if _REJECTED_PASSWORD.search(denial) else UNCHECKED
 
 
 def _judge_login(service: ServiceFacts, node: Node, trial: StartTrial, do: str) -> Finding | None:
