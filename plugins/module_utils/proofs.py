@@ -18,7 +18,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, TypedDict
 
-from .refusal import CODES, Refusal
+from .refusal import Refusal, advise_on_lock
 
 REASONS = ("accept_unproven", "accept_identity")
 """The options whose value must be a reason."""
@@ -111,8 +111,7 @@ class OperatorLocked(Refusal):
     """Another run has the lock: ``holder`` says which."""
 
     def __init__(self, found: str, holder: Mapping[str, Any]):
-        do = CODES["operator-locked"].replace("RUN", str(holder.get("run_id")))
-        super().__init__("operator-locked", found, do)
+        super().__init__("operator-locked", found, advise_on_lock(holder))
         self.holder = holder
 
     def result(self) -> dict[str, Any]:

@@ -11,6 +11,8 @@ from typing import Any, Mapping
 from .findings import REFUSAL, Finding
 from .printable import printable
 
+_AWAIT_HOLDER = "Check whether ansible-playbook still runs on that run's machine. If it does, wait for it to end."
+
 # The usual advice for each code.
 CODES = {
     "inventory-empty": (
@@ -265,8 +267,8 @@ CODES = {
     ),
     "reason-missing": "Set the variable to a few words that say why the risk is acceptable, or leave it out.",
     "operator-locked": (
-        "If that run is alive, wait for it to end. If it has died, add -e timelock_take_over_run=RUN to the command."
-        " To only release the lock, see 'A dead run left its lock' in the runbook."
+        f"{_AWAIT_HOLDER} If that run has died, add -e timelock_take_over_run=RUN to the command. To only release the"
+        " lock, see 'A dead run left its lock' in the runbook."
     ),
     "operator-lock-lost": "Another run has taken over the service, so this run has stopped. Let the other run finish.",
     "window-too-long": "Find the slow step in the output and fix the cause, or raise timelock_window_limit.",
@@ -357,6 +359,11 @@ CODES = {
     "rename-unfinished": "Finish the service's unfinished rename first, or abort it.",
     "reverse-multi-node": "Stay on TimeLock: this AtlasDB version cannot run several nodes with embedded timestamps.",
 }
+
+
+def advise_on_lock(holder: Mapping[str, Any] | None) -> str:
+    """Return the advice of ``operator-locked``. Pass no ``holder`` if the command to take its lock over is printed."""
+    return CODES["operator-locked"].replace("RUN", str(holder.get("run_id"))) if holder else _AWAIT_HOLDER
 
 
 class Refusal(Finding, Exception):

@@ -14,7 +14,7 @@ from ..gate.changes import Observations, Start, as_entry, begin, decide_write
 from ..gate.epochs import require_guard
 from ..identity import Identity, later_identity
 from ..proofs import Guard, describe, stamp_now
-from ..refusal import Refusal
+from ..refusal import Refusal, advise_on_lock
 from ..route import get_current_route
 from ..run.holder import holder_gone, holder_lives, refuse_suspended
 from ..run.operation import Caller, Result, operation
@@ -127,9 +127,8 @@ def _free(store: Store, before: HandoverRecord | None, dead: str, check_mode: bo
         store.note(guard, changes, True)
         after = store.record() or before
         if after.holder:
-            raise Refusal(
-                "operator-locked", f"The lock was released, but the service is now locked by {describe(after.holder)}."
-            )
+            found = f"The lock was released, but the service is now locked by {describe(after.holder)}."
+            raise Refusal("operator-locked", found, advise_on_lock(after.holder))
     said = f"{'Would release' if check_mode else 'Released'} the lock of {who}."
     if not holder_gone(holder):
         said += " This machine cannot see whether that run has ended."

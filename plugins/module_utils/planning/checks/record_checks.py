@@ -9,8 +9,7 @@ from __future__ import annotations
 from ...findings import build_accepted_risk_note, build_note
 from ...identity import later_identity
 from ...node.files.epoch import SERVER_LIST
-from ...proofs import OperatorLocked
-from ...refusal import Refusal
+from ...refusal import Refusal, advise_on_lock
 from ...stores.record import RunLockHolder
 from ..action_plan import MIGRATE, RENAME, ROLL_BACK, ActionPlan
 from ..facts import Findings, ServiceFacts
@@ -81,8 +80,7 @@ def refuse_locked_service(service: ServiceFacts, holder: RunLockHolder) -> Refus
         f"The service {service.name} is locked by run {holder['run_id']} of {holder['user']} on {holder['host']} since "
         f"{holder['since']}."
     )
-    do = OperatorLocked(found, holder).do
-    return service.request.refuse_suspended(holder, found) or Refusal("operator-locked", found, do)
+    return service.request.refuse_suspended(holder, found) or Refusal("operator-locked", found, advise_on_lock(holder))
 
 
 def check_store_matches_earlier_runs(service: ServiceFacts, action_plan: ActionPlan) -> Findings:

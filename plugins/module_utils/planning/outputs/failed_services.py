@@ -11,6 +11,7 @@ from typing import Callable, List, NamedTuple
 
 from ...playbook_command import PlaybookCommand, format_option
 from ...printable import limit_to, printable
+from ...refusal import advise_on_lock
 from ..grouping import abbreviate_names, group_by_key, group_by_text
 from ..next_command import CONFIRMED_DOWN_OPTION, format_lost_timelock_options
 from ..node_state import SERVING, UNKNOWN, describe_availability, get_node_states
@@ -132,7 +133,7 @@ class FailedService(NamedTuple):
         advice = blocker["do"] if blocker else failures[0]["do"] if failures else ""
         offered = add_take_over(now, commands, [failure["code"] for failure in failures])
         if offered != commands and (blocker or next(iter(failures), {})).get("code") == "operator-locked":
-            advice = "Check on that machine whether ansible-playbook still runs. If it does, wait for it to end."
+            advice = advise_on_lock(None)
         details += [
             *([DetailLine.from_text("To do", advice)] if advice else []),
             *(DetailLine.from_text("Also", need) for need in needs),
