@@ -13,7 +13,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from contextlib import suppress
 from functools import cache
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from ansible.utils.display import Display
 
@@ -29,8 +29,16 @@ if TYPE_CHECKING:
 
 _SEE_BELOW = "See the lines below the recap."
 
-_SHOWN: dict[str, str] = {}
-"""What the refusals on the screen have found, each with its cause if it is a failed start. Later workers inherit it."""
+
+class _ShownFailure(NamedTuple):
+    """The ``host`` for which a refusal was shown, and its ``cause`` if it is a failed start."""
+
+    host: str
+    cause: str
+
+
+_SHOWN: dict[str, _ShownFailure] = {}
+"""The refusals on the screen, by what they have found. Later workers inherit it."""
 
 
 @cache
@@ -59,28 +67,28 @@ def _take_failure(result: CallbackTaskResult, is_ignored: bool) -> list[str] | N
 
     A failure outside the steps ends the run, so it is saved for the last screen, unless the verdict has made that.
     """
-    task, screen = result.task, get_failure_screen()
+    task, host, screen = result.task, result.host.get_name(), get_failure_screen()
     if task.get_vars().get("timelock_is_explained_below"):
         return [_SEE_BELOW]
     # A secret that has been escaped or broken across lines would no longer be recognized.
     failure = mask_secrets_in_result(dict(result.result))
     first, *more = [printable(line) for line in list_failure_lines(failure)] or [""]
     if is_last := not (is_ignored or screen or "timelock_step" in task.get_vars()):
-        where = "" if task.run_once or task.delegate_to else f"{result.host.get_name()}: "
+        where = "" if task.run_once or task.delegate_to else f"{host}: "
         save_failure_for_exit(wrap_lines([where + first, *more]))
     if "code" not in failure and task.action != "ansible.builtin.fail":
         return None
     if is_last or {first, *more} <= set(screen):
         return [_SEE_BELOW]
-    return [_omit_repeats(first, failure.get("found") or "", failure.get("cause") or ""), *more]
+    return [_omit_repeats(first, failure.get("found") or "", failure.get("cause") or "", host), *more]
 
 
-def _omit_repeats(message: str, found: str, cause: str) -> str:
+def _omit_repeats(message: str, found: str, cause: str, host: str) -> str:
     """Return a refusal's ``message`` without what an earlier one has ``found``, and with its ``cause`` only once."""
     if shown := max((earlier for earlier in _SHOWN if earlier in message), key=len, default=""):
-        return message.replace(shown, "see the failure above.")
+        return message.replace(shown, f"see the failure of {_SHOWN[shown].host} above.")
     if found:
-        _SHOWN[found] = cause
+        _SHOWN[found] = _ShownFailure(host, cause)
     if cause and cause in message:
         before, _cause, after = message.partition(cause)
         return before + cause + after.replace(cause, "(the same error)")
@@ -96,6 +104,6 @@ def list_failure_lines(result: Mapping[str, Any]) -> list[str]:
 
 def omit_shown_evidence(line: str) -> str:
     """Return ``line`` with only the cause of each failed start whose evidence is on the screen already."""
-    for found, cause in _SHOWN.items():
+    for found, (_host, cause) in _SHOWN.items():
         line = line.replace(found, f"{cause} (details above).") if cause else line
     return line

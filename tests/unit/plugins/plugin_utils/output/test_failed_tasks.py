@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from types import SimpleNamespace
 
+from ansible.inventory.host import Host
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import FailedStart
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output import call_secrets, failed_tasks
 
@@ -20,12 +21,12 @@ def test_a_long_log_is_shown_once_in_short_lines_with_its_cause_once_and_no_secr
     task = SimpleNamespace(get_vars=lambda: {"timelock_step": "restart_first"}, action="node_online")
 
     first, again = (
-        failed_tasks.wrap_lines(failed_tasks._take_failure(SimpleNamespace(task=task, result=result), True))
-        for _task in range(2)
+        failed_tasks.wrap_lines(failed_tasks._take_failure(SimpleNamespace(task=task, result=result, host=host), True))
+        for host in (Host("orders-1"), Host("orders-2"))
     )
 
     assert len(first) > 2 and max(map(len, first)) < 1000 and "hunters" not in str(first)
-    assert str(first + again).count(CAUSE) == 1 and again[0].endswith("Fix it.")
+    assert str(first + again).count(CAUSE) == 1 and again[0].endswith("failure of orders-1 above. Fix it.")
     assert result["found"] == found
 
 
