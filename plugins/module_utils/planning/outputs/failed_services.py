@@ -18,7 +18,7 @@ from ..node_state import SERVING, UNKNOWN, describe_availability, get_node_state
 from ..resume_abort import ABORT, RESUME
 from ..service_plan import ServicePlan
 from .conditions import describe_service_nodes, format_log_causes, shorten_message, summarize_failure
-from .status import STATUS, CommandFor, Instruction, add_take_over, instructions, status_of
+from .status import LOCK_CODES, STATUS, CommandFor, Instruction, add_take_over, instructions, status_of
 
 CommandHintFormatter = Callable[[str, str], List[str]]
 """A function that formats a playbook call and its purpose as two lines: the purpose, and the command to type."""
@@ -27,8 +27,8 @@ MAX_SCREEN_LINES = 21
 """The most lines that the final summary may have: a terminal's 24, less the report's path and the prompt."""
 
 _MAX_REASONS = 2
-_FINISH_PURPOSE = "To finish the run after all"
-_FINISH_AFTER_FIX_PURPOSE = "Or, when that is fixed, to finish the run after all"
+_FINISH_PURPOSE = "Or, to finish instead of aborting"
+_FINISH_AFTER_FIX_PURPOSE = "Or, when that is fixed, to finish instead of aborting"
 
 _UNDO_PURPOSE = "Or, to undo the run (past the point of no return, that stops all nodes and rolls back)"
 _MAX_COMMANDS = 6
@@ -120,7 +120,9 @@ class FailedService(NamedTuple):
         # The record does not know of an abort that has not begun, and would have the run finished.
         called, advised = (PlaybookCommand.parse(command).playbook for command in (own_playbook, commands[0].do))
         if own_playbook and (called, advised) == (f"{ABORT}.yml", f"{RESUME}.yml"):
-            to_finish = commands[0]._replace(purpose=_FINISH_AFTER_FIX_PURPOSE if blocker else _FINISH_PURPOSE)
+            # Another run's lock is nothing to fix: add_take_over names that condition.
+            needs_fix = blocker and any(one["code"] not in LOCK_CODES for one in (blocker, *now.next["refusals"]))
+            to_finish = commands[0]._replace(purpose=_FINISH_AFTER_FIX_PURPOSE if needs_fix else _FINISH_PURPOSE)
             instead = [one for one in commands[1:] if one.do not in (own_playbook, again.do)] or [to_finish]
             blocker, commands = None, [again, *instead]
         blocker = None if status["start"] else blocker

@@ -375,7 +375,7 @@ def test_an_abort_that_is_refused_is_not_told_to_finish_the_run(store):
     screen = ending("abort", planned)["last_screen"]
     typed, option = [line.strip() for line in screen if line.startswith("    ")], " -e timelock_take_over_run=earlier"
     assert (codes(planned), typed) == (["operator-locked"], [one + option for one in (ABORT, RESUME)])
-    assert sum(line.endswith("has died, type:") for line in screen) == 2, screen
+    assert sum(line.endswith("has died, type:") for line in screen) == 2 and "is fixed" not in str(screen), screen
 
 
 @pytest.mark.parametrize("way_out", ["resume", "abort"])
