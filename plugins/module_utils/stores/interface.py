@@ -368,7 +368,11 @@ def describe_state(state: StoreState) -> str:
 
 
 def judge_denial_of_disabled_login(denial: str) -> FindingKind | None:
-    """Return None if the ``denial`` shows a right password: both stores check that before the right to log in."""
+    """Return None if the ``denial`` shows a right password: both stores check that before the right to log in.
+
+    Only the text shows it. libpq gives no SQLSTATE before a session exists, and Cassandra has one code for both
+    denials. A node reads the SQLSTATE, but a disabled login shares 28000 with pg_hba.conf. Other words are unchecked.
+    """
     if "is not permitted to log in" in denial:
         return None
     return REFUSAL if _REJECTED_PASSWORD.search(denial) else UNCHECKED

@@ -9,16 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Literal
 
-from ...findings import (
-    NAMED_NODE,
-    NOTE,
-    REFUSAL,
-    UNCHECKED,
-    WOULD_NOT_START,
-    Finding,
-    build_note,
-    build_unchecked_note,
-)
+from ...findings import NAMED_NODE, NOTE, REFUSAL, UNCHECKED, WOULD_NOT_START, Finding, build_note, build_unchecked_note
 from ...refusal import Refusal
 from ...snapshot import StartTrial
 from ...stores.interface import judge_denial_of_disabled_login
