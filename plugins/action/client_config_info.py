@@ -181,8 +181,14 @@ class ActionModule(Rendering, NodeAction):
             call = partial(self.on_node, "kvs_login_info", asked, task_vars)
             return try_login_sparingly(asked, call) if _is_first_look(task_vars) else call()
 
+        answers = [(target["required_files"], probe)]
+
         def find_files(paths: list[str]) -> NodeInfo:
-            return self.on_node("node_info", {**target, "required_files": paths}, task_vars)
+            for asked, answer in answers:
+                if {*paths} <= {*asked} and answer.get("missing_files") == answer.get("unreadable_files") == []:
+                    return answer
+            answers.append((paths, self.on_node("node_info", {**target, "required_files": paths}, task_vars)))
+            return answers[-1][1]
 
         is_sound = not (look["problems"] or probe["hold"])
         if params["reach"] and is_sound and _is_first_look(task_vars) and self._would_stop(look, task_vars):
