@@ -32,7 +32,7 @@ from ..snapshot import (
     ProcessSnapshot,
     TimelockReachability,
 )
-from . import offline, staging
+from . import staging
 from .commands.launch import predict_stop_consequences
 from .failed_start.kinds import NOT_SERVING, PROCESS_EXITED, FailureCause, classify_health_failure
 from .failed_start.restarts import estimate_restarts
@@ -70,7 +70,7 @@ def look(
     process = node.probe.describe(seen)
     health = node.probe.health(seen)
     holders, lost = node.probe.port_holders(seen), node.probe.lost_ports(seen)
-    noted = marker or offline.kept_sight(node, seen)
+    noted = marker or switching.kept_sight(node.install, seen.running)
     before = noted["seen"] if noted else process
     files: ConfigFiles = {
         "install": _file(node.install),

@@ -14,7 +14,7 @@ from collections.abc import Collection, Iterable
 
 from ..addresses import Endpoints
 from ..refusal import Refusal
-from ..snapshot import AtlasdbVersion, HoldMarker, LastConfigSwitch, ProcessOrPod, ProcessSnapshot
+from ..snapshot import AtlasdbVersion, HoldMarker, ProcessOrPod, ProcessSnapshot
 from . import staging
 from .commands import launch, saved_environment
 from .commands.command import Command
@@ -87,7 +87,7 @@ def go_offline(
     _require_staged_fits(node, marker)
     look = _look_before(node, marker, planned)
     if marker is None:
-        kept = kept_sight(node, look)
+        kept = switching.kept_sight(node.install, look.running)
         seen = kept["seen"] if kept else node.probe.describe(look, planned)
         was_running = kept["was_running"] if kept else look.running
         saved_environment.save_environment(node, look)
@@ -110,15 +110,6 @@ def _look_before(node: LocalNode, marker: HoldMarker | None, planned: list[Proce
     if doubt is not None:
         raise doubt
     return look
-
-
-def kept_sight(node: LocalNode, look: Look) -> LastConfigSwitch | None:
-    """The record whose ``seen`` and ``was_running`` stand for a node that is down with the file that a run gave it.
-
-    None for any other node: it is described as it is now.
-    """
-    record = None if look.running else switching.in_place(node.install)
-    return record if record and record.get("seen") else None
 
 
 def recall(node: LocalNode, progress: dict) -> None:

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from typing import NamedTuple
 
 from ..refusal import Refusal
 from ..snapshot import HoldMarker, StagedFileInfo
@@ -17,6 +18,13 @@ from .files.plain_file import require_plain
 
 _KEYS = ("source_sha256", "sha256", "epoch", "run_id", "mode", "uid", "gid", "with_runtime")
 STAGE_AGAIN = "Pause whatever changes or removes the dot files in that folder. The next run prepares the file again."
+
+
+class NewConfigFiles(NamedTuple):
+    """The content of a node's new configuration files. ``runtime`` is None if the runtime file stays as it is."""
+
+    install: bytes
+    runtime: bytes | None
 
 
 @dataclass(frozen=True)

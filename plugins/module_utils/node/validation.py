@@ -10,7 +10,6 @@ import contextlib
 import os
 import re
 import shlex
-from typing import NamedTuple
 
 from .. import masking
 from ..refusal import Refusal
@@ -27,6 +26,7 @@ from .files.names import Beside
 from .node import LocalNode
 from .processes import java
 from .processes.probe import Look
+from .staging import NewConfigFiles
 
 _PLACEHOLDER = re.compile("%[sr%]")
 _WITHHELD_VARIABLES = (*java.OPTION_VARIABLES, "NOTIFY_SOCKET")
@@ -36,13 +36,6 @@ The Java options may open ports that the running service has, and the socket spe
 """
 
 _COMMAND_ADVICE = "Correct atlasdb_validate_command."
-
-
-class NewConfigFiles(NamedTuple):
-    """The content of a node's new configuration files. ``runtime`` is None if the runtime file stays as it is."""
-
-    install: bytes
-    runtime: bytes | None
 
 
 def parse_validate_command(command: str) -> list[str]:

@@ -17,7 +17,7 @@ from ..node.files import disk, hold
 from ..node.files.epoch import Run, obey, require_current
 from ..node.module_base import Operation, effect_arguments, locked, run_of
 from ..node.node import LocalNode
-from ..node.validation import NewConfigFiles, validate_new_config
+from ..node.staging import NewConfigFiles
 
 ARGUMENT_SPEC = {
     **effect_arguments(),
@@ -66,6 +66,8 @@ def _stage_config_files(
         runtime_metadata = staging.plan(node.runtime, run, runtime_content, expected, None, None, *flags)
         todo.insert(0, (node.runtime, runtime_metadata, runtime_content))
     if effects and parameters["validate"]:
+        from ..node.validation import validate_new_config  # A node compiles what it imports at each call.
+
         validate_new_config(node, marker, parameters["validate"], new)
     for file, file_metadata, data in todo:
         if not staging.is_staged(file, file_metadata, data):

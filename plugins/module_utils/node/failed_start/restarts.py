@@ -10,8 +10,6 @@ import time
 
 from ..node import LocalNode
 from ..processes.probe import Look
-from .log_analysis import count_crashes
-from .logs import NodeLogs
 
 
 def estimate_restarts(node: LocalNode, probe: Look, log_path: str) -> tuple[int | None, float | None]:
@@ -29,6 +27,10 @@ def estimate_restarts(node: LocalNode, probe: Look, log_path: str) -> tuple[int 
     timeout = node.service.start_timeout
     if probe.state.restarts or began < time.time() - timeout:
         return probe.state.restarts, began
+    # A node compiles what it imports at each call, and most processes are older.
+    from .log_analysis import count_crashes
+    from .logs import NodeLogs
+
     logs = NodeLogs(node, log_path)
     logged = [*logs.read_log_files(began - timeout).values()]
     if node.service.manager == "supervisord":

@@ -60,6 +60,15 @@ def in_place(beside: Beside) -> LastConfigSwitch | None:
     return record if is_done(beside, record, (SWITCHED, REVERSED, PUT_BACK), None) else None
 
 
+def kept_sight(beside: Beside, is_running: bool) -> LastConfigSwitch | None:
+    """The record whose ``seen`` and ``was_running`` stand for a node that is down with the file that a run gave it.
+
+    None for any other node: it is described as it is now.
+    """
+    record = None if is_running else in_place(beside)
+    return record if record and record.get("seen") else None
+
+
 def is_done(beside: Beside, record: LastConfigSwitch | None, how: tuple[str, ...], marker: HoldMarker | None) -> bool:
     """Whether the last switch is one of ``how`` and its file is still in place.
 
