@@ -613,6 +613,12 @@ def test_a_service_from_which_another_takes_its_timestamps_is_refused(host):
     assert codes(planned, "users") == ["config-remote-timestamps"]
 
 
+def test_so_is_one_whose_ports_only_its_processes_show():
+    nodes = depending("http://orders-1:8080/api")
+    nodes[0]["look"]["ports"], nodes[0]["look"]["probe"]["process"]["fixed_ports"] = [], [8080]
+    assert codes(plan(nodes, {"orders": fleets.store(), "users": None}, playing=PLAYING)) == ["config-has-dependents"]
+
+
 def depending_as_on_timelock(server):
     nodes = depending(server)
     nodes[3]["look"]["config"].update(mode="timelock", timelock={"servers": [server]})

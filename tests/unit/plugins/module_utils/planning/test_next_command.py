@@ -137,6 +137,14 @@ def test_a_stopped_node_of_an_embedded_service_is_started_by_hand_unless_more_is
     assert status_for(plan(states, fleets.invalidated, ENDED))["start"] == {}
 
 
+def test_if_one_stopped_node_needs_a_start_by_hand_all_get_one():
+    nodes = fleets.nodes("leader", "leader down seen", "leader down seen")
+    nodes[1]["look"]["probe"]["switched"] = {"how": "put back", "was_running": True}
+    sides = {"nodes": dict.fromkeys(NAMES, "embedded"), "epoch": 3, "timeline": 1}
+    store = fleets.store(record=fleets.record(aborted=True, sides=sides), sessions=fleets.store()["sessions"][:1])
+    assert list(status_for(fleets.orders(nodes, store, THERE))["start"]) == NAMES[1:]
+
+
 def test_while_the_store_is_away_held_nodes_tell_that_a_run_is_to_be_resumed():
     nodes = fleets.nodes(*HELD)
     away = {"orders": fleets.NO_STORE}

@@ -11,6 +11,8 @@ from pathlib import Path
 
 import pytest
 from ansible.module_utils.common.yaml import yaml_load
+from ansible.parsing.dataloader import DataLoader
+from ansible.template import Templar
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.procedure import (
     PROCEDURES,
     RESTORATION,
@@ -125,6 +127,8 @@ def test_every_step_is_skipped_after_a_failure_and_notes_its_own_by_one_rescue(w
             assert [task["ansible.builtin.import_tasks"] for task in step["rescue"]] == ["failure/note.yml"]
             # Ansible prints the name of an include, and not that of an import.
             assert ("{{ timelock_title }}" in [task["name"] for task in step["block"]]) == bool(imported)
+            # The failure of a task that is run once is that of the whole wave.
+            assert all(task.get("ignore_errors") for task in step["block"] if task.get("run_once") is True)
 
 
 @pytest.mark.parametrize("way", NAMES)
@@ -136,6 +140,20 @@ def test_only_a_step_that_has_no_task_for_a_node_is_included_for_the_coordinator
         assert {task["when"] for task in of_nodes} <= {"timelock_needs_all_nodes"}
         assert all(task["when"] == "timelock_is_coordinator" for task in step["block"][1:] if of_nodes)
         assert not any("run_once" in task for task in step["block"])
+
+
+@pytest.mark.parametrize(("at_once", "wait"), [(1, 0), (2, 60)])
+def test_only_side_by_side_a_services_turn_waits_for_connections_that_are_not_of_its_nodes(at_once, wait):
+    """The run itself may be connected to Cassandra for another service."""
+    files = "../vars/main.yml", "steps/prepare.yml", "plan/probe_store_hosts.yml"
+    of_role, [step], [look] = (DataLoader().load_from_file(str(TASKS / one), trusted_as_template=True) for one in files)
+    (own,) = [task["vars"] for task in step["block"] if task.get("ansible.builtin.include_tasks") == files[-1]]
+    given = {
+        "hostvars": {"localhost": {"timelock_at_once": at_once}}, "timelock_session_wait": 60,
+        "timelock_settings": {"other_clients": ["10.0.7.1"]}, "timelock_planned": {"addresses": ["10.0.0.1"]},
+    }  # fmt: skip
+    templar, asked = Templar(DataLoader(), of_role | own | given), look["atlasdb.timelock.kvs_sockets_info"]
+    assert templar.template([asked["wait"], asked["known"]]) == [wait, ["10.0.7.1", "10.0.0.1"]]
 
 
 def test_the_role_calls_every_task_of_the_table_and_no_other():

@@ -68,6 +68,14 @@ def test_a_file_for_timelock_alarms_and_is_called_harmless_only_if_its_start_fai
     assert ("ignores that" in " ".join(plan["notes"])) == (version == "0.253.1")
 
 
+@pytest.mark.parametrize(("source", "is_kept_out"), [("held", True), ("timelock:orders", False)])
+def test_during_a_migration_it_is_called_harmless_unless_the_run_has_let_a_node_start_there(source, is_kept_out):
+    sides = {"nodes": {"orders-1": "held", "orders-2": "held", "orders-3": source}, "epoch": 3, "timeline": 1}
+    store = closed(unfinished=True, direction="migrate", sides=sides)
+    plan, _status = planned(fleets.nodes("held", "held", "timelock down seen"), store)
+    assert any("has closed the store" in refusal["do"] for refusal in plan["refusals"]) == is_kept_out
+
+
 @pytest.mark.parametrize("since", SINCE)
 def test_an_invalidation_after_a_rollback_alarms_and_refuses_no_further_rollback(since):
     nodes, store = fleets.nodes(*["timelock"] * 3), fleets.invalidated(record={**ROLLED_BACK, **since})

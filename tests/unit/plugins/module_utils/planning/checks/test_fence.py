@@ -149,6 +149,13 @@ def test_a_node_that_is_on_timelock_with_the_login_is_not_shut_out():
     assert codes(made) == ["fence-changed"] and "orders-1" in made["refusals"][0]["found"]
 
 
+@pytest.mark.parametrize(("first", "source"), [("held", "timelock:orders"), ("timelock", "embedded")])
+def test_nor_is_one_if_it_or_another_node_cannot_be_read(first, source):
+    members = [*fleets.nodes(first, "held"), fleets.node(3, look={"unreachable": True, "msg": "no route"})]
+    sides = {"nodes": {"orders-1": "held", "orders-2": "held", "orders-3": source}, "epoch": 3, "timeline": 1}
+    assert "fence-changed" in codes(plan(seen(), members, fleets.invalidated(record=fleets.record(sides=sides))))
+
+
 def test_a_fence_that_is_down_after_the_handover_is_noted():
     made = plan(seen(new=None, trial=None), nodes("timelock", "orders_2"), DONE)
     assert (made["todo"], made["fence"]) == ("nothing", FENCE), "the way back has to know whom to let in again"
