@@ -107,35 +107,11 @@ wrong_password:
   version_added: 1.0.0
 """
 
-from ansible.module_utils.basic import AnsibleModule
-
-from ..module_utils.addresses import split
-from ..module_utils.node.postgres.client import APPLICATION_NAME, LoginParameters
-from ..module_utils.node.postgres.login_check import check_login_as_service
+from ..module_utils.node.postgres.login_check import run_login_module
 
 
 def main() -> None:
-    modes = ["disable", "allow", "prefer", "require", "verify-ca", "verify-full"]
-    module = AnsibleModule(
-        argument_spec={
-            "servers": {"type": "list", "elements": "str", "required": True},
-            "database": {"type": "str", "required": True},
-            "username": {"type": "str", "required": True},
-            "password": {"type": "str", "required": True, "no_log": True},
-            "sslmode": {"type": "str", "choices": modes, "default": "prefer"},
-            "ca_path": {"type": "path"},
-            "pid": {"type": "int"},
-            "application": {"type": "str", "default": APPLICATION_NAME},
-        },
-        supports_check_mode=True,
-    )
-    try:
-        servers = [split(server) for server in module.params["servers"]]
-    except ValueError:
-        module.fail_json(msg="Each of servers must be host:port.")
-    keys = ("username", "password", "database", "sslmode", "ca_path", "application")
-    login = LoginParameters(*(module.params[key] for key in keys))
-    module.exit_json(changed=False, **check_login_as_service(servers, login, module.params["pid"]))
+    run_login_module()
 
 
 if __name__ == "__main__":

@@ -7,12 +7,13 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: node_call
-short_description: For the roles only. Do the work of one of the four modules of a node
+short_description: For the roles only. Do the work of one of the modules of a node
 version_added: 0.3.0
 description:
   - The collection's actions send this module to a node in place of M(atlasdb.timelock.node_info),
-    M(atlasdb.timelock.node_stage), M(atlasdb.timelock.node_offline) and M(atlasdb.timelock.node_online). Ansible takes
-    a third of a second to pack a module at its first use. So it packs one, and none while a service is down.
+    M(atlasdb.timelock.node_stage), M(atlasdb.timelock.node_offline), M(atlasdb.timelock.node_online) and
+    M(atlasdb.timelock.kvs_login_info). Ansible takes a third of a second to pack a module at its first use. So it packs
+    one, and none while a service is down.
   - The other options, and the results, are those of O(module).
 options:
   call_id:
@@ -25,7 +26,7 @@ options:
     description: The module whose work is done.
     type: str
     required: true
-    choices: [node_info, node_stage, node_offline, node_online]
+    choices: [node_info, node_stage, node_offline, node_online, kvs_login_info]
 extends_documentation_fragment: [atlasdb.timelock.roles_only, atlasdb.timelock.attributes.no_diff]
 attributes:
   check_mode:
@@ -56,7 +57,7 @@ import zipimport
 
 from ansible.module_utils.basic import AnsibleModule
 
-NODE_MODULES = ("node_info", "node_stage", "node_offline", "node_online")
+NODE_MODULES = ("node_info", "node_stage", "node_offline", "node_online", "kvs_login_info")
 ARGUMENT_SPEC: dict[str, dict[str, object]] = {
     "module": {"type": "str", "required": True, "choices": NODE_MODULES},
     "call_id": {"type": "str"},
@@ -101,9 +102,14 @@ def main() -> None:
     # Otherwise Python looks through all imported code for garbage, again and again, and once more as it ends.
     gc.disable()
     # Only what is needed is imported. Ansible finds what to pack by these statements.
+    module = _read_module_name()
+    if module == "kvs_login_info":
+        from ..module_utils.node.postgres.login_check import run_login_module
+
+        run_login_module(**ARGUMENT_SPEC)
+        return
     from ..module_utils.node.module_base import run_operation
 
-    module = _read_module_name()
     if module == "node_info":
         from ..module_utils.operations.node_info import OPERATION
     elif module == "node_stage":

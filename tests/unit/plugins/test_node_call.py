@@ -49,7 +49,9 @@ def test_a_call_compiles_only_what_its_module_needs_and_that_once(call, tmp_path
     service = {"manager": "command", "unit": "a", **commands}
     result, compiled = call(module="node_info", path=str(tmp_path / "a.yml"), service_name="a", service=service)
     assert result["files"]["install"]["exists"] is False
-    assert (compiled["node/processes/probe.py"], compiled["node/online.py"]) == (1, 0)
+    assert [compiled[f"node/{name}.py"] for name in ("processes/probe", "online", "offline")] == [1, 0, 0]
+    result, compiled = call(module="kvs_login_info", servers=[], database="a", username="a", password="secret")
+    assert (result["sessions"], compiled["node/postgres/client.py"], compiled["node/processes/probe.py"]) == ([], 1, 0)
 
 
 @pytest.mark.parametrize(

@@ -13,15 +13,17 @@ import os
 import select
 import signal
 from dataclasses import dataclass
-from typing import Callable, TypeVar, cast
+from typing import TYPE_CHECKING, Callable, TypeVar, cast
 
 from ...snapshot import HoldMarker, LastConfigSwitch, ProcessUser
 from ..files.file_view import ProcessFileView
-from ..node import LocalNode
 from ..processes import linux_namespaces
-from ..processes.probe import Look
 from ..processes.procfs import Processes
 from ..processes.sockets import resolve
+
+if TYPE_CHECKING:  # A node compiles what it imports at each call, and the test of a login needs no probe.
+    from ..node import LocalNode
+    from ..processes.probe import Look
 
 _CONTAINER_TIMEOUT_SECONDS = 30
 _Result = TypeVar("_Result")

@@ -10,14 +10,24 @@ import codecs
 import contextlib
 import os
 
-from ...addresses import addresses_of
+from ansible.module_utils.basic import AnsibleModule
+
+from ...addresses import addresses_of, split
 from ...printable import brief
 from ...snapshot import LoginTestResult
 from ..commands.as_service import ExecutionContext, RunAsServiceError, run_in_container, run_in_service_context
 from ..commands.program import variables_of
 from ..processes.procfs import Processes
 from ..processes.sockets import endpoint
-from .client import LoginDenied, LoginInconclusive, LoginParameters, NoConnection, PasswordRejected, query_first_row
+from .client import (
+    APPLICATION_NAME,
+    LoginDenied,
+    LoginInconclusive,
+    LoginParameters,
+    NoConnection,
+    PasswordRejected,
+    query_first_row,
+)
 
 _TIMEOUT_SECONDS = 120
 _DEFAULT_CERTIFICATE = ".postgresql/postgresql.crt"
@@ -76,3 +86,29 @@ def check_login_as_service(servers: list[tuple[str, int]], login: LoginParameter
                 return run_in_service_context(context, lambda: check_login(servers, login), _TIMEOUT_SECONDS)
     # The service may reach what another user or network does not.
     return {**run_in_container(ExecutionContext(pid, None, None), lambda: check_login(servers, login)), "unreached": []}
+
+
+def run_login_module(**more_options: dict[str, object]) -> None:
+    """Check the arguments of the module kvs_login_info, do its work, and exit."""
+    modes = ["disable", "allow", "prefer", "require", "verify-ca", "verify-full"]
+    module = AnsibleModule(
+        argument_spec={
+            "servers": {"type": "list", "elements": "str", "required": True},
+            "database": {"type": "str", "required": True},
+            "username": {"type": "str", "required": True},
+            "password": {"type": "str", "required": True, "no_log": True},
+            "sslmode": {"type": "str", "choices": modes, "default": "prefer"},
+            "ca_path": {"type": "path"},
+            "pid": {"type": "int"},
+            "application": {"type": "str", "default": APPLICATION_NAME},
+            **more_options,
+        },
+        supports_check_mode=True,
+    )
+    try:
+        servers = [split(server) for server in module.params["servers"]]
+    except ValueError:
+        module.fail_json(msg="Each of servers must be host:port.")
+    keys = ("username", "password", "database", "sslmode", "ca_path", "application")
+    login = LoginParameters(*(module.params[key] for key in keys))
+    module.exit_json(changed=False, **check_login_as_service(servers, login, module.params["pid"]))
