@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The lab's command: python -m lab up | load | check | status | down | demo | timelock | hosts | kubernetes."""
+"""The lab's command: python -m lab up | load | check | status | down | demo | hosts | kubernetes."""
 
 from __future__ import annotations
 
@@ -17,7 +17,6 @@ from lab.journal import JournalError
 from lab.kubernetes import command as kubernetes_command
 from lab.lab import Lab, NoLab, services_named, take_down
 from lab.layout import DEFAULT_VERSION, MANAGERS, POSTGRES
-from lab.timelock import command as timelock_command
 from lab.verdict import judge
 
 NAMES = ["orders", "users"]
@@ -25,8 +24,6 @@ NAMES = ["orders", "users"]
 
 def main(arguments: list[str]) -> int:
     """0: done; 1: the checker found something, a node is not healthy, or there is no lab."""
-    if arguments[:1] == ["timelock"]:
-        return timelock_command.main(arguments[1:]) or 0
     if arguments[:1] == ["hosts"]:
         return hosts_command.main(arguments[1:])
     if arguments[:1] == ["kubernetes"]:
@@ -42,7 +39,6 @@ def main(arguments: list[str]) -> int:
 def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(prog="python -m lab", description=__doc__)
     commands = parser.add_subparsers(required=True, metavar="COMMAND")
-    commands.add_parser("timelock", help="a TimeLock simulator alone (has its own --help)")
     commands.add_parser("hosts", help="bare hosts with a root and a network of their own (has its own --help)")
     commands.add_parser("kubernetes", help="a real cluster in namespaces of its own (has its own --help)")
     up = commands.add_parser("up", help="start the stores, TimeLock and the services; write an inventory")
@@ -75,7 +71,7 @@ def _parser() -> argparse.ArgumentParser:
     demo.set_defaults(run=_demo)
     demo.add_argument("--store", default=POSTGRES, help=f"as of up, or {MIXED}: one service on each kind")
     demo.add_argument("--manager", choices=[KUBERNETES], help="one service in a real cluster instead; needs root")
-    for command in (name for key, name in commands.choices.items() if key not in ("timelock", "hosts", "kubernetes")):
+    for command in (name for key, name in commands.choices.items() if key not in ("hosts", "kubernetes")):
         command.add_argument("--dir", type=Path, default=Path(".build/lab"), help="the lab's folder (.build/lab)")
     return parser
 

@@ -50,11 +50,6 @@ def _healthcheck():
     return json.dumps({"deadlocks": {"healthy": True, "duration": 0, "timestamp": now}}, separators=(",", ":"))
 
 
-def _metrics():
-    kinds = ("gauges", "counters", "histograms", "meters", "timers")
-    return json.dumps(dict({"version": "4.0.0"}, **{kind: {} for kind in kinds}), separators=(",", ":"))
-
-
 def _threads():
     return "".join(f'"{thread.name}" id={thread.ident} state=RUNNABLE\n' for thread in threading.enumerate())
 
@@ -63,6 +58,5 @@ PAGES = {
     "/": ("text/html;charset=utf-8", lambda: MENU),
     "/ping": ("text/plain;charset=iso-8859-1", lambda: "pong"),
     "/healthcheck": ("application/json", _healthcheck),
-    "/metrics": ("application/json", _metrics),
     "/threads": ("text/plain", _threads),
 }

@@ -81,9 +81,6 @@ class DropwizardCall(Call):
     def primitive_long(self, name):
         return self.long(name, 0)
 
-    def primitive_integer(self, name):
-        return self.integer(name, 0)
-
     def required_text(self, name):
         return self.text(name)
 
@@ -117,10 +114,6 @@ class UndertowCall(Call):
     def primitive_long(self, name):
         self.required_text(name)
         return self.long(name, None)
-
-    def primitive_integer(self, name):
-        self.required_text(name)
-        return self.integer(name, None)
 
     def required_text(self, name):
         text = self.text(name)

@@ -137,13 +137,9 @@ class Cluster:
     def resume(self, index):
         self._signal(index, signal.SIGCONT)
 
-    def slow(self, index, seconds):
-        """Delay every answer of the node by so many seconds, after the work; 0 ends it."""
-        self._command(index, {"delay": seconds})
-
     def drop_answers(self, index, count, match=""):
         """Do the work of the next ``count`` requests whose target contains ``match``, but hang up without answering."""
-        self._command(index, {"drops": count, "match": match})
+        self._send(index, {"op": "fault", "drops": count, "match": match})
 
     def lose_quorum(self):
         """Kill nodes until fewer than a majority are left, the leader last; return the indexes of the killed."""
@@ -271,9 +267,6 @@ class Cluster:
         if process is None or not processes.send(process, number):
             raise ProcessLookupError(f"node {index} does not run")
         return process
-
-    def _command(self, index, fault):
-        self._send(index, dict(fault, op="fault"))
 
     def _send(self, index, message):
         address = ("127.0.0.1", self._settings["nodes"][index]["peer"])

@@ -6,19 +6,15 @@ from __future__ import annotations
 
 
 class Faults:
-    """Slow answers, and answers that are lost after the work was done."""
+    """Answers that are lost after the work was done."""
 
     def __init__(self):
-        self.delay = 0.0
         self._drops = 0
         self._match = ""
 
     def set(self, message):
-        """Obey a command: ``delay`` in seconds, or ``drops`` answers to targets that contain ``match``."""
-        if "delay" in message:
-            self.delay = message["delay"]
-        if "drops" in message:
-            self._drops, self._match = message["drops"], message["match"]
+        """Obey a command: lose ``drops`` answers to targets that contain ``match``."""
+        self._drops, self._match = message["drops"], message["match"]
         return {"ok": True, "drops": self._drops}
 
     def drops(self, target):

@@ -77,11 +77,7 @@ class Node:
         self._log.write(json.dumps({
             "time": time.time(), "method": request.method, "target": request.target, "status": answer.status,
             "user_agent": request.headers.get("user-agent", ""), "dropped": dropped}) + "\n")
-        if dropped:
-            return None
-        if self.faults.delay:
-            await asyncio.sleep(self.faults.delay)
-        return answer
+        return None if dropped else answer
 
     @staticmethod
     async def _serve(reader, writer, answer_to, unreadable):

@@ -36,13 +36,11 @@ class Connection:
         self._prefix = parts.path
         self._timeout = timeout
         self._socket = None
-        self.opened = 0
 
     def send(self, method, target, headers=None, body=""):
         """Send one request, byte by byte as given; raise OSError or HTTPException when no answer comes."""
         if self._socket is None:
             self._socket = socket.create_connection(self._address, timeout=self._timeout)
-            self.opened += 1
         headers = {"Host": "{}:{}".format(*self._address), **(CURL if headers is None else headers)}
         if body:
             headers["Content-Length"] = str(len(body.encode()))

@@ -4,7 +4,6 @@
 """TimeLock's namespaces on one node: which are served, and what only the leader may do with them."""
 from __future__ import annotations
 
-import random
 import re
 import time
 import uuid
@@ -81,11 +80,6 @@ class Service:
     def stored_namespaces(self):
         """Return what this node has on disk; another node may know more."""
         return _as_shown(self._election.bounds)
-
-    def served_namespaces(self):
-        """Return what this node has been asked for since it started, in no order that means anything."""
-        names = _as_shown(self._served)
-        return random.sample(names, len(names))
 
 
 def _as_shown(namespaces):
