@@ -26,8 +26,9 @@ MIGRATED = {}
 """The first migration of many histories. A test that changes the product does without it."""
 
 
-@pytest.fixture(autouse=True)
+@pytest.fixture(scope="module", autouse=True)
 def _in_the_simulator():
+    """Once for all tests, since it keeps the configurations that were parsed."""
     with simulating():
         yield
 

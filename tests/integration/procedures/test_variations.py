@@ -21,7 +21,7 @@ REVERSE = Command("reverse.yml")
 WITHOUT_TIMELOCK = "reverse.yml -e timelock_lost=true -e timelock_highest_issued=NUMBER"
 
 
-@pytest.fixture(autouse=True)
+@pytest.fixture(scope="module", autouse=True)
 def _in_the_simulator():
     with simulating():
         yield

@@ -18,6 +18,8 @@ import importlib
 import importlib.machinery
 import os
 import sys
+import time
+import types
 
 from ansible.release import __version__
 from compiled_once import FOLDER, keep, kept, key_of
@@ -152,9 +154,17 @@ def _share_packed_modules():
 def _fork_less(strategies):
     """Later versions hand a task to its worker in other ways."""
     if __version__.startswith("2.19."):
+        # While all workers are busy, Ansible looks for a free one ten thousand times a second.
+        strategies.time = types.SimpleNamespace(sleep=lambda _seconds: time.sleep(SECONDS_BETWEEN_LOOKS))
         importlib.import_module("fewer_workers").use_in(strategies)
         local = importlib.import_module("ansible.plugins.loader").connection_loader.get("local", class_only=True)
         importlib.import_module("forked_modules").use_in(local)
+
+
+def _clean_only_facts(manager):
+    """For each task and host Ansible searches the disk for connection plugins, whose names no fact may have."""
+    clean = manager.clean_facts
+    manager.clean_facts = lambda facts: clean(facts) if facts else {}
 
 
 THEN = {
@@ -162,6 +172,7 @@ THEN = {
     "ansible._internal._templating._jinja_bits": _compile_templates_once,
     "ansible.executor.task_queue_manager": _load_plugins_first,
     "ansible.plugins.strategy": _fork_less,
+    "ansible.vars.manager": _clean_only_facts,
 }
 
 if FOLDER and __version__.startswith(TRIED):
