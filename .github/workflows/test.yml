@@ -9,7 +9,10 @@ name: Test
 "on":
   push:
     branches: [main]
+    tags: ["*"]
   pull_request:
+  schedule:
+    - cron: "43 1 * * 1"
   workflow_dispatch:
 
 permissions:
@@ -28,6 +31,7 @@ jobs:
         # The Python decides the ansible-core: see tests/requirements-lab.txt.
         include:
           - {core: oldest, python: "3.11"}
+          - {core: middle, python: "3.12"}
           - {core: newest, python: "3.13"}
     uses: ./.github/workflows/make.yml
     with:
@@ -44,4 +48,16 @@ jobs:
     uses: ./.github/workflows/make.yml
     with:
       arguments: ${{ matrix.arguments }}
+      minutes: 45
+
+  sanity:
+    name: make sanity, Python ${{ matrix.python }}
+    strategy:
+      fail-fast: false
+      matrix:
+        python: ["3.12", "3.13"]
+    uses: ./.github/workflows/make.yml
+    with:
+      arguments: sanity
+      python: ${{ matrix.python }}
       minutes: 45
