@@ -2,12 +2,15 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The collection as its users get it: built, installed from the tarball, its playbooks read by name."""
+"""The collection as its users get it: built, accepted by Galaxy's importer, its playbooks read by name."""
 
 from __future__ import annotations
 
+import io
+import json
 import os
 import re
+import sys
 import tarfile
 import tempfile
 from pathlib import Path
@@ -32,6 +35,15 @@ all:
 MADE_BY_BUILD = {"MANIFEST.json", "FILES.json"}
 EXECUTION_ENVIRONMENT = "meta/execution-environment.yml"
 COMMAND = re.compile(r"ansible-playbook -i \S+ ([^\s`]+)")
+IMPORTER = {
+    "GALAXY_IMPORTER_CHECK_REQUIRED_TAGS": "yes",
+    "GALAXY_IMPORTER_REQUIRE_V1_OR_GREATER": "yes",
+    # The checks `documentation`, `ansible-lint` and `sanity` run these.
+    "GALAXY_IMPORTER_RUN_ANSIBLE_DOC": "no",
+    "GALAXY_IMPORTER_RUN_ANSIBLE_LINT": "no",
+    "GALAXY_IMPORTER_RUN_ANSIBLE_TEST": "no",
+}
+COMPLAINT = re.compile(r"^(?:WARNING|ERROR): .*", re.MULTILINE)
 
 
 def unexpected(tarball: Path) -> list[str]:
@@ -60,22 +72,39 @@ def unknown_commands(installed: Path, playbooks: list[str]) -> list[str]:
     return [f"{name} in {page.relative_to(installed)}" for page, name in named if name not in playbooks]
 
 
+def copy_with_repository(tarball: Path, copy: Path) -> None:
+    """Galaxy requires the address of a repository, which only the publisher can give."""
+    with tarfile.open(tarball) as built, tarfile.open(copy, "w:gz", compresslevel=1) as filled:
+        for member in built:
+            content = built.extractfile(member)
+            if content and member.name == "MANIFEST.json":
+                manifest = json.load(content)
+                info = manifest["collection_info"]
+                info["repository"] = info["repository"] or "https://git.example.com/atlasdb-timelock.git"
+                content = io.BytesIO(json.dumps(manifest).encode())
+                member.size = len(content.getvalue())
+            filled.addfile(member, content)
+
+
 def package(log: Log) -> None:
-    with tempfile.TemporaryDirectory(prefix="atlasdb-package-") as made:
-        log.run("ansible-galaxy", "collection", "build", "--output-path", made)
-        (tarball,) = Path(made).glob("*.tar.gz")
+    with tempfile.TemporaryDirectory(prefix="atlasdb-package-") as temporary:
+        made = Path(temporary)
+        log.run("ansible-galaxy", "collection", "build", "--output-path", made / "built")
+        (tarball,) = made.glob("built/*.tar.gz")
         if leftovers := unexpected(tarball):
             raise Failed(f"the tarball holds what git does not: {', '.join(leftovers[:5])}")
-        # No other copy of the collection may be found by accident.
-        env = {**os.environ, "ANSIBLE_COLLECTIONS_PATH": made}
-        log.run("ansible-galaxy", "collection", "install", tarball, "--collections-path", made, "--offline", env=env)
-        installed = Path(made, "ansible_collections/atlasdb/timelock")
+        copy_with_repository(tarball, made / tarball.name)
+        said = log.run(sys.executable, "-m", "galaxy_importer.main", tarball.name, cwd=made, env=os.environ | IMPORTER)
+        if complaint := COMPLAINT.search(said):
+            raise Failed(f"galaxy-importer says {complaint[0]}")
+        # environment.sh has installed such a tarball.
+        installed = Path(os.environ["ANSIBLE_COLLECTIONS_PATH"], "ansible_collections/atlasdb/timelock")
         if wrong := unbuildable(installed):
             raise Failed(f"{EXECUTION_ENVIRONMENT} asks for {'; '.join(wrong)}")
-        inventory = Path(made, "inventory.yml")
+        inventory = made / "inventory.yml"
         inventory.write_text(INVENTORY)
         playbooks = [f"atlasdb.timelock.{path.stem}" for path in sorted((checkout.ROOT / "playbooks").glob("*.yml"))]
         if unknown := unknown_commands(installed, playbooks):
             raise Failed(f"no such playbook: {'; '.join(unknown)}")
-        for look in ("--syntax-check", "--list-hosts"):
-            log.run("ansible-playbook", "-i", inventory, *playbooks, look, cwd=Path(made), env=env)
+        # This checks their syntax too.
+        log.run("ansible-playbook", "-i", inventory, *playbooks, "--list-hosts", cwd=made)
