@@ -66,12 +66,12 @@ def create(environment: Path, log: Path, lock: int) -> None:
     (environment / "created").touch()
 
 
-def read_index_settings(python: str) -> dict[str, str]:
-    """Return the variables that lead uv to the index that the user has set for pip."""
+def read_pip_settings(python: str) -> dict[str, str]:
+    """Return the options that the user has set for pip."""
     listed = subprocess.run([python, "-m", "pip", "config", "list"], capture_output=True, text=True, check=False).stdout
     # pip lists its variables first, and they count before its files.
-    settings = dict(reversed(re.findall(r"^\S+\.([\w-]+)='(.*)'$", listed, re.MULTILINE)))
-    return {OF_PIP[name]: value.replace("\\n", " ").strip() for name, value in settings.items() if name in OF_PIP}
+    settings = reversed(re.findall(r"^\S+\.([\w-]+)='(.*)'$", listed, re.MULTILINE))
+    return {name: value.replace("\\n", " ").strip() for name, value in settings}
 
 
 def install(stage: str, environment: Path, log: Path, lock: int) -> None:
@@ -80,7 +80,9 @@ def install(stage: str, environment: Path, log: Path, lock: int) -> None:
     unfinished = environment / f"{UNFINISHED}{stage}"
     unfinished.touch()
     python = str(environment / "bin/python")
-    os.environ.update(read_index_settings(python) | dict(os.environ))
+    for name, value in read_pip_settings(python).items():
+        if name in OF_PIP:
+            os.environ.setdefault(OF_PIP[name], value)
     commands = []
     if not (environment / "bin/uv").exists():
         commands.append([python, "-m", "pip", "install", "--no-input", f"--constraint={LAB}", "uv"])

@@ -37,7 +37,7 @@ NICE = 10
 REST = "rest"
 
 COLLECTION = ("galaxy.yml", "meta/", "playbooks/", "plugins/", "roles/")
-PAGES = ("CHANGELOG.md", "CONTRIBUTING.md", "README.md", "SECURITY.md", "docs/")
+PAGES = ("CHANGELOG.md", "CODE_OF_CONDUCT.md", "CONTRIBUTING.md", "README.md", "SECURITY.md", "docs/")
 
 PRINTING = Lock()
 
@@ -71,6 +71,7 @@ FILES = [
     then("documentation", style.documentation, "lint", reads=COLLECTION),
     then("docs", site.site, "lint", reads=(*COLLECTION, *PAGES)),
     then("ansible-lint", style.ansible_lint, "lint", reads=(*COLLECTION, ".ansible-lint", ".yamllint", "extensions/")),
+    then("properties", suites.properties, reads=("plugins/", "tests/conftest.py", "tests/unit/")),
     Check("model", model.model, frozenset({"model", "long-model", "long"})),
 ]
 # A lane of its own, since after the other linters it would end long after all else.
@@ -78,7 +79,6 @@ SANITY = [then("sanity", sanity.sanity, reads=COLLECTION)]
 STORES = [
     first("store", suites.store, "integration"),
     then("molecule", suites.molecule),
-    then("properties", suites.properties, reads=("plugins/", "tests/conftest.py", "tests/unit/")),
     then("histories", suites.histories, reads=(*COLLECTION, "tests/integration/histories/")),
     *map(long, WAITING),
 ]

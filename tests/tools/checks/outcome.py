@@ -21,6 +21,7 @@ from checks import passed
 
 LOGS = BUILD / "logs"
 FOLLOW_SECONDS = 0.2
+RUN_QUICKER = "import gc, runpy, sys; gc.set_threshold(100_000); runpy.run_path(sys.argv.pop(1), run_name='__main__')"
 
 # What pytest and ansible-test print of a test that they did not run.
 SKIPPED = re.compile(r"^SKIPPED \[(\d+)\] ([^:\s]+)(?::\d+)?: (.*)$", re.MULTILINE)
@@ -79,11 +80,12 @@ class Log:
             raise Failed(f"ended with status {process.returncode}")
         return self.path.read_bytes()[start:].decode(errors="replace")
 
-    def run_with_quicker_ansible(self, module: str, *arguments: str, env: Mapping[str, str]) -> str:
-        """Run a tool whose calls of Ansible take the lab's shortcuts. The tool itself ignores PYTHONPATH."""
+    def run_quicker(self, program: str, *arguments: str | Path, env: Mapping[str, str]) -> str:
+        """Run a tool that seldom collects its garbage, and whose calls of Ansible take the lab's shortcuts."""
         quicker = runpy.run_path(str(ROOT / "tests/lab/compiled/__init__.py"))["environment"]("controller_python")
-        python = [sys.executable, "-E", "-X", f"pycache_prefix={sys.pycache_prefix}"]
-        return self.run(*python, "-m", module, *arguments, env={**env, **quicker})
+        # The tool itself ignores PYTHONPATH.
+        python = [sys.executable, "-E", "-P", "-X", f"pycache_prefix={sys.pycache_prefix}", "-c", RUN_QUICKER]
+        return self.run(*python, Path(sys.executable).with_name(program), *arguments, env={**env, **quicker})
 
     def _follow(self, process: subprocess.Popen, start: int, show: Callable[[str], str | None]) -> None:
         began = time.monotonic()

@@ -9,12 +9,11 @@ from __future__ import annotations
 import fcntl
 import os
 import re
-import shlex
+import shutil
 import subprocess
 import sys
 import tempfile
 from collections.abc import Iterator, Mapping
-from configparser import RawConfigParser
 from contextlib import contextmanager
 from pathlib import Path
 from types import SimpleNamespace
@@ -23,6 +22,7 @@ import ansible_test as installed
 from ansible_test._internal.python_requirements import get_venv_packages
 
 import checkout
+from build_environment import read_pip_settings
 from checks.outcome import Log
 
 WORK = checkout.BUILD / "ansible-test"
@@ -36,13 +36,7 @@ GET_PIP = """
 import shutil, sysconfig
 shutil.copytree({source!r}, sysconfig.get_path("purelib"), dirs_exist_ok=True)
 """
-# The import test imports each file alone, and Ansible's loader compiles all that it imports anew, by keywords.
-# The linters keep most of what they allocate, so collecting it often is in vain.
-START_UP = (
-    "import builtins, functools, gc; gc.set_threshold(100_000);"
-    " builtins.compile = functools.partial(lambda plain, cached, *words, **keys:"
-    " plain(*words, **keys) if words else cached(**keys), compile, functools.cache(compile))"
-)
+START_UP = Path(__file__).with_name("sanity_start_up.py")
 
 
 def provide_get_pip() -> None:
@@ -54,7 +48,8 @@ def provide_get_pip() -> None:
         # What it compiles to lies beside it, and is copied with it.
         subprocess.run(command, check=True, env={**os.environ, "PYTHONPYCACHEPREFIX": ""})
         os.rename(partial, source)
-    (source / "quicker.pth").write_text(f"{START_UP}\n")
+    shutil.copy(START_UP, source)
+    (source / "quicker.pth").write_text(f"import {START_UP.stem}\n")
     cached = HOME / f".ansible/test/cache/get_pip_{version.replace('.', '_')}.py"
     cached.parent.mkdir(parents=True, exist_ok=True)
     cached.write_text(GET_PIP.format(source=str(source)))
@@ -68,22 +63,12 @@ def take_released_dill() -> None:
 
 def hand_on_pip_settings() -> None:
     """ansible-test gives pip a clean environment: what the user has set for pip must be found in the home."""
-    listed = subprocess.run(
-        [sys.executable, "-m", "pip", "config", "list"], stdout=subprocess.PIPE, text=True, check=True
-    ).stdout
-    settings = RawConfigParser()
-    for line in listed.splitlines():
-        name, value = line.split("=", 1)
-        section, option = name.rsplit(".", 1)
-        section = "global" if section == ":env:" else section
-        if not settings.has_section(section):
-            settings.add_section(section)
-        settings.set(section, option, "".join(shlex.split(value)))
+    # The tests import a small part of what is installed for them.
+    settings = read_pip_settings(sys.executable) | {"compile": "no"}
     target = HOME / ".config/pip/pip.conf"
     target.parent.mkdir(parents=True, exist_ok=True)
     target.touch(mode=0o600)
-    with target.open("w") as file:
-        settings.write(file)
+    target.write_text("[global]\n" + "".join(f"{name} = {value}\n" for name, value in settings.items()))
 
 
 @contextmanager

@@ -12,7 +12,6 @@ from __future__ import annotations
 import os
 import re
 import shutil
-import sys
 from pathlib import Path
 
 import checkout
@@ -88,17 +87,16 @@ def site(log: Log) -> None:
     lay_out()
     pages = SOURCE / "collections"
     pages.mkdir()
-    command = ["antsibull-docs", "--config-file", checkout.ROOT / CONFIGURATION / "antsibull-docs.cfg", "collection"]
-    command += ["--use-current", "--squash-hierarchy", "--fail-on-error"]
+    options = ["--config-file", f"{CONFIGURATION}/antsibull-docs.cfg", "collection", "--use-current"]
+    options += ["--squash-hierarchy", "--fail-on-error", "--no-add-antsibull-docs-version"]
     # It logs to a file in the home.
     env = {**os.environ, "HOME": str(WORK)}
-    log.run(*command, "--no-add-antsibull-docs-version", "--dest-dir", pages, "atlasdb.timelock", env=env)
+    log.run_quicker("antsibull-docs", *options, "--dest-dir", pages, "atlasdb.timelock", env=env)
     public, private = read_plugin_pages(private=False), read_plugin_pages(private=True)
     move_private_plugins(pages / "index.rst", private)
     shutil.rmtree(HTML, ignore_errors=True)
-    command = [sys.executable, "-m", "sphinx", "--fresh-env", "--fail-on-warning", "--keep-going", "--nitpicky"]
-    command += ["--conf-dir", checkout.ROOT / CONFIGURATION, "--doctree-dir", WORK / "doctrees"]
-    log.run(*command, "--builder", "html", SOURCE, HTML)
+    options = ["--fresh-env", "--fail-on-warning", "--keep-going", "--nitpicky", "--conf-dir", str(CONFIGURATION)]
+    log.run_quicker("sphinx-build", *options, "--doctree-dir", WORK / "doctrees", SOURCE, HTML, env=os.environ)
     check_plugin_lists(HTML / pages.name, public, private)
     # The theme shows contents beside a page, and a red error above those that stand on it.
     require_none_with('class="contents')

@@ -33,7 +33,7 @@ def ansible_lint(log: Log) -> None:
     """All that Ansible reads; or the files of tasks that have changed, where nothing has that tasks go by."""
     tasks = log.changed if all(name.startswith(TASKS) and name.endswith(".yml") for name in log.changed) else []
     options = ["--profile", "production", "--offline", "--strict", "--nocolor"]
-    log.run_with_quicker_ansible("ansiblelint", *options, *tasks, env=os.environ)
+    log.run_quicker("ansible-lint", *options, *tasks, env=os.environ)
 
 
 def changelog(log: Log) -> None:
@@ -55,4 +55,4 @@ def documentation(log: Log) -> None:
     home = BUILD / "antsibull"
     home.mkdir(exist_ok=True)
     command = ["antsibull-docs", "lint-collection-docs", "--plugin-docs", "--validate-collection-refs=all", "."]
-    log.run(*command, env={**os.environ, "HOME": str(home)})
+    log.run_quicker(*command, env={**os.environ, "HOME": str(home)})

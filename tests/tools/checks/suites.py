@@ -102,7 +102,7 @@ def integration(log: Log) -> None:
 
 def long(part: str, log: Log) -> None:
     """The integration tests that are marked as of this part, which all other checks leave out."""
-    singly = ["--dist=load"] if part in DEALT_SINGLY else []
+    singly = ["--dist=worksteal"] if part in DEALT_SINGLY else []
     _pytest(log, f"long-{part}", [INTEGRATION], 4, f"--long={part}", *singly)
 
 
@@ -126,16 +126,19 @@ def _pytest(
     options += [f"--numprocesses={processes}", "--dist=loadfile", "--no-loadscope-reorder"] if processes > 1 else []
     path = f"{os.environ['ANSIBLE_COLLECTIONS_PATH']}:{ROOT / 'tests'}"
     with fleets.only_run(suite) as env:
-        command = [sys.executable, "-m", "pytest", *options, *more, *tests]
-        log.run(*command, env={**env, "PYTHONPATH": path}, show=show)
+        env["PYTHONPATH"] = path
+        if suite == "integration":
+            # In a fresh clone, each of the processes would compile all test files.
+            log.run(sys.executable, "-m", "pytest", "--collect-only", "-qqq", *tests, env=env)
+        log.run(sys.executable, "-m", "pytest", *options, *more, *tests, env=env, show=show)
 
 
 def molecule(log: Log) -> None:
     with fleets.only_run("molecule", BUILD / "molecule") as env:
         env["NO_COLOR"] = "1"
         for scenario in sorted(path.parent.name for path in ROOT.glob("extensions/molecule/*/molecule.yml")):
-            # What a killed run left would make this one skip its first steps.
-            log.run("molecule", "reset", "--scenario-name", scenario, env=env)
+            # In its usual folder, the state of a killed run would make this one skip its first steps.
+            env["MOLECULE_EPHEMERAL_DIRECTORY"] = f"{env['TMPDIR']}/{scenario}"
             # One scenario shows that the playbooks need none of the lab's shortcuts.
-            run = log.run if scenario == "default" else log.run_with_quicker_ansible
+            run = log.run if scenario == "default" else log.run_quicker
             run("molecule", "test", "--scenario-name", scenario, "--no-command-borders", env=env)
