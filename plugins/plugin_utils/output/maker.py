@@ -6,35 +6,26 @@
 
 from __future__ import annotations
 
-import json
 import platform
 import socket
 from datetime import datetime, timezone
-from pathlib import Path
 
-import yaml
 from ansible.release import __version__ as ansible_version
 
 from ...module_utils.run.holder import user_name
 
-ROOT = Path(__file__).parents[3]
+VERSION = "1.0.0"
+"""As in galaxy.yml. Ansible requires that plugins read no file in the root of a collection."""
 
 
 def made_by() -> dict:
     """``user`` at a host, and the versions of ``collection``, ``ansible`` and ``python``."""
     return {
         "user": f"{user_name()}@{socket.gethostname()}",
-        "collection": collection_version(ROOT),
+        "collection": VERSION,
         "ansible": ansible_version,
         "python": platform.python_version(),
     }
-
-
-def collection_version(root: Path) -> str:
-    """The version of the collection in ``root``, installed or a checkout."""
-    if (root / "MANIFEST.json").exists():
-        return json.loads((root / "MANIFEST.json").read_text(encoding="utf-8"))["collection_info"]["version"]
-    return yaml.safe_load((root / "galaxy.yml").read_text(encoding="utf-8"))["version"]
 
 
 def now() -> str:
