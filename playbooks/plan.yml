@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Shows what would be done with each service, or why it is refused. Changes nothing.
+# Shows what would be done with each service, or why it is refused. Changes no node and no bound.
 - name: (Plan) Inspect every node
   hosts: atlasdb_services
   gather_facts: false
