@@ -78,9 +78,8 @@ def test_runs_killed_past_each_effect_on_each_store_end_like_one_that_nobody_kil
         alone.migrate()
         on_postgres = Fleet(lab, tmp_path / "on_postgres", killed.services[:1])
         on_postgres.set(timelock_session_wait=LONG)
-        for effect in kills.some_of(usual_effects(STEPS)):
-            resumed = effect._replace(step=kills.when_resumed(effect.step))
-            kill_past(on_postgres if effect.module in OFF_THE_STORE else killed, "migrate.yml", resumed)
+        for effect in kills.some_of(kills.when_resumed(usual_effects(STEPS))):
+            kill_past(on_postgres if effect.module in OFF_THE_STORE else killed, "migrate.yml", effect)
         killed.migrate()
         killed.assert_migrated()
         assert killed.migrate().changed == {}

@@ -247,9 +247,13 @@ def moments_of(steps: list[str]) -> list[str]:
     return found
 
 
-def when_resumed(step_or_moment: str) -> str:
-    """After a kill past the first node's start, the next run starts all other nodes in that same step."""
-    return step_or_moment.replace("restart_others", "restart_first")
+def when_resumed(every: list[Effect]) -> list[Effect]:
+    """After a kill past the first node's start, the next run starts all other nodes in that same step.
+
+    So it asks for no further permits.
+    """
+    left = [effect for effect in every if (effect.step, effect.module) != ("restart_first", "handover_record")]
+    return [effect._replace(step=effect.step.replace("restart_others", "restart_first")) for effect in left]
 
 
 def kill_at(
@@ -314,8 +318,8 @@ def kill_around_the_fence(
     services.assert_as_before()
 
     fence()
-    for effect in effects_from_the_fence_on(STEPS):
-        kill_past(services, "migrate.yml", effect._replace(step=when_resumed(effect.step)))
+    for effect in when_resumed(effects_from_the_fence_on(STEPS)):
+        kill_past(services, "migrate.yml", effect)
     services.migrate()
     services.assert_migrated()
     assert is_shut_out()
