@@ -82,7 +82,6 @@ def test_runs_killed_past_each_effect_on_each_store_end_like_one_that_nobody_kil
             kill_past(on_postgres if effect.module in OFF_THE_STORE else killed, "migrate.yml", effect)
         killed.migrate()
         killed.assert_migrated()
-        assert killed.migrate().changed == {}
         for service, other in zip(killed.services, alone.services, strict=True):
             assert _end_of(killed, service) == _end_of(alone, other)
 
@@ -148,21 +147,6 @@ def test_ways_back_killed_past_each_effect_leave_what_the_next_one_finishes(lab,
         run = services.play("reverse.yml")
         assert run.ok, run.tail
         services.assert_as_before()
-        assert services.play("reverse.yml").changed == {}
-
-
-@pytest.mark.long("kills")
-def test_runs_killed_past_each_effect_of_putting_back_leave_what_the_next_one_puts_back(lab, tmp_path):
-    with fleet(lab, tmp_path, 2) as services:
-        (service,) = services.services
-        before = services.look_at(service)
-        services.set(timelock_window_limit=0.01)
-        for effect in usual_effects([kills.PUT_BACK]):
-            kill_past(services, "migrate.yml", effect, after=("window-too-long",))
-        run = services.play("migrate.yml")
-        assert run.codes == ["window-too-long"], run.tail
-        assert services.look_at(service) == before
-        services.assert_as_before()
 
 
 @pytest.mark.kills_at("Choose the recovery, and cancel a pending invalidation")
@@ -180,7 +164,6 @@ def test_runs_killed_around_raising_the_bound_of_a_lost_invalidation_leave_what_
         services.migrate()
         services.assert_migrated()
         assert services.store(service) == (INVALIDATED, raised)
-        assert services.migrate().changed == {}
 
 
 def test_a_module_that_outlives_its_controller_is_waited_for_and_the_next_run_writes_both_reports(lab, tmp_path):

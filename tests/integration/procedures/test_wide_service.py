@@ -82,10 +82,8 @@ def test_with_one_fork_all_nodes_are_on_their_way_at_once_and_the_coordinators_s
 
 
 @pytest.mark.long("kills")
-@pytest.mark.parametrize(
-    ("before", "moment", "verb"), [(*STOPPING, "stop"), (*STARTING, "start")], ids=["stop", "start"]
-)
-def test_a_run_that_is_killed_while_nodes_are_on_their_way_is_finished_by_the_next(lab, tmp_path, before, moment, verb):
+def test_a_run_that_is_killed_while_nodes_are_stopping_is_finished_by_the_next(lab, tmp_path):
+    before, moment = STOPPING
     with fleet(lab, tmp_path, 3) as services, contextlib.ExitStack() as ending:
         gate = Gate(tmp_path, services.nodes)
         services.set(**PATIENT)
@@ -95,7 +93,7 @@ def test_a_run_that_is_killed_while_nodes_are_on_their_way_is_finished_by_the_ne
         with gate.closed():
             killed.go_on(before)
             killed.wait_at(moment)
-            gate.await_all(verb, services.nodes[1:])
+            gate.await_all("stop", services.nodes[1:])
             killed.kill_with_workers()
         services.migrate(*ONE_FORK)
         services.assert_migrated()

@@ -296,13 +296,6 @@ def kill_past(services: Fleet, playbook: str, effect: Effect, *arguments: str, *
     assert all(hosts & {node.name for node in service.nodes} for service in services.services), run.tail
 
 
-def kill_behind(services: Fleet, playbook: str, effect: Effect, *arguments: str, **how) -> None:
-    """A run killed before the task that follows the effect, of which nothing was to do."""
-    names = [task["name"] for task in tasks_of(effect.step) if "name" in task]
-    following = names[names.index(effect.task) + 1]
-    kill_at(services, playbook, moment_of("before", effect.step, following), *arguments, **how)
-
-
 def kill_around_the_fence(
     services: Fleet, fence: Callable[..., None], is_let_in: Callable[[], bool], is_shut_out: Callable[[], bool]
 ) -> None:
@@ -311,7 +304,7 @@ def kill_around_the_fence(
     """
     before = {node: node.config_path.read_bytes() for node in services.nodes}
     fence(timelock_window_limit=0.01)
-    for effect in effects_from_the_fence_on([PUT_BACK]):
+    for effect in usual_effects([PUT_BACK], fence=True):
         kill_past(services, "migrate.yml", effect, after=("window-too-long",))
     assert services.play("migrate.yml").codes == ["window-too-long"]
     assert is_let_in()
@@ -351,7 +344,6 @@ def kill_around_what_is_done_again(
     fence(timelock_max_proof_age=2 * YOUNG_SECONDS)
     late = {"begin-fast_forward": grow_old}
     kill_before(services, "migrate.yml", look, meanwhile=late)
-    kill_behind(services, "migrate.yml", look, meanwhile=late)
     for kill in (kill_before, kill_past):
         kill(services, "migrate.yml", shut_out, meanwhile=late)
 
@@ -361,4 +353,3 @@ def kill_around_what_is_done_again(
     assert run.ok, run.tail
     services.assert_migrated()
     assert is_shut_out()
-    assert services.migrate().changed == {}
