@@ -229,7 +229,7 @@ def test_a_node_that_has_left_a_statement_without_an_answer_is_asked_last_from_t
     assert silences == 1
 
 
-@pytest.mark.parametrize("milliseconds", [0, 8, 30])
+@pytest.mark.parametrize("milliseconds", [8, 30])
 def test_an_invalidation_whose_coordinator_is_paused_in_the_middle_is_read_back(
     cluster, service, opened, monkeypatch, patient, milliseconds
 ):

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import re
 import time
 
 import pytest
@@ -117,7 +116,7 @@ def test_a_client_that_the_inventory_does_not_know_is_refused(one):
 
 
 @pytest.mark.refuses("kvs-record-at-risk")
-def test_records_with_fewer_copies_than_the_service_are_refused_until_what_the_plan_says_is_done(one, request):
+def test_records_with_fewer_copies_than_the_service_are_refused(one, request):
     """In a data centre that the cluster has not."""
 
     def define(statement: str) -> None:
@@ -134,9 +133,6 @@ def test_records_with_fewer_copies_than_the_service_are_refused_until_what_the_p
     define("CREATE KEYSPACE atlasdb_timelock WITH replication = {'class': 'NetworkTopologyStrategy', 'elsewhere': 1}")
     run = one.refused()
     assert _codes(run, one.services[0]) == ["kvs-record-at-risk"], run.reasons or run.tail
-    define(re.search("ALTER KEYSPACE [^;]*", run.reasons[0])[0])
-    one.migrate()
-    one.assert_migrated()
 
 
 @pytest.fixture

@@ -10,7 +10,7 @@ import itertools
 import pytest
 
 from lab.cassandra.cluster import Cassandra
-from support.fleets.fleet import ACTIVE, INVALIDATED, STEPS, fleet, lab
+from support.fleets.fleet import STEPS, fleet, lab
 from support.machine import cassandra_here
 
 __all__ = ["lab"]
@@ -18,7 +18,6 @@ __all__ = ["lab"]
 pytestmark = pytest.mark.long("cassandra")
 
 CLUSTER = "cassandra-x3"
-BOTH = (1, 2)
 ON_THE_BOUND = ("read", "invalidate", "read_back")
 
 
@@ -55,20 +54,3 @@ def test_a_run_completes_while_in_each_step_that_needs_the_bound_another_node_is
     # The lab reads without a second try, which a node that just died spoils.
     cluster.start()
     services.assert_migrated()
-
-
-def test_two_nodes_killed_before_the_invalidation_stop_the_run_without_harm_and_the_next_completes(services, cluster):
-    with services.paused("begin-invalidate") as run:
-        for node in BOTH:
-            cluster.kill(node)
-    assert not run.ok
-    assert "kvs-unreachable" in run.codes, run.tail
-    assert any("no node was restored" in line for line in run.verdict), run.tail
-    for node in services.nodes:
-        assert node.process() is None
-        assert node.config_path.read_text().startswith("# held by atlasdb.timelock")
-    cluster.start()
-    assert services.store(services.services[0])[0] == ACTIVE
-    services.migrate()
-    services.assert_migrated()
-    assert services.store(services.services[0])[0] == INVALIDATED

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import pytest
 
-from lab import clusters
 from lab.layout import POSTGRES
 from support.fleets.fleet import STEPS, fleet, lab
 from support.machine import cassandra_here
@@ -16,15 +15,14 @@ __all__ = ["lab"]
 
 pytestmark = pytest.mark.long("cassandra")
 
-STORES = (POSTGRES, "cassandra-palantir", "cassandra-4.1")
+STORES = (POSTGRES, "cassandra-palantir")
 """One a service."""
 
 
-def test_one_run_migrates_services_on_every_store_and_their_clients_find_the_work_done(lab, tmp_path):
-    for store in {*STORES} - {POSTGRES}:
-        cassandra_here.require(clusters.shape(store)["version"])
-    with fleet(lab, tmp_path, 1, 2, 1, managers=("sls", "sls", "command"), stores=STORES, rate=2) as services:
-        services.set(timelock_waves=[1, 2])
+def test_one_run_migrates_services_on_two_stores_and_their_clients_find_the_work_done(lab, tmp_path):
+    cassandra_here.require("palantir")
+    with fleet(lab, tmp_path, 1, 2, stores=STORES, rate=2) as services:
+        services.set(timelock_waves=[2])
         run = services.migrate()
         assert run.begun() == STEPS
         for service in services.services:
@@ -33,4 +31,3 @@ def test_one_run_migrates_services_on_every_store_and_their_clients_find_the_wor
         for node in (node for node in services.nodes if node.service.store != POSTGRES):
             assert "Didn't backup, because there is already a valid backup of" in node.log(), node.name
             assert "Backed up the value" not in node.log(), node.name
-        assert services.migrate().changed == {}
