@@ -191,12 +191,9 @@ def test_a_run_ends_with_the_truth_and_two_printed_commands_bring_every_node_up(
 
 
 @pytest.mark.parametrize("draw", drawn(Draw.lasting), ids=str)
-def test_a_lasting_fault_of_one_node_costs_that_node_and_the_printed_command_starts_it(
-    lab, tmp_path, draw, record_property
-):
+def test_a_lasting_fault_of_one_node_costs_that_node_and_the_printed_command_starts_it(lab, tmp_path, draw):
     if draw.fault in OF_THE_DISK and not mounts.MAY_MOUNT:
         pytest.skip("not permitted: a mount")
-    record_property("outcome", "the run has not come to its end, or has said what is not true")
     with service_for(lab, tmp_path, draw) as services:
         node = services.nodes[draw.node]
         others = [other for other in services.nodes if other is not node]
@@ -208,8 +205,6 @@ def test_a_lasting_fault_of_one_node_costs_that_node_and_the_printed_command_sta
             two_serve = all_serve(others, 30)
             serving = sum(truth(one).startswith("serving") for one in services.nodes)
             has_arrived = run.ok or bool(re.search(r"Its (store|namespace) is|It was \w+", "\n".join(run.last_screen)))
-            where = "where the run was to take them" if has_arrived else "as before the run"
-            record_property("outcome", f"{serving} of 3 serve, {where}, exit status {run.process.returncode}")
             # Only a node that may live on the other side keeps the others down, and none of these faults makes one.
             assert two_serve, run.tail
             assert serving == 3 or not run.ok, run.tail

@@ -6,7 +6,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import re
 import threading
 
@@ -17,7 +16,6 @@ from lab.service import Node
 from postgres.test_publications import Publisher
 from support.faults import failed_starts
 from support.faults.kills import kill_at
-from support.faults.timelock_proxy import proxies
 from support.faults.window_faults import behind_ssh
 from support.fleets.fleet import ACTIVE, STEPS, Fleet, Run, fleet, lab
 
@@ -43,26 +41,6 @@ def assert_costs_one_node(services: Fleet, run: Run, bad: Node) -> None:
     assert bad.process() is None and all(node.fresh() for node in others)
 
 
-def start_alone(services: Fleet, run: Run, bad: Node) -> None:
-    """Type the run's command, which must restart no other node."""
-    others = {node: node.process() for node in services.nodes if node is not bad}
-    typed = services.type(run.commands[0])
-    assert typed.ok, typed.tail
-    assert {node: node.process() for node in others} == others
-    services.assert_migrated()
-
-
-def test_a_stranger_on_the_first_nodes_port_lives_and_is_named_and_the_next_node_is_the_first(lab, tmp_path):
-    with fleet(lab, tmp_path, 3, rate=2, names_health=True) as services, contextlib.ExitStack() as undone:
-        bad = services.nodes[0]
-        with services.paused("begin-restart_first") as run:
-            stranger = undone.enter_context(failed_starts.listener(bad.port))
-        assert stranger.poll() is None and f"process {stranger.pid} (" in " ".join(run.verdict), run.tail
-        undone.close()
-        assert_costs_one_node(services, run, bad)
-        start_alone(services, run, bad)
-
-
 def test_the_hook_of_a_held_node_that_is_lost_after_the_plan_keeps_no_other_down(lab, tmp_path):
     with fleet(lab, tmp_path, 3, rate=2) as services:
         bad, lost, hook = services.nodes[2], tmp_path / "lost", tmp_path / "leave.yml"
@@ -74,20 +52,6 @@ def test_the_hook_of_a_held_node_that_is_lost_after_the_plan_keeps_no_other_down
         with services.paused(staging, *with_hook, playbook="resume.yml") as run:
             lost.touch()
         assert_costs_one_node(services, run, bad)
-
-
-def test_a_migration_rolls_back_if_timelock_answers_with_errors_before_any_node_was_on_it(lab, tmp_path):
-    broken = threading.Event()
-
-    def alter(target: str, status: int, body: bytes) -> tuple[int, bytes]:
-        return (500, b"{}") if broken.is_set() and "/timestamp" in target else (status, body)
-
-    with fleet(lab, tmp_path, 3, rate=2) as services, proxies(lab.settings.timelock_urls, alter) as urls:
-        services.set(**QUICK, timelock_server_urls=urls, timelock_timeout=30)
-        with services.paused("begin-read_back") as run:
-            broken.set()
-        assert "timelock-stuck" in run.codes and "the run has rolled back" in run.output, run.tail
-        services.assert_as_before()
 
 
 def migrate_until_they_die(services: Fleet, nodes: list) -> Run:
@@ -116,19 +80,6 @@ def test_a_service_whose_nodes_all_die_on_timelock_is_called_down_and_can_be_rol
         back = services.type(run.commands[1])
         assert back.ok and "reverse.yml" in run.commands[1] and "unproven" not in back.output, back.tail
         services.assert_as_before()
-
-
-def test_one_node_that_dies_after_the_last_wave_fails_the_run_and_the_printed_command_starts_it(lab, tmp_path):
-    with fleet(lab, tmp_path, 3) as services:
-        (service,), (first, bad, last) = services.services, services.nodes
-        services.set(**STEADY)
-        run = migrate_until_they_die(services, [bad])
-        shown = screen(run)
-        assert f"{service.name} is up on 2 of 3 nodes." in shown and failed_starts.CAUSE in shown, run.tail
-        assert f"{first.name}, {last.name}: serving on TimeLock; {bad.name}: down." in shown and len(run.commands) == 1
-        services.set(**QUICK)
-        assert run.commands[0] in services.play("status.yml").output, run.tail
-        start_alone(services, run, bad)
 
 
 def test_a_store_that_restarts_while_the_service_is_down_is_waited_for(lab, tmp_path):

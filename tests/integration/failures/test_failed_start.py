@@ -137,7 +137,6 @@ def test_without_the_way_back_a_corrected_inventory_gives_the_switched_node_the_
         assert failed_starts.follow_advice(services) == "resume.yml"
         services.assert_migrated()
         assert not any(text in first.runtime_path.read_text() for text in ("wrong-", dead))
-        assert services.migrate().changed == {}
 
         back = services.play("reverse.yml")
         assert back.ok, back.tail

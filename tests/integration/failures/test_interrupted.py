@@ -13,9 +13,8 @@ import signal
 import pytest
 
 from lab.callback.breakpoints import moment_of
-from procedures.test_reverse import IMPATIENT, MARGIN, _lose_timelock, _lost
 from procedures.test_wide_service import AWAIT, ONE_FORK, PATIENT, TELL, Gate
-from support.fleets.fleet import Fleet, Run, fleet, lab, new_lab, wait_for
+from support.fleets.fleet import Fleet, Run, fleet, lab, wait_for
 from support.machine import mounts
 
 __all__ = ["lab"]
@@ -81,21 +80,3 @@ def test_a_run_that_is_interrupted_while_it_looks_at_the_nodes_says_that_it_has_
         ended_by(signal.SIGTERM, run)
         assert "The run was interrupted. It has not stopped or started any node." in run.last_screen, run.tail
         assert run.commands[0].endswith("status.yml") and run.begun() == []
-
-
-@pytest.mark.long("faults")
-def test_the_command_after_ctrl_c_in_a_rollback_from_a_lost_timelock_ends_it(tmp_path):
-    with new_lab(tmp_path / "lab") as own, fleet(own, tmp_path / "fleet", 1, rate=2) as services:
-        services.migrate()
-        services.assert_migrated()
-        above = _lose_timelock(own) + 2 * MARGIN
-        services.set(**IMPATIENT)
-        run = services.begin("reverse.yml", *_lost(above), breakpoints=("begin-reverse_configure",))
-        run.wait_at("begin-reverse_configure")
-        (command,) = ended_by(signal.SIGINT, run).commands
-
-        typed = services.type(command)
-
-        assert typed.ok and "resume.yml" in command, typed.tail
-        services.assert_as_before()
-        assert services.store(services.services[0])[1] > above

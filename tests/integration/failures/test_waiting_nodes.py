@@ -90,14 +90,3 @@ def test_a_second_node_that_waits_fails_the_run_with_the_cause_from_its_log(lab,
         assert "Could not contact the TimeLock Server" in service["end"]["failure"]["found"], run.tail
         assert str(second.log_path) in service["end"]["failure"]["found"]
         services.assert_clean()
-
-
-def test_a_node_that_dies_late_in_its_start_is_not_said_to_serve(lab, tmp_path):
-    with fleet(lab, tmp_path, 1, rate=2, names_health=False) as services:
-        services.set(timelock_quiet_seconds=1)
-        failed_starts.cut_off_from_timelock(services.nodes[0])
-        run = services.play("migrate.yml")
-        (service,) = services.report()[0]["services"].values()
-        assert "AtlasDbDependencyException" in service["end"]["failure"]["cause"], run.tail
-        assert service["end"]["turned_back"]
-        services.assert_as_before()

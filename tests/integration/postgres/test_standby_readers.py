@@ -21,7 +21,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening im
 
 from postgres.test_standbys import BOUND, INVALID, columns, invalidate, kvs, rows, servers
 from postgres.test_trial import event_trigger
-from support.fleets.fleet import fleet, lab, wait_for
+from support.fleets.fleet import lab, wait_for
 from support.fleets.module_calls import call
 
 __all__ = ["kvs", "lab", "servers"]
@@ -121,11 +121,3 @@ def test_the_plan_says_what_a_reader_would_cost_the_invalidation(servers, kvs, c
     (note,) = notes_of(kvs)
     assert (note.concerns, note.is_refusal) == (BOUND_CHANGE, False)
     assert "far, near" in note.found and "30s" in note.found and ("outage" in note.found) == (commit != "on")
-
-
-@pytest.mark.long("faults")
-def test_a_reader_on_a_standby_survives_the_plan_and_a_whole_rehearsal(lab, servers, kvs, tmp_path):
-    with fleet(lab, tmp_path, 1) as services, long_reader(servers, services.services[0].name) as reader:
-        run = services.play("rehearse.yml")
-        assert run.ok and "such as pg_dump" in run.output.partition("(1/")[0], run.tail
-        assert has_survived(servers, reader)

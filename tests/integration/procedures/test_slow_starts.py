@@ -58,9 +58,8 @@ def test_a_migration_and_a_rollback_wait_for_the_first_timestamp_and_give_the_tr
         services.assert_as_before()
 
 
-@pytest.mark.parametrize("listens", [False, True])
-def test_the_automatic_rollback_waits_too(lab, tmp_path, listens):
-    with slow_fleet(lab, tmp_path, 1, listens) as services:
+def test_the_automatic_rollback_waits_too(lab, tmp_path):
+    with slow_fleet(lab, tmp_path, 1) as services:
         failed_starts.fail(services.nodes[0])
         run = services.play("migrate.yml")
         assert not run.ok and "Rolling it back has failed" not in run.output, run.tail

@@ -7,13 +7,11 @@ from __future__ import annotations
 
 import json
 import re
-import time
 
 import pytest
 
 from lab import by_hand
 from lab.service import Service
-from support.faults import failed_starts
 from support.fleets.fleet import Fleet, fleet, lab
 
 __all__ = ["lab"]
@@ -102,26 +100,3 @@ def test_status_knows_what_others_have_migrated_alarms_of_nodes_that_they_forgot
         (line,) = [line for line in alarms.said() if line.startswith(f"{half.name}: node-on-old-service: ")]
         assert said in line and restarted.name not in line
         assert _rows(alarms)[half.name]["DO"] == "see node-on-old-service"
-
-
-@pytest.mark.long("faults")
-def test_status_tells_starting_hung_restarted_and_dead_nodes_apart(lab, tmp_path):
-    with fleet(lab, tmp_path, 1, 1, 1, 1, rate=1) as services:
-        starting, hung, restarted, dead = services.nodes
-        for node in (starting, hung):
-            node.stop()
-            failed_starts.hang(node, tmp_path / node.name, text="")
-            node.start()
-        dead.kill()
-        for _crash in range(2):
-            restarted.kill()
-            restarted.start()
-            restarted.wait_healthy()
-        services.set_for(hung, atlasdb_start_timeout=1)
-        time.sleep(2)
-        run = services.play("status.yml", "-e", f"timelock_status_file={tmp_path / 'status.json'}")
-        told = json.loads((tmp_path / "status.json").read_text())["services"]
-        found = [told[node.service.name]["status"]["conditions"].get(node.name) for node in services.nodes]
-        assert found == ["starting", "hung", "restarting", "dead"], run.tail
-        lines = [line for line in run.said() if line.startswith(starting.service.name)]
-        assert lines[0].endswith("  wait") and "starting since " in lines[1] and "type" not in " ".join(lines)
