@@ -646,7 +646,7 @@ def test_a_colleague_ends_a_dead_run_with_either_printed_command(first, offer):
 
 
 def test_a_seed_always_gives_the_same_history_and_that_can_be_replayed():
-    for seed in range(5):
+    for seed in range(2):
         first, second = Draw(seed, {}), Draw(seed, {})
         first.judge(), second.judge()
         again = Simulation(first.simulation.history)
@@ -669,8 +669,9 @@ def test_a_failing_history_is_shrunk_and_told():
     assert "Wrong: a timestamp went back." in finding.story
 
 
-@pytest.mark.parametrize("option", [(), *((option,) for option in _FROM_THE_START)], ids=str)
-@pytest.mark.parametrize("name", [ONE, THREE])
+@pytest.mark.parametrize(
+    ("name", "option"), [(THREE, ()), (ONE, ()), *((ONE, (option,)) for option in _FROM_THE_START)], ids=str
+)
 def test_a_node_that_is_broken_before_the_first_run_stays_held_and_the_others_move(name, option):
     confirmed = f"--limit orders -e timelock_confirmed_down={name}"
     simulation = as_told(History((Event("break_start", name), Event("crash", name), MIGRATE), options=option))

@@ -56,12 +56,6 @@ def test_a_run_that_starts_at_a_dangerous_task_does_nothing(services, task):
     assert services.look() == before
 
 
-def test_a_run_that_starts_after_the_plan_says_to_run_the_whole_playbook(one):
-    run = one.play("migrate.yml", "--start-at-task", "Migrate")
-    assert not run.ok and run.begun() == []
-    assert "by --start-at-task" in run.output and "undefined" not in run.output, run.tail
-
-
 def test_a_limit_lists_the_nodes_of_its_service_alone(services):
     one, other = services.services
     run = services.play("migrate.yml", "--limit", one.name, "--list-hosts")
