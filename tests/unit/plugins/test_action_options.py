@@ -48,11 +48,6 @@ def comparable(options: dict) -> dict:
 
 
 @pytest.mark.parametrize("name", ONLY_DOCUMENTATION)
-def test_a_module_without_code_has_an_action(name):
-    assert (PLUGINS / f"action/{name}.py").is_file()
-
-
-@pytest.mark.parametrize("name", [name for name in ONLY_DOCUMENTATION if name not in WITHOUT_VALIDATION])
-def test_an_action_accepts_the_documented_options(name):
+def test_a_module_without_code_has_an_action_that_accepts_the_documented_options(name):
     action = importlib.import_module(f"ansible_collections.atlasdb.timelock.plugins.action.{name}")
-    assert comparable(action.ARGUMENT_SPEC) == comparable(documented_options(name))
+    assert name in WITHOUT_VALIDATION or comparable(action.ARGUMENT_SPEC) == comparable(documented_options(name))

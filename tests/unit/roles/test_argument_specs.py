@@ -24,21 +24,13 @@ def documented(role):
     return reference["options"]
 
 
-def defaults(role):
-    return yaml_load((ROLES / role / "defaults/main.yml").read_text(encoding="utf-8"))
-
-
 @pytest.mark.parametrize("role", ["atlasdb", "timelock", "timelock_server", "timelock_workflow"])
-def test_every_variable_is_documented_with_its_default(role):
-    said = {name: option["default"] for name, option in documented(role).items() if not option.get("required")}
-    assert said == defaults(role)
-
-
-@pytest.mark.parametrize("role", ["atlasdb", "timelock", "timelock_server", "timelock_workflow"])
-def test_a_default_is_of_the_type_that_is_documented(role):
-    types = {"str": str, "path": str, "int": int, "float": (int, float), "bool": bool, "list": list, "dict": dict}
+def test_every_variable_is_documented_with_its_default_and_its_type(role):
     options = documented(role)
-    for name, value in defaults(role).items():
+    defaults = yaml_load((ROLES / role / "defaults/main.yml").read_text(encoding="utf-8"))
+    assert {name: option["default"] for name, option in options.items() if not option.get("required")} == defaults
+    types = {"str": str, "path": str, "int": int, "float": (int, float), "bool": bool, "list": list, "dict": dict}
+    for name, value in defaults.items():
         if not (isinstance(value, str) and "{{" in value):
             assert isinstance(value, types[options[name]["type"]]), name
 

@@ -73,22 +73,14 @@ def test_an_endpoint_is_where_a_connection_leads():
     ]
 
 
-def test_a_node_s_password_does_not_go_into_the_plan():
-    look = {"config": {"mode": "leader"}, "kvs": {"password": "hunter2"}}
-    hostvars = {"orders-1": {"atlasdb_service_name": "orders", "atlasdb_look": look}}
-    (node,) = fleet.fleet_nodes(["orders-1"], hostvars)
-    assert node["look"] == {"config": {"mode": "leader"}}
-    (store,) = fleet.fleet_stores(["orders-1"], hostvars)
-    assert (store["service"], store["kvs"]) == ("orders", {"password": "hunter2"})
-
-
-def test_the_login_of_a_fence_goes_to_the_store_alone_and_only_whole():
+def test_a_node_s_password_and_the_login_of_a_fence_go_to_the_store_alone_and_the_login_only_whole():
     login = {"username": "orders_2", "password": "hunter2"}
-    look = {"kvs": {"type": "postgres"}}
+    look = {"config": {"mode": "leader"}, "kvs": {"password": "hunter2"}}
     hostvars = {"one": {"atlasdb_service_name": "orders", "atlasdb_look": look, "atlasdb_kvs_new_login": login}}
-    (node,) = fleet.fleet_nodes(["one"], hostvars)
+    (node,), (store,) = fleet.fleet_nodes(["one"], hostvars), fleet.fleet_stores(["one"], hostvars)
+    assert node["look"] == {"config": {"mode": "leader"}}
     assert "hunter2" not in str(node) and node["variables"]["atlasdb_kvs_new_login"] == "orders_2"
-    assert fleet.fleet_stores(["one"], hostvars)[0]["new_login"] == login
+    assert (store["service"], store["kvs"], store["new_login"]) == ("orders", {"password": "hunter2"}, login)
     for wrong in ({}, "orders_2", {"username": "orders_2"}, {**login, "host": "db"}):
         hostvars["one"]["atlasdb_kvs_new_login"] = wrong
         assert "new_login" not in fleet.fleet_stores(["one"], hostvars)[0]

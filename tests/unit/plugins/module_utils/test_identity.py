@@ -8,6 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.identity import bound_of, later_identity, same_kvs
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.tests.unit.judged import SERVER as POSTGRES
 from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 CASSANDRA = {
@@ -28,12 +29,6 @@ def test_another_cassandra_is_refused(key, other):
         refusal = refused(later_identity, before, now)
         assert refusal.code == "kvs-identity"
         assert key in refusal.found or key == "type"
-
-
-POSTGRES = {
-    "type": "postgres", "system_identifier": "7", "timeline": 1, "database": "orders", "database_oid": 16384,
-    "schema": "public", "table": "_timestamp", "position": 1,
-}  # fmt: skip
 
 
 def test_another_table_of_the_same_name_is_refused_where_both_looks_tell_which_one_it_was():
@@ -57,13 +52,10 @@ def test_two_servers_that_withhold_their_identifiers_have_two_bounds():
     assert bound_of({**nameless, "started": "5.1"}) != bound_of({**nameless, "started": "6.1"})
 
 
-def test_a_cluster_of_the_same_name_with_other_nodes_is_another():
+def test_a_cluster_may_have_a_node_replaced_or_added_and_is_another_with_other_nodes():
+    assert same_kvs(CASSANDRA, {**CASSANDRA, "host_ids": ["h1", "h2", "h4", "h5"]}) is None
     assert "h4" in same_kvs(CASSANDRA, {**CASSANDRA, "host_ids": ["h1", "h4", "h5"]})
     assert same_kvs(CASSANDRA, {**CASSANDRA, "host_ids": []})
-
-
-def test_a_cluster_may_have_a_node_replaced_or_added():
-    assert same_kvs(CASSANDRA, {**CASSANDRA, "host_ids": ["h1", "h2", "h4", "h5"]}) is None
 
 
 def test_a_store_that_was_put_back_to_an_older_state_is_refused():

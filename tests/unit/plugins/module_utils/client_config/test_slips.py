@@ -15,15 +15,11 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.tra
     to_timelock,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import Finding
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.client_config.conftest import POSTGRES
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.client_config.problems import pairs
 from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 TRUST = {"trust_store_path": "/trust.jks"}
-POSTGRES = """atlasdb:
-  keyValueService:
-    type: relational
-    connection: {type: postgres, host: db, port: 5432, dbName: orders, dbLogin: orders, dbPassword: secret}
-"""
 CASSANDRA = """atlasdb:
   keyValueService:
     type: cassandra

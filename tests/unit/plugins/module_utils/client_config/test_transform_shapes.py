@@ -9,7 +9,6 @@ from __future__ import annotations
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reading import read_config
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.transform import TimelockBlock, to_timelock
-from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 SERVERS_LIST = """\
@@ -163,10 +162,9 @@ def test_what_cannot_be_transformed_is_refused(postgres, timelock, change, versi
 
 
 def test_one_block_named_for_both_purposes_is_refused(postgres, timelock):
-    with pytest.raises(Refusal) as refusal:
-        to_timelock(postgres, version="0.905.0", timelock=timelock, root="/atlasdb", runtime_root="/atlasdb")
-    assert refusal.value.code == "config-invalid"
-    assert "as the install block and as the runtime block" in refusal.value.found
+    roots = {"root": "/atlasdb", "runtime_root": "/atlasdb"}
+    refusal = refused(to_timelock, postgres, version="0.905.0", timelock=timelock, **roots)
+    assert refusal.code == "config-invalid" and "as the install block and as the runtime block" in refusal.found
 
 
 OF_RUNTIME = "atlasDbRuntime: {{timelockRuntime: {{serversList: {{servers: {}, sslConfiguration: {}}}}}}}\n".format

@@ -111,6 +111,25 @@ EDITS = {
         f"hosts: &h [a]\natlasdb:\n{STORE}  leader: {{leaders: *h}}\n",
         f"hosts: &h [a]\natlasdb:\n{NEW}{STORE}",
     ),
+    "flow style stays": (
+        "atlasdb: {keyValueService: {type: cassandra, keyspace: myapp}, leader: {leaders: [a]}}\n",
+        'atlasdb: {"namespace": "myapp", "timelock": {}, keyValueService: {type: cassandra, keyspace: myapp}}\n',
+    ),
+    "flow style with spare commas": (
+        "atlasdb: { leader: {leaders: [a]} , lock: , keyValueService: {type: cassandra, keyspace: myapp}, }\n",
+        'atlasdb: {"namespace": "myapp", "timelock": {},  keyValueService: {type: cassandra, keyspace: myapp}, }\n',
+    ),
+    "JSON stays JSON": (
+        '{\n  "atlasdb": {\n    "leader": {},\n'
+        '    "keyValueService": {"type": "cassandra", "keyspace": "myapp"}\n  }\n}\n',
+        '{\n  "atlasdb": {\n    "namespace": "myapp",\n    "timelock": {},\n'
+        '    "keyValueService": {"type": "cassandra", "keyspace": "myapp"}\n  }\n}\n',
+    ),
+    "a comment in flow style stays": (
+        "atlasdb: {\n  keyValueService: {type: cassandra, keyspace: myapp}, # keep, this\n  leader: {}\n}\n",
+        'atlasdb: {\n  "namespace": "myapp",\n  "timelock": {},\n'
+        "  keyValueService: {type: cassandra, keyspace: myapp}, # keep, this\n  \n}\n",
+    ),
 }
 
 
@@ -198,34 +217,6 @@ def test_only_the_named_one_of_several_blocks_changes(after):
     text = "atlasdb:\n  leader: {leaders: [a]}\n" + STORE + other
     assert after(text, root="/atlasdb") == "atlasdb:\n" + NEW + STORE + other
     assert after(text, root="/other").startswith(text[: text.index("other:")])
-
-
-@pytest.mark.parametrize(
-    ("text", "result"),
-    [
-        (
-            "atlasdb: {keyValueService: {type: cassandra, keyspace: myapp}, leader: {leaders: [a]}}\n",
-            'atlasdb: {"namespace": "myapp", "timelock": {}, keyValueService: {type: cassandra, keyspace: myapp}}\n',
-        ),
-        (
-            "atlasdb: { leader: {leaders: [a]} , lock: , keyValueService: {type: cassandra, keyspace: myapp}, }\n",
-            'atlasdb: {"namespace": "myapp", "timelock": {},  keyValueService: {type: cassandra, keyspace: myapp}, }\n',
-        ),
-        (
-            '{\n  "atlasdb": {\n    "leader": {},\n'
-            '    "keyValueService": {"type": "cassandra", "keyspace": "myapp"}\n  }\n}\n',
-            '{\n  "atlasdb": {\n    "namespace": "myapp",\n    "timelock": {},\n'
-            '    "keyValueService": {"type": "cassandra", "keyspace": "myapp"}\n  }\n}\n',
-        ),
-        (
-            "atlasdb: {\n  keyValueService: {type: cassandra, keyspace: myapp}, # keep, this\n  leader: {}\n}\n",
-            'atlasdb: {\n  "namespace": "myapp",\n  "timelock": {},\n'
-            "  keyValueService: {type: cassandra, keyspace: myapp}, # keep, this\n  \n}\n",
-        ),
-    ],
-)
-def test_flow_style_is_edited_in_flow_style(after, text, result):
-    assert after(text) == result
 
 
 @pytest.mark.parametrize(

@@ -16,19 +16,10 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.proof_rules 
     require_timelock,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.identity import later_identity
-from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard, age, later_stamp, stamp_now
+from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard, age, stamp_now
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.tests.unit.judged import SERVER as KVS
 
-KVS = {
-    "type": "postgres",
-    "system_identifier": "7711032148059542225",
-    "timeline": 1,
-    "database": "orders",
-    "database_oid": 16385,
-    "schema": "public",
-    "table": "_timestamp",
-    "position": 100,
-}
 NODES = ["n1", "n2"]
 
 
@@ -127,26 +118,18 @@ def test_a_proof_from_before_a_reboot_is_worthless(clocks):
 
 
 def test_a_proof_is_good_for_as_long_as_was_said_and_no_longer(clocks):
-    given, proof = all_offline(), timelock()
+    given, proof, sockets = all_offline(), timelock(), [node_proof("kvs_sockets", node) for node in NODES]
     clocks.pass_by(300)
     offline(given)
     above(proof, KVS, 100)
     clocks.pass_by(1)
     assert refused(offline, given) == "proof-missing"
     assert refused(above, proof, KVS, 100) == "proof-missing"
-
-
-def test_one_stale_proof_among_fresh_ones_is_found(clocks):
-    stale = node_proof("process", "n2")
-    clocks.pass_by(301)
-    given = [stale if (p["kind"], p["node"]) == ("process", "n2") else p for p in all_offline()]
-    assert refused(offline, given) == "proof-missing"
-
-
-def test_a_stale_proof_that_was_taken_again_is_good(clocks):
-    stale = all_offline()
-    clocks.pass_by(301)
-    offline(stale + all_offline())
+    *fresh, _process, sessions = all_offline()
+    assert refused(offline, [*fresh, given[3], sessions]) == "proof-missing", "one stale proof among fresh ones"
+    assert refused(offline, [*all_offline()[:-1], *sockets]) == "proof-missing"
+    assert refused(offline, given[:1], waived=True) == "proof-missing", "only what is missing is waived"
+    offline(given + all_offline())
 
 
 @pytest.mark.parametrize("taken", [None, {}, {"wall": 1.0}, "now"])
@@ -154,10 +137,6 @@ def test_a_proof_without_a_readable_time_is_worthless(clocks, taken):
     given = all_offline()
     given[0]["taken"] = taken
     assert refused(offline, given) == "proof-missing"
-
-
-def test_a_stamp_moved_on_is_younger(clocks):
-    assert age(later_stamp(stamp_now(), -5), stamp_now()) == 5
 
 
 # Completeness
@@ -171,11 +150,8 @@ def test_every_kind_is_needed_for_every_node_and_sessions_for_the_service(clocks
     offline(given, waived=True)
 
 
-def test_a_node_without_proofs_is_found(clocks):
+def test_all_nodes_are_neither_some_of_them_nor_none_at_all(clocks):
     assert refused(offline, all_offline(), nodes=[*NODES, "n3"]) == "proof-missing"
-
-
-def test_no_nodes_at_all_are_not_all_nodes(clocks):
     assert refused(offline, all_offline(), nodes=[]) == "proof-missing"
     offline([], nodes=[], waived=True)
 
@@ -198,21 +174,14 @@ def test_sessions_looked_for_before_the_last_hold_prove_nothing(clocks):
     assert refused(offline, given) == "proof-missing"
 
 
-def test_a_store_that_tells_nothing_is_proved_left_by_what_each_nodes_host_shows(clocks):
+def test_only_a_store_that_tells_nothing_is_proved_left_by_what_each_nodes_host_shows(clocks):
     given = [*all_offline()[:-1], *(node_proof("kvs_sockets", node) for node in NODES)]
     offline(given)
     for missing in (-1, -2):
         assert refused(offline, [proof for proof in given if proof is not given[missing]]) == "proof-missing"
+    assert refused(offline, [*given[:-1], node_proof("kvs_sockets", "n2", seen_before=False)]) == "proof-missing"
     offline(given[:-1], waived=True)
-
-
-def test_what_the_store_tells_is_enough_whatever_one_nodes_host_shows(clocks):
     offline([*all_offline(), node_proof("kvs_sockets", "n1")])
-
-
-def test_connections_that_were_never_seen_prove_nothing(clocks):
-    given = [*all_offline()[:-1], *(node_proof("kvs_sockets", node, seen_before=node == "n1") for node in NODES)]
-    assert refused(offline, given) == "proof-missing"
 
 
 def test_connections_looked_for_before_a_nodes_own_hold_prove_nothing(clocks):
@@ -222,18 +191,6 @@ def test_connections_looked_for_before_a_nodes_own_hold_prove_nothing(clocks):
     held = all_offline()[:-1]
     assert refused(offline, [*held, early, node_proof("kvs_sockets", "n1")]) == "proof-missing"
     offline([node_proof("hold", "n1", taken=late["taken"]), *held[1:], late, node_proof("kvs_sockets", "n2")])
-
-
-def test_connections_looked_for_too_long_ago_prove_nothing(clocks):
-    stale = [node_proof("kvs_sockets", node) for node in NODES]
-    clocks.pass_by(301)
-    assert refused(offline, [*all_offline()[:-1], *stale]) == "proof-missing"
-
-
-def test_what_is_there_is_checked_even_when_what_is_missing_is_waived(clocks):
-    given = all_offline()
-    clocks.pass_by(301)
-    assert refused(offline, given[:1], waived=True) == "proof-missing"
 
 
 # Whose

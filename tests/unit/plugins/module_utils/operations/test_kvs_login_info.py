@@ -8,28 +8,17 @@ from __future__ import annotations
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reading import read_config
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.kvs_login_info import check_login_from_node
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.client_config.conftest import POSTGRES
 
 LOGIN = {"username": "orders_2", "password": "secret"}
 POOLER = "10.0.5.1:6432"
-CONFIG = """
-atlasdb:
-  namespace: orders
-  keyValueService:
-    type: relational
-    ddl: {{type: postgres}}
-    connection:
-      type: postgres
-      host: {host}
-      port: 6432
-      dbName: orders
-      dbLogin: orders
-      dbPassword: old
-      connectionParameters: {{sslmode: require, ApplicationName: "orders-${{HOSTNAME}}"}}
-"""
+PARAMETERS = '      connectionParameters: {sslmode: require, ApplicationName: "orders-${HOSTNAME}"}\n'
+CONFIG = f"{POSTGRES}{PARAMETERS}  namespace: orders\n".replace("5433", "6432")
 
 
 def look(host: str = "pooler", connected: tuple[str, ...] = (POOLER,)) -> dict:
-    config = read_config(CONFIG.format(host=host), overrides={"hosts": ["db"], "port": 5432, "database": "real"})
+    overrides = {"hosts": ["db"], "port": 5432, "database": "real"}
+    config = read_config(CONFIG.replace("db.example", host), overrides=overrides)
     assert config.way, config.problems
     process = {"sockets": [{"local": "10.0.0.1:5000", "remote": POOLER}], "connected": connected, "main": 42}
     said = {"way": config.way, "shared": config.shared()}

@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
 DEAD = {"unreachable": True, "msg": "no route"}
@@ -26,8 +25,7 @@ def plan(confirmed, looks):
         store = stores[service] = fleets.store(identity={**fleets.IDENTITY, "database": service, "database_oid": oid})
         store["sessions"] = [one for one, node in zip(store["sessions"], own, strict=True) if node["name"] not in looks]
         nodes += own
-    settings = fleets.settings(playing=[node["name"] for node in nodes if node["look"]])
-    services = plan_fleet(nodes, stores, fleets.TIMELOCK, settings)["services"]
+    services = fleets.plan(nodes, stores, playing=[node["name"] for node in nodes if node["look"]])["services"]
     return services["orders"], services["users"]
 
 

@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.journal import CHANGED, EFFECTS
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
@@ -126,7 +125,7 @@ def test_a_namesake_with_runs_of_its_own_is_not_the_node_that_the_recorded_run_h
 
 def test_a_store_that_two_services_of_the_inventory_share_is_no_copy():
     stores = dict.fromkeys(("orders", "shop"), fleets.invalidated(record=original(identity=fleets.IDENTITY)))
-    plan = plan_fleet([*fleets.nodes(*EMBEDDED), fleets.node(4, "shop")], stores, fleets.TIMELOCK, fleets.settings())
+    plan = fleets.plan([*fleets.nodes(*EMBEDDED), fleets.node(4, "shop")], stores)
     assert "inventory-namespace-shared" in fleets.codes(plan["services"]["orders"])
 
 

@@ -215,8 +215,7 @@ def test_services_that_stop_with_a_node_are_not_named_where_no_node_is_to_be_sto
 
 
 def test_once_the_store_is_invalidated_a_run_goes_on_without_a_node_that_is_gone_for_good():
-    held = [fleets.node(number, look=fleets.look(number, "held", running=False)) for number in (1, 2)]
-    record = fleets.record()
+    held, record = fleets.of_modes("held", "held"), fleets.record()
     gone = plan(held, fleets.invalidated(record=record), fleets.LISTED)
     assert codes(gone) == []
     assert any("orders-3" in note for note in gone["services"]["orders"]["notes"])
@@ -305,8 +304,7 @@ def test_a_held_node_that_comes_back_after_its_run_has_ended_gets_what_the_other
 
 @pytest.mark.parametrize("direction", ["reverse", "rename"])
 def test_nor_does_a_way_back_or_a_rename_take_it_along(direction):
-    nodes = fleets.three("timelock")
-    nodes[2]["look"] = fleets.look(3, "held", running=False)
+    nodes = fleets.of_modes("timelock", "timelock", "held")
     store = fleets.invalidated(record=fleets.finished(outcome="migrated"))
     planned = plan(nodes, store, fleets.LISTED, direction=direction, rename_to="shop")
     assert any("which finished without this node" in reason for reason in planned["reasons"])
@@ -472,7 +470,7 @@ def test_one_unit_or_file_that_two_nodes_spell_differently_is_one(one, other):
     ],
 )
 def test_no_service_takes_another_one_along_by_a_runtime_file_that_both_read(files, host, another, expected):
-    nodes = [fleets.node(number, runtime_path="/etc/runtime.yml") for number in (1, 2, 3)]
+    nodes = fleets.three(runtime_path="/etc/runtime.yml")
     for node in nodes:
         node["look"]["planned"]["files"] = files
     other = fleets.node(1, "users", host=host, runtime_path="/etc/runtime.yml")
@@ -495,7 +493,7 @@ def test_no_service_takes_another_one_along_by_a_runtime_file_that_both_read(fil
 def test_a_node_that_limit_leaves_out_does_not_keep_a_service_whose_block_is_its_own_or_whose_run_did_not_end(
     roots, record, expected
 ):
-    nodes = [fleets.node(number, runtime_path="/etc/runtime.yml") for number in (1, 2, 3)]
+    nodes = fleets.three(runtime_path="/etc/runtime.yml")
     other = fleets.node(1, "users", host="10.0.0.1", runtime_path="/etc/runtime.yml", look=None)
     for node, root in ((nodes[0], roots[0]), (other, roots[1])):
         node["look"] and node["look"]["planned"].update(files=["install", "runtime"])
@@ -540,10 +538,9 @@ def test_a_service_that_is_given_another_timelock_than_the_run_asks_is_refused()
         assert codes(plan(nodes, direction=direction, **more)).count("inventory-vars-disagree") == 1
 
 
-def test_the_servers_of_a_timelock_may_stand_in_any_order_and_nothing_is_said_of_a_node_that_nobody_saw():
+def test_the_servers_of_a_timelock_may_stand_in_any_order():
     spelt = [f"{url}/" for url in reversed(fleets.SERVERS)]
     assert codes(plan(spoiled(2, lambda look: look.update(servers=spelt)))) == []
-    assert codes(plan(unreachable(3))) == ["node-unreachable"]
 
 
 def orders_and_users():

@@ -11,7 +11,6 @@ import shlex
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.action_plan import RUN_ACTIONS
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import status_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.verdict import Terminal, verdict
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.resume_abort import Choice
@@ -146,9 +145,7 @@ def test_if_one_stopped_node_needs_a_start_by_hand_all_get_one():
 
 
 def test_while_the_store_is_away_held_nodes_tell_that_a_run_is_to_be_resumed():
-    nodes = fleets.nodes(*HELD)
-    away = {"orders": fleets.NO_STORE}
-    status = status_for(plan_fleet(nodes, away, THERE, fleets.settings())["services"]["orders"])
+    status = status_for(fleets.orders(fleets.nodes(*HELD), fleets.NO_STORE, THERE))
     assert (status["first"]["code"], status["then"], status["otherwise"]) == ("kvs-unreachable", RESUME, None)
 
 
@@ -177,9 +174,8 @@ def test_a_resumed_migration_needs_no_health_but_a_new_one_does(node, refused):
 
 
 def test_what_a_finished_run_saw_does_not_stand_in_for_the_session_of_a_node_that_serves():
-    store = {"orders": fleets.invalidated(record=fleets.record(**ENDED), sessions=[])}
-    planned = plan_fleet(fleets.nodes(*SERVING[:2], DEAD[0]), store, THERE, fleets.settings())
-    assert planned["services"]["orders"]["sessions_seen"] == NAMES[2:]
+    store = fleets.invalidated(record=fleets.record(**ENDED), sessions=[])
+    assert fleets.orders(fleets.nodes(*SERVING[:2], DEAD[0]), store, THERE)["sessions_seen"] == NAMES[2:]
 
 
 def test_a_rename_back_leaves_the_new_namespace_with_all_nodes_stopped():

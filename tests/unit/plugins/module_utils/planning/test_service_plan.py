@@ -10,7 +10,6 @@ from pathlib import Path
 import pytest
 import yaml
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import service_plan
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.document import SERVICE
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_state import ServiceState
@@ -20,21 +19,17 @@ from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planni
 FIELDS = set(ServicePlan._fields)
 
 
-def planned(nodes, stores, **settings):
-    return plan_fleet(nodes, stores, fleets.TIMELOCK, fleets.settings(**settings))["services"]["orders"]
-
-
 @pytest.mark.parametrize(
     ("direction", "own"), [("migrate", set()), ("reverse", {"start_first"}), ("rename", {"renames_back"})]
 )
 def test_a_plan_returns_every_field_but_those_of_other_procedures(direction, own):
-    plan = planned(fleets.nodes("leader"), {"orders": fleets.store()}, direction=direction, rename_to="shop")
+    plan = fleets.orders(fleets.nodes("leader"), direction=direction, rename_to="shop")
     assert set(plan) == FIELDS - {"start_first", "renames_back"} | own
     assert ServicePlan.from_result(plan).result() == plan
 
 
 def test_what_was_not_read_is_returned_as_null():
-    plan = planned([fleets.node(1, look=None)], {})
+    plan = fleets.orders([fleets.node(1, look=None)], {"orders": None})
     assert [plan[key] for key in ("version", "identity", "view", "record", "store")] == [None] * 5
 
 

@@ -8,9 +8,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.waiting import WAITING
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import punches as punch_look
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.nodes import Node
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import encode_time_as_punch_key
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning.checks.test_whose_clock import (
@@ -48,8 +46,7 @@ def status(nodes: list, store: dict, table: Punched | None = None, hours: int = 
     if table:
         told = dict.fromkeys(fleets.SERVERS, 0)
         store = {**store, "punches": punch_look.read_punches(table, map(Node.of, nodes), hours, told, True)}
-    asked = fleets.settings(playing=[node["name"] for node in nodes])
-    shown = fleet_status(plan_fleet(nodes, {"orders": store}, fleets.LISTED, asked))
+    shown = fleets.status(nodes, store, fleets.LISTED, playing=[node["name"] for node in nodes])
     return shown["services"]["orders"], "\n".join(shown["lines"])
 
 

@@ -17,12 +17,9 @@ def services(*sizes, todo="migrate"):
     }
 
 
-def test_a_wave_counts_services_and_not_hosts_and_the_last_number_holds_for_all_later_ones():
+def test_a_wave_counts_whole_services_in_the_inventory_s_order_and_the_last_number_holds_for_all_later_ones():
     assert waves(services(3, 1, 2), [1])["sizes"] == [3, 1, 2]
     assert waves(services(1, 2, 3, 4, 5), [1, 2])["sizes"] == [1, 5, 9]
-
-
-def test_the_nodes_of_a_service_stay_together_in_the_inventory_s_order():
     assert waves(services(2, 1), [5])["order"] == ["s0-0", "s0-1", "s1-0"]
 
 

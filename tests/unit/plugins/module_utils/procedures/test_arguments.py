@@ -32,22 +32,18 @@ def prepared(seen=NODES, **plan):
 
 
 @pytest.mark.parametrize(
-    ("settings", "seen", "seconds"),
+    ("settings", "coordinator", "seconds"),
     [
-        ({}, NODES, 15),
-        ({}, NODES[:2], 70),
-        ({"view": {"kind": "hosts"}}, NODES, 15),
-        ({"view": {"kind": "hosts"}, "other_clients": ["127.0.0.9"]}, NODES, 70),
-        ({"view": {"kind": "nodes"}}, NODES, 70),
+        ({}, prepared(), 15),
+        ({}, prepared(NODES[:2]), 70),
+        ({}, prepared(sessions_recalled=True), 70),  # only a finished run has seen the nodes at the store
+        ({"view": {"kind": "hosts"}}, prepared(), 15),
+        ({"view": {"kind": "hosts"}, "other_clients": ["127.0.0.9"]}, prepared(), 70),
+        ({"view": {"kind": "nodes"}}, prepared(), 70),
     ],
 )
-def test_an_idle_client_is_waited_for_unless_the_store_shows_every_client(settings, seen, seconds):
-    assert build_service_context(SETTINGS | settings, [prepared(seen), {}, {}])["quiet_wait"] == seconds
-
-
-def test_it_is_waited_for_too_if_only_a_finished_run_has_seen_the_nodes_at_the_store():
-    all_down = prepared(sessions_recalled=True)
-    assert build_service_context(SETTINGS, [all_down, {}, {}])["quiet_wait"] == 70
+def test_an_idle_client_is_waited_for_unless_the_store_shows_every_client(settings, coordinator, seconds):
+    assert build_service_context(SETTINGS | settings, [coordinator, {}, {}])["quiet_wait"] == seconds
 
 
 def test_sessions_of_nodes_that_serve_again_are_not_waited_for():

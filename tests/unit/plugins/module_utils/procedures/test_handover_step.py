@@ -60,13 +60,10 @@ def test_ts_is_read_once_nobody_uses_the_store_which_belongs_to_the_stop():
     assert [proof["kind"] for proof in result["proofs"]] == ["hold", "sessions"]
 
 
-def test_a_refusal_ends_a_step_and_says_which_one_it_belongs_to():
+def test_a_refusal_ends_a_step_and_is_told_with_the_step_that_it_belongs_to_and_what_was_read_before():
     result, asked = take("read", given("read"), kvs_sessions_info=SESSIONS_OPEN)
     assert asked[-1][0] == "kvs_sessions_info"
     assert (result["failed"], result["code"], result["step"]) == (True, "kvs-session-open", "stop")
-
-
-def test_what_was_read_before_a_refusal_is_told_with_it():
     result, _asked = take("read", given("read"), handover_record={"failed": True, "msg": "no answer"})
     assert result["failed"] and result["store"] == STORE
 

@@ -132,14 +132,17 @@ def test_every_step_is_skipped_after_a_failure_and_notes_its_own_by_one_rescue(w
 
 
 @pytest.mark.parametrize("way", NAMES)
-def test_only_a_step_that_has_no_task_for_a_node_is_included_for_the_coordinator_alone(way):
+def test_a_step_that_is_included_for_the_coordinator_alone_has_no_task_for_a_node_and_names_only_a_report(way):
     """The include is run once, and never the step: Ansible would fail every node with it."""
-    for entry in (as_included(entry) for entry in entries(way) if "timelock_step_file" in entry["vars"]):
-        (step,) = tasks(entry["ansible.builtin.include_tasks"])
+    for given in (entry["vars"] for entry in entries(way) if "timelock_step_file" in entry["vars"]):
+        (step,) = tasks(given["timelock_step_file"])
         of_nodes = [task for task in step["block"] if "atlasdb.timelock.handover_step" not in task]
         assert {task["when"] for task in of_nodes} <= {"timelock_needs_all_nodes"}
         assert all(task["when"] == "timelock_is_coordinator" for task in step["block"][1:] if of_nodes)
         assert not any("run_once" in task for task in step["block"])
+        assert ("timelock_task" in given) == ("{{ timelock_task }}" in str(step))
+        if name := given.get("timelock_task"):
+            assert name.endswith("report") and steps.TASKS[name].effect == steps.TASKS["report"].effect
 
 
 @pytest.mark.parametrize(("at_once", "wait"), [(1, 0), (2, 60)])
@@ -159,14 +162,6 @@ def test_only_side_by_side_a_services_turn_waits_for_connections_that_are_not_of
 def test_the_role_calls_every_task_of_the_table_and_no_other():
     files = "".join(path.read_text(encoding="utf-8") for path in TASKS.rglob("*.yml"))
     assert set(re.findall(r"(?:handover_step:\n +step|timelock_task): (\w+)", files)) == set(steps.TASKS)
-
-
-@pytest.mark.parametrize("way", NAMES)
-def test_a_step_names_a_task_exactly_if_its_file_needs_one_and_that_task_is_a_report(way):
-    for given in (entry["vars"] for entry in entries(way) if "timelock_step_file" in entry["vars"]):
-        assert ("timelock_task" in given) == ("{{ timelock_task }}" in str(tasks(given["timelock_step_file"])))
-        if name := given.get("timelock_task"):
-            assert name.endswith("report") and steps.TASKS[name].effect == steps.TASKS["report"].effect
 
 
 def test_the_page_on_safety_calls_the_steps_of_a_migration_as_a_run_does():

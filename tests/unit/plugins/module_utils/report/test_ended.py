@@ -58,9 +58,10 @@ def test_a_node_that_was_stopped_and_is_looked_at_again_by_the_same_step_has_not
     assert ended([*lines[: last + 1], again, *lines[last + 1 :]], plan())["outage_seconds"] == 15.0
 
 
-def test_a_service_whose_last_effect_has_no_end_has_failed():
+def test_a_service_has_failed_if_its_last_effect_has_no_end_and_not_if_only_a_later_line_is_missing():
     told = ended(cut_after("invalidate", "begun"), plan())
     assert told == {"outcome": "failed", "ts": str(runs.TS), "down_since": "2026-11-22T18:05:05.000+00:00"}
+    assert "outcome" not in ended(cut_after("invalidate", "changed"), plan())
 
 
 def test_a_service_that_was_put_back_has_failed():
@@ -73,10 +74,6 @@ def test_a_service_that_was_put_back_has_failed():
     later = {**serves, "time": "2026-11-22T18:05:14.000+00:00"}
     told = ended([*lines, back, serves, later], plan())
     assert told == {"outcome": "failed", "outage_seconds": 7.5}
-
-
-def test_a_line_that_is_missing_is_no_failure():
-    assert "outcome" not in ended(cut_after("invalidate", "changed"), plan())
 
 
 def test_a_service_of_which_nothing_was_done_is_not_told_of():

@@ -51,9 +51,11 @@ def look(folder):
     return {path.name: (path.lstat().st_ino, path.lstat().st_mtime_ns) for path in folder.iterdir()}
 
 
-def test_they_are_left_alone_and_hide_neither_a_journal_nor_a_report(tmp_path):
+def test_foreign_files_and_lines_are_left_alone_and_hide_neither_a_journal_nor_a_report(tmp_path):
     litter(tmp_path)
     killed_in(tmp_path, "invalidate")
+    with (tmp_path / f"{runs.RUN_ID}.jsonl").open("ab") as file:
+        file.write(FOREIGN["events"] + FOREIGN["values"] + FOREIGN["binary"] + FOREIGN["deep"])
     (tmp_path / "copy.jsonl").write_bytes((tmp_path / f"{runs.RUN_ID}.jsonl").read_bytes())
     (tmp_path / "plan.json").write_text(json.dumps({"format": FORMAT, "kind": "plan"}))
     before = look(tmp_path)
@@ -61,13 +63,6 @@ def test_they_are_left_alone_and_hide_neither_a_journal_nor_a_report(tmp_path):
     assert run_reports.write_killed_runs_reports(str(tmp_path)) == []
     assert [report["run_id"] for report in earlier_reports(str(tmp_path))] == [runs.RUN_ID]
     assert before.items() <= look(tmp_path).items() and len(look(tmp_path)) == len(before) + 2
-
-
-def test_a_foreign_line_in_a_journal_is_passed_over(tmp_path):
-    killed_in(tmp_path, "invalidate")
-    with (tmp_path / f"{runs.RUN_ID}.jsonl").open("ab") as file:
-        file.write(FOREIGN["events"] + FOREIGN["values"] + FOREIGN["binary"] + FOREIGN["deep"])
-    assert len(run_reports.write_killed_runs_reports(str(tmp_path))) == 1
 
 
 def test_a_journal_past_its_limit_is_named_and_not_read(tmp_path, monkeypatch):

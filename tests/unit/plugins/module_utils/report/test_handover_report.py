@@ -18,7 +18,7 @@ from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.report
 PAGE = Path(__file__).parents[5] / "docs/json.md"
 
 
-def test_a_report_is_the_plan_with_how_it_ended_and_what_the_journal_tells(tmp_path):
+def test_a_report_is_the_plan_with_how_it_ended_and_what_the_journal_tells_and_has_a_short_summary(tmp_path):
     given = runs.params(tmp_path, server_version=None)
     report = json.loads(json.dumps(report_of(given, runs.MADE, runs.BY)))
     assert (report["kind"], report["run_id"]) == ("report", runs.RUN_ID)
@@ -31,6 +31,9 @@ def test_a_report_is_the_plan_with_how_it_ended_and_what_the_journal_tells(tmp_p
     assert len(end["steps"]) == 9 and end["numbers"] and end["proofs"]
     assert ["timelock_server_version" in sentence for sentence in end["unchecked"]] == [True]
     assert set(end) == _explained("`end`")
+    told = summary(report)
+    assert told["run_id"] == runs.RUN_ID and told["by"] == runs.BY and len(json.dumps(told)) < 1000
+    assert told["services"]["orders"]["outcome"] == "migrated" and told["services"]["orders"]["ts"] == str(runs.TS)
 
 
 def _explained(heading):
@@ -44,14 +47,6 @@ def test_a_run_without_a_journal_has_a_report(tmp_path):
         "orders"
     ]["end"]
     assert (end["outcome"], end["steps"], end["effects"], end["unchecked"]) == ("not begun", [], [], [])
-
-
-def test_the_summary_says_how_each_service_ended_and_no_more(tmp_path):
-    report = report_of(runs.params(tmp_path), runs.MADE, runs.BY)
-    told = summary(report)
-    assert told["run_id"] == runs.RUN_ID and told["by"] == runs.BY
-    assert told["services"]["orders"]["outcome"] == "migrated" and told["services"]["orders"]["ts"] == str(runs.TS)
-    assert len(json.dumps(told)) < 1000
 
 
 @pytest.mark.parametrize("umask", [0o000, 0o022])

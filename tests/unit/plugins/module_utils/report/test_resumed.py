@@ -59,19 +59,17 @@ def test_it_lasts_from_the_first_stop_of_the_first_run_to_the_start_in_the_last(
     assert end_of(tmp_path, *killed, run(3, way)) == {"outage_seconds": 215.0, "window_seconds": 215.0}
 
 
-def test_it_had_ended_if_one_node_served_when_the_run_was_killed(tmp_path):
-    both = run(1, up=runs.NODES, until="restart_others"), run(2, up=[FIRST], untouched=[FIRST])
-    assert end_of(tmp_path, *both) == {"outage_seconds": 15.0, "window_seconds": 115.0}
-
-
-def test_a_rename_that_stops_the_serving_node_again_has_both_outages(tmp_path):
-    both = run(1, "rename", up=runs.NODES, until="restart_others"), run(2, "rename", up=[FIRST])
-    assert end_of(tmp_path, *both) == {"outage_seconds": 30.0, "window_seconds": 115.0}
-
-
-def test_a_run_that_was_killed_before_it_stopped_a_node_adds_nothing(tmp_path):
-    both = run(1, up=runs.NODES, until="stop"), run(2, up=runs.NODES)
-    assert end_of(tmp_path, *both) == {"outage_seconds": 15.0, "window_seconds": 15.0}
+@pytest.mark.parametrize(
+    ("way", "killed_before", "resumed", "outage", "window"),
+    [
+        ("migrate", "restart_others", {"up": [FIRST], "untouched": [FIRST]}, 15.0, 115.0),
+        ("rename", "restart_others", {"up": [FIRST]}, 30.0, 115.0),  # it stops the serving node again
+        ("migrate", "stop", {"up": runs.NODES}, 15.0, 15.0),
+    ],
+)
+def test_the_time_between_two_runs_is_no_outage_if_a_node_served(tmp_path, way, killed_before, resumed, outage, window):
+    both = run(1, way, up=runs.NODES, until=killed_before), run(2, way, **resumed)
+    assert end_of(tmp_path, *both) == {"outage_seconds": outage, "window_seconds": window}
 
 
 def test_no_part_is_given_for_the_whole_where_a_journal_is_elsewhere(tmp_path):

@@ -65,12 +65,8 @@ def test_a_run_that_failed_says_which_steps_it_did_not_reach():
     assert [get_step_title(step) in sentence for step in ("stop", "read", "report")] == [False, True, True]
 
 
-def test_of_a_service_that_was_not_touched_nothing_is_said():
-    assert found(lines=[], outcome="refused") == []
-    assert found(lines=[], already=True) == []
-
-
 @pytest.mark.parametrize("outcome", ["migrated", "reversed", "renamed", "failed"])
-def test_of_a_service_that_was_touched_and_is_not_in_the_journal_nothing_is_known(outcome):
+def test_a_service_that_is_not_in_the_journal_is_named_only_if_it_was_touched(outcome):
     (sentence,) = found(lines=[], outcome=outcome)
     assert "journal" in sentence
+    assert found(lines=[], outcome="refused") == found(lines=[], already=True) == []

@@ -90,14 +90,9 @@ def test_a_process_that_has_ended_is_gone_before_anybody_has_waited_for_it():
 
 
 @pytest.mark.parametrize("key", ["user", "host", "boot_id", "pid_namespace"])
-@pytest.mark.parametrize("other", ["other", None])
-def test_of_a_process_elsewhere_nothing_is_known(ended, key, other):
-    assert not holder_gone({**ended, key: other})
-
-
-def test_of_a_holder_that_names_no_process_nothing_is_known(ended):
-    assert not holder_gone({**ended, "start": None})
-    assert not holder_gone({"run_id": "one"})
+def test_of_a_process_elsewhere_or_a_holder_that_names_none_nothing_is_known(ended, key):
+    unknown = {**ended, key: "other"}, {**ended, key: None}, {**ended, "start": None}, {"run_id": "one"}
+    assert [holder for holder in unknown if holder_gone(holder)] == []
 
 
 def _worker(waiting, go_on, told) -> None:

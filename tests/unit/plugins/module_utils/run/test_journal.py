@@ -39,13 +39,13 @@ OF_THE_SERVERS = {"timelock_server_lock", "timelock_server_record"}
 """They hand no service over: servers have a record and a lock of their own, in the folder where they are installed."""
 
 
-def test_every_module_that_changes_anything_is_an_effect():
+def test_every_module_that_changes_anything_is_an_effect_and_every_look_is_a_module():
     folder = Path(next(iter(module_utils.__path__))).parent / "modules"
     files = {path.stem: path.read_text(encoding="utf-8") for path in folder.glob("[a-z]*.py")}
     says_so = re.compile(r"description: Nothing (is changed|changes)\b|atlasdb\.timelock\.attributes\.read_only")
     looking = {name for name, text in files.items() if says_so.search(text)}
     others = NOT_OF_A_PLAYBOOK | OF_OTHERS | OF_THE_CONTROLLER | OF_THE_SERVERS | WITHOUT_A_RUN
-    assert {*files} - looking - others == set(EFFECTS)
+    assert {*files} - looking - others == set(EFFECTS) and set(LOOKS) <= {*files}
 
 
 @pytest.mark.parametrize(
@@ -103,11 +103,6 @@ def test_a_look_is_told_with_what_it_saw(look, result, told):
     line = look_entry(look, WHO, {"changed": False, **result}, 0.12345)
     assert {key: line[key] for key in told} == told
     assert (line["took"], line["look"]) == (0.123, look)
-
-
-def test_every_look_of_the_handover_is_one_that_the_journal_knows():
-    folder = Path(next(iter(module_utils.__path__))).parent / "modules"
-    assert {name for name in LOOKS if (folder / f"{name}.py").exists()} == set(LOOKS)
 
 
 def test_a_line_holds_nothing_of_a_result_but_what_is_known_to_be_no_secret():

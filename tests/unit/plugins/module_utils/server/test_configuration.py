@@ -19,24 +19,21 @@ SECURITY = {
     "keyStoreType": "PKCS12",
     "keyStorePassword": "secret",
 }
-
-
-def cluster(version="0.1175.0", **changes):
-    return {
-        "version": version,
-        "members": MEMBERS,
-        "data_directory": "/data/paxos",
-        "sqlite_directory": "/data/sqlite",
-        "admin_port": 8422,
-        "dangerous_topology": False,
-        "tls": TLS,
-        "settings": {},
-        **changes,
-    }
+CLUSTER = {
+    "version": "0.1175.0",
+    "members": MEMBERS,
+    "data_directory": "/data/paxos",
+    "sqlite_directory": "/data/sqlite",
+    "admin_port": 8422,
+    "context_path": "",
+    "dangerous_topology": False,
+    "tls": TLS,
+    "settings": {},
+}
 
 
 def made(version="0.1175.0", member="tl-1:8421", is_new=False, **changes):
-    return configuration(cluster(version, **changes), member, is_new, "secret")
+    return configuration({**CLUSTER, "version": version, **changes}, member, is_new, "secret")
 
 
 @pytest.mark.parametrize("version", ["0.409.0", "0.1175.0"])

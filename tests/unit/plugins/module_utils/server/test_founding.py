@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.server.founding import founding
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.server import test_plan_and_gates
 from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 MEMBERS = ["tl-1:8421", "tl-2:8421", "tl-3:8421"]
@@ -18,15 +19,7 @@ def record(state="serving", cluster="c1", members=None, version="0.1175.0"):
 
 
 def node(number, paxos="present", sqlite="present", written=None):
-    return {
-        "name": f"tl-{number}",
-        "record": written,
-        "paxos": paxos,
-        "paxos_directory": "/data/paxos",
-        "sqlite": sqlite,
-        "sqlite_directory": "/data/sqlite",
-        "changed_files": [],
-    }
+    return test_plan_and_gates.node(f"tl-{number}", record=written, paxos=paxos, sqlite=sqlite)
 
 
 def bare(number):

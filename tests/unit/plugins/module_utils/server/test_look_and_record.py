@@ -101,28 +101,21 @@ def test_java_is_named_as_it_is_after_its_next_update_too(tmp_path, monkeypatch)
     assert seen(tmp_path)["java"] is None, "another one was named"
 
 
-def test_a_record_is_secret_and_tells_no_hashes(tmp_path):
-    file = tmp_path / "timelock.yml"
-    file.write_text("password")
-    before = os.umask(0o000)
-    try:
-        record.write(str(tmp_path), record.renewed(None, {**WANTED, "state": "serving", "files": [str(file)]}))
-    finally:
-        os.umask(before)
-    assert os.stat(tmp_path / "cluster.json").st_mode & 0o777 == 0o600
-    assert "files" not in seen(tmp_path, [file])["record"]
-
-
-def test_files_that_changed_came_or_went_since_the_start_are_named(tmp_path):
+def test_a_record_is_secret_tells_no_hashes_and_names_the_files_that_changed_came_or_went_since_the_start(tmp_path):
     kept, changed, gone, new = (tmp_path / name for name in ("kept", "changed", "gone", "new"))
     for path in (kept, changed, gone):
         path.write_text("1")
-    files = [str(kept), str(changed), str(gone)]
-    record.write(str(tmp_path), record.renewed(None, {**WANTED, "state": "serving", "files": files}))
+    files, before = [str(kept), str(changed), str(gone)], os.umask(0o000)
+    try:
+        record.write(str(tmp_path), record.renewed(None, {**WANTED, "state": "serving", "files": files}))
+    finally:
+        os.umask(before)
+    assert os.stat(tmp_path / "cluster.json").st_mode & 0o777 == 0o600
     changed.write_text("2")
     gone.unlink()
     new.write_text("1")
-    assert seen(tmp_path, [kept, changed, new])["changed_files"] == sorted(map(str, (changed, gone, new)))
+    found = seen(tmp_path, [kept, changed, new])
+    assert found["changed_files"] == sorted(map(str, (changed, gone, new))) and "files" not in found["record"]
 
 
 def test_a_record_keeps_what_is_known_of_the_last_start():

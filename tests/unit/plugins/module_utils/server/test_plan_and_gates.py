@@ -15,6 +15,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.server import gat
 from ansible_collections.atlasdb.timelock.plugins.module_utils.server.plan import plan
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import remedies
 from ansible_collections.atlasdb.timelock.tests.unit.hostile import TEXTS
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.server.test_configuration import CLUSTER
 from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 from hypothesis import given, strategies as st
 
@@ -28,17 +29,6 @@ PLAIN = re.compile(r"[A-Za-z0-9_.:@+,=~/\[\]-]*")
 INSTALLATION = {
     "folders": ["/opt/timelock", "/data/time-lock_2/paxos"],
     "names": ["timelock", "timelock@1", "0.1175.0"],
-}
-CLUSTER = {
-    "version": "0.1175.0",
-    "members": MEMBERS,
-    "data_directory": "/data/paxos",
-    "sqlite_directory": "/data/sqlite",
-    "admin_port": 8422,
-    "context_path": "",
-    "dangerous_topology": False,
-    "tls": {"keystore": "/k", "keystore_type": "JKS", "truststore": "/t", "truststore_type": "JKS"},
-    "settings": {},
 }
 
 
@@ -82,9 +72,8 @@ def test_no_cluster_is_founded_where_another_timelock_answers_already(begun):
     nodes = [bare("tl-1"), {**bare("tl-2"), "listening": True}, bare("tl-3")]
     for each in nodes if begun else []:
         each["record"] = node(each["name"], state="founding")["record"]
-    with pytest.raises(Refusal, match="tl-2:8421") as refusal:
-        made(nodes)
-    assert refusal.value.code == "server-data-unknown"
+    refusal = refused(made, nodes)
+    assert refusal.code == "server-data-unknown" and "tl-2:8421" in refusal.found
 
 
 def test_a_server_that_is_down_comes_first_and_without_a_quorum_all_such_are_started_as_they_are():

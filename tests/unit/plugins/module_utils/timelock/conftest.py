@@ -203,11 +203,9 @@ def redirect(url):
 
 
 @pytest.fixture
-def cluster():
+def cluster(make_cluster):
     """A cluster of three that works."""
-    made = ScriptedCluster()
-    yield made
-    made.stop()
+    return make_cluster()
 
 
 @pytest.fixture

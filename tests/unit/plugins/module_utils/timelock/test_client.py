@@ -42,20 +42,14 @@ def test_a_namespace_that_timelock_would_misread_is_never_sent(cluster, client):
     assert cluster.asked("") == []
 
 
-def test_a_lost_answer_to_a_fast_forward_is_asked_for_again(cluster, client):
-    cluster.script(
-        0, FORWARD, lambda target: cluster.proper(0, target) and LOST, lambda target: cluster.proper(0, target)
-    )
-    timelock = client(cluster.urls)
-    timelock.fast_forward("orders", 100)
-    assert timelock.fresh_timestamp("orders") == 101
-    assert len(cluster.servers[0].asked) == 3
-
-
-def test_a_timestamp_whose_answer_was_lost_is_never_given(cluster, client):
+def test_a_lost_answer_is_asked_for_again_and_a_lost_timestamp_is_never_given(cluster, client):
     proper = functools.partial(cluster.proper, 0)
-    cluster.script(0, FRESH, lambda target: proper(target) and LOST, proper)
-    assert client(cluster.urls).fresh_timestamp("orders") == 2
+    for path in (FORWARD, FRESH):
+        cluster.script(0, path, lambda target: proper(target) and LOST, proper)
+    timelock = client(cluster.urls, deadline=10.0)
+    timelock.fast_forward("orders", 100)
+    assert timelock.fresh_timestamp("orders") == 102
+    assert len(cluster.servers[0].asked) == 4
 
 
 def test_a_leader_that_hangs_costs_one_time_out(cluster, client, took):

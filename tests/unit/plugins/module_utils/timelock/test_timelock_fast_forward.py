@@ -12,16 +12,9 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timelo
     timelock_fast_forward,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import Caller, attempt
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning.fleets import IDENTITY
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.timelock.asking import common_options
 
-IDENTITY = {
-    "type": "cassandra",
-    "cluster_name": "prod",
-    "partitioner": "Murmur3Partitioner",
-    "keyspace": "orders",
-    "table": "_timestamp",
-    "table_id": "fc8f6ad3-6088-3324-a0f3-4abad3f905e0",
-}
 RUN = {"service": "orders", "run_id": "run-1", "epoch": 3, "kvs_identity": IDENTITY}
 
 

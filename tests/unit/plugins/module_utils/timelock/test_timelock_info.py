@@ -19,9 +19,10 @@ def options(cluster, **others):
     return {**common_options(cluster), "namespace": None, "fresh_timestamp": False, **watching, **others}
 
 
-def test_looking_changes_nothing_and_needs_no_namespace(cluster):
+def test_looking_changes_nothing_needs_no_namespace_and_refuses_one_that_timelock_does_not_serve(cluster):
     found = attempt(timelock_info, options(cluster), Caller())
     assert (found["changed"], found["leader"], found["asked"]) == (False, cluster.urls[0], False)
+    assert attempt(timelock_info, options(cluster, namespace="a.b"), Caller())["code"] == "config-namespace-illegal"
 
 
 def test_check_mode_takes_no_timestamp_and_does_not_wait(cluster, took):
@@ -42,11 +43,7 @@ def test_a_namespace_of_which_only_we_took_timestamps_was_quiet_for_as_long_as_w
     later = taken(cluster, quiet_since=earlier)
     assert (later["changed"], earlier["fresh_timestamp"], later["fresh_timestamp"]) == (False, 1, 2)
     assert took() == 0.2
-
-
-def test_a_namespace_may_be_looked_at_for_longer_than_an_answer_is_waited_for(cluster):
-    earlier = taken(cluster)
-    assert "failed" not in taken(cluster, quiet_since=earlier, quiet_seconds=1.5, timeout=1.0)
+    assert "failed" not in taken(cluster, quiet_since=taken(cluster), quiet_seconds=1.5, timeout=1.0)
 
 
 def test_a_look_in_between_is_counted_as_ours_and_does_not_make_the_waiting_longer(cluster, took):
@@ -115,10 +112,6 @@ def test_how_long_a_namespace_was_quiet_is_not_guessed_across_a_restart(cluster)
     earlier = taken(cluster)
     earlier["quiet_from"]["boot_id"] = "another"
     assert taken(cluster, quiet_since=earlier)["code"] == "timelock-not-quiet"
-
-
-def test_a_name_that_timelock_does_not_serve_is_refused_even_if_nothing_is_asked_of_it(cluster):
-    assert attempt(timelock_info, options(cluster, namespace="a.b"), Caller())["code"] == "config-namespace-illegal"
 
 
 def test_files_for_tls_that_are_missing_are_refused_by_name(cluster, tmp_path):

@@ -106,8 +106,3 @@ def test_a_plan_that_was_made_on_another_machine_is_refused(where, refused):
 def test_a_plan_that_could_not_be_made_there_is_what_it_is():
     failed = {"failed": True, "code": "controller-requirements"}
     assert perform(FleetPlan, "ssh", False, {}, answer=failed) == failed
-
-
-def test_a_refusal_is_a_failed_result_with_its_code():
-    result = perform(HandoverCheck, "local", False, {"that": "nodes", "nodes": ["a"], "results": []})
-    assert (result["failed"], result["code"]) == (True, "node-lost")

@@ -69,21 +69,12 @@ TEMPLATES = [
 
 
 @pytest.mark.parametrize("task", TEMPLATES)
-def test_a_name_that_is_a_template_is_looked_for_as_it_is_on_the_node(refuse, task):
+def test_a_name_that_is_a_template_is_looked_for_as_it_is_on_the_node_unless_it_hangs_on_an_earlier_task(refuse, task):
     assert refuse([task], kind="main") == FINE
     with pytest.raises(Refusal, match="missing"):
         refuse([task], "others", kind="missing")
-
-
-@pytest.mark.parametrize("task", TEMPLATES)
-def test_a_name_that_hangs_on_an_earlier_task_is_said_not_to_have_been_looked_at(refuse, task):
-    (said,) = of_kind(UNCHECKED, refuse([{"set_fact": {"kind": "main"}}, task]))
+    (said,) = of_kind(UNCHECKED, refuse([{"set_fact": {"kind": "main"}}, task], "later"))
     assert said.startswith("atlasdb_before_stop_tasks includes ") and "{{" in said
-
-
-def test_a_template_is_not_looked_for_where_it_is_not_to_be_included(refuse):
-    task = {"ansible.builtin.include_tasks": "{{ more }}", "when": "more | length > 0"}
-    assert refuse([task], more="") == FINE
 
 
 def test_a_folder_may_have_an_equals_sign_in_its_name(refuse):
@@ -172,10 +163,11 @@ def test_a_task_that_will_fail_is_found_with_its_place(refuse, tasks, said):
         [{**ASKED, "notify": "Reload"}, {"import_role": {"name": "balancer"}}],
         [{**ASKED, "notify": "Reload", "changed_when": False}, {"debug": {}, "notify": "{{ asked.stdout }}"}],
         [{"meta": "end_play", "when": "port == 81"}],
+        [{"include_tasks": "{{ more }}", "when": "more | length > 0"}],
     ],
 )
 def test_a_hook_that_works_is_neither_refused_nor_doubted(refuse, tasks):
-    assert refuse(tasks, **NODE) == FINE
+    assert refuse(tasks, more="", **NODE) == FINE
 
 
 @pytest.mark.parametrize(

@@ -224,12 +224,15 @@ def test_no_folder_of_reports_is_made_that_the_next_run_would_read_as_inventory(
 
 
 @pytest.mark.parametrize("name", ["timelock_plan_file", "timelock_status_file"])
-def test_a_file_that_the_next_run_would_read_as_inventory_is_warned_of(tmp_path, name):
+def test_a_file_that_the_next_run_would_read_as_inventory_is_warned_of_and_the_inventory_itself_refused(tmp_path, name):
     given = {name: str(tmp_path / "plan.json"), "ansible_inventory_sources": [str(tmp_path)]}
     refuse_options(given, value_of, OF_THE_PLAN)
     (warning,) = file_warnings(given, value_of)
     assert name in warning and "would read as part of the inventory" in warning
     assert file_warnings({**given, name: str(tmp_path / ".plan.json")}, value_of) == []
+    (tmp_path / "plan.json").touch()
+    with pytest.raises(Refusal, match="is the inventory itself"):
+        refuse_options({**given, "ansible_inventory_sources": [given[name]]}, value_of, OF_THE_PLAN)
 
 
 def test_an_option_that_is_switched_off_is_refused_only_where_a_task_would_fail_on_that():
@@ -246,11 +249,3 @@ def test_a_version_of_which_yaml_makes_another_one_is_warned_of(written):
     assert warnings(written) == []
     (warning,) = warnings(yaml_load(written))
     assert "the group orders" in warning and "all three parts" in warning
-
-
-@pytest.mark.parametrize("name", ["timelock_plan_file", "timelock_status_file"])
-def test_the_inventory_is_not_overwritten(tmp_path, name):
-    inventory = tmp_path / "prod.yml"
-    inventory.touch()
-    with pytest.raises(Refusal, match="is the inventory itself"):
-        refuse_options({name: str(inventory), "ansible_inventory_sources": [str(inventory)]}, value_of, OF_THE_PLAN)

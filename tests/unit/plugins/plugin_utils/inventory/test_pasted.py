@@ -9,8 +9,6 @@ from __future__ import annotations
 import subprocess
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.command_line import (
     build_ad_hoc_command,
     build_command_from_cli_args,
@@ -35,10 +33,8 @@ def limit(name: str) -> list[str]:
 def test_the_command_that_status_names_has_hosts_and_what_is_on_record_as_they_are(name):
     def pasted(state: str, **record: object) -> list[str]:
         store = fleets.invalidated(record=fleets.record(nodes=[name], **record))
-        settings = fleets.settings(playing=[name])
         held = {**fleets.nodes(state)[0], "name": name}
-        plan = plan_fleet([held], {"orders": store}, {"refusals": [], "namespaces": ["orders"]}, settings)
-        status = fleet_status(plan)["services"]["orders"]
+        status = fleets.status([held], store, fleets.LISTED, playing=[name])["services"]["orders"]
         return arguments(build_command_from_cli_args(status["then"] or status["again"], {}))[2:]
 
     assert pasted("held timelock", direction="reverse") == limit(name)

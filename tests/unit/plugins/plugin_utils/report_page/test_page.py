@@ -153,11 +153,15 @@ def test_of_a_rename_the_page_names_both_namespaces_and_takes_the_old_one_for_no
     assert "not higher" not in text and "not migrated" not in text
 
 
-def test_a_page_needs_nothing_but_itself(tmp_path):
+def test_a_page_needs_nothing_but_itself_and_its_charts_show_every_number_and_every_step(tmp_path):
     made = Page(page(report(tmp_path)))
     assert not {"script", "link", "iframe", "object", "img"} & set(made.tags)
     assert {value[0] for name, value in made.attributes if name in ("href", "src", "xlink:href")} == {"#"}
     assert not [name for name, _value in made.attributes if name.startswith("on")]
+    assert made.tags.count("svg") == 4, "numbers and steps, for a desktop and for a phone"
+    numbers, corner, steps = 9, 1, 9
+    assert made.tags.count("circle") == 2 * (numbers + corner + 2 * steps)
+    assert charts.charts({"steps": []}, {}) == [], "nothing was done, and there is nothing to show"
 
 
 def test_of_a_run_that_failed_the_page_says_where_and_how_the_service_was_left(tmp_path):
@@ -220,14 +224,6 @@ def test_what_was_accepted_without_a_proof_stands_apart_from_the_other_notes(tmp
 def test_timelocks_last_timestamp_is_the_operators_number_only_if_that_is_one_and_was_needed(number, proved, last):
     plan = ServicePlan(highest_issued=number, highest_proved=proved)
     assert words.key_numbers(words.Reported(plan, {}, runs.end(fresh_before_start=None)), way_back=True)[1][1] == last
-
-
-def test_charts_show_every_number_and_every_step(tmp_path):
-    made = Page(page(report(tmp_path)))
-    assert made.tags.count("svg") == 4, "numbers and steps, for a desktop and for a phone"
-    numbers, corner, steps = 9, 1, 9
-    assert made.tags.count("circle") == 2 * (numbers + corner + 2 * steps)
-    assert charts.charts({"steps": []}, {}) == [], "nothing was done, and there is nothing to show"
 
 
 def test_without_its_library_the_page_has_the_same_as_tables(tmp_path, monkeypatch):

@@ -30,21 +30,17 @@ def root(tmp_path):
     return tmp_path
 
 
-def test_a_name_with_spaces_and_brackets_does_not_shift_the_start(root):
-    proc(root, 7, name="a) S 1 (b", parent=3, start=4711)
+@pytest.mark.parametrize(("state", "suspended"), [("S", False), ("T", True), ("t", True)])
+def test_a_name_with_spaces_and_brackets_shifts_neither_the_start_nor_whether_it_is_suspended(root, state, suspended):
+    proc(root, 7, state=state, name="a) T 1 (b", parent=3, start=4711)
     assert Processes(str(root)).get(7) == Process(7, parent=3, start=4711)
+    assert Processes(str(root)).is_suspended(7) is suspended
 
 
 @pytest.mark.parametrize(("threads", "lives"), [(1, False), (3, True)])
 def test_a_process_that_was_not_waited_for_lives_only_while_another_thread_does(root, threads, lives):
     proc(root, 7, state="Z", threads=threads)
     assert (Processes(str(root)).get(7) is not None) == (7 in Processes(str(root)).all()) == lives
-
-
-@pytest.mark.parametrize(("state", "suspended"), [("S", False), ("T", True), ("t", True)])
-def test_a_process_that_a_signal_or_a_debugger_has_stopped_is_suspended(root, state, suspended):
-    proc(root, 7, state=state, name="a) T (b")
-    assert Processes(str(root)).is_suspended(7) is suspended
 
 
 def test_a_control_group_contains_those_below_it_and_not_its_namesakes(root):

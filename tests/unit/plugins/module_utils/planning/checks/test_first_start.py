@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
 LISTED = {"refusals": [], "namespaces": ["orders"], "fresh": {"orders": 9_000_000}}
@@ -28,9 +27,8 @@ def plan(state="down", changed=False, servers=fleets.SERVERS, direction="migrate
         first["probe"]["process"].update(listening=[], listening_own=[], sockets=[])
     looks = [first, fleets.look(2, "held", running=False), fleets.look(3, "held", running=False)]
     nodes = [fleets.node(number, look=look) for number, look in enumerate(looks, 1)]
-    nodes = fleets.telling(nodes, settings)
-    stores = {"orders": fleets.invalidated(**{"record": fleets.record(), **(store or {})})}
-    return plan_fleet(nodes, stores, LISTED, fleets.settings(direction=direction, **settings))["services"]["orders"]
+    found = fleets.invalidated(**{"record": fleets.record(), **(store or {})})
+    return fleets.orders(nodes, found, LISTED, direction=direction, **settings)
 
 
 @pytest.mark.parametrize(

@@ -9,7 +9,6 @@ from __future__ import annotations
 import json
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.plan_file import parse_plan
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
@@ -29,9 +28,11 @@ def refusals(planned):
     return [(refusal["code"], refusal["found"]) for refusal in planned["services"]["orders"]["refusals"]]
 
 
-def test_a_plan_that_still_holds_is_applied_though_the_bound_has_grown():
+def test_a_plan_is_applied_though_the_bound_has_grown_and_is_stale_for_other_servers():
     planned = plan(found=fleets.store(bound=3_000_000), kept=kept())
     assert (planned["refused"], refusals(planned)) == (False, [])
+    planned = plan(kept=kept(servers=["https://other:8421"]))
+    assert planned["refused"] and fleets.codes(planned) == ["plan-stale"]
 
 
 @pytest.mark.parametrize(
@@ -60,12 +61,6 @@ def test_a_job_slice_that_splits_a_service_is_told_which_nodes_it_lacks():
     stale, split = refusals(plan([fleets.node(1), fleets.node(3)], kept=kept()))
     assert (stale[0], split[0]) == ("plan-stale", "inventory-service-split")
     assert "orders-2" in split[1] and "orders-1" not in split[1]
-
-
-def test_a_plan_for_other_servers_is_stale():
-    planned = plan(kept=kept(servers=["https://other:8421"]))
-    assert fleets.codes(planned) == ["plan-stale"]
-    assert planned["refused"]
 
 
 @pytest.mark.parametrize(
@@ -103,17 +98,14 @@ def test_a_run_that_goes_on_writes_what_was_read_and_nothing_else():
 
 
 def test_what_a_plan_has_done_already_is_left_alone():
-    nodes = fleets.three("timelock")
-    planned = plan(nodes, fleets.invalidated(), fleets.LISTED, kept=kept())
+    planned = plan(fleets.three("timelock"), fleets.invalidated(), fleets.LISTED, kept=kept())
     assert (planned["refused"], planned["services"]["orders"]["todo"]) == (False, "nothing")
 
 
 def two(**settings):
     """Orders, which is well, and users, which cannot be reached."""
-    nodes = [*fleets.three(), fleets.node(4, "users")]
-    nodes[3]["look"] = {"unreachable": True, "msg": "no route"}
-    stores = {"orders": fleets.store(), "users": None}
-    return plan_fleet(nodes, stores, fleets.TIMELOCK, fleets.settings(playing=BOTH, **settings))
+    nodes = [*fleets.three(), fleets.node(4, "users", look={"unreachable": True, "msg": "no route"})]
+    return plan(nodes, {"orders": fleets.store(), "users": None}, playing=BOTH, **settings)
 
 
 def test_a_service_that_is_refused_stops_all_unless_it_may_be_skipped():

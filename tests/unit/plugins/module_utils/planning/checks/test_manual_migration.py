@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.numbers import behind
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning.fleets import codes
@@ -35,13 +34,8 @@ def test_a_backup_in_the_wrong_place_is_refused_by_a_handover_and_not_by_a_repai
     assert codes(service) == []
     assert (service["todo"], service["repairing"]) == ("migrate", "backup")
     assert service["nodes_to_stop"] == ["orders-1", "orders-2", "orders-3"]
-
-
-def test_nodes_that_no_probe_has_seen_are_accepted_only_with_a_reason():
-    service, _planned = plan(misplaced(), mode="timelock", repair=True)
-    assert codes(service) == ["proof-missing"]
-    service, _planned = plan(misplaced(), mode="timelock", repair=True, accept_unproven="looked")
     assert any(note.startswith("accepted unproven (looked)") for note in service["notes"])
+    assert codes(plan(misplaced(), mode=mode, repair=True)[0]) == ["proof-missing"], "no probe has seen its nodes"
 
 
 def test_a_store_that_was_invalidated_by_hand_is_no_alarm_while_nobody_ever_used_timelock():
@@ -106,15 +100,15 @@ def test_what_was_configured_by_hand_and_never_started_goes_on_once_timelock_was
     """As the runbook has it. Until then nobody can tell it from a TimeLock that has lost everything."""
     nodes = fleets.of_modes(*modes, running=False)
     stores = {"orders": fleets.invalidated()}
-    status = fleet_status(plan_fleet(nodes, stores, fleets.TIMELOCK, fleets.settings()))
+    status = fleets.status(nodes, stores)
     assert status["services"]["orders"]["do"] == "see timelock-behind-backup"
     forwarded = {**fleets.LISTED, "fresh": {"orders": 2_000_001}}
-    status = fleet_status(plan_fleet(nodes, stores, forwarded, fleets.settings()))["services"]["orders"]
+    status = fleets.status(nodes, stores, forwarded)["services"]["orders"]
     assert status["state"] == state
     if state == "invalidated":
         assert status["do"] == "see timelock-namespace-used"
         nodes = fleets.of_modes(*modes, running=False, adopt_namespace=True)
-        planned = plan_fleet(nodes, stores, forwarded, fleets.settings())
+        planned = fleets.plan(nodes, stores, forwarded)
         assert fleet_status(planned)["services"]["orders"]["do"] == "migrate.yml"
         assert planned["services"]["orders"]["todo"] == "migrate"
 
@@ -201,8 +195,7 @@ def test_a_backup_in_the_wrong_place_amid_a_way_back_or_a_rename_is_brought_back
     assert "by hand" in told["bound-manual-backup"]
     mode = "leader" if way == "reverse" else "timelock"
     nodes = fleets.nodes(*[f"{mode} down seen"] * 3)
-    planned = plan_fleet(nodes, {"orders": {**after, "record": begun}}, fleets.LISTED, fleets.settings(**settings))
-    assert planned["services"]["orders"]["todo"] == way
+    assert fleets.orders(nodes, {**after, "record": begun}, fleets.LISTED, **settings)["todo"] == way
 
 
 def test_a_migration_that_was_only_begun_by_hand_is_named_and_goes_on_as_ever():

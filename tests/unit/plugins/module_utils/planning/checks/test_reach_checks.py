@@ -9,7 +9,6 @@ from __future__ import annotations
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import NOTE, REFUSAL, Finding
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.action_plan import WHOLE
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
@@ -71,12 +70,10 @@ def test_a_service_that_no_run_would_start_is_not_refused():
 
 
 def test_a_resumed_migration_judges_the_nodes_that_it_would_start_and_not_one_that_serves():
-    nodes = [fleets.node(1, look=fleets.look(1, "timelock")), fleets.node(2, look=fleets.look(2, "held", False))]
-    nodes.append(fleets.node(3, look=fleets.look(3, "timelock", False)))
+    nodes = fleets.nodes("timelock", "held", "timelock down")
     for node in nodes:
         node["look"]["reach"] = {"findings": [EMPTY], "servers": {}, "detours": [], "unchecked": None}
-    stores = {"orders": fleets.invalidated(record=fleets.record())}
-    reasons = plan_fleet(nodes, stores, fleets.LISTED, fleets.settings())["reasons"]
+    reasons = fleets.plan(nodes, fleets.invalidated(record=fleets.record()), fleets.LISTED)["reasons"]
     assert any("config-tls-missing: orders-2, orders-3 would not start" in reason for reason in reasons), reasons
 
 

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.findings import NOTE, UNCHECKED, Finding
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import (
     ANY_RUN,
@@ -48,15 +47,13 @@ def test_what_hinders_a_way_back_refuses_only_one_that_can_wait(mode, direction,
 
 @pytest.mark.parametrize(("direction", "is_noted"), [("reverse", True), ("rename", False), ("migrate", False)])
 def test_what_a_change_of_the_bound_costs_is_noted_only_to_a_run_that_makes_one(direction, is_noted):
-    nodes = fleets.three("timelock")
     store = fleets.invalidated(replication=[Finding("", "Reader.", "Do.", NOTE, BOUND_CHANGE).as_replication_entry()])
-    settings = fleets.settings(direction=direction, rename_to="sales" if direction == "rename" else None)
-    plan = plan_fleet(nodes, {"orders": store}, fleets.LISTED, settings)
-    assert ("Reader. Do." in plan["services"]["orders"]["notes"]) == is_noted
+    asked = {"direction": direction, "rename_to": "sales" if direction == "rename" else None}
+    plan = fleets.orders(fleets.three("timelock"), store, fleets.LISTED, **asked)
+    assert ("Reader. Do." in plan["notes"]) == is_noted
 
 
 def test_what_the_store_could_not_check_is_unchecked_in_the_plan_too():
-    nodes = fleets.three()
     store = fleets.store(replication=[Finding("", "Hidden.", "Do.", UNCHECKED, ANY_RUN).as_replication_entry()])
-    plan = fleets.orders(nodes, store, fleets.TIMELOCK)
+    plan = fleets.orders(found=store)
     assert Finding("", "Hidden. Do.", kind=UNCHECKED) in ServicePlan.from_result(plan).notes_as_findings

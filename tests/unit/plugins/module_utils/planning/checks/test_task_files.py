@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.failed_services import (
     list_commands_after_interruption,
 )
@@ -31,9 +30,8 @@ def planned(had, way_out=None, states=HELD, record=None, faults=(), **of_nodes):
     nodes = [{**node, "look": {**node["look"], "hook_faults": faults}, **of_nodes} for node in fleets.nodes(*states)]
     store = fleets.invalidated(record=fleets.record(**(record or {}), task_files=had))
     stores = {"orders": {**store, "sessions": store["sessions"][: states.count(SERVING[0])]}}
-    if way_out:
-        return ServicePlan.from_result(fleets.way_out(nodes, stores, THERE, way_out=way_out)["services"]["orders"])
-    return ServicePlan.from_result(plan_fleet(nodes, stores, THERE, fleets.settings())["services"]["orders"])
+    plan = fleets.way_out(nodes, stores, THERE, way_out=way_out) if way_out else fleets.plan(nodes, stores, THERE)
+    return ServicePlan.from_result(plan["services"]["orders"])
 
 
 @pytest.mark.parametrize("way_out", ["resume", "abort"])

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.node_facts import diff_to_show
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.fleet import plan_fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.nodes import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.sessions.pods import infer_pod_sockets
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
@@ -35,8 +34,7 @@ def planned(node, store=None, **settings):
     seen = {**store, "view": {"names": NAMES}, "server": {"straight": ["10.0.9.9:5432"]}}
     stores = {"orders": {**store, "pod_sockets": infer_pod_sockets(seen, [Node.of(node)])}}
     timelock = {**fleets.TIMELOCK, "namespaces": ["orders"] if store["backup"] else []}
-    plan = plan_fleet([node], stores, timelock, fleets.settings(playing=["orders-1"], **settings))
-    return plan["services"]["orders"]
+    return fleets.orders([node], stores, timelock, playing=["orders-1"], **settings)
 
 
 @pytest.mark.parametrize(("ready", "stopped"), [(2, []), (0, ["orders-1"])])
@@ -71,9 +69,13 @@ def test_what_cannot_be_proved_on_kubernetes_is_refused(node, code):
 
 
 @pytest.mark.parametrize("can_surge", [True, False])
-def test_a_lone_pod_that_a_rollout_would_double_is_warned_of_and_not_refused(can_surge):
-    plan = planned(workload("embedded", replicas=1, addresses=PODS[:1], can_surge=can_surge))
+def test_a_lone_pod_that_a_rollout_would_double_is_warned_of_and_a_refusal_asks_for_recreate_first(can_surge):
+    node = workload("embedded", replicas=1, addresses=PODS[:1], can_surge=can_surge)
+    plan = planned(node)
     assert plan["todo"] == "migrate" and any("Recreate" in note for note in plan["notes"]) == can_surge
+    node["look"]["problems"] = [{"code": "config-tls-missing", "found": "There is no trust store."}]
+    (refusal,) = planned(node)["refusals"]
+    assert ("deployment/orders the strategy Recreate" in refusal["do"]) == can_surge
 
 
 @pytest.mark.parametrize(("begun", "codes"), [(None, ["workload-rollout"]), (fleets.SERVERS, [])])
@@ -113,8 +115,9 @@ def test_no_embedded_pod_without_a_leader_block_is_started_under_an_autoscaler_t
     embedded = workload("embedded", **scaled)
     embedded["look"]["config"]["shared"]["mode"] = "embedded"
     assert refusals(embedded) == refusals(embedded, rehearsal="whole") == codes
-    migrated = workload("timelock", config={"leaders_back": None}, **scaled)
-    assert refusals(migrated, fleets.invalidated(), direction="reverse") == codes
+    for config in ({"leaders_back": None}, {"leaderless": True}):  # as a rollback reads it, and as the status does
+        migrated = workload("timelock", config=config, **scaled)
+        assert refusals(migrated, fleets.invalidated(), direction="reverse") == codes
     assert refusals(workload(autoscalers=scaled["autoscalers"])) == []
 
 
@@ -141,9 +144,8 @@ def on_cassandra(kind, *addresses, **settings):
     sessions = [{"user": "", "application": "", "address": one, "port": 1, "at": "10.0.9.9:9160"} for one in addresses]
     node = workload()
     node["look"]["config"]["shared"].update(store="cassandra", leader_count=3)
-    stores = {"orders": fleets.store(view=view, sessions=sessions)}
-    plan = plan_fleet([node], stores, fleets.TIMELOCK, fleets.settings(playing=["orders-1"], **settings))
-    return {one["code"]: one["do"] for one in plan["services"]["orders"]["refusals"]}
+    plan = fleets.orders([node], fleets.store(view=view, sessions=sessions), playing=["orders-1"], **settings)
+    return {one["code"]: one["do"] for one in plan["refusals"]}
 
 
 def test_on_cassandra_a_workload_needs_its_hosts_or_a_fence():
@@ -157,14 +159,6 @@ def test_the_hosts_of_cassandra_must_show_each_pod_and_nobody_else():
     assert list(on_cassandra("hosts", *pods[1:])) == ["probe-blind"]
     assert list(on_cassandra("hosts", *pods, "10.0.0.4")) == ["kvs-session-open"]
     assert list(on_cassandra("hosts", *pods, known_clients=["10.0.0.0/16"])) == ["proof-missing"]
-
-
-@pytest.mark.parametrize("can_surge", [True, False])
-def test_a_refusal_that_takes_a_deployment_asks_for_recreate_first(can_surge):
-    node = workload("embedded", replicas=1, addresses=PODS[:1], can_surge=can_surge)
-    node["look"]["problems"] = [{"code": "config-tls-missing", "found": "There is no trust store."}]
-    (refusal,) = planned(node)["refusals"]
-    assert ("deployment/orders the strategy Recreate" in refusal["do"]) == can_surge
 
 
 def held(mode="leader", **facts):
@@ -204,8 +198,3 @@ def test_several_replicas_never_get_a_file_without_a_leader_block_back(replicas,
     old_file_is_back = workload("embedded", replicas=replicas)
     old_file_is_back["look"]["config"]["shared"]["mode"] = "embedded"
     assert refusals(old_file_is_back, fleets.invalidated(), direction="reverse") == codes
-
-
-def test_a_rollback_that_the_status_weighs_is_refused_under_an_autoscaler_too():
-    node = workload("timelock", config={"leaderless": True}, replicas=1, autoscalers={"hpa/orders": 3})
-    assert refusals(node, fleets.invalidated(), direction="reverse") == ["workload-unsupported"]

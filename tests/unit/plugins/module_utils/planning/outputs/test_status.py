@@ -26,8 +26,7 @@ def now(store=None, timelock=None, modes=("leader",) * 3, running=True, **settin
 
 
 def test_lock_and_last_run_are_unknown_where_the_store_was_not_read():
-    planned = plan_fleet([fleets.node(1, look=None)], {}, fleets.TIMELOCK, fleets.settings())
-    status = fleet_status(planned)["services"]["orders"]
+    status = fleets.status([fleets.node(1, look=None)], {"orders": None})["services"]["orders"]
     assert (status["lock"], status["last_run"]) == ("?", "?")
 
 
@@ -329,15 +328,8 @@ def test_nodes_that_serve_on_a_timelock_that_their_live_bound_has_passed_are_to_
     status, _told, refusals = pushed(monkeypatch, ("served",) * 3, store, timelock, how)
     assert status["do"] == "see store-reactivated"
     assert refusals[0]["do"].startswith("Stop every node now") == stopped
-
-
-@pytest.mark.parametrize(("ended", "how", "asks"), [("put back", "put back", True), ("migrated", "switched", False)])
-def test_a_timelock_that_has_passed_the_bound_since_may_have_given_out_old_timestamps_before(
-    monkeypatch, ended, how, asks
-):
-    store = fleets.store(record=fleets.finished(outcome=ended))
-    _status, _told, refusals = pushed(monkeypatch, ("served",) * 3, store, FRESH, how)
-    assert ("may not have been when the first node started" in refusals[0]["do"]) == asks
+    if fresh == 2_000_001:  # TimeLock has passed the bound since, and may have given out old timestamps before.
+        assert ("may not have been when the first node started" in refusals[0]["do"]) == (how == "put back")
 
 
 @pytest.mark.parametrize("timelock", [fleets.TIMELOCK, LISTED])

@@ -72,11 +72,8 @@ def test_a_wide_service_is_down_for_one_restart_and_the_calls_of_its_nodes():
     assert found["outage_seconds"] == {"orders": 26}
 
 
-def test_side_by_side_the_others_wait_for_a_canary():
+def test_side_by_side_the_others_wait_for_a_canary_and_the_next_service_begins_when_one_has_ended():
     assert told(report(orders=4, users=6), at_once=2, sizes=[1, 2])["run_seconds"] == 14 + 16
-
-
-def test_side_by_side_the_next_service_begins_when_one_has_ended():
     assert told(report(orders=4, users=6), at_once=2, sizes=[3])["run_seconds"] == 14 + 15
 
 

@@ -42,14 +42,11 @@ def wants_a_number(service):
     return "reverse-timelock-lost" in fleets.codes(service)
 
 
-def test_no_number_is_wanted_where_every_node_is_held_since_before_the_invalidation():
+def test_no_number_is_wanted_where_every_node_is_held_since_before_the_invalidation_and_one_that_is_named_counts():
     _fleet, service = plan()
     assert (service["refusals"], service["todo"]) == ([], "reverse")
     assert (service["highest_issued"], service["highest_proved"]) == (str(TS + 1), True)
     assert any(f"at most {TS}." in note for note in service["notes"])
-
-
-def test_a_number_that_is_named_all_the_same_counts_and_is_its_operators():
     _fleet, service = plan(number="9000000")
     assert (service["refusals"], service["highest_issued"], service["highest_proved"]) == ([], "9000000", False)
     assert wants_a_number(plan(number=str(TS))[1])

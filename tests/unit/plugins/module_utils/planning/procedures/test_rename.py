@@ -9,6 +9,7 @@ from __future__ import annotations
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning.procedures.test_rollback import codes
 
 BEGUN = {**fleets.record(), "direction": "rename", "rename_to": "shop", "renamed_from": "orders", "numbers": {}}
 
@@ -37,10 +38,6 @@ def plan(made, store=None, record=None, listed=("orders",), others=(), direction
     return fleet, fleet["services"]["orders"]
 
 
-def codes(planned):
-    return [refusal["code"] for refusal in planned[1]["refusals"]]
-
-
 def test_a_migrated_service_is_renamed_with_all_its_nodes_stopped():
     fleet, service = plan(nodes(*MIGRATED))
     assert (service["refusals"], service["todo"]) == ([], "rename")
@@ -56,9 +53,10 @@ def test_a_name_that_nobody_compared_with_those_of_services_left_out_is_noted():
     assert plan(nodes(*MIGRATED), others=[fleets.node(4, "users")])[1]["notes"] == []
 
 
-def test_a_service_that_has_the_name_is_left_alone():
-    _fleet, service = plan(nodes(*MIGRATED, namespaces=["shop"] * 3), listed=("orders", "shop"))
-    assert (service["refusals"], service["todo"], service["renamed_from"]) == ([], "nothing", None)
+@pytest.mark.parametrize(("record", "todo", "old"), [(None, "nothing", None), (BEGUN, "rename", "orders")])
+def test_a_service_whose_nodes_all_have_the_name_is_left_alone_unless_its_rename_has_not_ended(record, todo, old):
+    _fleet, service = plan(nodes(*MIGRATED, namespaces=["shop"] * 3), record=record, listed=("orders", "shop"))
+    assert (service["refusals"], service["todo"], service["renamed_from"]) == ([], todo, old)
 
 
 @pytest.mark.parametrize(
@@ -101,12 +99,15 @@ def test_one_service_and_its_new_name_are_named():
 HALF = ("timelock", "held", "held")
 
 
-def test_a_rename_that_did_not_end_goes_on():
+def test_a_rename_that_did_not_end_goes_on_but_to_no_other_name_and_with_no_third_one():
     made = nodes(*HALF, namespaces=("shop", "orders", "orders"))
     _fleet, service = plan(made, record=BEGUN, listed=("orders", "shop"))
     assert (service["refusals"], service["todo"]) == ([], "rename")
     assert (service["renamed_from"], service["renamed"]) == ("orders", ["orders-1"])
     assert service["nodes_to_stop"] == ["orders-1", "orders-2", "orders-3"]
+    assert "rename-unfinished" in codes(plan(made, record=BEGUN, listed=("orders", "shop"), rename_to="till"))
+    made = nodes(*HALF, namespaces=("till", "orders", "orders"))
+    assert codes(plan(made, record=BEGUN, listed=("orders", "shop"))) == ["config-nodes-disagree"]
 
 
 def test_it_goes_on_without_a_node_that_its_operator_says_is_gone_for_good():
@@ -117,23 +118,11 @@ def test_it_goes_on_without_a_node_that_its_operator_says_is_gone_for_good():
     assert "orders-3 is down, so orders-3 leaves the record" in " ".join(planned[1]["notes"])
 
 
-def test_it_ends_even_where_every_node_has_the_new_name():
-    _fleet, service = plan(nodes(*MIGRATED, namespaces=["shop"] * 3), record=BEGUN, listed=("orders", "shop"))
-    assert (service["refusals"], service["todo"], service["renamed_from"]) == ([], "rename", "orders")
-
-
 def test_one_of_a_service_that_began_on_timelock_goes_on_as_well():
     empty = fleets.invalidated(code="bound-unreadable", reason="No row.", empty_table=True) | {"backup": None}
     assert codes(plan(nodes(*MIGRATED), empty)) == []
     made = nodes(*HALF, namespaces=("shop", "orders", "orders"))
     assert codes(plan(made, empty, record=BEGUN, listed=("orders", "shop"))) == []
-
-
-def test_it_goes_on_to_no_other_name_and_with_no_third_one():
-    made = nodes(*HALF, namespaces=("shop", "orders", "orders"))
-    assert "rename-unfinished" in codes(plan(made, record=BEGUN, listed=("orders", "shop"), rename_to="till"))
-    made = nodes(*HALF, namespaces=("till", "orders", "orders"))
-    assert codes(plan(made, record=BEGUN, listed=("orders", "shop"))) == ["config-nodes-disagree"]
 
 
 @pytest.mark.parametrize("direction", ["migrate", "reverse"])

@@ -17,7 +17,7 @@ LISTED = {"refusals": [], "namespaces": ["orders"], "fresh": {"orders": 3_000_00
 
 def service(*lists, store=None, timelock=LISTED, direction="new list"):
     """The plan of a service on TimeLock, whose nodes have these lists of servers."""
-    nodes = [fleets.node(number, look=fleets.look(number, "timelock")) for number in range(1, len(lists) + 1)]
+    nodes = fleets.of_modes(*["timelock"] * len(lists))
     for node, servers in zip(nodes, lists, strict=True):
         node["look"]["config"]["timelock"]["servers"] = servers
         node["look"]["config"]["shared"]["timelock_servers"] = servers
@@ -96,6 +96,5 @@ def test_no_node_is_started_beside_a_process_from_before_its_file_for_timelock(m
 
 
 def test_a_service_that_never_had_a_timestamp_table_is_started_too():
-    absent = fleets.absent()
-    planned = _down_beside(fleets.look(1, "timelock", running=False), absent)
+    planned = _down_beside(fleets.look(1, "timelock", running=False), fleets.absent())
     assert (planned["refusals"], planned["turns"]) == ([], [["orders-1", "orders-2"]])

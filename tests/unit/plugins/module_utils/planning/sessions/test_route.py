@@ -139,14 +139,10 @@ def test_a_part_of_its_pool_shows_a_node_also_where_the_servers_port_is_translat
     assert in_the_way(plan([node_with_a_pool(through, size)], list(map(session, POOL[:shown])))) == []
 
 
-def test_a_node_on_the_poolers_own_host_that_goes_past_it_is_not_taken_for_the_pooler():
-    opened_since_the_look = session("10.0.5.1:41001", application="", seconds=2.0)
-    sessions = [*IDLE, opened_since_the_look, session("10.0.5.1:41002")]
-    assert in_the_way(plan(nodes(), sessions, BOUNCER)) == ["10.0.5.1:41002"]
-
-
-def test_a_session_that_is_newer_than_the_look_is_the_poolers_only_if_it_comes_from_the_poolers_host():
-    assert in_the_way(plan(nodes(), [*IDLE, session("10.0.8.8:1", seconds=2.0)], BOUNCER)) == ["10.0.8.8:1"]
+def test_only_a_session_from_the_poolers_host_that_is_newer_than_the_look_is_taken_for_the_poolers():
+    newer = [session("10.0.5.1:41001", application="", seconds=2.0), session("10.0.8.8:1", seconds=2.0)]
+    past_the_pooler = session("10.0.5.1:41002")
+    assert in_the_way(plan(nodes(), [*IDLE, past_the_pooler, *newer], BOUNCER)) == ["10.0.5.1:41002", "10.0.8.8:1"]
 
 
 def test_a_known_clients_address_counts_at_the_pooler_and_not_in_the_database():
@@ -236,7 +232,8 @@ def listing(clients, pids=(41000,)):
 def test_a_poolers_list_counts_only_if_it_has_the_nodes_and_leads_to_this_database():
     assert in_the_way(plan(nodes(), [*IDLE, session("10.0.8.8:1")], console=listing(DIRECT))) == ["10.0.8.8:1"]
     assert codes(plan(nodes(), IDLE, console=listing(DIRECT[:2]))) == ["probe-blind"]
-    assert codes(plan(nodes(), IDLE, console=listing(DIRECT, pids=[1]))) == ["probe-blind"]
+    for named in ([], [POOLER]):
+        assert codes(plan(nodes(), IDLE, console=listing(DIRECT, pids=[1]), named=named)) == ["probe-blind"]
     assert codes(plan(nodes("127.0.0.1:6432"), IDLE, console=listing(DIRECT))) == ["probe-blind"]
 
 
@@ -303,10 +300,6 @@ def test_the_nodes_own_pooler_may_be_named_too_under_any_name():
     relayed = listing([session(f"10.0.4.1:{port}") for port in (1, 2, 3)])
     for console in (listing(DIRECT), relayed):
         assert in_the_way(plan(nodes(), IDLE, console=console, named=[POOLER, "bouncer:6432"])) == []
-
-
-def test_a_pooler_that_is_named_does_not_stand_in_for_the_proof_that_the_nodes_use_this_database():
-    assert codes(plan(nodes(), IDLE, console=listing(DIRECT, pids=[1]), named=[POOLER])) == ["probe-blind"]
 
 
 def test_a_pooler_of_the_group_that_serves_others_or_is_not_seen_refuses_nothing_and_the_plan_says_so():

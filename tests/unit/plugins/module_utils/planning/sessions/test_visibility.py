@@ -150,18 +150,14 @@ def limited(*more, unseen=UNSEEN, **settings):
     return fleets.plan([*NODES, unseen], stores, **settings)
 
 
-def test_a_service_at_the_same_store_that_nobody_looked_at_may_be_the_same_one_under_another_name():
+def test_a_service_that_nobody_looked_at_may_be_the_same_one_under_another_name_unless_that_is_ruled_out():
     (code, found), *rest = refusals(limited())
     assert code == "proof-missing" and found.startswith("users has sessions at the same store") and not rest
     assert limited()["services"]["orders"]["known_clients"] == []
-
-
-def test_of_a_service_that_nobody_looked_at_it_is_accepted_that_it_has_a_keyspace_of_its_own():
     service = limited(accept_unproven="users has users_1")["services"]["orders"]
     assert service["todo"] == "migrate" and service["known_clients"] == ["10.0.0.4"]
     assert any("users_1" in note and "users has sessions" in note for note in service["notes"])
-    named = limited(known_clients=["10.0.0.0/29"])
-    assert "proof-missing" in codes(named)  # an address of orders' own
+    assert "proof-missing" in codes(limited(known_clients=["10.0.0.0/29"]))  # an address of orders' own
     assert codes(limited(known_clients=["10.0.0.4"])) == []
 
 

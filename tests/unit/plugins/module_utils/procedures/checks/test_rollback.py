@@ -53,11 +53,8 @@ def given_back(fresh="15000000", raised=None, planned=None, **store):
     )  # fmt: skip
 
 
-def test_a_live_bound_well_above_timelock_is_given_back():
+def test_a_live_bound_is_given_back_and_is_raised_once_if_timelock_has_come_near_to_it():
     assert given_back() == {"bound": "20000000", "raise_to": None}
-
-
-def test_one_that_timelock_has_come_near_to_is_raised_once():
     assert given_back("15000001") == {"bound": "20000000", "raise_to": "25000001"}
     with pytest.raises(Refusal, match="timelock-not-quiet.* and stop it.$"):
         given_back("15000001", raised={"bound": 20_000_000})

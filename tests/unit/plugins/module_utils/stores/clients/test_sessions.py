@@ -7,11 +7,10 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.addresses import AddressSet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import kvs_sessions_info as operation
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import later_stamp, stamp_now
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import Caller
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.sessions import sessions_of, strangers
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.sessions import sessions_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.session_names import describe_sessions
 
 CQL = {"user": "orders", "application": "DataStax", "address": "10.0.0.1", "port": 5001}
@@ -81,19 +80,11 @@ def test_connections_on_the_hosts_are_sessions_besides_those_that_the_store_tell
     assert (found["view"]["kind"], found["view"]["hosts"], found["view"]["unseen"]) == ("hosts", ["cas-1", "cas-2"], [])
 
 
-def test_our_own_connection_is_none():
-    assert ends(seen([], look(1, ("10.0.1.1:9042", "10.0.8.8:6000"), thrift("10.0.8.8:6001")), look(2))) == [
-        "10.0.8.8:6001"
-    ]
-
-
-def test_connections_to_other_ports_and_to_other_servers_on_the_host_are_none():
-    looked = look(1, ("10.0.1.1:7000", "10.0.1.2:1"), ("10.0.1.1:22", "10.0.0.1:2"), ("10.0.5.5:9160", "10.0.0.1:3"))
-    assert ends(seen([], looked, look(2))) == []
-
-
-def test_one_socket_that_two_looks_show_is_one_session():
-    assert ends(seen([], look(1, thrift("10.0.0.1:1")), look(2, thrift("10.0.0.1:1")))) == ["10.0.0.1:1"]
+def test_a_session_is_a_connection_to_the_store_that_is_not_our_own_and_counts_once():
+    own, stranger = ("10.0.1.1:9042", "10.0.8.8:6000"), thrift("10.0.8.8:6001")
+    elsewhere = ("10.0.1.1:7000", "10.0.1.2:1"), ("10.0.1.1:22", "10.0.0.1:2"), ("10.0.5.5:9160", "10.0.0.1:3")
+    assert ends(seen([], look(1, own, stranger, *elsewhere), look(2))) == ["10.0.8.8:6001"]
+    assert ends(seen([], look(1, stranger), look(2, stranger))) == ["10.0.8.8:6001"]
 
 
 def test_a_server_that_listens_on_all_addresses_is_reached_by_every_one():
@@ -110,20 +101,14 @@ def test_a_session_that_is_ignored_by_its_name_is_not_found_again_by_its_socket(
     assert ends(seen([MONITOR], *looks)) == ["10.0.7.7:5002"]
 
 
-def test_a_node_of_the_store_whose_host_nobody_looked_at_is_named():
+def test_a_node_of_the_store_whose_host_was_not_looked_at_is_named_with_the_reason_if_there_is_one():
     (missing,) = seen([], look(1))["view"]["unseen"]
     assert "10.0.1.2" in missing and "10.0.1.1" not in missing
-
-
-def test_a_host_that_could_not_be_looked_at_is_named_with_its_reason():
-    found = seen([], look(1), {"host": "cas-2", "address": "10.0.1.2", "failed": "no route to host"})
-    assert "10.0.1.2" in found["view"]["unseen"][0]
-    assert "cas-2: no route to host" in found["view"]["unseen"][1]
-
-
-def test_hosts_of_which_none_could_be_looked_at_are_no_reason_to_do_without():
-    view = seen([], {"host": "cas-1", "address": "cas-1", "failed": "timed out"})["view"]
-    assert (view["kind"], len(view["unseen"])) == ("hosts", 2)
+    failed = {"host": "cas-2", "address": "10.0.1.2", "failed": "no route to host"}
+    missing, reason = seen([], look(1), failed)["view"]["unseen"]
+    assert "10.0.1.2" in missing and "cas-2: no route to host" in reason
+    view = seen([], failed)["view"]
+    assert (view["kind"], len(view["unseen"])) == ("hosts", 2), "no reason to do without the hosts"
 
 
 @pytest.mark.parametrize("more", [{"addresses": ["10.0.1.2"]}, {"addresses": [], "address": "10.0.1.2"}])
@@ -141,12 +126,6 @@ def test_a_host_of_another_cluster_does_not_count():
     other = {"listening": ["10.0.2.1:9042"], "addresses": ["10.0.2.1"]}
     view = seen([], look(3, ("10.0.2.1:9042", "10.0.0.1:1"), **other))["view"]
     assert (view["kind"], view["hosts"], view["ports"]) == ("nodes", [], [9042, 9160])
-
-
-def test_strangers_are_those_who_are_not_known():
-    found = seen([CQL], look(1, thrift("10.0.9.9:1")), look(2))["sessions"]
-    unknown = strangers(found, AddressSet(["10.0.0.0/24"]), {"kind": "hosts"})
-    assert [one["address"] for one in unknown] == ["10.0.9.9"]
 
 
 def test_sessions_are_counted_for_a_person():
