@@ -33,7 +33,7 @@ def test_no_rollout_that_a_run_sets_off_has_two_embedded_pods_however_late_it_co
         plan = services.succeed("plan.yml", "--limit", late.name)
         run = services.succeed("rehearse.yml", "--limit", soon.name)
 
-        assert "Its pods may take 3 s to end" in " ".join(plan.said()), plan.tail
+        assert "Its pods may take 3 s to stop" in " ".join(plan.said()), plan.tail
         assert RECREATE in run.output, run.tail
         services.assert_as_before()
         assert services.writers[soon].writes and _strategy(soon) == {"type": RECREATE}
