@@ -40,12 +40,12 @@ def test_a_budget_that_follows_from_the_release_is_compared_only_where_that_was_
 
     played = {"ping": Measured(1, 4), "bare": run(1, 1), "checkout": run(24, 3)}
     compared = compare_with_budgets({"quick": [{**played, "release": run(20, 2)}]})
-    assert "**Budgets missed: 1 of 1.**" in compared and "| 0.5.0 | this version | budget |" in compared
+    assert "**Budgets missed: 1 of 1.**" in compared and "| 0.6.0 | this version | budget |" in compared
     assert "processor of the whole run, s | 20.00 | 24.00 | 20.00 | **missed** |" in compared
     assert "the bare playbook's | 2.00 | 3.00 | 2.00 | **missed** |" in compared
     assert "Every budget is met." in compare_with_budgets({"quick": [{**played, "release": run(24, 2)}]})
     alone = compare_with_budgets({"quick": [played]})
-    assert "0.5.0 was not measured" in alone
+    assert "0.6.0 was not measured" in alone
     assert "processor of the whole run, s |  | 24.00 |  | not compared |" in alone
 
 
