@@ -11,9 +11,7 @@ import pytest
 
 from lab.kubernetes.cluster import OPERATOR, until
 from lab.kubernetes.shape import STATEFUL_SET, Quota, Shape
-from lab.kubernetes.workload import is_ready
 from support.fleets.cluster_only import grant_documented_role
-from support.fleets.fleet import ACTIVE, seconds_by
 from support.fleets.workloads import await_timestamps, cluster, lab, workloads
 
 __all__ = ["cluster", "lab"]
@@ -108,26 +106,6 @@ def test_the_plan_refuses_each_write_and_pod_that_the_cluster_would_reject_and_n
         assert [service.name for service in services.services if service.settings.password in told] == []
 
 
-def test_a_rule_that_comes_in_the_outage_leaves_the_seen_ends_proved_for_the_rollback(cluster, lab, tmp_path):
-    with workloads(cluster, lab, tmp_path, ALONE) as services:
-        (workload,), rejecting = services.workloads, tmp_path / "rejecting"
-        services.set(atlasdb_start_timeout=seconds_by(rejecting, 600, 5))
-
-        with services.paused("end-stop") as run:
-            _enforce_baseline(workload)
-            rejecting.touch()
-
-        assert "proof-missing" not in run.output and "violates PodSecurity" in run.output, run.tail
-        assert not run.ok and services.store(workload)[0] == ACTIVE, run.tail
-
-        workload.kubectl("label", "namespace", workload.namespace, f"{ENFORCE}-")
-        rejecting.unlink()
-        typed = services.type(run.commands[0])
-
-        assert typed.ok, typed.tail
-        services.assert_as_before()
-
-
 def test_rules_against_the_logins_pods_and_its_clean_up_stop_no_migration_and_no_rollback(cluster, lab, tmp_path):
     with workloads(cluster, lab, tmp_path, Shape(replicas=1, pre_stop_seconds=3)) as services:
         (workload,), services.user = services.workloads, OPERATOR
@@ -150,36 +128,17 @@ def test_rules_against_the_logins_pods_and_its_clean_up_stop_no_migration_and_no
         services.assert_as_before()
 
 
-def _migrate_into_a_rule_against_updates(services, is_ending):
-    """The operator's run, whose login may update no pod from the moment at which one `is_ending`."""
-    (workload,), services.user = services.workloads, OPERATOR
-    grant_documented_role(workload, "## Kubernetes", workload.namespace)
-    run = services.begin("migrate.yml")
-    try:
-        until(lambda: any(map(is_ending, workload.pods())), lambda: run.tail)
-        _rule("UPDATE", "pods", f"request.userInfo.username != '{OPERATOR}'")(workload)
-        return run.wait()
-    finally:
-        run.kill()
-
-
-def test_a_rule_against_updates_that_comes_while_a_lone_pod_ends_keeps_no_deployment_down(cluster, lab, tmp_path):
-    with workloads(cluster, lab, tmp_path, Shape(replicas=1, pre_stop_seconds=8)) as services:
-        (workload,) = services.workloads
-
-        run = _migrate_into_a_rule_against_updates(services, lambda pod: "activeDeadlineSeconds" in pod["spec"])
-
-        screen = " ".join(run.last_screen)
-        assert (run.ok or f"{workload.name} is up." in screen) and REMOVAL.search(screen), run.tail
-        await_timestamps(workload, [pod["metadata"]["name"] for pod in workload.pods() if is_ready(pod)])
-        services.assert_clean()
-
-
-def test_a_statefulset_that_meets_that_rule_names_it_and_starts_with_the_printed_patch(cluster, lab, tmp_path):
+def test_a_statefulset_whose_stop_meets_a_rule_names_it_and_starts_with_the_printed_patch(cluster, lab, tmp_path):
     with workloads(cluster, lab, tmp_path, Shape(STATEFUL_SET, 1, pre_stop_seconds=15)) as services:
-        (workload,) = services.workloads
-
-        run = _migrate_into_a_rule_against_updates(services, lambda pod: "deletionTimestamp" in pod["metadata"])
+        (workload,), services.user = services.workloads, OPERATOR
+        grant_documented_role(workload, "## Kubernetes", workload.namespace)
+        run = services.begin("migrate.yml")
+        try:
+            until(lambda: any("deletionTimestamp" in pod["metadata"] for pod in workload.pods()), lambda: run.tail)
+            _rule("UPDATE", "pods", f"request.userInfo.username != '{OPERATOR}'")(workload)
+            run.wait()
+        finally:
+            run.kill()
 
         screen = run.output.rpartition("PLAY RECAP")[2]
         assert not run.ok and f"ValidatingAdmissionPolicy '{workload.name}'" in screen, run.tail

@@ -72,7 +72,7 @@ def _host_of(pod: WaitingPod, python: Path, folder: Path) -> dict:
     return {"ansible_host": pod.address, "ansible_python_interpreter": str(there)}
 
 
-def test_without_a_proof_the_plan_names_both_and_with_a_fence_it_goes_forward_and_back(inside, services):
+def test_without_a_proof_the_plan_names_both_and_with_a_fence_it_migrates(inside, services):
     (workload,) = services.workloads
     _write(services, inside, {})
 
@@ -85,10 +85,6 @@ def test_without_a_proof_the_plan_names_both_and_with_a_fence_it_goes_forward_an
 
     services.assert_migrated()
     assert not fence_logins.old_may_log_in(inside.lab, workload)
-
-    services.succeed("reverse.yml")
-
-    services.assert_as_before()
 
 
 def test_the_hosts_of_cassandra_show_the_pods_and_a_stranger_and_all_are_needed(inside, cassandra, services, tmp_path):

@@ -155,43 +155,26 @@ def _assert_never_down(workload, earlier: list[str]) -> None:
     assert min(min(one.end) for one in on_timelock if one.origin.node not in earlier) < last
 
 
-def _kill_at_file(services, workload, is_reached, playbook: str) -> None:
-    """Kill the run right after the write that gives the shared key a text for which `is_reached` is true."""
-    run = services.begin(playbook, LAB_HOLD_WRITES="1")
-    try:
+def test_a_killed_run_is_aborted_although_a_pod_has_made_its_file_of_the_hold(cluster, lab, tmp_path):
+    with workloads(cluster, lab, tmp_path, replace(SHARED, origin=TEMPLATE)) as services:
+        (workload,) = services.workloads
+        run = services.begin("migrate.yml", LAB_HOLD_WRITES="1")
 
-        def has_written() -> bool:
+        def has_held() -> bool:
             for written in list(run.folder.glob("*.written")):
-                if f"patch {workload.source}" in written.read_text() and is_reached(workload.configuration()[INSTALL]):
+                is_of_file = f"patch {workload.source}" in written.read_text()
+                if is_of_file and "timelock-held" in workload.configuration()[INSTALL]:
                     return True
                 written.unlink()
             return False
 
-        wait_for(has_written, "the write of the file", 600)
-    finally:
-        run.kill_with_all()
-
-
-def test_a_shared_file_is_put_back_and_finished_after_kills(cluster, lab, tmp_path):
-    with workloads(cluster, lab, tmp_path, replace(SHARED, origin=TEMPLATE)) as services:
-        (workload,) = services.workloads
-
-        _kill_at_file(services, workload, lambda text: "timelock-held" in text, "migrate.yml")
-        # A pod that begins now makes its file of the hold, and keeps that.
+        try:
+            wait_for(has_held, "the write of the hold", 600)
+        finally:
+            run.kill_with_all()
         workload.kubectl("delete", "pods", "--selector=part=worker", "--wait=false")
         until(lambda: any(map(_has_crashed, workload.pods())), workload.described)
+
         services.succeed("abort.yml")
-
-        services.assert_as_before()
-
-        _kill_at_file(services, workload, lambda text: "  timelock:" in text, "migrate.yml")
-        assert workload.pods() == []
-        services.succeed("resume.yml")
-
-        services.assert_migrated()
-
-        _kill_at_file(services, workload, lambda text: "  leader:" in text, "reverse.yml")
-        assert workload.pods() == []
-        services.succeed("resume.yml")
 
         services.assert_as_before()

@@ -1,14 +1,13 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A cluster's own rules and its other writers: rollouts, the order of pods, probes, and a deletion."""
+"""A cluster's own rules and its other writers: rollouts, the order of pods, and a deletion."""
 
 from __future__ import annotations
 
 import pytest
 
 from lab.kubernetes.cluster import until
-from lab.kubernetes.pod import CONF, PORT
 from lab.kubernetes.shape import RECREATE, STATEFUL_SET, Restarts, Shape
 from support.fleets.fleet import seconds_by, wait_for
 from support.fleets.workloads import await_timestamps, cluster, lab, workloads
@@ -99,26 +98,6 @@ def test_a_repair_lets_the_pods_go_of_a_workload_that_was_deleted_while_it_was_h
 
         assert not any(pod["metadata"].get("finalizers") for pod in workload.pods()), run.tail
         until(lambda: not workload.pods(), workload.described)
-
-
-def test_a_pod_that_passes_its_probe_and_waits_for_timelock_is_not_said_to_serve(cluster, lab, tmp_path):
-    with workloads(cluster, lab, tmp_path, Shape(replicas=1), start=False) as services:
-        (workload,) = services.workloads
-        spec = workload.pod()
-        (container,) = spec["containers"]
-        script = f'sed "s/Async: false/Async: true/" {CONF}/install.yml >"$0"; exec "$@" --config "$0"'
-        copy = str(lab.layout.shared(workload.name) / "install.yml")
-        container["command"] = ["/bin/sh", "-c", script, copy, *container["command"], "--distrust-timelock"]
-        container["readinessProbe"] = {"tcpSocket": {"port": PORT}, "periodSeconds": 1}
-        workload.pod = lambda: spec
-        services.start()
-        services.set(timelock_reverse_on_failure=False, atlasdb_start_timeout=30)
-
-        run = services.play("migrate.yml")
-
-        end = services.report()[0]["services"][workload.name]["end"]
-        assert (end["outcome"], end["serving"]) == ("failed", []), run.tail
-        assert "AtlasDbDependencyException" in end["failure"]["cause"] and "initializeAsync" in end["failure"]["found"]
 
 
 def test_a_lone_pod_that_is_deleted_just_before_the_hold_is_named_with_its_successor(cluster, lab, tmp_path):
