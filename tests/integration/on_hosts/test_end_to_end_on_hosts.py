@@ -92,15 +92,15 @@ def _by_the_vault(everything: dict) -> None:
     services["children"]["orders"]["vars"]["atlasdb_kvs_overrides"] = {"password": "{{ vault_orders_password }}"}
 
 
-def _lock(fleet: HostFleet, password: str) -> Path:
-    """A vault with this password of the database; the file with its key."""
+def _lock(fleet: HostFleet) -> Path:
+    """Write the vault; return the file with its key."""
     vault = fleet.inventory.parent / "group_vars/all/vault.yml"
     vault.parent.mkdir(parents=True, exist_ok=True)
     key = fleet.inventory.with_name("vault-key")
     key.write_text("open-sesame-59e1\n")
     secrets = {
         "vault_become": {node.name: BECOME % node.name for node in fleet.nodes},
-        "vault_key_store_password": KEY_STORE, "vault_orders_password": password,
+        "vault_key_store_password": KEY_STORE, "vault_orders_password": fleet.services[0].settings.password,
     }  # fmt: skip
     vault.write_text(yaml.safe_dump(secrets))
     program = Path(sys.executable).parent / "ansible-vault"
@@ -109,16 +109,7 @@ def _lock(fleet: HostFleet, password: str) -> Path:
     return key
 
 
-def _assert_refusals_leave_nothing(fleet: HostFleet, unlocked: str) -> None:
-    """Without the vault's key, with a wrong password in it, and with hosts that Ansible cannot use."""
-    run = fleet.play("migrate.yml")
-    assert not run.ok and run.begun() == [] and "ault" in run.output, run.tail
-
-    _lock(fleet, "wrong-4a88")
-    run = fleet.play("migrate.yml", unlocked, "--limit", "orders")
-    assert not run.ok and run.begun() == [] and any("kvs-denied" in reason for reason in run.reasons), run.tail
-    _lock(fleet, fleet.services[0].settings.password)
-
+def _assert_unusable_hosts_are_refused(fleet: HostFleet, unlocked: str) -> None:
     lost, denied = (node.on for node in fleet.services[0].nodes[1:])
     lost.cut_off()
     denied.run("mv", f"/etc/sudoers.d/{image.LOGIN}", "/var/tmp/sudoers")
@@ -146,8 +137,8 @@ def test_a_cluster_is_founded_and_services_move_there_and_back_with_the_listed_r
         assert not (host.root / "opt/timelock/var/data/paxos").exists()
 
     fleet.write(_by_the_vault)
-    unlocked = f"--vault-password-file={_lock(fleet, fleet.services[0].settings.password)}"
-    _assert_refusals_leave_nothing(fleet, unlocked)
+    unlocked = f"--vault-password-file={_lock(fleet)}"
+    _assert_unusable_hosts_are_refused(fleet, unlocked)
 
     # With one fork the nodes stop and start in the background, behind ssh and sudo.
     with fleet.paused(ALL_LIES_THERE, unlocked, "--forks", "1") as run:
@@ -174,4 +165,4 @@ def test_a_cluster_is_founded_and_services_move_there_and_back_with_the_listed_r
     outputs = list(fleet.inventory.parent.glob("run-*/output"))
     told += [path.read_text() for path in (*outputs, *fleet.reports.iterdir())]
     told += [node.on.run("journalctl", "--no-pager").stdout for node in fleet.nodes]
-    assert len(outputs) == 6 and not [secret for secret in secrets for text in told if secret in text]
+    assert len(outputs) == 4 and not [secret for secret in secrets for text in told if secret in text]

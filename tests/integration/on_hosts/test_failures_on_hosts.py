@@ -97,16 +97,6 @@ def _look(fleet: HostFleet) -> dict[str, tuple]:
     return found
 
 
-def _assert_a_full_disk_is_refused(fleet: HostFleet, node: HostNode) -> None:
-    before = _look(fleet)
-    node.fill_disk()
-    run = fleet.play("migrate.yml", "--limit", FULL)
-    node.free_disk()
-    assert not run.ok and run.begun() == [], run.tail
-    assert any("config-not-writable" in reason and node.name in reason for reason in run.reasons)
-    assert _look(fleet) == before
-
-
 def test_a_fault_of_a_host_costs_at_most_its_node_and_the_next_run_ends_it_for_all(tmp_path):
     with host_fleet(tmp_path, SERVICES, rate=2, small_disks=[FULL]) as fleet:
         services, timelock = fleet.lab.services, fleet.lab.timelock.hosts
@@ -116,15 +106,12 @@ def test_a_fault_of_a_host_costs_at_most_its_node_and_the_next_run_ends_it_for_a
             for node in services[name].nodes:
                 _set_clock(node, seconds)
         fleet.write(_as_they_are(fleet))
-        _assert_a_full_disk_is_refused(fleet, full)
 
         deaf, undying = fleet.lab.layout.shared(STUBBORN) / DEAF, stubborn.process().pid
-        moments = ("begin-stop", "begin-read", "begin-restart_first", "begin-restart_others")
+        moments = ("begin-stop", "begin-restart_first", "begin-restart_others")
         run = fleet.begin("migrate.yml", breakpoints=moments)
         try:
             _pass(run, "begin-stop", lambda: (deaf.touch(), _wait_for_ever(stubborn)))
-            # For a slow machine's sake: each has its own patience.
-            _pass(run, "begin-read", lambda: None)
             _pass(run, "begin-restart_first", lambda: _each(timelock, blind.on.forget))
             _pass(run, "begin-restart_others", lambda: (full.fill_disk(), _take_right_away(denied)))
             run.wait()

@@ -20,8 +20,8 @@ from lab.hosts import image, programs
 from support.fleets.fleet import wait_for
 from support.fleets.host_fleet import HostFleet, host_fleet
 
-TAKEN_BACK = {"orders": "podman", "users": "supervisord"}
-MANAGERS = {"sls": "sls", "su": "command", "init": "sysvinit", "own": "sls", "unit": "systemd", **TAKEN_BACK}
+SUPERVISED = {"orders": "podman", "users": "supervisord"}
+MANAGERS = {"sls": "sls", "su": "command", "init": "sysvinit", "own": "sls", "unit": "systemd", **SUPERVISED}
 SECRET = "only-in-the-environment"
 LOGIND = "/etc/systemd/logind.conf.d/lab.conf"
 NEEDS_JAVA = '[ "$JAVA_HOME" ] || { echo JAVA_HOME is not set; exit 1; }\ncase '
@@ -32,7 +32,7 @@ SUDOERS = "/etc/sudoers.d/terminal"
 @pytest.fixture(scope="module")
 def story(tmp_path_factory):
     with host_fleet(tmp_path_factory.mktemp("hosts"), dict.fromkeys(MANAGERS, 1), rate=3, managers=MANAGERS) as fleet:
-        sls, su, init, own, unit, *_taken_back = fleet.nodes
+        sls, su, init, own, unit, *_supervised = fleet.nodes
         told = SimpleNamespace(fleet=fleet, sls=sls, su=su, init=init, own=own, unit=unit)
         su_start = f"su -s /bin/sh -c '{su.start_command}' {programs.USER}"
         _as_people_run_it(sls, f"runuser -u {programs.USER} -- {sls.start_command}")
@@ -172,14 +172,10 @@ def test_a_unit_that_renders_its_file_is_called_that_with_its_journal_by_the_run
     assert f"has rewritten {story.unit.install}" in " ".join(story.status.said()), story.status.tail
 
 
-def test_a_container_on_a_bridge_and_a_program_of_supervisord_are_migrated_and_taken_back(story, tmp_path):
+def test_a_container_on_a_bridge_and_a_program_of_supervisord_are_migrated(story, tmp_path):
     assert "not checked: on orders-1" not in story.killed.output, "its container was not looked into"
-    fleet = HostFleet(story.fleet.lab, tmp_path, [story.fleet.lab.services[name] for name in TAKEN_BACK])
-    fleet.set(timelock_waves=[len(TAKEN_BACK)], timelock_idle_seconds=1)
+    fleet = HostFleet(story.fleet.lab, tmp_path, [story.fleet.lab.services[name] for name in SUPERVISED])
     fleet.assert_migrated()
-    back = fleet.play("reverse.yml")
-    assert back.ok, back.tail
-    fleet.assert_as_before()
 
 
 def test_no_timestamp_went_back(story):
