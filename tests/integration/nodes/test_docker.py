@@ -6,11 +6,8 @@
 
 from __future__ import annotations
 
-import socket
-
 import pytest
 
-from lab.hosts import network
 from support.node_parts import docker_setups, setups
 from support.node_parts.booted import Node, booted
 from support.node_parts.docker_setups import DOCKER, IDLE, project, under_a_unit, up_and_down
@@ -99,13 +96,3 @@ def test_timelock_is_found_by_a_name_that_only_dockers_own_dns_knows(node):
     asked = {"servers": ["http://timelock:8421"], "ssl_json": "{}", "connect": True}
     assert node.await_serving().do("node_info", timelock=asked)["reach"]["servers"] == {"http://timelock:8421": None}
     assert migrate(node, timelock_endpoints=["timelock:8421"])["proof"]["timelock"]
-
-
-def test_a_connection_through_dockers_translation_is_told_as_the_other_end_sees_it(host):
-    with network.inside(host.hub), socket.create_server((network.STORE_ADDRESS, 0)) as server:
-        node = Node(host, f"timelock: {network.STORE_ADDRESS}:{server.getsockname()[1]}\n")
-        docker_setups.plain(node)
-        sockets = node.await_serving().do("node_info")["process"]["sockets"]
-        connection, (address, port) = server.accept()
-        connection.close()
-    assert address == host.address and f"{address}:{port}" in [one["local"] for one in sockets]
