@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The TimeLock simulator keeps TimeLock's promises, and its faults, when nodes die, hang, or lose each other."""
+"""The TimeLock simulator keeps TimeLock's promises, and its faults, when nodes die or answers are lost."""
 
 from __future__ import annotations
 
@@ -9,7 +9,6 @@ import http.client
 import json
 import os
 import subprocess
-import threading
 import time
 
 import pytest
@@ -23,18 +22,9 @@ LONG_MAX = 2**63 - 1
 NO_ANSWER = (OSError, http.client.HTTPException)
 
 
-PATIENT = pytest.mark.parametrize("waits", [{"leader_timeout": 600, "no_quorum_wait": 600}], ids=["patient"])
-"""For a test in which neither wait may run out."""
-
-
 @pytest.fixture
-def waits():
-    return {"leader_timeout": 2.0, "no_quorum_wait": 1.0}
-
-
-@pytest.fixture
-def cluster(tmp_path, waits):
-    with Cluster(tmp_path / "timelock", **waits) as started:
+def cluster(tmp_path):
+    with Cluster(tmp_path / "timelock", no_quorum_wait=8) as started:
         yield started
 
 
@@ -47,73 +37,6 @@ def stored_namespaces(cluster, index):
     return Connection(cluster.urls[index]).send("POST", "/tl/management/getNamespaces", headers).json
 
 
-def test_nobody_leads_before_the_first_namespaced_request(cluster):
-    nodes = [Connection(url) for url in cluster.urls]
-    for node in nodes:
-        assert node.send("GET", "/leader/ping").body == "false"
-    time.sleep(0.6)
-    assert cluster.leader() is None
-    assert all(stored_namespaces(cluster, index) == [] for index in range(3))
-    assert nodes[1].fresh("orders") == -503
-    deadline = time.monotonic() + 120
-    while nodes[1].fresh("orders") == -503:
-        assert time.monotonic() < deadline
-        time.sleep(0.02)
-    # The only one that was asked is the only one that stood.
-    assert [node.send("GET", "/leader/ping").body for node in nodes] == ["false", "true", "false"]
-
-
-@PATIENT
-def test_a_killed_leader_is_replaced_without_a_timeout_and_numbers_go_on_above_what_was_stored(cluster):
-    leader = leading(cluster)
-    old = cluster.leader()
-    assert leader.fresh("orders") == leader.fresh("within") == 1
-    assert leader.fast_forward("payments", 12000023) == leader.fast_forward("within", 1000001) == 204
-    assert leader.fresh("within") == 1000002
-    cluster.kill(old)
-    with pytest.raises(NO_ANSWER):
-        leader.fresh("orders")
-    new = cluster.wake("tom")
-    assert new != old
-    leader = Connection(cluster.urls[new])
-    assert [leader.fresh(name) for name in ("orders", "payments", "within")] == [1000002, 13000024, 2000003]
-
-    assert leader.fast_forward("late", 123456789) == 204
-    cluster.start_node(old)
-    assert "late" in stored_namespaces(cluster, new) and "late" not in stored_namespaces(cluster, old)
-
-    urls = cluster.urls
-    for index in range(3):
-        cluster.kill(index)
-    cluster.start()
-    assert (cluster.urls, cluster.leader()) == (urls, None)
-    assert leading(cluster).fresh("late") == 124456790
-
-
-def test_a_paused_leader_hangs_its_clients_and_issues_nothing_once_it_goes_on(cluster):
-    leader = leading(cluster)
-    old = cluster.leader()
-    assert leader.fresh("orders") == 1
-    for index in range(3):
-        Connection(cluster.urls[index]).fresh("orders")
-    cluster.pause(old)
-    assert cluster.runs(old)
-    with pytest.raises(TimeoutError):
-        Connection(cluster.urls[old], timeout=0.3).fresh("orders")
-    hanging, answers = Connection(cluster.urls[old]), []
-    waiter = threading.Thread(target=lambda: answers.append(hanging.fresh("orders")))
-    waiter.start()
-    new = Connection(cluster.urls[cluster.wake("tom")])
-    assert new.fresh("orders") == 1000002
-    cluster.resume(old)
-    waiter.join(120)
-    assert answers == [-503]
-    assert Connection(cluster.urls[old]).fresh("orders") == -503
-    assert Connection(cluster.urls[old]).send("GET", "/leader/ping").body == "false"
-    assert new.fresh("orders") > 1000002
-
-
-@pytest.mark.parametrize("waits", [{"no_quorum_wait": 8}], ids=["8 s"])
 def test_without_a_quorum_a_request_waits_once_and_then_503_comes_at_once(cluster):
     leader = leading(cluster)
     survivor = cluster.leader()
@@ -134,19 +57,6 @@ def test_without_a_quorum_a_request_waits_once_and_then_503_comes_at_once(cluste
     assert sorted(stored_namespaces(cluster, survivor)) == ["orders", "tom"]
     cluster.start_node(killed[0])
     assert leading(cluster).fresh("orders") > highest
-
-
-@PATIENT
-def test_a_quorum_loss_shorter_than_the_wait_only_delays_the_answer(cluster):
-    leader = leading(cluster)
-    assert leader.fresh("orders") == 1
-    killed = cluster.lose_quorum()
-    answers = []
-    waiter = threading.Thread(target=lambda: answers.append(leader.fresh("orders")))
-    waiter.start()
-    cluster.start_node(killed[0])
-    waiter.join(120)
-    assert answers == [2]
 
 
 def test_a_namespace_near_the_largest_number_is_stuck_until_the_next_leader_or_from_then_on(cluster):

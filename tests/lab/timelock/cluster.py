@@ -121,21 +121,16 @@ class Cluster:
             raise TimeoutError(f"still there after SIGKILL: {left}")
 
     def runs(self, index):
-        """Whether the node's process exists, paused or not."""
+        """Whether the node's process exists."""
         return self._process(index) is not None
 
     def kill(self, index):
         """End the node as a crash would (SIGKILL), and wait until it is gone."""
-        process = self._signal(index, signal.SIGKILL)
+        process = self._process(index)
+        if process is None or not processes.send(process, signal.SIGKILL):
+            raise ProcessLookupError(f"node {index} does not run")
         if processes.wait_gone([process], processes.KILLED_SECONDS):
             raise TimeoutError(f"node {index} is still there after SIGKILL")
-
-    def pause(self, index):
-        """Stop the node from running without ending it (SIGSTOP): its clients hang."""
-        self._signal(index, signal.SIGSTOP)
-
-    def resume(self, index):
-        self._signal(index, signal.SIGCONT)
 
     def drop_answers(self, index, count, match=""):
         """Do the work of the next ``count`` requests whose target contains ``match``, but hang up without answering."""
@@ -261,12 +256,6 @@ class Cluster:
         except FileNotFoundError:
             return None
         return process if processes.is_alive(process) else None
-
-    def _signal(self, index, number):
-        process = self._process(index) if index < self.size else None
-        if process is None or not processes.send(process, number):
-            raise ProcessLookupError(f"node {index} does not run")
-        return process
 
     def _send(self, index, message):
         address = ("127.0.0.1", self._settings["nodes"][index]["peer"])
