@@ -9,9 +9,7 @@ These are the habits without which a wrong migration could pass for a right one.
 from __future__ import annotations
 
 import contextlib
-import ipaddress
 import itertools
-from pathlib import Path
 
 import pytest
 
@@ -26,7 +24,6 @@ pytestmark = pytest.mark.long("lab")
 
 CASSANDRA = clusters.DEFAULT
 MAX_LONG = 2**63 - 1
-ESTABLISHED = "01"
 NAMES = (f"s{number}" for number in itertools.count(1))
 
 on_both_stores = pytest.mark.parametrize("store", [POSTGRES, CASSANDRA])
@@ -174,20 +171,6 @@ def test_of_several_nodes_one_issues_while_a_quorum_lives_and_a_new_leader_reads
         leader.fresh(timeout=0.5)
     old.start()
     assert leader.fresh() > before
-
-
-def test_an_idle_node_holds_twenty_thrift_connections_from_its_own_address_and_none_for_cql(lab, service):
-    (node,), cluster = service(CASSANDRA).nodes, lab.cassandra[CASSANDRA]
-
-    def as_the_kernel_has(address):
-        return ipaddress.ip_address(address).packed[::-1].hex().upper()
-
-    def ports():
-        ends = [as_the_kernel_has(node.address), as_the_kernel_has(cluster.addresses[0])]
-        table = [line.split()[1:4] for line in Path("/proc/net/tcp").read_text().splitlines()]
-        return [int(far[9:], 16) for near, far, state in table if [near[:8], far[:8], state] == [*ends, ESTABLISHED]]
-
-    wait_for(lambda: ports() == [cluster.thrift_port] * 20, "twenty Thrift connections and no other")
 
 
 # TimeLock

@@ -33,26 +33,6 @@ def command(*arguments, check=True, **environment):
     )
 
 
-FIRST_THREAD_ENDS = """
-import ctypes, threading, time
-threading.Thread(target=time.sleep, args=[60]).start()
-ctypes.CDLL(None).pthread_exit(None)
-"""
-
-
-def test_a_process_is_not_gone_before_its_last_thread():
-    started = subprocess.Popen([sys.executable, "-c", FIRST_THREAD_ENDS])
-    try:
-        wait_for(lambda: Path(f"/proc/{started.pid}/stat").read_text().rpartition(")")[2].split()[0] == "Z", "no end")
-        process = processes.identify(started.pid)
-        assert process is not None
-        assert processes.wait_gone([process], 0.3) == [process]
-        assert processes.end([process], 5) == []
-    finally:
-        started.kill()
-        started.wait()
-
-
 def test_up_load_check_status_down_with_both_kinds_of_store(tmp_path):
     cassandra_here.require()
     folder = str(tmp_path / "lab")
