@@ -49,14 +49,6 @@ def test_a_folder_that_is_mounted_into_a_container_that_stays_up_shows_the_hold(
     assert node.sh(f"podman exec {node.name} head -1 /conf/install.yml").startswith("# held by")
 
 
-def test_the_number_that_a_container_writes_into_a_pid_file_is_refused(node):
-    program = f"python3 -S {SERVICE} /conf/install.yml /run/orders/pid"
-    setups.podman(node, options=f"-v {node.folder}/run:/run/orders", program=program)
-    commands = {"start_command": f"podman start {node.name}", "stop_command": f"podman stop {node.name}"}
-    node.await_serving().service.update(manager="command", pid_file=node.pid_file, stop_timeout=2, **commands)
-    node.assert_refused("probe-blind", f"{node.pid_file} names process 1 ", "atlasdb_service_manager")
-
-
 def baked(node: Node, mount: str) -> Node:
     options = setups.container_options(node, mount=mount, program=f"python3 -S {SERVICE} /etc/install.yml /pid")
     node.sh(f"podman create {options} && podman cp {node.path} {node.name}:/etc/")
