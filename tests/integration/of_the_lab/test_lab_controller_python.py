@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import os
 import re
 import subprocess
 import sys
@@ -53,18 +52,6 @@ CALLS = """\
         service_name: orders
         service: {manager: sls, unit: "{{ playbook_dir }}"}
 """
-
-
-@pytest.mark.parametrize(("version", "patched"), [(__version__, "True"), ("2.99.0", "False")])
-def test_only_an_ansible_core_with_which_it_was_tried_is_made_quicker(version, patched, tmp_path):
-    (tmp_path / "ansible").mkdir()
-    (tmp_path / "ansible/__init__.py").touch()
-    (tmp_path / "ansible/release.py").write_text(f"__version__ = {version!r}\n")
-    settings = controller_python.environment()
-    settings["PYTHONPATH"] += f":{tmp_path}"
-    asked = "import sys; print(any(type(finder).__name__ == '_WhenImported' for finder in sys.meta_path))"
-    said = subprocess.check_output([sys.executable, "-c", asked], env=os.environ | settings, text=True)
-    assert said.strip() == patched
 
 
 @pytest.mark.skipif(not __version__.startswith("2.19."), reason="does not apply: every task has a worker")

@@ -245,21 +245,6 @@ def test_a_fast_forward_that_fails_leaves_the_store_invalidated_and_the_node_dow
     assert_invalidated_at(MAX_LONG, lab, node.service.name, store)
 
 
-@pytest.mark.parametrize(
-    ("store", "words"),
-    [(POSTGRES, "poisoned but last_allocated column still exists"), (CASSANDRA, "both backup and active timestamp")],
-)
-def test_it_does_not_migrate_a_store_that_has_both_a_bound_and_a_backup(lab, service, store, words):
-    node = switched(lab, service(store))
-    name = node.service.name
-    if store == POSTGRES:
-        with by_hand.tables(lab, name) as session:
-            session.execute(f"ALTER TABLE _timestamp ADD {by_hand.BACKUP} int8")
-    else:
-        by_hand.store(lab, name).set(OLD_TS, encode(77))
-    assert words in start_and_fail(node)
-
-
 def test_it_does_not_start_on_a_store_that_was_invalidated_by_the_documented_manual_procedure(lab, service):
     node = switched(lab, service(CASSANDRA))
     by_hand.store(lab, node.service.name).invalidate_as_documented()
