@@ -362,7 +362,7 @@ The nodes and their proofs:
   node-unreachable: |
     Ansible could not probe a node or a TimeLock server, or `kubectl` could not read a workload.
     `No start of json char found` means that Python is broken. Ansible also skips a host that failed in an earlier play.
-    Continue without a node only if it is [gone for good](runbook.md#a-node-is-gone-for-good).
+    Continue without a node only if it is certain to [stay down](runbook.md#a-node-is-gone-for-good).
   node-unhealthy-before: |
     A node is down, starting or unhealthy before its migration, so the run could not prove later that it has stopped. A
     node with its old configuration cannot become healthy once the store is invalidated: stop it, and run `migrate.yml`.
