@@ -4,7 +4,7 @@ STORE := postgres
 MANAGER :=
 ENTER := source tests/tools/environment.sh
 
-.PHONY: help setup demo test test-all test-long test-real newest histories mutants bench benchback benchside benchplan benchkubernetes lint sanity units properties integration molecule docs durations picture model release-data build clean
+.PHONY: help setup demo test test-all test-long test-real newest histories mutants bench benchback benchside benchkubernetes lint sanity units properties integration molecule docs durations picture model release-data build clean
 
 help: ## what there is
 	@sed -n 's/^\([a-z-]*\):.* ## /\1\t/p' $(MAKEFILE_LIST) | expand -t 17
@@ -52,9 +52,6 @@ benchback: ## how long a rollback takes against a migration; writes docs/benchma
 
 benchside: ## services with slow nodes, side by side and one after the other; writes docs/benchmarks.md
 	@$(ENTER) test && $(WITH_FLEETS) bench.side_by_side --table docs/benchmarks.md
-
-benchplan: ## the plan and one migration among 1, 100 and 1,000 services
-	@$(ENTER) test && $(WITH_FLEETS) bench.plan
 
 benchkubernetes: ## a workload's outage, against scaling it to 0 and back by hand; writes docs/benchmarks.md
 	@$(ENTER) test && $(WITH_FLEETS) bench.kubernetes $(if $(COUNT),--count $(COUNT)) --table docs/benchmarks.md
