@@ -17,6 +17,7 @@ import copy
 import hashlib
 import json
 import os
+import random
 from pathlib import Path
 from string import Template
 from urllib.parse import urlsplit
@@ -66,7 +67,9 @@ OF_EACH_RELEASE = {version: ["invalidated"] for version in EARLIER} | {
 }
 """The states that CI gives to real nodes and a real store. test_left_in_the_simulator.py has every state."""
 
-ALL_OF_ONE = [pytest.param({one: list(LEFT[one])}, id=one, marks=pytest.mark.long("faults")) for one in LEFT]
+OLDER = random.Random(os.environ["FIRST_SEED"]).choice(EARLIER[:-1])
+DRAWN = LEFT if os.environ.get("ALL_CASES") else [OLDER, EARLIER[-1]]
+ALL_OF_ONE = [pytest.param({one: list(LEFT[one])}, id=one, marks=pytest.mark.long("faults")) for one in DRAWN]
 
 
 @pytest.mark.parametrize("wanted", [pytest.param(OF_EACH_RELEASE, id="each release"), *ALL_OF_ONE])
