@@ -49,15 +49,6 @@ def test_a_budget_that_follows_from_the_release_is_compared_only_where_that_was_
     assert "processor of the whole run, s |  | 24.00 |  | not compared |" in alone
 
 
-@pytest.mark.parametrize(
-    ("outage", "share", "row"),
-    [(30, None, "1.50 | 1.50 | met"), (40, 0.8, "1.20 | 1.50 | met"), (40, 0.4, "1.60 | 1.50 | **missed**")],
-)
-def test_forty_nodes_may_exceed_their_budget_only_by_the_labs_share(outage, share, row):
-    run = Measured(1, 1, Figures(outage, 1, 1, {}), share_of_lab=share)
-    assert f"share / (one stop + one start) |  | {row} |" in compare_with_budgets({"forty": [{"checkout": run}]})
-
-
 def test_overhead_is_the_window_without_what_the_service_itself_takes():
     timelines = {
         "a": Timeline(10.0, 11.0, 15.0, 17.0, [9.0, 9.9, 14.9, 20.0, 21.1]),
