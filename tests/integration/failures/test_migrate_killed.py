@@ -154,7 +154,7 @@ def test_ways_back_killed_past_each_effect_leave_what_the_next_one_finishes(lab,
 def test_runs_killed_around_raising_the_bound_of_a_lost_invalidation_leave_what_the_next_one_finishes(lab, tmp_path):
     with fleet(lab, tmp_path, 2) as services, lost_invalidations(services) as lost:
         (service,) = services.services
-        (effect,) = rare_effects(kills.PUT_BACK)
+        (effect,) = (one for one in rare_effects(kills.PUT_BACK) if one.module == RESTORE)
         kill_before(services, "migrate.yml", effect, after=("kvs-unreachable",), meanwhile=lost)
         state, before = services.store(service)
         assert state == ACTIVE
