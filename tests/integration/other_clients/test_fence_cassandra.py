@@ -17,8 +17,8 @@ from pathlib import Path
 import pytest
 import yaml
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.fleet_plan import fence_look
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import facts
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.fence import against_shutting_out
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import ServiceFacts, TimelockSnapshot
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.nodes import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import (
     connection as cassandra_connection,
@@ -172,8 +172,9 @@ def against(seen: dict) -> list:
     identity = seen["trial"]["identity"] if seen["trial"] and "identity" in seen["trial"] else {}
     config = {"mode": "leader", "login": "orders", "shared": {"mode": "leader"}}
     node = Node.of({"name": "orders-1", "look": {"config": config}})
-    timelock = TimelockSnapshot(refusals=(), namespaces=(), fresh={})
-    return against_shutting_out(ServiceFacts("orders", (node,), {"identity": identity}, timelock, None), seen)
+    timelock = facts.TimelockSnapshot(refusals=(), namespaces=(), fresh={})
+    asked = facts.OperatorRequest(**dict.fromkeys(facts.OperatorRequest.__annotations__) | {"direction": "migrate"})
+    return against_shutting_out(facts.ServiceFacts("orders", (node,), {"identity": identity}, timelock, asked), seen)
 
 
 def gets_in(service: Fenced) -> bool:
