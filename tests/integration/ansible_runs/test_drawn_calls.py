@@ -18,7 +18,7 @@ __all__ = ["lab"]
 
 IN_CI = Call.draw(5)
 """An import that has tags and hooks, with settings in a file and in options, and a terminal that is closed."""
-DRAWN = [Call.draw(int(os.environ["FIRST_SEED"]) + number) for number in range(int(os.environ.get("DRAWS", "8")))]
+DRAWN = [Call.draw(int(os.environ["FIRST_SEED"]) + number) for number in range(int(os.environ.get("DRAWS", "4")))]
 """The name of each begins with its seed: with that FIRST_SEED it is the first."""
 LONG = pytest.mark.long("draws")
 

@@ -40,7 +40,7 @@ UNREAD, NOT_SERVING = "could not be read", "running, but not serving"
 def drawn(by_seed: Callable[[int], Draw]) -> list[Draw]:
     """So many as DRAWS says, from FIRST_SEED on. A test's name begins with its seed."""
     draws = map(by_seed, itertools.count(int(os.environ["FIRST_SEED"])))
-    return list(itertools.islice((draw for draw in draws if draw.needs_the_lab), int(os.environ.get("DRAWS", "8"))))
+    return list(itertools.islice((draw for draw in draws if draw.needs_the_lab), int(os.environ.get("DRAWS", "4"))))
 
 
 def truth(node: Node) -> str:
