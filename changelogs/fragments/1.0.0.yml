@@ -122,6 +122,9 @@ bugfixes:
   - >-
     Kubernetes - a rule that lets only controllers create pods is no longer refused. If the login may impersonate the
     controller, the plan repeats the dry run in its name. Otherwise any rule that rejects the pod is only a warning.
+  - >-
+    A proxy on a node's own host could cause ``kvs-session-open`` before the stop, if one of its sessions had a source
+    port that the node used too. The node's other sessions were then taken for those of a forgotten node.
   - Kubernetes - a Secret that the login cannot read causes one refusal, which names it.
   - >-
     Kubernetes - a pod that may have read either file is called unknown, and ``migrate`` keeps it if it is ready. The

@@ -188,9 +188,9 @@ def _find_foreign_sessions(service: ServiceFacts, action_plan: ActionPlan) -> li
         if not any(may_session_postdate_snapshot(session, node, service.store) for node in hidden)
     ]
     old.sort(key=lambda session: session["seconds"] or 0.0, reverse=True)
-    return [session for session in others if session not in alike] + old[
-        sum(len(list_db_connections(node)) for node in hidden) :
-    ]
+    matched = set(map(get_endpoint, sessions))
+    relayed = [pair for node in hidden for pair in list_db_connections(node) if split(pair["local"]) not in matched]
+    return [session for session in others if session not in alike] + old[len(relayed) :]
 
 
 def _may_session_belong_to_node(node: Node, session: StoreSession, service: ServiceFacts) -> bool:

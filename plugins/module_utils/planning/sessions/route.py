@@ -13,6 +13,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from typing import NamedTuple, Optional, Tuple
 
@@ -60,8 +61,9 @@ Not all are required: a pool may have closed some since the probe.
 _MIN_PORT_MATCHES = 4
 """How many of a node's sockets must match database sessions by source port before that is no coincidence.
 
-Linux gives one source port to connections with different destinations, so a pooler's session may have that of a node's
-socket. Sockets that do not lead to the server's port must match this often, or for half of the node's pool.
+Linux gives one source port to connections with different destinations, so a session of a pooler or proxy on the node's
+host may have that of a node's socket. Half of the node's pool is enough too. Fewer matches count only at a port that
+leads to the server without pooling, and only if the host does not have this many other sessions, as a proxy would.
 """
 
 _FENCE_REMOVED_MESSAGE = (
@@ -253,16 +255,20 @@ def get_local_endpoints(*nodes: Node) -> set[ClientEndpoint]:
 
 
 def find_nodes_not_seen_in_sessions(
-    sessions: Iterable[StoreSession], nodes: Iterable[Node], store: StoreSnapshot
+    sessions: Iterable[StoreSession], nodes: Sequence[Node], store: StoreSnapshot
 ) -> list[Node]:
     """Return the ``nodes`` whose TCP connections cannot be matched to any of the database's ``sessions``."""
     listed_ends = set(map(get_endpoint, sessions))
+    unmatched = Counter(address for address, _port in listed_ends - get_local_endpoints(*nodes))
     ports = {split(end)[1] for end in store.get("server", {}).get("straight", ())}
 
     def has_matching_session(node: Node) -> bool:
-        leading_to = [split(pair["remote"])[1] for pair in node.process.sockets if split(pair["local"]) in listed_ends]
-        is_significant = len(leading_to) >= min(_MIN_PORT_MATCHES, len(list_db_connections(node)) / 2)
-        return any(port in ports or is_significant for port in leading_to)
+        matches = [pair for pair in node.process.sockets if split(pair["local"]) in listed_ends]
+        enough = min(_MIN_PORT_MATCHES, len(list_db_connections(node)) / 2)
+        if matches and len(matches) >= enough:
+            return True
+        sources = [split(pair["local"])[0] for pair in matches if split(pair["remote"])[1] in ports]
+        return any(unmatched[address] < enough for address in sources)
 
     return [node for node in nodes if not has_matching_session(node)]
 

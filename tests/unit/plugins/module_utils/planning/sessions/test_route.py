@@ -131,6 +131,13 @@ def test_a_pooler_is_noticed_although_its_sessions_have_source_ports_that_the_no
     assert in_the_way(plan([node], sessions, host([*POOL[:8], "10.0.8.8:1"], ends, beside))) == ["10.0.8.8:1"]
 
 
+@pytest.mark.parametrize(("same", "forgotten"), [(1, 0), (3, 0), (1, 1)])
+def test_a_proxy_whose_sessions_have_source_ports_of_the_node_is_not_taken_for_a_forgotten_node(same, forgotten):
+    beside, ends = "10.0.0.1:6432", POOL[:same] + [f"10.0.0.1:{port}" for port in range(same, 8 + forgotten)]
+    service = plan([node_with_a_pool(beside, 8)], list(map(session, ends)), server={"straight": [beside]})
+    assert len(in_the_way(service)) == forgotten
+
+
 @pytest.mark.parametrize(
     ("through", "size", "shown"),
     [(DATABASE, 12, 1), ("10.0.9.1:15432", 1, 1), ("10.0.9.1:15432", 4, 2), ("10.0.9.1:15432", 12, 4)],
