@@ -185,8 +185,10 @@ class Replay:
     def _describe_hosts(self, everything: dict) -> None:
         everything["vars"].update(self._variables, timelock_quiet_seconds=1)
         group = everything["children"]["atlasdb_services"]["children"][self._service.name]
+        # A host that replaces another gets its address, as in the simulator.
+        hosts = {name: {**own, "ansible_host": name} for name, own in group["hosts"].items()}
         group["hosts"] = {
-            self._as_in_lab(name): group["hosts"][node.name] | behind_ssh(self._lost_flag(node))
+            self._as_in_lab(name): hosts[node.name] | behind_ssh(self._lost_flag(node))
             for name, node in self._nodes.items()
             if node not in self._unlisted
         }
