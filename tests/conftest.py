@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import gc
 import json
 import os
 import random
@@ -22,6 +23,9 @@ SEED = os.environ.setdefault("FIRST_SEED", "0")
 settings.register_profile("few", settings.get_profile("ci"), max_examples=10)
 settings.register_profile("drawn", settings.get_profile("ci"), derandomize=False, max_examples=40)
 settings.load_profile("drawn")
+
+# By default Python searches the objects of thousands of collected tests for garbage again and again.
+gc.set_threshold(50_000)
 
 EXCUSES = ("not permitted: ", "does not apply: ")
 """How the reason of a skip begins that no installation would mend. In CI, a test with any other reason fails."""

@@ -6,7 +6,6 @@
 
 from __future__ import annotations
 
-import gc
 import math
 import secrets
 import shutil
@@ -29,9 +28,6 @@ sys.path.insert(0, str(Path(__file__).parent))
 pytest.register_assert_rewrite("support.fleets.fleet", "support.databases.store_contract", "support.fleets.workloads")
 
 ALL = "all"
-
-# By default Python searches the objects of thousands of collected tests for garbage again and again.
-gc.set_threshold(50_000)
 
 
 def pytest_addoption(parser):

@@ -5,7 +5,6 @@
 
 from __future__ import annotations
 
-import gc
 import sys
 from pathlib import Path
 from unittest import mock
@@ -13,9 +12,6 @@ from unittest import mock
 import pytest
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / ".build/checkout"))
-
-# By default Python searches the objects of thousands of collected tests for garbage again and again.
-gc.set_threshold(50_000)
 
 
 @pytest.fixture(scope="session", autouse=True)

@@ -9,13 +9,9 @@ from __future__ import annotations
 import time
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timestamp_info import describe_store
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import facts
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.action_plan import ActionPlan
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks import wall_clock_checks
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.facts import (
-    OperatorRequest,
-    ServiceFacts,
-    TimelockSnapshot,
-)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.nodes import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.punches import read_punches
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
@@ -51,8 +47,8 @@ def weighed(store, check, mode: str = "leader", hours: int = 0) -> list:
     nodes = (Node.of({"name": "orders-1", "look": look}),)
     read = {**describe_store(store), "punches": read_punches(store, nodes, hours)}
     read["elsewhere"] = store.records_elsewhere(["orders-1"])
-    nothing_asked = OperatorRequest(**dict.fromkeys(OperatorRequest.__dataclass_fields__))
-    service = ServiceFacts("orders", nodes, read, TimelockSnapshot((), ("orders",), {}), nothing_asked)
+    nothing_asked = facts.OperatorRequest(**dict.fromkeys(facts.OperatorRequest.__dataclass_fields__))
+    service = facts.ServiceFacts("orders", nodes, read, facts.TimelockSnapshot((), ("orders",), {}), nothing_asked)
     return check(service, ActionPlan("migrate", ("orders-1",), (), True, False, False))
 
 
