@@ -82,7 +82,8 @@ def check_nodes_serve_steadily(states: Mapping[str, NodeState], seconds: float) 
             "node-lost", f"It is not known whether {abbreviate_names(unread)} still serves: it could not be read."
         )
     if down := {node: state for node, state in states.items() if state.state != SERVING}:
-        return Refusal("node-unhealthy", " ".join(format_log_causes(down).values()) or f"{describe_nodes(down)}.")
+        causes = format_log_causes(down).values() or [describe_nodes(down)]
+        return Refusal("node-unhealthy", " ".join(f"{cause.rstrip('.')}." for cause in causes))
     if restarted := [node for node, state in states.items() if state.has_restarted_within(seconds)]:
         names = abbreviate_names(restarted)
         found = f"The process of {names} exited after it began to serve, and something has restarted it."

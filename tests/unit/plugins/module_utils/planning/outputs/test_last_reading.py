@@ -163,7 +163,7 @@ def test_the_last_screen_has_the_state_the_cause_and_the_commands_and_the_report
     cause = probe(cause={"kind": "logged-error", "line": "OutOfMemoryError", "evidence": "at Main.java:1"})
     told = ended(DONE, read(("timelock down seen",) * 3, {**MIGRATED, "sessions": []}, spoil=cause))
     screen = [line.strip() for line in told["last_screen"]]
-    assert "node-unhealthy" in screen[2] and "OutOfMemoryError" in screen[2]
+    assert "node-unhealthy" in screen[2] and "OutOfMemoryError." in screen[2]
     assert (screen[-3], screen[-1]) == (f"resume.yml {LIMIT}", f"reverse.yml {LIMIT}")
     end = told["services"]["orders"]
     assert (end["command"], end["evidence"]) == (screen[-3], {"orders-2": "at Main.java:1"})
