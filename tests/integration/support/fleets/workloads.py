@@ -232,3 +232,5 @@ def workloads(cluster: Cluster, lab: Lab, folder: Path, *shapes: Shape, start: b
         if start:
             made.start()
         yield made
+    # Their calls of TimeLock would count as those of the next test's run.
+    until(lambda: not any(one.processes() for one in made.workloads), lambda: "the pods have ended.")
