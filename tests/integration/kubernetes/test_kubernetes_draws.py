@@ -104,15 +104,15 @@ def play(services: Workloads, playbook: str, wave: list[Workload]) -> Run:
 
 def play_until_through(services: Workloads, playbook: str, obstacles: dict[Workload, list[Obstacle]]) -> None:
     """Run it, do what each refusal advises, and run it again for those that it has not taken through."""
-    wave, retried = services.workloads, set()
+    wave = services.workloads
     while wave:
         processes = {workload: workload.processes() for workload in wave}
         run = play(services, playbook, wave)
         refused = {workload: found for workload in wave if not run.ok and (found := refusals_of(run, workload))[0]}
-        # A writer's restart may come after the start. The run's last reading then advises to wait for that rollout.
-        rolling = [one for one in retried if f"a rollout of {one.unit} is under way" in " ".join(run.verdict)]
-        assert run.ok or refused or (rolling and all(one in services.writers for one in rolling)), run.tail
-        retried |= refused.keys()
+        # A writer's restart may come after the start. The run's last reading then finds its rollout, or no ready pod.
+        late = ("a rollout of {0.unit} is under way", "'verdict': node-unhealthy: {0.name}: {0.unit} has ")
+        restarted = [one for one in services.writers for text in late if text.format(one) in " ".join(run.verdict)]
+        assert run.ok or refused or restarted, run.tail
         for workload, (codes, said) in refused.items():
             met = [obstacle for obstacle in obstacles[workload] if obstacle.code in codes]
             # The store refuses the word that stands for the password.
