@@ -158,8 +158,6 @@ def test_what_the_release_offered_is_there(version, kind):
 def test_every_release_of_the_changelog_has_its_test_data():
     """The tests find the data by their names, so a file that is gone would only take its tests along."""
     versions = set(yaml_load((ROOT / "changelogs/changelog.yaml").read_text(encoding="utf-8"))["releases"])
-    # The next version's data may come before its changelog, and must then be whole.
-    versions |= {yaml_load((ROOT / "galaxy.yml").read_text(encoding="utf-8"))["version"]} & set(RELEASED)
     folder = ROOT / "tests/integration/releases"
     assert set(RELEASED) == versions
     assert {path.stem.removeprefix("left-by-") for path in folder.glob("left-by-*.json")} == versions
