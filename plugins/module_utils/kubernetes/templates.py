@@ -75,7 +75,7 @@ class ConfigTemplateFinder:
             for source, items in list_volume_sources(find_volume(spec, mount)):
                 for name in [item["path"] for item in items] or self._list_object_data_keys(source):
                     inside = posixpath.relpath(f"/{name}", f"/{mount.get('subPath', '')}")
-                    if inside.split("/")[0] != "..":
+                    if inside.partition("/")[0] != "..":
                         yield posixpath.normpath(posixpath.join(mount["mountPath"], inside))
 
     def _list_object_data_keys(self, source: str) -> list[str]:
