@@ -1189,6 +1189,8 @@ releases:
         an absent node may be on TimeLock with the old login.
       - status - the playbook fails on ``internal-error``.
       known_issues:
+      - A node that is down may stay down after a failed ``abort``, if another node cannot be reached and the lock is
+        that of a run on another machine. The next ``abort`` is refused (``node-unreachable``). Fix that connection.
       - Kubernetes - if a rule against updates of pods comes after the stop of a StatefulSet,
         it stays down until that rule is lifted. The last screen names the rule, and
         prints the command to type then.
