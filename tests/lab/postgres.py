@@ -126,19 +126,25 @@ class Postgres:
 
         It calls itself `name` at the primary, and uses the `slot` there, if one is given.
         """
+        slots = ["--slot", slot] if slot else []
+        self.copy_to(folder, "--write-recovery-conf", "--dbname", f"application_name={name}", *slots)
         made = Postgres(folder, {**self.settings, "host": host}, self._given)
-        subprocess.run(
-            [_wheel() / "bin/pg_basebackup", "--pgdata", made.data, "--write-recovery-conf", "--checkpoint=fast",
-             "--no-sync", "--host", self.host, "--port", str(self.port), "--username", SUPERUSER,
-             "--dbname", f"application_name={name}", *(["--slot", slot] if slot else [])],
-            check=True, capture_output=True, env={**os.environ, "PGPASSWORD": self.settings["password"]},
-        )  # fmt: skip
-        user = _server_user()
-        if user is not None:
-            for path in (made.data, *made.data.rglob("*")):
-                os.chown(path, user, user)
         made.start()
         return made
+
+    def copy_to(self, folder: Path, *options: str) -> Path:
+        """Copy its data for a server in `folder`, with these `options` of pg_basebackup, and return where they are."""
+        folder.mkdir(mode=0o755, exist_ok=True)
+        data = Postgres(folder, {}).data
+        subprocess.run(
+            [_wheel() / "bin/pg_basebackup", "--pgdata", data, "--checkpoint=fast", "--no-sync", "--host", self.host,
+             "--port", str(self.port), "--username", SUPERUSER, *options],
+            check=True, capture_output=True, env={**os.environ, "PGPASSWORD": self.settings["password"]},
+        )  # fmt: skip
+        if (user := _server_user()) is not None:
+            for path in (data, *data.rglob("*")):
+                os.chown(path, user, user)
+        return data
 
     def process(self) -> Process | None:
         """The server's first process, or None if it does not run."""

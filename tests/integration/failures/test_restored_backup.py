@@ -15,7 +15,6 @@ from lab import by_hand
 from lab.by_hand_cassandra import TS, encode
 from lab.postgres import Postgres
 from lab.service import Service
-from support.faults.mistakes import copy_of
 from support.fleets.fleet import ACTIVE, CASSANDRA, EACH_STORE, INVALIDATED, Fleet, fleet, lab
 from support.fleets.module_calls import call
 
@@ -142,7 +141,7 @@ def test_a_store_at_an_earlier_position_is_refused_and_no_node_comes_up_until_th
     """Its bound is the same. A lower one is refused for that alone."""
     with fleet(lab, tmp_path, 1, rate=3) as services:
         (service,), (node,) = services.services, services.nodes
-        copy = copy_of(lab, Path(lab.settings.temporary) / "copy")
+        copy = lab.postgres.copy_to(Path(lab.settings.temporary) / "copy")
         with lab.postgres.connect() as session:
             # Nothing that the copy writes when it starts brings it to where the original is.
             session.execute("SELECT pg_switch_wal()")
