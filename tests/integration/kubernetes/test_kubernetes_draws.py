@@ -15,7 +15,7 @@ from typing import NamedTuple
 import pytest
 
 from lab.kubernetes.cluster import PATIENCE_SECONDS
-from lab.kubernetes.shape import MOUNTED, SCHEDULED, SUSPENDED, VARIABLE, Shape, WritesBack
+from lab.kubernetes.shape import MOUNTED, SCHEDULED, SUSPENDED, VARIABLE, Restarts, Shape, WritesBack
 from lab.kubernetes.workload import Workload
 from support.fleets.drawn_shapes import chart_of, shape_of
 from support.fleets.fleet import Run
@@ -111,7 +111,8 @@ def play_until_through(services: Workloads, playbook: str, obstacles: dict[Workl
         refused = {workload: found for workload in wave if not run.ok and (found := refusals_of(run, workload))[0]}
         # A writer's restart may come after the start. The run's last reading then finds its rollout, or no ready pod.
         late = ("a rollout of {0.unit} is under way", "'verdict': node-unhealthy: {0.name}: {0.unit} has ")
-        restarted = [one for one in services.writers for text in late if text.format(one) in " ".join(run.verdict)]
+        restarting = [one for one in wave if isinstance(one.shape.writer, Restarts)]
+        restarted = [one for one in restarting for text in late if text.format(one) in " ".join(run.verdict)]
         assert run.ok or refused or restarted, run.tail
         for workload, (codes, said) in refused.items():
             met = [obstacle for obstacle in obstacles[workload] if obstacle.code in codes]
