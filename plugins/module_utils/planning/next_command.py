@@ -87,19 +87,17 @@ def choose_next_command(service: ServiceFacts, plan: ServicePlan, findings: Sequ
     ``plan`` is the one for the service's own request, and ``findings`` are those of the inventory's checks.
     """
     if not (holder := service.blocking_lock_holder):
-        return _advise(service, plan, findings, may_start_by_hand=True)
+        return _advise(service, plan, findings)
     locked = refuse_locked_service(service, holder).result()
     if service.request.holder_lives(holder):
         return NextCommandAdvice(refusals=[locked])
     taken = replace(service, request=replace(service.request, take_over=holder["run_id"]))
-    advice = _advise(taken, plan_service(taken, findings), findings, may_start_by_hand=False)
-    refusals = [locked, *advice.refusals] if advice.do or advice.again else advice.refusals
+    advice = _advise(taken, plan_service(taken, findings), findings)
+    refusals = [locked, *advice.refusals] if advice.do or advice.again or advice.start else advice.refusals
     return advice._replace(refusals=refusals, take_over=holder["run_id"])
 
 
-def _advise(
-    service: ServiceFacts, plan: ServicePlan, findings: Sequence[Finding], may_start_by_hand: bool
-) -> NextCommandAdvice:
+def _advise(service: ServiceFacts, plan: ServicePlan, findings: Sequence[Finding]) -> NextCommandAdvice:
     def build_plan(variant: ServiceFacts, choice: Choice) -> ServicePlan:
         asked = asking(variant, choice)
         return plan if variant is service and asked.request == service.request else plan_service(asked, findings)
@@ -128,7 +126,7 @@ def _advise(
         confirming = _find_command_if_nodes_are_down(service, build_plan)
         other = confirming if confirming.serving > max(-1 if refusals else serving, other.serving) else other
     advice = NextCommandAdvice(otherwise=other.do, otherwise_effect=other.effect)
-    if by_hand and may_start_by_hand and not service.split_of_embedded_nodes:
+    if by_hand and not service.split_of_embedded_nodes:
         can_elect = len(_list_sound_nodes(service)) >= service.quorum or not service.is_bound_live
         return advice._replace(start=by_hand, otherwise=None if can_elect or other.serving < 1 else other.do)
     if waits_for_node and not other.do:  # The operator is told what would block the command after a confirmation, too.

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Histories in which 0.5.0 let timestamps go back or left nodes down, each with the edits that take its mend out."""
+"""Histories in which earlier code let timestamps go back or left nodes down, with the edits that take each mend out."""
 
 from __future__ import annotations
 
@@ -28,8 +28,8 @@ def killed(text, step, call=0):
     return Command(text, (Event("kill", None, step, call),))
 
 
-def _case(entries, *edits, options=()):
-    return Case(History(tuple(entries), options=options), edits)
+def _case(entries, *edits, **settings):
+    return Case(History(tuple(entries), **settings), edits)
 
 
 ONE, TWO, THREE = "orders-1", "orders-2", "orders-3"
@@ -94,5 +94,11 @@ CASES = {
     "a run goes on with a host that has replaced another": _case(
         [killed("migrate.yml", "read_back"), Event("replace", THREE)],
         Edit(_SOURCES, ", *nodes]:", ", *(name for name in nodes if name in (recorded or nodes))]:"),
+    ),
+    "a dead run's lock keeps no node down": _case(
+        [killed("migrate.yml", "fast_forward"), Event("break_start", "orders-4"), ABORT, Event("repair", "orders-4"),
+         Event("change_operator"), Event("lose_ssh", THREE)],
+        Edit("planning/next_command.py", "refusals=refusals, take_over", "refusals=refusals, start=(), take_over"),
+        nodes=5,
     ),
 }  # fmt: skip

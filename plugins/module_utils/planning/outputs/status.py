@@ -240,15 +240,17 @@ def add_take_over(service: ServicePlan, commands: list[Instruction], codes: Sequ
 
     ``codes`` are those with which the caller's own run has failed.
     """
-    advice, runs = _next(service), [one for one in commands if one.do != STATUS]
-    if not (advice.take_over and runs):
+    advice, steps = _next(service), [one for one in commands if one.do != STATUS]
+    if not (advice.take_over and steps):
         return commands
     to_fix = [code for code in (*codes, *(one["code"] for one in advice.refusals)) if code not in LOCK_CODES]
     rest = f", and {to_fix[0]} is fixed" if to_fix else ""
-    first = runs[0]._replace(purpose=f"Only if run {advice.take_over} has died{rest}")
-    others = [one._replace(purpose=f"{one.purpose}, if that run has died") for one in runs[1:]]
+    (purpose, do), by_hand = steps[0], service.start_commands.values()
+    has_died = f"if run {advice.take_over} has died"
+    first = Instruction(f"{purpose}, only {has_died}" if do in by_hand else f"Only {has_died}{rest}", do)
+    others = [one._replace(purpose=f"{one.purpose}, if that run has died") for one in steps[1:]]
     option = format_option("timelock_take_over_run", advice.take_over)
-    return [one._replace(do=one.do + option) for one in (first, *others)]
+    return [one if one.do in by_hand else one._replace(do=one.do + option) for one in (first, *others)]
 
 
 def _purpose_of(fallback: str, effect: str) -> str:
