@@ -1188,9 +1188,12 @@ releases:
       - resume - a fence that is added to an unfinished migration is refused while
         an absent node may be on TimeLock with the old login.
       - status - the playbook fails on ``internal-error``.
+      - status - a node that may be started by hand gets its command also while a run
+        on another machine has the lock, on the condition that this run has died.
+      - reverse, abort, rehearse - after a fence, PgBouncer could still refuse the old
+        login, so that the nodes stayed down. A node that exits then gets two more starts
+        (``after_fence`` of ``node_online``).
       known_issues:
-      - A node that is down may stay down after a failed ``abort``, if another node cannot be reached and the lock is
-        that of a run on another machine. The next ``abort`` is refused (``node-unreachable``). Fix that connection.
       - Kubernetes - if a rule against updates of pods comes after the stop of a StatefulSet,
         it stays down until that rule is lifted. The last screen names the rule, and
         prints the command to type then.

@@ -82,6 +82,13 @@ options:
     type: bool
     default: false
     version_added: 0.6.0
+  after_fence:
+    description:
+      - Whether the run has just enabled the service's database login again. A pooler may go on refusing it.
+      - A service that exits is then started up to two more times, but not within 15 seconds of its first start.
+    type: bool
+    default: false
+    version_added: 1.0.0
 extends_documentation_fragment:
   - atlasdb.timelock.node
   - atlasdb.timelock.node.effects

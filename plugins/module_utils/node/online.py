@@ -54,6 +54,10 @@ _REST_SHARE = 3
 _GONE_SECONDS = 5.0
 # A service whose process was replaced this often during one start is restarted by something else.
 _REPLACED = 2
+# AtlasDB ends if its first login is refused. PgBouncer refuses a login that has failed until a client asks for it after
+# server_login_retry (15 s by default), and refuses that client too. So it takes that wait, and up to two more starts.
+_STALE_REFUSAL_SECONDS = 15.0
+_STARTS_AFTER_FENCE = 2
 _WHO_CHANGED_IT = "Find what changed the file, usually configuration management, and pause it."
 _SEE_LOG = "Fix the error in the node's log, on the node or in the inventory."
 _CHECK_COMMAND = "Fix the error in the node's log. If the log shows no start, correct atlasdb_start_command."
@@ -237,14 +241,17 @@ class Starting:
     The service must connect to one of ``endpoints`` (TimeLock's ``host:port``), unless the list is empty.
     ``rewritten`` has the files that the start has written anew, and ``started`` whether the start command was run.
     ``was_healthy`` says that the health URL has accepted the login earlier in this run.
+    ``after_fence`` says that its database login was disabled until now, which a pooler or a cache may still believe.
     ``withheld`` are the saved variables that the last start did not get.
     """
 
     def __init__(
         self, node: LocalNode, endpoints: list[str], log_path: str = "", restarts: Restarts | None = None,
-        epoch: int = 0, was_healthy: bool = False,
+        epoch: int = 0, was_healthy: bool = False, after_fence: bool = False,
     ):  # fmt: skip
         self._epoch = epoch
+        self._spare_starts = _STARTS_AFTER_FENCE if after_fence else 0
+        self._refused_until = time.monotonic() + _STALE_REFUSAL_SECONDS
         self._health = partial(node.probe.health, was_accepted=was_healthy)
         self.rewritten: list[ConfigRewrittenAtStart] = []
         self.started = False
@@ -362,6 +369,8 @@ class Starting:
                     try:
                         self._conclude(command, missing, look, outcome)
                     except FailedStart as failure:
+                        if not look.running and self._outwait_fence(failure):
+                            return self._start_again()
                         return self._start_as_by_hand(failure, command, look, bool(missing and missing.may_hang))
                     finally:
                         _leave(command)
@@ -379,6 +388,22 @@ class Starting:
                 answer = self._health(look)
                 if not answer["ok"]:
                     _pause(began)
+
+    def _outwait_fence(self, failure: FailedStart) -> bool:
+        """Return whether a service that has ended gets another start, and first wait until its login may work."""
+        if not self._spare_starts or failure.cause_kind not in (kinds.LOGGED_ERROR, kinds.PROCESS_EXITED):
+            return False
+        self._spare_starts -= 1
+        while not is_wanted(self._node.install, self._epoch):
+            if time.monotonic() >= self._refused_until:
+                return True
+            time.sleep(_LAST_POLL_SECONDS)
+        return False
+
+    def _start_again(self) -> tuple[dict, float]:
+        self._mains.clear()  # Our own starts are no sign that something else restarts the service.
+        self.mark_logs()
+        return self.await_service(self.start() if self.is_needed() else None)
 
     def _start_as_by_hand(
         self, failure: FailedStart, command: Command | None, look: Look, may_hang: bool
@@ -400,9 +425,8 @@ class Starting:
                 raise _with_advice(failure, "The run could not stop the process for a second start.") from None
             command.kill()
         self._doubt_limit = limit
-        self.mark_logs()
         try:
-            return self.await_service(self.start() if self.is_needed() else None)
+            return self._start_again()
         except FailedStart as second:
             # The gate must hear of a process that runs, and is not on TimeLock. A stopped one is no longer there.
             failure = second if look.running or self._node.probe.look(self._seen).running else failure

@@ -37,6 +37,7 @@ ARGUMENT_SPEC = {
     "wait": {"type": "bool", "default": True},
     "log_path": {"type": "path"},
     "was_healthy": {"type": "bool", "default": False},
+    "after_fence": {"type": "bool", "default": False},
 }
 
 
@@ -102,7 +103,9 @@ def _start_and_await_service(
 ) -> None:
     endpoints = parameters["timelock_endpoints"] if parameters["state"] == "timelock" else []
     log_path = parameters["log_path"] or ""
-    starting = Starting(node, endpoints, log_path, restarts, parameters["epoch"], parameters["was_healthy"])
+    starting = Starting(
+        node, endpoints, log_path, restarts, parameters["epoch"], parameters["was_healthy"], parameters["after_fence"]
+    )
     is_down = starting.is_needed()
     if is_down or result["switched"]:
         starting.mark_logs()

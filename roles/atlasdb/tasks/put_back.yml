@@ -13,6 +13,7 @@
       service: "{{ atlasdb_service }}"
       log_path: "{{ atlasdb_log_path or omit }}"
       was_healthy: "{{ atlasdb_look.probe.health.ok | default(false) }}"
+      after_fence: "{{ atlasdb_after_fence | default(false) }}"
       handover: "{{ atlasdb_handover | default(omit) }}"
       epoch: "{{ atlasdb_run.epoch }}"
       run_id: "{{ atlasdb_run.run_id }}"

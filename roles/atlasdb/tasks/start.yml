@@ -13,6 +13,7 @@
       service: "{{ atlasdb_service }}"
       log_path: "{{ atlasdb_log_path or omit }}"
       was_healthy: "{{ atlasdb_look.probe.health.ok | default(false) }}"
+      after_fence: "{{ atlasdb_after_fence | default(false) }}"
       timelock_endpoints: >-
         {{ [] if atlasdb_reverse | default(false) else atlasdb_timelock_block.servers | atlasdb.timelock.endpoints }}
       # This applies to a node that already has its new files, from an earlier run or by hand.

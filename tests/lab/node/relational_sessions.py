@@ -31,13 +31,14 @@ class Sessions:
         self._idle: deque[psycopg.Connection] = deque()
 
     def open(self) -> None:
-        """Fill the pool. Raises StoreFailure when the database stays away for STORE_RETRY_SECONDS."""
+        """Fill the pool. Raises StoreFailure if the login is refused, or nothing answers for STORE_RETRY_SECONDS."""
         deadline = time.monotonic() + STORE_RETRY_SECONDS
         while len(self._idle) < self._size:
             try:
                 self._idle.append(self._connect())
             except psycopg.OperationalError as error:
-                if time.monotonic() > deadline:
+                # The real client's pool does not repeat its first login (HikariCP's initializationFailTimeout).
+                if time.monotonic() > deadline or ("FATAL" in str(error) and not self._idle):
                     raise StoreFailure(str(error).strip()) from error
                 time.sleep(STORE_RETRY_PAUSE)
 

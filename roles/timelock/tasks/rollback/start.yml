@@ -7,7 +7,10 @@
   block:
     - name: Start the node
       ansible.builtin.import_tasks: steps/start_node.yml
-      vars: {atlasdb_reverse: true, timelock_permitting_step: timelock_raised}
+      vars:
+        atlasdb_reverse: true
+        atlasdb_after_fence: "{{ timelock_context.plan.fence is truthy }}"
+        timelock_permitting_step: timelock_raised
       when: inventory_hostname in timelock_of_coordinator.timelock_raised.nodes
 
     - name: Wait until the nodes take embedded timestamps

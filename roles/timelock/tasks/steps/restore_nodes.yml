@@ -19,6 +19,7 @@
     rolespec_validate: false
   vars:
     atlasdb_reverse: "{{ not (timelock_context.direction | atlasdb.timelock.get_procedure).starts_embedded }}"
+    atlasdb_after_fence: "{{ timelock_context.fenced }}"
     atlasdb_run: "{{ timelock_context.run }}"
     atlasdb_handover: "{{ timelock_permit }}"
     timelock_permitting_step: timelock_decision
