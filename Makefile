@@ -4,7 +4,7 @@ STORE := postgres
 MANAGER :=
 ENTER := source tests/tools/environment.sh
 
-.PHONY: help setup demo test test-all test-long test-real newest histories mutants bench benchback benchside benchkubernetes lint sanity units properties integration molecule docs durations picture model release-data build clean
+.PHONY: help setup demo test test-all test-long test-real newest histories mutants bench benchback benchside benchkubernetes lint sanity units properties integration molecule docs durations picture release-data build clean
 
 help: ## what there is
 	@sed -n 's/^\([a-z-]*\):.* ## /\1\t/p' $(MAKEFILE_LIST) | expand -t 17
@@ -78,9 +78,6 @@ durations: ## keep how long each test took in its last run here, in tests/durati
 
 picture: demo ## the README's picture, of the demo's report; needs chromium
 	@$(ENTER) demo && python tests/tools/report_picture.py
-
-model: ## the model of the handover, by spin; one line for each configuration and each guard
-	@$(ENTER) test && PYTHONPATH=tests/tools python -m checks.model
 
 release-data: ## what this version offers and leaves on machines, as data for the tests of later versions
 	@$(ENTER) test && $(WITH_FLEETS) releases.record

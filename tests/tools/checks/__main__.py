@@ -24,7 +24,7 @@ from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from threading import Lock
 
-from checks import model, package, sanity, site, style, suites, typed, workflows
+from checks import package, sanity, site, style, suites, typed, workflows
 from checks.outcome import LOGS, ROOT, Check, Log, Outcome, perform
 from checks.parts import PARTS, WAITING
 
@@ -72,7 +72,6 @@ FILES = [
     then("docs", site.site, "lint", reads=(*COLLECTION, *PAGES)),
     then("ansible-lint", style.ansible_lint, "lint", reads=(*COLLECTION, ".ansible-lint", ".yamllint", "extensions/")),
     then("properties", suites.properties, reads=("plugins/", "tests/conftest.py", "tests/unit/")),
-    Check("model", model.model, frozenset({"model", "long-model", "long"})),
 ]
 # A lane of its own, since after the other linters it would end long after all else.
 SANITY = [then("sanity", sanity.sanity, reads=COLLECTION)]

@@ -32,10 +32,10 @@ PLUGIN_LINK = re.compile(r'<a [^>]*href="(\w+_(?:module|filter))\.html')
 
 
 def lay_out() -> None:
-    """Everything that a page can be, show or lead to: Markdown, pictures, the model, and files without a suffix."""
+    """Everything that a page can be, show or lead to: Markdown, pictures, and files without a suffix."""
     shutil.rmtree(SOURCE, ignore_errors=True)
     for name in checkout.files():
-        if not name.startswith(LEFT_OUT) and Path(name).suffix in {".md", ".pml", ".png", ".svg", ""}:
+        if not name.startswith(LEFT_OUT) and Path(name).suffix in {".md", ".png", ".svg", ""}:
             target = SOURCE / name
             target.parent.mkdir(parents=True, exist_ok=True)
             shutil.copyfile(checkout.ROOT / name, target)
