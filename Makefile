@@ -38,7 +38,7 @@ WITH_FLEETS := PYTHONPATH="$$ANSIBLE_COLLECTIONS_PATH:tests:tests/integration" p
 histories: ## histories of several runs, in the simulator: COUNT (500), FROM a seed, PLANNER=hostile
 	@$(ENTER) test && $(WITH_FLEETS) histories $(COUNT:%=--count %) $(FROM:%=--from %) $(PLANNER:%=--planner %)
 
-mutants: ## after how many histories the simulator misses each mend, or with ONLY=rules each rule of the gate: COUNT (2000)
+mutants: ## after how many histories the simulator misses each mend; ONLY=rules of the gate, ONLY=planted bugs; COUNT (2000)
 	@$(ENTER) test && $(WITH_FLEETS) histories.mutants $(or $(ONLY),mends) $(COUNT:%=--count %)
 
 bench: ## migrations and a plan against a bare restart, ping and 0.6.0; writes docs/benchmarks.md; ONLY=quick|slow|wide|forty|plan

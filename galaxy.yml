@@ -1,7 +1,7 @@
 ---
 namespace: atlasdb
 name: timelock
-version: 1.0.0
+version: 1.1.0
 readme: README.md
 authors:
   - the atlasdb.timelock authors

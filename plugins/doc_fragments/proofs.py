@@ -40,6 +40,7 @@ options:
   accept_unproven:
     description:
       - The reason for continuing although proofs are missing. The result includes it.
+      - It counts for nothing against what the store or its record shows.
       - A proof that is given is still checked, and so is the lock of its run. If no proof is given at all, no other run
         may have the service's lock.
     type: str

@@ -8,7 +8,7 @@ A proof is a dictionary, so that it can travel as an Ansible variable. All have 
 ``epoch`` and ``taken`` (a stamp of the controller); ``hold``, ``process``, ``kvs_sockets``,
 ``configured`` and ``serving`` have ``node``,
 ``sessions`` and ``timelock`` have ``kvs_identity``, ``timelock`` has ``namespace``, ``servers`` and
-``fresh_timestamp``.
+``fresh_timestamp``. The ``process`` of a host has the time by that host's ``clock``.
 """
 
 from __future__ import annotations

@@ -2,7 +2,11 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What was read of a node and of a store, in the form in which the gate takes it."""
+"""What a run has observed, in the form in which the gate takes it.
+
+Each reading has the time at which it was ``taken``, and says what it has not covered. Only the gate judges whether
+that is enough.
+"""
 
 from __future__ import annotations
 
@@ -11,6 +15,7 @@ from typing import Any, NamedTuple, cast
 
 from .bound import ACTIVE
 from .identity import Identity
+from .proofs import Stamp
 from .refusal import Refusal
 
 
@@ -51,9 +56,31 @@ class NodeReading(NamedTuple):
     """Whether the run has told it to take its new file, or to start with that."""
     is_in_doubt: bool = False
     """Whether that has failed in a way after which nobody knows what runs."""
+    taken: Stamp | None = None
 
 
 Readings = Mapping[str, NodeReading]
+
+
+class SessionsReading(NamedTuple):
+    """Who was connected to the store. An empty ``clients`` says nothing without the other two fields."""
+
+    clients: str
+    """A description of the sessions that others had."""
+    taken: Stamp | None
+    """The time of the oldest check that it rests on; None if one that could have been made was not."""
+    gaps: Sequence[str]
+    """A sentence for each place where a client would not have been seen."""
+
+
+SESSIONS_NOT_READ = SessionsReading("", None, ())
+
+
+class BoundReading(NamedTuple):
+    """The store's ``number`` at an earlier moment of the run. Whoever has set it was connected before that."""
+
+    number: int
+    taken: Stamp
 
 
 class StoreReading(NamedTuple):
@@ -64,9 +91,14 @@ class StoreReading(NamedTuple):
     is_closed: bool
     fault: Refusal | None
     witnesses: Sequence[int]
-    """The other timestamps in the store. They were read before the bound."""
+    """The other timestamps in the store. They were read before the bound. None at all means unknown."""
     identity: Identity
     record: Mapping[str, Any]
+    is_fenced: bool = False
+    """Whether the unfinished run's fence locks the old login out of a live bound."""
+    taken: Stamp | None = None
+    punched: float = 0.0
+    """When a client last wrote down a timestamp of a block that the unfinished run has not recorded, by its clock."""
 
     @classmethod
     def from_result(cls, store: Mapping[str, Any]) -> StoreReading:
@@ -76,7 +108,21 @@ class StoreReading(NamedTuple):
         fault = None if is_sound else Refusal(store["code"], str(store.get("reason")))
         witnesses = [int(witness["number"]) for witness in store.get("corroboration") or ()]
         identity, record = cast(Identity, store.get("identity") or {}), store.get("record") or {}
-        return cls(store.get("state"), int(number), bool(store.get("guarded")), fault, witnesses, identity, record)
+        return cls(
+            store.get("state"), int(number), bool(store.get("guarded")), fault, witnesses, identity, record,
+            bool(store.get("fenced")), store.get("taken"), store.get("punched") or 0.0,
+        )  # fmt: skip
+
+    @property
+    def bound_reading(self) -> BoundReading | None:
+        return BoundReading(self.number, self.taken) if self.taken else None
+
+    def may_have_punch_above(self, number: int) -> bool:
+        return not self.witnesses or max(self.witnesses) > number
+
+    def has_moved_from(self, number: int) -> bool:
+        """Return whether a block was taken since the bound was ``number``. A run adds 1 to cancel an invalidation."""
+        return self.number > number + 1
 
     @property
     def is_live(self) -> bool:
@@ -99,3 +145,32 @@ class StoreReading(NamedTuple):
     def highest(self) -> int:
         """The highest number that the store or its record knows."""
         return max(self.number, *self.witnesses, *map(self.get_recorded, self.record.get("numbers") or ()), 0)
+
+
+class Observations(NamedTuple):
+    """What a run has read and proved, and what its operator has said. Nothing in it comes from the plan."""
+
+    nodes: Readings
+    proofs: Sequence[Mapping[str, Any]] = ()
+    timelock_proof: Mapping[str, Any] | None = None
+    sessions: SessionsReading = SESSIONS_NOT_READ
+    bounds: Sequence[BoundReading] = ()
+    confirmed_down: Sequence[str] = ()
+    confirmed_client: str | None = None
+    """The name of an unknown client that the operator has confirmed to be down."""
+    accept_unproven: str | None = None
+    max_proof_age: float = 0.0
+    servers: Sequence[str] = ()
+
+    @classmethod
+    def from_data(cls, data: Mapping[str, Any]) -> Observations:
+        seen = cls(**data)
+        return seen._replace(
+            nodes={name: NodeReading(**node) for name, node in data["nodes"].items()},
+            sessions=SessionsReading(*seen.sessions),
+            bounds=[BoundReading(*bound) for bound in seen.bounds],
+        )
+
+    def as_data(self) -> dict[str, Any]:
+        nodes = {name: node._asdict() for name, node in self.nodes.items()}
+        return {**self._asdict(), "nodes": nodes, "sessions": list(self.sessions), "bounds": [*map(list, self.bounds)]}

@@ -157,6 +157,11 @@ document:
     namespace: orders
     numbers:
       bound: "5000000"
+bound_read:
+  description: For the roles only. The store's C(number), and the time at which it was C(taken).
+  returned: for O(state=taken) with O(observations), except in check mode
+  type: dict
+  version_added: 1.1.0
 permits:
   description: For the roles only. Each node's permit of this epoch, for M(atlasdb.timelock.node_online).
   returned: for O(state=noted) and O(state=released) with O(observations)

@@ -188,6 +188,12 @@ turn:
   description: O(turn), once that turn is given.
   returned: for O(step=turn)
   type: int
+bound_read:
+  description: The store's C(number), and the time at which it was C(taken). For O(step=decide) it is null unless an
+    unknown client may have taken a block.
+  returned: for O(step=lock) and O(step=decide)
+  type: dict
+  version_added: 1.1.0
 turns_back:
   description: Whether the run rolls back by itself.
   returned: for O(step=decide) and O(step=record_recovery)

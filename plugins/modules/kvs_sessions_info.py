@@ -149,6 +149,18 @@ unseen:
   returned: success
   type: list
   elements: str
+gaps:
+  description: Each place where a client would not have been seen, as text. This includes RV(unseen).
+  returned: success
+  type: list
+  elements: str
+  version_added: 1.1.0
+taken:
+  description: The time of the oldest check that the result rests on, by the controller's clocks. Null if
+    O(host_looks) lacks a host of O(view).
+  returned: success
+  type: dict
+  version_added: 1.1.0
 proof:
   description: The proof that there was no session. Null if there was a session, if not all sessions were visible, or
     without O(run_id).

@@ -99,6 +99,22 @@ guarded:
   returned: success
   type: bool
   version_added: 0.6.0
+fenced:
+  description: Whether the bound is live, and the fence of an unfinished run is seen to lock the old login out.
+  returned: success
+  type: bool
+  version_added: 1.1.0
+punched:
+  description: If the live bound has moved since an unfinished run recorded it, the time at which a client last wrote
+    a timestamp of the new blocks into C(_punch), in seconds since 1970. Otherwise null.
+  returned: success
+  type: float
+  version_added: 1.1.0
+taken:
+  description: The time just after the bound was read, by the controller's clocks.
+  returned: success
+  type: dict
+  version_added: 1.1.0
 empty_table:
   description: Whether the timestamp table is the expected one, but holds no bound.
   returned: success

@@ -11,8 +11,14 @@ version_added: 0.1.0
 description:
   - Makes the bound live at O(at_least) or higher, so that an embedded timestamp service can start on it. The new bound
     is above the kept bound, above every number on record, and not below the timestamp of O(timelock_proof).
-  - An active bound below O(at_least) is raised, which needs no proof from TimeLock. Any other active bound is left
-    alone, and the module reports no change.
+  - An active bound below O(at_least) is raised, which needs no proof from TimeLock. Any other active bound keeps its
+    number. If its store is closed, the call B(opens) it, unless you set O(raise_only) or O(guarded).
+  - The module refuses with C(bound-contradicted) if O(at_least) and O(timelock_proof) are below a timestamp in the
+    table C(_punch), or below one that the record has from TimeLock. Only a raise by exactly 1 is exempt, of an active
+    bound or of one that is older than its record. That prepares a restored store for its invalidation.
+  - If the service has moved to TimeLock and its nodes are not proved stopped, the module watches C(_punch) for
+    O(idle_seconds), unless the store lists its sessions and has none. It refuses with C(timelock-not-quiet) if a
+    client writes.
   - A bound is never lowered. It is never reset to an earlier value, because a leftover process would continue from
     exactly that value.
   - The change is one transaction. It applies only if the run that took the proofs still has the service's lock, and

@@ -150,8 +150,9 @@ Where timestamps come from:
     Behind a proxy, merely touching the file causes this code too. *If the store is active*, see [the
     runbook](runbook.md#files-for-timelock-and-an-active-store).
   second-timestamp-service: |
-    *Plan, window, status.* The bound rose while no node served, and another client has a session at the store. That
-    client, such as a job with a copy of the old file, may be issuing timestamps. The nodes stay held. In the
+    *Plan, window, status.* The bound rose while no node served, and another client has a session at the store, or
+    could have one unseen. That client, such as a job with a copy of the old file, may be issuing timestamps. The
+    [nodes stay held](runbook.md#nodes-stay-held). In the status also: `_punch` shows two blocks in use at once. In the
     status and in a rehearsal also: the service's own embedded nodes or pods have [several
     elections](runbook.md#several-elections).
   store-copied: |
@@ -261,10 +262,10 @@ The bound:
     *Plan, window, status.* The store contains a timestamp above the bound, in AtlasDB's table `_punch` or in
     Cassandra's column 0x7472. If a node was on TimeLock while the store was active, the number came from TimeLock: see
     [back to embedded timestamps](runbook.md#back-to-embedded-timestamps). Or [somebody restored a
-    backup](runbook.md#somebody-restored-a-backup).
+    backup](runbook.md#somebody-restored-a-backup). In a task of your own: the bound that it asks for is too low.
   bound-moved: |
     *Window.* The bound changed while every node was down. If it rose, a client is still running. The service is
-    restored, unless that client is still connected (`second-timestamp-service`). If it fell, the store was replaced
+    restored, unless that client may be connected (`second-timestamp-service`). If it fell, the store was replaced
     with an older copy: see [the runbook](runbook.md#the-store-was-replaced).
 
 TimeLock:
@@ -316,7 +317,8 @@ TimeLock:
   timelock-not-quiet: |
     *Window of a rollback or rename.* Every node is stopped, but a client outside the inventory still takes timestamps.
     If the message reports a change of TimeLock's leader, just run the playbook again. If nodes already serve with
-    embedded timestamps, and TimeLock has reached their bound, stop every node first.
+    embedded timestamps, and TimeLock has reached their bound, stop every node first. In a task of your own: the
+    service whose bound it would make live is still running.
   timelock-went-backwards: |
     *Prepare, window, `timelock_servers.yml`.* TimeLock issued a timestamp that is not above an earlier one. A server
     may have lost its data.

@@ -58,6 +58,8 @@ def test_imports_between_the_folders_of_the_domain_go_one_way() -> None:
 
 
 GATE = sorted((ROOT / "plugins/module_utils/gate").rglob("*.py"))
+RECORDS = [ROOT / f"plugins/module_utils/{name}.py" for name in ("readings", "voters", "sources", "older_records")]
+"""What the gate takes. It is as pure as the gate."""
 
 
 def test_the_gate_has_at_most_1200_lines() -> None:
@@ -66,11 +68,11 @@ def test_the_gate_has_at_most_1200_lines() -> None:
 
 def test_the_gate_imports_no_other_folder_and_reads_no_clock_file_or_network() -> None:
     domain = f"{COLLECTION}.plugins.module_utils."
-    names = {name.removeprefix(domain) for path in GATE for name in imported_by(path)}
+    names = {name.removeprefix(domain) for path in GATE + RECORDS for name in imported_by(path)}
     pure = {"__future__", "collections", "dataclasses", "enum", "functools", "itertools", "re", "typing"}
-    of_the_domain = {"gate", "bound", "identity", "proofs", "readings", "refusal"}
+    of_the_domain = {"gate", "bound", "identity", "proofs", "refusal", *(path.stem for path in RECORDS)}
     assert {name.partition(".")[0] for name in names} - pure - of_the_domain == set()
-    used = {node.id for path in GATE for node in parse_nodes(path) if isinstance(node, ast.Name)}
+    used = {node.id for path in GATE + RECORDS for node in parse_nodes(path) if isinstance(node, ast.Name)}
     assert not used & {"open", "__import__"}
     assert not names & {"proofs.stamp_now", "proofs.since", "proofs.boot_id", "proofs.time"}
 

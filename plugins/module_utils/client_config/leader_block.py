@@ -10,8 +10,8 @@ import hashlib
 import re
 from collections.abc import Collection
 
-from ..gate.election import LeaderBlock
 from ..timelock.servers import majority
+from ..voters import LeaderBlock
 from .documents import Mapping
 from .store_settings import with_placeholders
 from .values import text_of, texts_of

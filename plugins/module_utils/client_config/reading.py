@@ -10,11 +10,11 @@ from collections.abc import Collection
 from dataclasses import dataclass, field, replace
 
 from ..findings import Finding
-from ..gate.election import LeaderBlock
 from ..node.files.names import is_hold
 from ..refusal import Refusal
 from ..snapshot import ServicePostgresSettings, SharedServiceSettings
 from ..timelock.servers import majority
+from ..voters import LeaderBlock
 from .blocks import Block, find_install, find_runtime
 from .documents import Mapping, at, is_placeholder, parse
 from .java_options import apply_java_options, check_java_options

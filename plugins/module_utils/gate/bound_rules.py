@@ -4,20 +4,21 @@
 
 """Decides when the bound may be invalidated, reactivated or opened, and when the fence may be lifted.
 
-An effect that a user's own task calls needs its proofs. That of a run must also agree with the record of the nodes.
+A waiver replaces a proof that is missing. It counts for nothing against what the store and its record show.
 """
 
 from __future__ import annotations
 
-from ..bound import ACTIVE, StoreState, out_of_range
-from ..proofs import Guard
+from ..bound import ACTIVE, INVALIDATED, StoreState, out_of_range
+from ..proofs import SERVICE_KIND, Guard
 from ..readings import StoreReading
 from ..refusal import CODES, Refusal
-from . import starts
+from ..sources import EMBEDDED, Sources, format_timelock_source, list_namespaces
+from . import second_service, starts
 from .changes import after_stop, list_proved_stopped
 from .epochs import Record
 from .proof_rules import Proofs, guard_of, require_offline, require_timelock
-from .sources import EMBEDDED, Sources, format_timelock_source, list_namespaces, require_one_source
+from .starts import require_one_source
 
 
 def require_usable(state: StoreState) -> None:
@@ -99,7 +100,41 @@ def require_handover_of_bound(store: StoreReading, proofs: Proofs) -> Guard | No
         namespace = require_timelock(proofs, store.identity, store.number)["namespace"]
         sources = after_stop(sources, store, {}, list_proved_stopped(proofs))
         require_one_source(sources, format_timelock_source(namespace))
+    recorded = Sources.on_record(store)
+    if recorded and (sources or not (proofs.find(SERVICE_KIND) or second_service.may_nodes_elect(recorded, {}))):
+        second_service.require_no_hidden_service(recorded, store, proofs)
     return guard
+
+
+def require_above_record(store: StoreReading, fresh: int | None) -> None:
+    """Refuse to invalidate a bound that has fallen, unless TimeLock's ``fresh`` timestamp is above all on record."""
+    if max(store.number, fresh or 0) < (recorded := store._replace(witnesses=()).highest):
+        found = f"The store's bound is {store.number}, but an earlier run has recorded the higher timestamp {recorded}."
+        raise Refusal("bound-below-record", found)
+
+
+def is_renewal(store: StoreReading, at_least: int) -> bool:
+    """Return whether a task raises a restored store by one, to invalidate it again while nodes serve on TimeLock."""
+    return at_least == store.number + 1 and (store.is_live or store.number < store.get_recorded("bound"))
+
+
+def has_moved_to_timelock(store: StoreReading) -> bool:
+    """Return whether the store is invalidated, and it or its record shows a client on TimeLock."""
+    has_issued = max([store.get_recorded("fresh"), *store.witnesses]) > store.number
+    return store.state == INVALIDATED and (has_issued or bool(list_namespaces(store.entry.get("nodes", {}).values())))
+
+
+def require_above_issued(store: StoreReading, at_least: int) -> None:
+    """Refuse a new bound if the store shows its number to be too low.
+
+    The store's own numbers cannot stand in for it, since clients have issued more than they wrote down.
+    """
+    known = max(store.highest, store.number + 1) if has_moved_to_timelock(store) else max([0, *store.witnesses])
+    if max(at_least, store.number) < known and not is_renewal(store, at_least):
+        where = "The service has moved to TimeLock" if has_moved_to_timelock(store) else "Clients have used the store"
+        found = f"{where}, and its timestamps have reached {known}. The task asks for a bound of only {at_least}."
+        do = "Check that the task names the right service. Then set at_least as in 'A safe number' in the runbook."
+        raise Refusal("bound-contradicted", found, do)
 
 
 def require_reactivation(store: StoreReading, proofs: Proofs, at_least: int, is_timelock_lost: bool) -> Guard | None:
@@ -124,7 +159,7 @@ def require_reactivation(store: StoreReading, proofs: Proofs, at_least: int, is_
 
 
 def require_embedded_service(store: StoreReading, guard: Guard | None) -> None:
-    """Refuse a run that opens the store or lifts the fence, unless the service is on its embedded timestamps."""
-    sources = Sources.of_run(store, guard)
-    if sources and (refusal := starts.check_fenced_service(store) or starts.check_start(sources, store, {}, EMBEDDED)):
+    """Refuse to open the store or to lift the fence, unless the service is on its embedded timestamps."""
+    sources, fenced = Sources.of_run(store, guard), second_service.check_fenced_service(store)
+    if refusal := fenced or (sources and starts.check_start(sources, store, {}, EMBEDDED)):
         raise refusal

@@ -9,43 +9,17 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any, NamedTuple
 
-from ..bound import BUFFER, INVALIDATED
+from ..bound import INVALIDATED
+from ..older_records import infer_bounds
 from ..proofs import Guard, Stamp
-from ..readings import NodeReading, Readings, StoreReading
+from ..readings import NodeReading, Observations, Readings, StoreReading
 from ..refusal import Refusal
-from . import starts
+from ..sources import EMBEDDED, HELD, UNKNOWN, Sources, as_entry
+from . import second_service, starts
 from .epochs import OWN, STAGED, Permit
-from .proof_rules import Proof, Proofs
-from .sources import EMBEDDED, HELD, UNKNOWN, Sources, list_confirmed, read_sources, require_one_source
-
-
-class Observations(NamedTuple):
-    """What a run has read and proved, and what its operator has said. Nothing in it comes from the plan."""
-
-    nodes: Readings
-    proofs: Sequence[Proof] = ()
-    timelock_proof: Proof | None = None
-    sessions: str | None = None
-    """A description of the sessions that others have at the store; None if the run has not looked."""
-    confirmed_down: Sequence[str] = ()
-    accept_unproven: str | None = None
-    max_proof_age: float = 0.0
-    servers: Sequence[str] = ()
-
-    @classmethod
-    def from_data(cls, data: Mapping[str, Any]) -> Observations:
-        return cls(**{**data, "nodes": {name: NodeReading(**node) for name, node in data["nodes"].items()}})
-
-    def as_data(self) -> dict[str, Any]:
-        return {**self._asdict(), "nodes": {name: node._asdict() for name, node in self.nodes.items()}}
-
-    def collect_proofs(self, guard: Guard, now: Stamp) -> Proofs:
-        """Return the proofs that were taken under the lock of ``guard``, for the nodes that they show stopped."""
-        given = [proof for proof in (*self.proofs, self.timelock_proof) if proof]
-        own = [proof for proof in given if (proof.get("run_id"), proof.get("epoch")) == (guard.run_id, guard.epoch)]
-        timelock = self.timelock_proof if self.timelock_proof in own else None
-        proofs = Proofs((), own, timelock, self.accept_unproven, self.max_proof_age, now)
-        return proofs._replace(nodes=[name for name in self.nodes if proofs.find("process", name)])
+from .proof_rules import Proofs, expire_readings
+from .reconcile import list_confirmed, read_sources
+from .starts import require_one_source
 
 
 class Start(NamedTuple):
@@ -68,14 +42,16 @@ def begin(store: StoreReading, seen: Observations, is_same_cluster: bool) -> Sou
     """Return the sources with which a run takes the lock. No permit of an earlier run is among them."""
     confirmed = list_confirmed(store, seen.nodes, seen.confirmed_down, seen.accept_unproven)
     sources = read_sources(store, seen.nodes, confirmed, is_same_cluster)
-    if not store.is_live or starts.may_nodes_serve(sources, seen.nodes):
-        return sources._replace(bound=store.number)
-    if "used" in store.entry and store.entry["epoch"] == store.record["epoch"]:
-        return sources._replace(bound=int(store.entry["bound"]))
-    # An earlier release has written the record.
-    before = max(store.get_recorded("bound"), int(store.record.get("bound_before") or 0))
-    by_direction = {"migrate": before, "reverse": store.number - BUFFER}
-    return sources._replace(bound=by_direction.get(store.unfinished or "") or store.number)
+    if not store.is_live or second_service.may_nodes_serve(sources, seen.nodes):
+        return sources._replace(bound=store.number, own_bound=store.number if store.is_live else 0)
+    last = Sources.on_record(store) if store.entry.get("epoch") == store.record.get("epoch") else None
+    last = last or infer_bounds(store, sources.nodes)
+    # A run that died during the stop has not recorded the nodes' last block. An unused one is taken for that.
+    is_own = second_service.may_nodes_elect(last, {}) and not store.may_have_punch_above(last.own_bound)
+    is_own = is_own or not (last.own_bound and store.unfinished) or second_service.may_nodes_elect(sources, seen.nodes)
+    own = store.number if is_own else last.own_bound
+    sources = sources._replace(bound=last.bound, own_bound=own, is_foreign=last.is_foreign)
+    return sources.with_bound_explained(store.number) if second_service.is_noted_behind_fence(store) else sources
 
 
 def list_proved_stopped(proofs: Proofs) -> list[str]:
@@ -88,14 +64,12 @@ def decide_write(
     store: StoreReading, seen: Observations, changes: Mapping[str, Any], start: Start | None, guard: Guard, now: Stamp
 ) -> Grant:
     """Return the ``changes`` that a run may write into the record, with the permits for a ``start``; or refuse."""
-    proofs, final = seen.collect_proofs(guard, now), int(changes.get("numbers", {}).get("bound", -1))
-    sources = update_sources(store, seen, guard, now)
-    if store.is_live and final == store.number and seen.sessions == "":
-        sources = sources._replace(bound=final)
-    # Behind a fence no run can see a second service. So it is noted before, until the operator says that it has ended.
+    seen = seen._replace(nodes=expire_readings(seen, now))
+    proofs, sources = Proofs.of_run(seen, guard, now), update_sources(store, seen, guard, now)
+    # Behind a fence no run can see a second service. So it stays on record until the operator says that it has ended.
     allowed = {key: value for key, value in changes.items() if key != "fenced_service" or value or seen.accept_unproven}
-    second = starts.check_second_service(sources, store, seen.nodes, seen.sessions or "")
-    if second and changes.get("fence"):
+    is_hidden = changes.get("fence") or (store.is_fenced and "numbers" in changes)
+    if is_hidden and (second := second_service.find_second_service(sources, store, seen)):
         allowed["fenced_service"] = second.found
     sources, left_out = _permit(sources, store, seen, proofs, start) if start else (sources, {})
     permits = {
@@ -109,15 +83,22 @@ def decide_write(
 
 def update_sources(store: StoreReading, seen: Observations, guard: Guard, now: Stamp) -> Sources:
     """Return the sources on record, with what the run of ``guard`` has proved since, or has lost sight of."""
-    sources = Sources.of_run(store, guard) or begin(store, seen, True)
-    sources = after_stop(sources, store, seen.nodes, list_proved_stopped(seen.collect_proofs(guard, now)))
+    recorded, proofs = Sources.of_run(store, guard) or begin(store, seen, True), Proofs.of_run(seen, guard, now)
+    sources = after_stop(recorded, store, seen.nodes, list_proved_stopped(proofs))
     for name, node in seen.nodes.items():
         # A start without a permit on record shows that the store has lost a write.
         if node.is_in_doubt or (node.was_told and name not in sources.permitted):
             sources = sources.with_nodes([name], UNKNOWN)
         elif node.has_failed_stop and sources.nodes.get(name) == HELD:
             sources = sources.with_nodes([name], node.source or UNKNOWN)
-    return sources if store.is_live else sources._replace(bound=store.highest + 1)
+    if not store.is_live:
+        return sources._replace(bound=store.highest + 1, own_bound=0, is_foreign=False)
+    if second_service.is_client_gone(store, seen, now) or second_service.is_noted_behind_fence(store):
+        return sources.with_bound_explained(store.number)
+    sources = sources._replace(own_bound=second_service.find_own_bound(recorded, sources, store, seen, proofs))
+    was_seen = seen.sessions.taken and proofs.follows_holds(seen.sessions.taken)
+    is_found = was_seen and second_service.find_second_service(sources, store, seen)
+    return sources._replace(is_foreign=bool(is_found) or second_service.has_foreign_block(sources, store))
 
 
 def after_stop(sources: Sources, store: StoreReading, nodes: Readings, stopped: Collection[str]) -> Sources:
@@ -143,12 +124,13 @@ def _permit(
         unseen = [name for name in proofs.nodes if sources.nodes[name] in (EMBEDDED, UNKNOWN)]
         sources = sources.with_nodes((name for name in unseen if not nodes[name].was_told), source)
     if is_change and source != EMBEDDED:
-        starts.require_switch(sources, store, proofs, seen.sessions, source)
+        starts.require_switch(sources, store, seen, proofs, source)
+        second_service.require_no_hidden_service(sources, store, proofs)
         sources = sources._replace(bound=store.number) if store.is_live else sources
     elif is_change and store.state == INVALIDATED:
         # The store refuses an embedded node until its bound is reactivated, and that is the change of the source.
         require_one_source(sources, source)
-    elif refusal := check_start(sources, store, seen, source):
+    elif refusal := check_start(sources, store, seen, source, proofs.now):
         raise refusal
     elif source != EMBEDDED and proofs.timelock:
         starts.require_above(proofs, store, source, store._replace(witnesses=()).highest)
@@ -162,24 +144,18 @@ def _permit(
     return sources.with_nodes(set(wanted) - set(left_out), source), left_out
 
 
-def check_start(sources: Sources, store: StoreReading, seen: Observations, source: str) -> Refusal | None:
+def check_start(sources: Sources, store: StoreReading, seen: Observations, source: str, now: Stamp) -> Refusal | None:
     """Return why a run may not start nodes on ``source`` without a change of the source; None if it may."""
     refusal = starts.check_start(sources, store, seen.nodes, source)
     if source != EMBEDDED or not store.is_live:
         return refusal
-    fenced = starts.check_fenced_service(store) if store.record.get("fence") else None
-    return fenced or starts.check_second_service(sources, store, seen.nodes, seen.sessions) or refusal
+    fenced = second_service.check_fenced_service(store) if store.record.get("fence") else None
+    return fenced or second_service.check_second_service(sources, store, seen, now) or refusal
 
 
 def _find_files(node: NodeReading, source: str) -> dict[str, str]:
     known = {OWN: (node.source, node.sha256), STAGED: (node.staged_source, node.staged_sha256)}
     return {kind: sha256 for kind, (named, sha256) in known.items() if named == source and sha256}
-
-
-def as_entry(sources: Sources, epoch: int, timeline: int | None) -> dict[str, Any]:
-    """Return the ``sources`` in the form in which the record keeps them."""
-    opened = sources.used[0] if len(sources.used) == 1 else None
-    return {**sources._asdict(), "bound": str(sources.bound), "open": opened, "epoch": epoch, "timeline": timeline}
 
 
 def require_transition(before: Mapping[str, Any], after: Mapping[str, Any]) -> None:

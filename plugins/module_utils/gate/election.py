@@ -7,75 +7,15 @@
 Each leader issues timestamps from a block of its own, and the client does not notice a second leader. A node leads if
 ``quorumSize`` of its voters agree. Its voters are its own process, and whatever answers at the other ``leaders``
 (AtlasDB's Leaders and LeaderConfig, 0.905.0). So there is one election if any two quorums have a process in common.
-
-The rule depends on nothing but the records in this file.
 """
 
 from __future__ import annotations
 
 import itertools
-import re
-from collections.abc import Collection, Iterator, Mapping, Sequence
-from typing import Any, NamedTuple
+from collections.abc import Collection, Iterator, Sequence
+from typing import NamedTuple
 
-PLACEHOLDER = "${"
-"""A value with this in it is known only to the node."""
-
-_LOOPBACK = re.compile(r"(localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1\])(?=[:/]|$)")
-
-
-class LeaderBlock(NamedTuple):
-    """What a leader block says. A value that is not known is empty, or 0."""
-
-    local_server: str = ""
-    leaders: tuple[str, ...] = ()
-    quorum: int = 0
-
-    @classmethod
-    def from_data(cls, data: Mapping[str, Any]) -> LeaderBlock:
-        return cls(data["local_server"], tuple(data["leaders"]), data["quorum"])
-
-    def as_data(self) -> dict[str, Any]:
-        return {**self._asdict(), "leaders": list(self.leaders)}
-
-    @property
-    def size(self) -> int:
-        """How many nodes it has room for; 0 if that is not known. The client insists that a quorum is a majority."""
-        return len(self.leaders) or max(2 * self.quorum - 1, 0)
-
-    @property
-    def shuts_out_strangers(self) -> bool:
-        """Whether each process picks its ``localServer`` from the list. The client does not start with any other."""
-        is_fixed_list = any(not (PLACEHOLDER in url or _is_loopback(url)) for url in self.leaders)
-        return self.local_server not in self.leaders and (is_fixed_list or self.quorum > 1)
-
-
-class Voter(NamedTuple):
-    """A node with the embedded file that it runs with, or would get."""
-
-    name: str
-    block: LeaderBlock | None
-    """None if the file has no leader block."""
-    processes: int = 1
-    spare: int = 0
-    """How many more processes somebody may start with the file, such as an autoscaler."""
-    machine: str = ""
-    """The host that a loopback address means to it; empty if it shares that with no other node."""
-    shared_file: str = ""
-    """Nodes that have the same one cannot start without each other."""
-
-    @classmethod
-    def from_data(cls, data: Mapping[str, Any]) -> Voter:
-        block = LeaderBlock.from_data(data["block"]) if data["block"] else None
-        return cls(**{**data, "block": block})
-
-    def as_data(self) -> dict[str, Any]:
-        return {**self._asdict(), "block": self.block.as_data() if self.block else None}
-
-    @property
-    def leads_alone(self) -> bool:
-        """Whether each of its processes issues timestamps without asking another."""
-        return self.block is None or self.block.quorum == 1
+from ..voters import LOOPBACK, PLACEHOLDER, LeaderBlock, Voter, is_loopback, strip_scheme
 
 
 class Election(NamedTuple):
@@ -99,8 +39,8 @@ class _Candidate(NamedTuple):
         """Return a text that is equal for two URLs only if they lead to the same place."""
         if PLACEHOLDER in url:
             return f"{self.name} {url}"
-        place = _strip_scheme(url)
-        loopback = _LOOPBACK.match(place)
+        place = strip_scheme(url)
+        loopback = LOOPBACK.match(place)
         return (self.machine or self.name).lower() + place[loopback.end() :] if loopback else place
 
 
@@ -159,9 +99,9 @@ def _find_twins(candidates: Sequence[_Candidate]) -> Iterator[str]:
     by_name: dict[tuple[str, frozenset[str]], list[_Candidate]] = {}
     for candidate in candidates:
         own, leaders = candidate.block.local_server, candidate.block.leaders
-        is_hidden = any(PLACEHOLDER in url for url in (leaders if _is_loopback(own) else [own]))
+        is_hidden = any(PLACEHOLDER in url for url in (leaders if is_loopback(own) else [own]))
         if own in leaders and not is_hidden:
-            name = _strip_scheme(own), frozenset(leaders if _is_loopback(own) else ())
+            name = strip_scheme(own), frozenset(leaders if is_loopback(own) else ())
             by_name.setdefault(name, []).append(candidate)
     for twins in by_name.values():
         if _count(twins) > 1:
@@ -208,14 +148,6 @@ def _compare_quorums(candidates: Sequence[_Candidate], total: int) -> Election:
 
 def _is_known(block: LeaderBlock) -> bool:
     return bool(block.quorum) and block.local_server in block.leaders and PLACEHOLDER not in "".join(block.leaders)
-
-
-def _strip_scheme(url: str) -> str:
-    return url.rpartition("://")[2].rstrip("/").lower()
-
-
-def _is_loopback(url: str) -> bool:
-    return bool(_LOOPBACK.match(_strip_scheme(url)))
 
 
 def _count(candidates: Sequence[_Candidate]) -> int:

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Decides whether the proofs that an effect was given are enough: of this run, young, and in the right order."""
+"""Decides whether an effect's proofs and readings are enough: of this run, young, and in the right order."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ from typing import Any, NamedTuple
 
 from ..identity import Identity, later_identity
 from ..proofs import NAME_NODES, NODE_KINDS, ONE_RUN, SERVICE_KIND, TAKE_AGAIN, UNCONNECTED, Guard, Stamp, age
+from ..readings import BoundReading, Observations, Readings, StoreReading
 from ..refusal import Refusal
 
 Proof = Mapping[str, Any]
@@ -35,6 +36,20 @@ class Proofs(NamedTuple):
     accept_unproven: str | None
     max_age: float
     now: Stamp
+
+    @classmethod
+    def of_run(cls, seen: Observations, guard: Guard, now: Stamp) -> Proofs:
+        """Return the proofs that were taken under the lock of ``guard``, for the nodes that they show stopped."""
+        given = [proof for proof in (*seen.proofs, seen.timelock_proof) if proof]
+        own = [proof for proof in given if (proof.get("run_id"), proof.get("epoch")) == (guard.run_id, guard.epoch)]
+        timelock = seen.timelock_proof if seen.timelock_proof in own else None
+        proofs = cls((), own, timelock, seen.accept_unproven, seen.max_proof_age, now)
+        return proofs._replace(nodes=[name for name in seen.nodes if proofs.find("process", name)])
+
+    def follows_holds(self, taken: Stamp, node: str | None = None) -> bool:
+        """Return whether the time ``taken`` is after the hold of a ``node``, or else after that of every node."""
+        holds = [self.find("hold", name) for name in self.nodes if node in (None, name)]
+        return all(taken["boot"] >= hold["taken"]["boot"] for hold in holds if hold)
 
     def find(self, kind: str, node: str | None = None) -> Proof | None:
         """Return the last proof of a ``kind``, for a ``node`` or else for the service."""
@@ -63,18 +78,48 @@ def _name(proof: Proof) -> str:
     return f"The check '{kind}' of {proof.get('node') or 'the service'}{meaning}"
 
 
-def _require_young(proof: Proof, proofs: Proofs) -> None:
+def check_age(name: str, taken: Any, max_age: float, now: Stamp) -> Refusal | None:
+    """Return a refusal unless the observation with this ``name`` was ``taken`` recently."""
     try:
-        seconds = age(proof["taken"], proofs.now)
+        seconds = age(taken, now)
     except (KeyError, TypeError):
-        raise Refusal("proof-missing", f"{_name(proof)} does not say when it was made.", TAKE_AGAIN) from None
+        return Refusal("proof-missing", f"{name} does not say when it was made.", TAKE_AGAIN)
     if seconds < 0:
-        found = f"{_name(proof)} is from another machine or boot, or a clock went back since."
-        raise Refusal("proof-missing", found, TAKE_AGAIN)
-    if seconds > proofs.max_age:
-        found = f"{_name(proof)} is {seconds:.0f} s old; at most {proofs.max_age:.0f} s are accepted."
+        found = f"{name} is from another machine or boot, or a clock went back since."
+        return Refusal("proof-missing", found, TAKE_AGAIN)
+    if seconds > max_age:
         do = "If that happens in the next run too, move fewer services at once or raise timelock_max_proof_age."
-        raise Refusal("proof-missing", found, do)
+        return Refusal("proof-missing", f"{name} is {seconds:.0f} s old; at most {max_age:.0f} s are accepted.", do)
+    return None
+
+
+def _require_young(proof: Proof, proofs: Proofs) -> None:
+    if refusal := check_age(_name(proof), proof.get("taken"), proofs.max_age, proofs.now):
+        raise refusal
+
+
+def expire_readings(seen: Observations, now: Stamp) -> Readings:
+    """Return the readings of the nodes. An old one shows neither that its node serves, nor that it is down."""
+    old = {name: node for name, node in seen.nodes.items() if check_age(name, node.taken, seen.max_proof_age, now)}
+    return {**seen.nodes, **{name: node._replace(serves=False, is_down=False) for name, node in old.items()}}
+
+
+def find_first_reading(store: StoreReading, seen: Observations) -> BoundReading | None:
+    """Return the run's first reading of the bound after which nobody has taken a block."""
+    current = [one for one in seen.bounds if not store.has_moved_from(one.number)]
+    return min(current, key=lambda one: one.taken["boot"], default=None)
+
+
+def check_sessions_current(store: StoreReading, seen: Observations, now: Stamp) -> Refusal | None:
+    """Return a refusal unless the sessions were read lately, and after the store was seen to have its present number.
+
+    Only then is whoever has taken the last block either among them, or gone.
+    """
+    taken, bound = seen.sessions.taken, find_first_reading(store, seen)
+    if not (taken and bound and taken["boot"] >= bound.taken["boot"]):
+        found = f"The run has not checked the store's sessions since it read the bound {store.number}."
+        return Refusal("proof-missing", found, TAKE_AGAIN)
+    return check_age("The check of the store's sessions", taken, seen.max_proof_age, now)
 
 
 def require_proof(proofs: Proofs, kind: str, node: str | None = None) -> Proof | None:
@@ -87,41 +132,40 @@ def require_proof(proofs: Proofs, kind: str, node: str | None = None) -> Proof |
     return proof
 
 
-def require_each(proofs: Proofs, *kinds: str) -> None:
-    """Refuse unless each node has a young proof of these ``kinds``."""
-    for kind in kinds:
-        for node in proofs.nodes:
-            require_proof(proofs, kind, node)
+def require_each(proofs: Proofs, *kinds: str) -> list[Proof]:
+    """Return the young proof of each node for each of these ``kinds``; or refuse."""
+    return [proof for node in proofs.nodes for kind in kinds if (proof := require_proof(proofs, kind, node))]
 
 
 def require_after_holds(proof: Proof, proofs: Proofs) -> None:
     """Refuse a ``proof`` that is older than the hold of its node, or of any node if it is for the service."""
-    holds = [proofs.find("hold", node) for node in proofs.nodes if proof.get("node") in (None, node)]
-    if any(hold and proof["taken"]["boot"] < hold["taken"]["boot"] for hold in holds):
+    if not proofs.follows_holds(proof["taken"], proof.get("node")):
         whose = "node's hold" if proof.get("node") else "last hold of a node"
         found = f"{_name(proof)} is older than the {whose}, and must be repeated."
         raise Refusal("proof-missing", found, TAKE_AGAIN)
 
 
-def require_offline(proofs: Proofs, identity: Identity) -> None:
-    """Rule 4: refuse unless each node is proved held and gone, and then nobody had a session at the store.
+def require_unconnected(proofs: Proofs, identity: Identity) -> list[Proof]:
+    """Rule 4: return the proofs that nobody had a session at the store after the holds; or refuse.
 
-    The latter is proved for the service by ``sessions``, or by ``kvs_sockets`` of each node. A probe that never saw
-    what it now misses proves nothing.
+    That is proved for the service by ``sessions``, or by ``kvs_sockets`` of each node.
     """
+    by_nodes = proofs.nodes and not proofs.find(SERVICE_KIND) and proofs.find(UNCONNECTED)
+    found = require_each(proofs, UNCONNECTED) if by_nodes else [*filter(None, [require_proof(proofs, SERVICE_KIND)])]
+    for proof in found:
+        if not by_nodes:
+            later_identity(proof.get("kvs_identity") or {}, identity)
+        require_after_holds(proof, proofs)
+    return found
+
+
+def require_offline(proofs: Proofs, identity: Identity) -> None:
+    """Rule 4: refuse unless each node is proved held, gone and unconnected, by probes that have seen it run."""
     if not proofs.nodes and not proofs.accept_unproven:
         raise Refusal("proof-missing", "The option nodes is empty, so no node is known to be stopped.", NAME_NODES)
-    by_nodes = proofs.nodes and not proofs.find(SERVICE_KIND) and proofs.find(UNCONNECTED)
-    wanted: list[tuple[str, str | None]] = [(kind, node) for node in proofs.nodes for kind in NODE_KINDS]
-    wanted += [(UNCONNECTED, node) for node in proofs.nodes] if by_nodes else [(SERVICE_KIND, None)]
-    for proof in filter(None, (require_proof(proofs, kind, node) for kind, node in wanted)):
+    for proof in (*require_each(proofs, *NODE_KINDS), *require_unconnected(proofs, identity)):
         if proof["kind"] != "hold" and not (proof.get("seen_before") or proofs.accept_unproven):
-            found = f"{_name(proof)} does not count: it never saw the node running."
-            raise Refusal("proof-missing", found)
-        if proof["kind"] == SERVICE_KIND:
-            later_identity(proof.get("kvs_identity") or {}, identity)
-        if proof["kind"] not in NODE_KINDS:
-            require_after_holds(proof, proofs)
+            raise Refusal("proof-missing", f"{_name(proof)} does not count: it never saw the node running.")
 
 
 def require_timelock(proofs: Proofs, identity: Identity, above: int) -> Proof:

@@ -6,28 +6,41 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 from ..bound import INVALIDATED
-from ..proofs import SERVICE_KIND, TAKE_AGAIN, UNCONNECTED
-from ..readings import NodeReading, Readings, StoreReading
+from ..proofs import TAKE_AGAIN
+from ..readings import NodeReading, Observations, Readings, StoreReading
 from ..refusal import Refusal
+from ..sources import EMBEDDED, HELD, UNKNOWN, Sources, format_timelock_source, list_namespaces
 from .election import choose_one_election
-from .proof_rules import Proofs, require_after_holds, require_offline, require_proof, require_timelock
-from .sources import (
-    EMBEDDED,
-    HELD,
-    Sources,
-    check_one_source,
-    format_timelock_source,
-    list_namespaces,
-    require_one_source,
+from .proof_rules import (
+    Proofs,
+    check_sessions_current,
+    require_after_holds,
+    require_offline,
+    require_timelock,
+    require_unconnected,
 )
 
-NO_BOUND, LEFT_SOURCE, OLDER_STORE = "no live bound", "left source", "older store"
-"""What a refusal of ``check_start`` concerns, besides sources.ELSEWHERE."""
+NO_BOUND, LEFT_SOURCE, OLDER_STORE, ELSEWHERE = "no live bound", "left source", "older store", "node elsewhere"
+"""What a refusal of ``check_start`` concerns."""
 
-SECOND_SERVICE_CODE = "second-timestamp-service"
+
+def check_one_source(elsewhere: Mapping[str, str]) -> Refusal | None:
+    """Rule 3: return a refusal if any node may be ``elsewhere``."""
+    places = {EMBEDDED: "its embedded service", UNKNOWN: "an unknown source"}
+    found = "; ".join(
+        f"{name} may take timestamps from {places.get(source) or 'the namespace ' + source.partition(':')[2]}"
+        for name, source in elsewhere.items()
+    )
+    do = "Start no node by hand. The next run stops that node first, or tells you what to do."
+    return Refusal("config-mixed-active", f"{found}.", do, ELSEWHERE) if elsewhere else None
+
+
+def require_one_source(sources: Sources, source: str) -> None:
+    if refusal := check_one_source(sources.find_elsewhere(source)):
+        raise refusal
 
 
 def is_in_use(sources: Sources, store: StoreReading, nodes: Readings, source: str) -> bool:
@@ -88,22 +101,19 @@ def require_above(proofs: Proofs, store: StoreReading, source: str, number: int)
         raise Refusal("proof-missing", found, TAKE_AGAIN)
 
 
-def require_switch(sources: Sources, store: StoreReading, proofs: Proofs, sessions: str | None, source: str) -> None:
-    """Rules 3 to 5: refuse unless the namespace ``source`` may take the place of all that were used.
-
-    ``sessions`` describes those that others have at the store, and is None if nobody has looked.
-    """
+def require_switch(sources: Sources, store: StoreReading, seen: Observations, proofs: Proofs, source: str) -> None:
+    """Rules 3 to 5: refuse unless the namespace ``source`` may take the place of all that were used."""
     if store.fault:
         raise store.fault
     require_one_source(sources, source)
-    if sessions is None:
-        raise Refusal("proof-missing", "The run has not checked the store's sessions.", TAKE_AGAIN)
-    if sessions:
-        raise Refusal("kvs-session-open", f"Other clients still have sessions at the store: {sessions}.")
+    if seen.sessions.clients:
+        raise Refusal("kvs-session-open", f"Other clients still have sessions at the store: {seen.sessions.clients}.")
+    if refusal := check_sessions_current(store, seen, proofs.now):
+        raise refusal
     if can_old_source_issue(sources, store, source):
         require_offline(proofs, store.identity)
-    elif not proofs.find(UNCONNECTED):
-        require_proof(proofs, SERVICE_KIND)
+    else:
+        require_unconnected(proofs, store.identity)
     require_above(proofs, store, source, require_last_timestamps(sources, store, proofs, source))
 
 
@@ -111,51 +121,6 @@ def list_nodes_that_may_run(sources: Sources, nodes: Readings) -> list[str]:
     """Return the nodes that are neither held nor seen to be down, or that may have been started since."""
     down = [name for name, node in nodes.items() if node.is_down and name not in sources.permitted]
     return [name for name, source in sources.nodes.items() if source != HELD and name not in down]
-
-
-def may_nodes_serve(sources: Sources, nodes: Readings) -> bool:
-    """Return whether the service's own nodes may be taking blocks of the bound. A minority elects no leader."""
-    may_run = list_nodes_that_may_run(sources, nodes)
-    is_one_up = any(name in sources.permitted or nodes.get(name, NodeReading()).serves for name in may_run)
-    return is_one_up and 2 * len(may_run) >= len(nodes)
-
-
-def has_stranger_taken_block(sources: Sources, store: StoreReading, nodes: Readings) -> bool:
-    """Return whether the bound has moved while the service's own nodes could not move it.
-
-    A node may have taken a block in an election during the stop. So until the final bound is on record, a block counts
-    only if a client has written one of its timestamps into the store.
-    """
-    before = sources.bound
-    if not store.is_live or store.number <= before or may_nodes_serve(sources, nodes):
-        return False
-    return before == store.get_recorded("bound") or any(witness > before for witness in store.witnesses)
-
-
-def check_second_service(
-    sources: Sources, store: StoreReading, nodes: Readings, sessions: str | None
-) -> Refusal | None:
-    """Rule 6: return a refusal if a client outside the election may be issuing timestamps from the store.
-
-    ``sessions`` describes those that are not from the nodes which may run, and is None if nobody has looked.
-    """
-    if sessions == "" or not has_stranger_taken_block(sources, store, nodes):
-        return None
-    may_run = ", ".join(list_nodes_that_may_run(sources, nodes))
-    state = f"may be live, unless it is {may_run}: the other" if may_run else "is live: the"
-    seen = f", and other clients have sessions at the store: {sessions}" if sessions else ""
-    found = f"A second timestamp service {state} nodes were stopped, but the bound has moved to {store.number}{seen}."
-    return Refusal(SECOND_SERVICE_CODE, found)
-
-
-def check_fenced_service(store: StoreReading) -> Refusal | None:
-    """Rules 4 and 6: return a refusal while a second service may live behind the fence, where no run can see it."""
-    if not (seen := store.record.get("fenced_service")):
-        return None
-    login = (store.record.get("fence") or {}).get("old")
-    found = f"Enabling the login {login} again could revive a second timestamp service. A run found: {seen}"
-    do = "Stop that client, check that its process is gone, and say so in a sentence in timelock_accept_unproven."
-    return Refusal("proof-missing", found, do, SECOND_SERVICE_CODE)
 
 
 def find_outside_election(

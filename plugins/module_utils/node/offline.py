@@ -313,7 +313,12 @@ def prove(node: LocalNode, store: Endpoints | None, restarts: Restarts | None = 
     gone = f"process {before} is gone" if before else "no process was seen"
     return [
         {"kind": "hold", "detail": f"{node.install.path} is held since {marker['since']}"},
-        {"kind": "process", "seen_before": bool(seen["pids"]), "detail": f"{gone}{ports}; {look.state.words}"},
+        {
+            "kind": "process",
+            "seen_before": bool(seen["pids"]),
+            "detail": f"{gone}{ports}; {look.state.words}",
+            "clock": time.time(),
+        },
         *unconnected,
     ]
 

@@ -10,14 +10,17 @@ from contextlib import closing
 from typing import cast
 
 from ..arguments import KVS
-from ..gate.changes import Observations, Start, as_entry, begin, decide_write
+from ..gate.changes import Start, begin, decide_write
 from ..gate.epochs import require_guard
+from ..gate.proof_rules import expire_readings
 from ..identity import Identity, later_identity
 from ..proofs import Guard, describe, stamp_now
+from ..readings import Observations, StoreReading
 from ..refusal import Refusal, advise_on_lock
 from ..route import get_current_route
 from ..run.holder import holder_gone, holder_lives, refuse_suspended
 from ..run.operation import Caller, Result, operation
+from ..sources import as_entry
 from ..stores.bound_changes import read_for_gate
 from ..stores.interface import Store
 from ..stores.lock import Claim, must_take, noted, released_by, taken
@@ -76,10 +79,12 @@ def handover_record(
         before, seen = store.record(), Observations.from_data(observations) if observations else None
         if state == "taken":
             holder = {**(holder or {}), "run_id": run_id}
-            sides = _read_sides(store, seen) if seen else sides
+            reading = read_for_gate(store) if seen else None
+            sides = _read_sides(reading, seen) if seen else sides
             claim = Claim(sides, planned_sides) if sides else None
             if not caller.check_mode:
-                return _result(before, store.take_lock(holder, service, take_over, obeyed_epoch, planned_epoch, claim))
+                after = store.take_lock(holder, service, take_over, obeyed_epoch, planned_epoch, claim)
+                return {**_result(before, after), **({"bound_read": reading.bound_reading._asdict()} if seen else {})}
             if not must_take(before, service, run_id, take_over, planned_epoch):
                 return _result(before, before)
             return _result(before, taken(before, holder, obeyed_epoch, claim))
@@ -95,9 +100,9 @@ def handover_record(
         return {**_result(before, after), **granted}
 
 
-def _read_sides(store: Store, seen: Observations) -> NodeTimestampSources:
+def _read_sides(reading: StoreReading, seen: Observations) -> NodeTimestampSources:
     """Return the record of the nodes with which the gate lets a run begin. The lock gives it its epoch."""
-    reading = read_for_gate(store)
+    seen = seen._replace(nodes=expire_readings(seen, stamp_now()))
     servers = reading.record.get("servers")
     is_same = not servers or is_same_cluster(servers, seen.servers, get_current_route().resolve_host)
     return cast(NodeTimestampSources, as_entry(begin(reading, seen, is_same), 0, reading.identity.get("timeline")))

@@ -20,7 +20,7 @@ from ..run.operation import Caller, Result, operation
 from ..stores.clients.messages import TABLE_LOCK_ADVICE, build_session_advice, describe_lock_holders
 from ..stores.clients.pgbouncer import read_pgbouncer_connections
 from ..stores.clients.poolers import HostSocketSnapshot
-from ..stores.clients.sessions import NODES, View, listed, sessions_of, strangers, with_spare_lists
+from ..stores.clients.sessions import NODES, View, list_gaps, listed, sessions_of, strangers, with_spare_lists
 from ..stores.opening import open_store
 from ..stores.session_names import SessionUserAndApp, describe_sessions
 
@@ -103,7 +103,7 @@ def kvs_sessions_info(
         require_nobody(sessions, view["unseen"] if earlier is None else [], accept_unproven, do)
     complete = earlier is None and view["kind"] != NODES and not view["unseen"]
     stamps = [taken, *(look["taken"] for look in host_looks if look["host"] in view["hosts"])]
-    proof = None
+    taken, proof = min(stamps, key=lambda stamp: stamp["boot"]), None
     if complete and not sessions and run_id:
         proof = {
             "kind": SERVICE_KIND,
@@ -112,13 +112,15 @@ def kvs_sessions_info(
             "epoch": epoch,
             "seen_before": seen_before,
             "kvs_identity": identity,
-            "taken": min(stamps, key=lambda stamp: stamp["boot"]),
+            "taken": taken,
         }
     return {
         "changed": False,
         "sessions": sessions,
         "complete": complete,
         "unseen": view["unseen"],
+        "gaps": list_gaps({**view, "unasked": planned.get("unasked", [])}),
+        "taken": taken if set(planned.get("hosts", ())) <= {look["host"] for look in host_looks} else None,
         "proof": proof,
         "identity": identity,
     }

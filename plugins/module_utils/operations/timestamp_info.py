@@ -14,8 +14,10 @@ from dataclasses import asdict
 from ..arguments import KVS
 from ..refusal import Refusal
 from ..run.operation import Caller, Result, operation
+from ..stores.bound_changes import read_bound
 from ..stores.interface import Store
 from ..stores.opening import open_store
+from ..stores.punch import CLOCK_AHEAD_SECONDS
 
 ARGUMENT_SPEC = {
     "kvs": KVS,
@@ -24,9 +26,6 @@ ARGUMENT_SPEC = {
     "clocks_ahead": {"type": "list", "elements": "int", "default": []},
     "await_standbys": {"type": "bool", "default": False},
 }
-
-_AHEAD_SECONDS = 3600
-"""The seconds that a clock may be ahead, for the last punch by it to be returned."""
 
 _WATCHED_SECONDS = 600
 """New punches are looked for up to so long after a clock's present time. Those of another clock may be dated later."""
@@ -70,7 +69,7 @@ def _watched(earlier: Result | None, clocks_ahead: Sequence[int]) -> list:
 def _written(store: Store, watched: list) -> dict:
     """The clients' latest punch, and their punches before the ``watched`` times; empty if they cannot be read."""
     try:
-        [punch] = store.punches([int((time.time() + _AHEAD_SECONDS) * 1000)])
+        [punch] = store.punches([int((time.time() + CLOCK_AHEAD_SECONDS) * 1000)])
         lately = [{"until": until, "punches": [asdict(row) for row in store.punch_rows(until)]} for until in watched]
     except Refusal:
         return {}
@@ -88,17 +87,11 @@ def _written_since(earlier: dict, now: dict) -> dict | None:
 
 def describe_store(store: Store) -> dict:
     """The state of the bound in ``store``, as a module result. Writes nothing; raises Refusal as the store does."""
-    # The corroboration is read first: a running service writes a number there only after its bound is above it.
-    corroboration = store.corroboration()
-    state = store.read()
-    record, risk = store.record(), store.record_at_risk()
+    found, risk = read_bound(store), store.record_at_risk()
     return {
-        **asdict(state),
-        "corroboration": corroboration,
-        "identity": store.identity(),
+        **found,
         "missing_rights": store.missing_rights(),
         "record_at_risk": risk and risk.as_text_and_advice(),
         "replication": [finding.as_replication_entry() for finding in store.replication()],
-        "filled": store.filled_table() if state.bound is None and state.backup is None else None,
-        "record": record and record.flatten(),
+        "filled": store.filled_table() if found["bound"] is None and found["backup"] is None else None,
     }

@@ -11,7 +11,7 @@ from contextlib import closing
 
 from ..arguments import KVS, PROOFS
 from ..bound import ACTIVE, INVALIDATED, StoreState, parse_number
-from ..gate.bound_rules import another_number, require_handover_of_bound, require_usable
+from ..gate.bound_rules import another_number, require_above_record, require_handover_of_bound, require_usable
 from ..gate.epochs import require_guard
 from ..gate.proof_rules import Proofs
 from ..identity import later_identity
@@ -55,8 +55,8 @@ def timestamp_invalidate(
     """Invalidate the bound on condition that it is the expected one; see the module's RETURN.
 
     Raises Refusal: ``bound-moved``, ``bound-contradicted``, ``proof-missing``, ``timelock-behind``, ``kvs-identity``,
-    ``operator-lock-lost``, ``operator-locked``, ``kvs-lock-held``, ``kvs-standby-away``, ``window-too-long``, or the
-    state's own code.
+    ``operator-lock-lost``, ``operator-locked``, ``kvs-lock-held``, ``kvs-standby-away``, ``window-too-long``,
+    ``bound-below-record``, ``second-timestamp-service``, or the state's own code.
     """
     expected = parse_number(expected_bound, "expected_bound")
     proofs = Proofs(nodes, offline_proofs, timelock_proof, accept_unproven, max_proof_age, stamp_now())
@@ -75,11 +75,14 @@ def timestamp_invalidate(
             raise another_number(number, expected)
         if before.state == INVALIDATED and not misplaced:
             return change_result(already_made(store, before, caller.check_mode), proofs)
-        guard = require_handover_of_bound(read_for_gate(store, before), proofs)
+        reading = read_for_gate(store, before)
+        guard = require_handover_of_bound(reading, proofs)
         fresh = None if misplaced else _given_out(store, before, fresh_timestamp, timelock_proof, expected)
         wrong = witness_above(expected, store.corroboration(), fresh)
         if wrong:
             raise wrong
+        if not misplaced:
+            require_above_record(reading, int(timelock_proof["fresh_timestamp"]) if timelock_proof else fresh)
         if caller.check_mode:
             require_guard(store.record(), guard)
             require_standbys(store)

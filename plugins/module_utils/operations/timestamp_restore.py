@@ -12,8 +12,11 @@ from contextlib import closing
 from ..arguments import KVS, PROOFS
 from ..bound import ACTIVE, StoreState, out_of_range, parse_number
 from ..gate.bound_rules import (
+    has_moved_to_timelock,
+    is_renewal,
     is_restored,
     next_bound,
+    require_above_issued,
     require_embedded_service,
     require_proofs,
     require_reactivation,
@@ -27,7 +30,7 @@ from ..run.operation import Caller, Result, operation
 from ..stores.bound_changes import already_made, change_result, read_for_gate, require_standbys
 from ..stores.interface import Change
 from ..stores.opening import open_store
-from ..stores.waiting_clients import IDLE_SECONDS, Clients, open_closed_store
+from ..stores.waiting_clients import IDLE_SECONDS, Clients, open_closed_store, require_no_writer
 from .kvs_sessions_info import usual_session_names
 
 ARGUMENT_SPEC = {
@@ -63,7 +66,7 @@ def timestamp_restore(
 
     Raises Refusal: ``bound-out-of-range``, ``bound-moved``, ``proof-missing``, ``timelock-behind``, ``kvs-identity``,
     ``operator-lock-lost``, ``operator-locked``, ``kvs-lock-held``, ``kvs-standby-away``,
-    ``kvs-client-waiting``, or the state's own code.
+    ``kvs-client-waiting``, ``bound-contradicted``, ``timelock-not-quiet``, or the state's own code.
     """
     minimum = parse_number(at_least, "at_least")
     problem = out_of_range(minimum)
@@ -88,15 +91,22 @@ def timestamp_restore(
         if guarded:
             # When the store becomes live, no node may have a file for TimeLock, not even a kept one.
             require_each(proofs._replace(offline=node_proofs), CONFIGURED)
+        reading = read_for_gate(store, before)
         if before.state == ACTIVE:
             # Outside a rollback nobody has used TimeLock while the store is active, so a raise asks nothing of that.
-            guard = require_proofs(read_for_gate(store, before), proofs, 0 if guarded and not timelock_lost else None)
+            guard = require_proofs(reading, proofs, 0 if guarded and not timelock_lost else None)
         else:
-            guard = require_reactivation(read_for_gate(store, before), proofs, minimum, timelock_lost)
+            guard = require_reactivation(reading, proofs, minimum, timelock_lost)
         if guarded and guard_of(node_proofs) not in (None, guard):
             raise Refusal("operator-lock-lost", "Another run made the checks of the nodes' files.", ONE_RUN)
         if timelock_proof:
             minimum = max(minimum, int(timelock_proof["fresh_timestamp"]))
+        require_above_issued(reading, minimum)
+        if has_moved_to_timelock(reading):
+            if not (is_renewal(reading, minimum) or has_each("process", nodes, offline_proofs)):
+                require_guard(store.record(), guard)
+                require_no_writer(store, idle_seconds)
+            minimum = max(minimum, reading.highest)
         if caller.check_mode:
             require_guard(store.record(), guard)
             require_standbys(store)

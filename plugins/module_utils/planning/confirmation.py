@@ -14,7 +14,8 @@ from collections.abc import Collection
 from dataclasses import replace
 
 from ..findings import Finding, build_accepted_risk_note
-from ..gate.sources import list_confirmed
+from ..gate.reconcile import list_confirmed
+from ..gate.second_service import name_client
 from .facts import ServiceFacts
 from .nodes import TIMELOCK, Node
 
@@ -34,6 +35,8 @@ def mark_nodes_confirmed_down(
 
     Names of other services' nodes are ignored. ``left_out`` are nodes of this one that an earlier plan has left out.
     """
+    if (client := name_client(service.store_reading)) in named:
+        service = replace(service, confirmed_client=client)
     own = [name for name in named if name in (*service.readings, *service.recorded_timestamp_sources, *left_out)]
     names = list_confirmed(service.store_reading, service.readings, own, service.request.accept_unproven)
     remaining = tuple(node for node in service.nodes if node.name not in names or _takes_part(service, node))
@@ -80,10 +83,19 @@ def describe_confirmed_down(confirmed: Collection[str], nodes: Collection[str]) 
     return f"the operator confirms that {', '.join(confirmed)} is down{leaving}"
 
 
+def describe_confirmed_client(name: str) -> str:
+    return f"the operator confirms that {name}, the unknown client that has moved the bound, is down"
+
+
 def note_confirmed_down(service: ServiceFacts) -> list[Finding]:
     """Return the plan's note on the nodes that the operator has confirmed to be down, if there are any."""
     waiver = service.request.accept_unproven
     is_in_reason = any(name in (waiver or "") for name in service.nodes_dropped_from_record)
     reason = waiver if is_in_reason else "timelock_confirmed_down"
     confirmed = describe_confirmed_down(service.confirmed_down, service.node_names)
-    return [build_accepted_risk_note(reason, confirmed)] if service.confirmed_down else []
+    notes = [build_accepted_risk_note(reason, confirmed)] if service.confirmed_down else []
+    if service.confirmed_client:
+        notes.append(
+            build_accepted_risk_note("timelock_confirmed_down", describe_confirmed_client(service.confirmed_client))
+        )
+    return notes

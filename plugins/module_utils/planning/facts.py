@@ -13,13 +13,14 @@ from typing import Any, Callable, List, Mapping
 
 from ..bound import ACTIVE, INVALIDATED
 from ..findings import Finding, build_accepted_risk_note
-from ..gate.changes import Observations, after_stop, begin
+from ..gate.changes import after_stop, begin
 from ..gate.election import judge_election
-from ..gate.sources import Sources, format_timelock_source, get_recorded_sources, get_trusted_entry
+from ..gate.reconcile import get_recorded_sources, get_trusted_entry
 from ..node.files import switching
-from ..readings import Readings, StoreReading
+from ..readings import Observations, Readings, StoreReading
 from ..refusal import Refusal
 from ..snapshot import NodeConfigSummary
+from ..sources import Sources, format_timelock_source
 from ..stores.record import RunLockHolder
 from ..timelock.servers import is_same_cluster
 from .action_plan import MIGRATE
@@ -139,6 +140,8 @@ class ServiceFacts:
     absent: Readings = field(default_factory=dict)
     confirmed_down: tuple[str, ...] = ()
     """The nodes that the operator has confirmed to be down, in place of a proof: see confirmation.py."""
+    confirmed_client: str | None = None
+    """The name of the unknown client that has moved the bound, if the operator has confirmed it to be down."""
 
     @cached_property
     def record(self) -> StoredRunHistory:

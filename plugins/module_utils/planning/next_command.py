@@ -13,15 +13,17 @@ from typing import Any, Callable, NamedTuple
 
 from ..bound import ACTIVE, LARGEST_BOUND
 from ..findings import Finding
-from ..gate.sources import list_namespaces
-from ..gate.starts import SECOND_SERVICE_CODE, list_nodes_that_may_run
+from ..gate.second_service import SECOND_SERVICE_CODE, UNKNOWN_CLIENT
+from ..gate.starts import list_nodes_that_may_run
 from ..node.failed_start.kinds import PROCESS_EXITED
 from ..playbook_command import format_option
 from ..printable import limit_to
 from ..refusal import Refusal
+from ..sources import list_namespaces
 from .action_plan import NEW_SERVER_LIST, RENAME, ROLL_BACK, ROLLING, RUN_ACTIONS
 from .checks.node_checks import UNHEALTHY_CODE
 from .checks.record_checks import refuse_locked_service
+from .checks.second_service import find_second_timestamp_service, suppose_client_stopped
 from .confirmation import find_nodes_confirmed_down_earlier, list_nodes_to_confirm_down, mark_nodes_confirmed_down
 from .facts import ServiceFacts
 from .nodes import EMBEDDED_MODES, HELD, Node
@@ -61,6 +63,8 @@ class NextCommandAdvice(NamedTuple):
     """What the command ``otherwise`` does and which nodes it stops, as words that follow "to"."""
     take_over: str | None = None
     """The run whose lock each command must take over, if the operator finds that it has died."""
+    client: str | None = None
+    """The unknown client that a command must confirm to be down, unless it locks that client out."""
 
 
 class CandidateCommand(NamedTuple):
@@ -87,14 +91,18 @@ def choose_next_command(service: ServiceFacts, plan: ServicePlan, findings: Sequ
     ``plan`` is the one for the service's own request, and ``findings`` are those of the inventory's checks.
     """
     if not (holder := service.blocking_lock_holder):
-        return _advise(service, plan, findings)
+        return _advise(service, plan, findings)._replace(client=_name_unseen_client(service))
     locked = refuse_locked_service(service, holder).result()
     if service.request.holder_lives(holder):
         return NextCommandAdvice(refusals=[locked])
     taken = replace(service, request=replace(service.request, take_over=holder["run_id"]))
     advice = _advise(taken, plan_service(taken, findings), findings)
     refusals = [locked, *advice.refusals] if advice.do or advice.again or advice.start else advice.refusals
-    return advice._replace(refusals=refusals, take_over=holder["run_id"])
+    return advice._replace(refusals=refusals, take_over=holder["run_id"], client=_name_unseen_client(taken))
+
+
+def _name_unseen_client(service: ServiceFacts) -> str | None:
+    return (suppose_client_stopped(service) if find_second_timestamp_service(service) else service).confirmed_client
 
 
 def _advise(service: ServiceFacts, plan: ServicePlan, findings: Sequence[Finding]) -> NextCommandAdvice:
@@ -112,6 +120,8 @@ def _advise(service: ServiceFacts, plan: ServicePlan, findings: Sequence[Finding
     preferred_plan = build_plan(service, preferred.choice)
     refusals: Sequence[Mapping[str, Any]]
     refusals = preferred_plan.refusals or _explain_why_no_node_starts(service, preferred_plan)
+    if second := [refusal for refusal in refusals if refusal.get("concerns") == UNKNOWN_CLIENT]:
+        return _advise_for_after_client(service, second, findings)
     waits_for_node = bool(refusals) and all(refusal["code"] in _SINGLE_NODE_CODES for refusal in refusals)
     starts_no_more = waits_for_node or (not refusals and (preferred.choice.puts_back or preferred.choice.rehearsal))
     stopped_nodes = _list_restartable_nodes(service) if starts_no_more else []
@@ -139,6 +149,16 @@ def _advise(service: ServiceFacts, plan: ServicePlan, findings: Sequence[Finding
         refusals = [Refusal(UNHEALTHY_CODE, found, "Repair the other nodes, so that they can start.").result()]
     stay_held = [reason for name, reason in preferred_plan.nodes_left_out.items() if name not in preferred_plan.absent]
     return advice._replace(do=preferred.do, refusals=refusals, stay_held=stay_held or ())
+
+
+def _advise_for_after_client(
+    service: ServiceFacts, second: Sequence[Mapping[str, Any]], findings: Sequence[Finding]
+) -> NextCommandAdvice:
+    """Return the commands that the plan will accept once the ``second`` timestamp service has ended."""
+    after = suppose_client_stopped(service)
+    # Without an absent node, a plan may find a second service that the whole service does not show.
+    advice = _advise(after, plan_service(after, findings), findings) if after != service else NextCommandAdvice()
+    return advice._replace(refusals=[*second, *advice.refusals], start=())
 
 
 def _list_sound_nodes(service: ServiceFacts) -> list[Node]:
@@ -352,5 +372,6 @@ def _build_rename_command(service: ServiceFacts, namespace: str | None) -> Candi
 
 def _format_command_for_service(service: ServiceFacts, playbook: str) -> str:
     confirmed = [name for name in service.confirmed_down if name not in find_nodes_confirmed_down_earlier(service)]
+    confirmed += filter(None, [service.confirmed_client])
     options = format_option(CONFIRMED_DOWN_OPTION, *confirmed) + service.request.task_file_options
     return f"{playbook} {limit_to([service.request.limit])}{options}"

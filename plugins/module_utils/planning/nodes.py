@@ -13,8 +13,6 @@ from typing import Any, NamedTuple, TypedDict
 
 from ..addresses import split
 from ..findings import NAMED_NODE, Finding, FindingData
-from ..gate.election import LeaderBlock, Voter
-from ..gate.sources import EMBEDDED, HELD as HELD, format_timelock_source
 from ..node.files import switching
 from ..readings import NodeReading
 from ..refusal import Refusal
@@ -28,7 +26,9 @@ from ..snapshot import (
     SocketEndpoints,
     WorkloadInfo,
 )
+from ..sources import EMBEDDED, HELD as HELD, format_timelock_source
 from ..timelock.servers import places
+from ..voters import LeaderBlock, Voter
 
 EMBEDDED_MODES = ("embedded", "leader")
 TIMELOCK = "timelock"
@@ -349,6 +349,7 @@ class Node:
             obeyed_epoch=self.obeyed_epoch, has_marker=bool(self.hold), is_held_and_down=self.is_held_and_down,
             is_running=self.running or self.serves_unseen, is_down=self.is_down and not self.running,
             serves=self.serves, is_absent=self.is_absent, has_unread_file=bool(is_unread), has_no_file=self.has_no_file,
+            taken=self.facts.get("taken"),
         )  # fmt: skip
         if not self.config:
             return seen

@@ -66,6 +66,8 @@ def read_punches(
         latest = [
             row for clock in _drop_near_duplicate_times(used_clocks) for row in store.punch_rows(clock + _MINUTE_MS)
         ]
+        if any(node.runs_old for node in nodes):
+            history["of_embedded"] = [*map(_convert_punch_to_dict, store.punch_rows(now + _MINUTE_MS))]
         history["bound_written"] = store.bound_written()
     except Refusal as refusal:
         return {**history, "unread": refusal.found}

@@ -11,8 +11,7 @@ from types import ModuleType
 from typing import Iterable, cast
 
 from ..findings import Finding
-from ..gate.sources import check_one_source
-from ..gate.starts import LEFT_SOURCE
+from ..gate.starts import LEFT_SOURCE, check_one_source
 from ..readings import NodeReading
 from ..refusal import Refusal
 from ..stores.record import FenceOldAndNewLogins
@@ -93,7 +92,8 @@ def plan_service(service: ServiceFacts, inventory_refusals: Iterable[Finding]) -
         notes += note_config_fix_without_outage(course)
         stopped = [node for node in service.nodes if node.name in course.stop]
         notes += node_checks.note_side_effects_of_restart(stopped) + node_checks.note_inventory_mistakes(stopped)
-    drifted = find_unsafe_drift(service) + find_second_timestamp_service(service)
+    drifted = find_unsafe_drift(service)
+    drifted += find_second_timestamp_service(service) or wall_clock_checks.find_two_blocks_in_use(service)
     drifted += find_split_election(service) + wall_clock_checks.find_past_timestamp_regression(service)
     drifted += find_reverted_workloads(service)
     refusals = add_recreate_advice(service, refusals)
@@ -188,6 +188,7 @@ def _seen(service: ServiceFacts) -> ServicePlan:
         is_open=timestamp_sources.may_start_on_target_source(service),
         unlisted=list(timestamp_sources.find_sources_of_removed_nodes(service)),
         confirmed_down=list(service.confirmed_down),
+        confirmed_client=service.confirmed_client,
         may_be_renamed=service.may_have_used_rename_target,
         turns_around=service.request_abandons_blocked_undo,
     )

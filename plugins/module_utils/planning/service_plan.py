@@ -108,6 +108,8 @@ class ServicePlan(NamedTuple):
     """0.5.0: The nodes that cannot be reached or written to, and that an unfinished run goes on without."""
     unlisted: Sequence[str] = ()
     """0.6.0: Further nodes that may take timestamps: they are on record, and not in the inventory."""
+    confirmed_client: str | None = None
+    """1.1.0: The unknown client that the operator has confirmed to be down."""
     confirmed_down: Sequence[str] = ()
     """0.6.0: The nodes that the operator has confirmed to be down. One that was not read is not among ``nodes``."""
     may_be_renamed: bool = False

@@ -10,6 +10,7 @@ from typing import Any, Mapping, Optional, TypedDict
 
 from ..findings import Finding, FindingData
 from ..identity import Identity
+from ..proofs import Stamp
 from ..refusal import Refusal
 from ..run.journal_line import IssuedTimestampEvidence
 from ..snapshot import SocketEndpoints
@@ -49,6 +50,8 @@ class PunchHistory(TypedDict, total=False):
     """The time of each TimeLock server that reports it."""
     of_servers: list[PunchedTimestamp]
     """Every punch of the last minutes, by the clocks of TimeLock's servers."""
+    of_embedded: list[PunchedTimestamp]
+    """Every punch of the last minutes by the controller's clock, if an embedded node runs."""
     of_waiting: list[PunchedTimestamp]
     """The punches that were taken out of the others, since a waiting node has written them: see waiting_punches.py."""
     bound_written: int | None
@@ -100,6 +103,9 @@ class StoreSnapshot(SeenSessions, total=False):
     bound: int | None
     backup: int | None
     guarded: bool
+    fenced: bool
+    punched: float | None
+    taken: Stamp
     code: str | None
     reason: str
     empty_table: bool

@@ -10,9 +10,9 @@ from collections.abc import Callable, Collection, Mapping
 from dataclasses import replace
 
 from ..bound import ACTIVE
-from ..gate.sources import EMBEDDED, format_timelock_source
 from ..gate.starts import LEFT_SOURCE, check_start, is_in_use
 from ..refusal import Refusal
+from ..sources import EMBEDDED, format_timelock_source
 from .action_plan import RUN_ACTIONS, ActionPlan
 from .ansible_errors import refuse_failed_or_unreachable_host
 from .checks.first_start import has_served_on_timelock

@@ -307,7 +307,10 @@ def collect_database_host_sockets(
 ) -> list[HostSocketSnapshot]:
     """Return the latest snapshots of the sockets on the database's hosts, from the results on the ``nodes``."""
     probes = [node.get("timelock_host_looks", {}) for node in nodes] if settings["view"]["kind"] == HOSTS else []
-    return collect_socket_snapshots(probes, hostvars)
+    # The coordinator comes first. If it has probed another node's share of the hosts, it has done so later.
+    items = [item for probe in probes for item in probe.get("results") or [] if not item.get("skipped")]
+    latest = {item["item"]: item for item in reversed(items)}
+    return [_build_socket_snapshot(latest[host], hostvars[host]) for host in sorted(latest)]
 
 
 def collect_socket_snapshots(

@@ -11,7 +11,6 @@ from typing import Any
 from ..bound import ACTIVE
 from ..gate.bound_rules import another_number
 from ..gate.proof_rules import Proofs, guard_of, require_offline
-from ..gate.sources import EMBEDDED, HELD, Sources, format_timelock_source
 from ..gate.starts import check_start, require_above
 from ..planning.checks.client_migration import require_done, require_told, said_since
 from ..planning.procedure import MIGRATION, get_procedure
@@ -21,6 +20,7 @@ from ..proofs import ONE_RUN, Guard, stamp_now
 from ..readings import StoreReading
 from ..refusal import Refusal
 from ..run.operation import Caller, Result, operation
+from ..sources import EMBEDDED, HELD, Sources, format_timelock_source
 from ..timelock.cluster import require_namespace_idle
 from ..timelock.servers import in_order
 from .checks import migration, rollback

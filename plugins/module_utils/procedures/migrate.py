@@ -6,11 +6,12 @@
 
 from __future__ import annotations
 
-from ..gate.changes import Observations, Start
+from ..gate.changes import Start
 from ..operations.timelock_fast_forward import timelock_fast_forward
 from ..operations.timestamp_info import timestamp_info
 from ..operations.timestamp_invalidate import timestamp_invalidate
 from ..planning.checks.client_migration import AUTOMATED
+from ..readings import Observations
 from ..run.operation import Result, went_wrong
 from ..stores.record import RecordedRunState
 from .checks import migration as checks
@@ -57,7 +58,7 @@ def read(caller: StepModuleCaller, inputs: StepInput) -> HandoverBound:
         # Mostly an election during the stop has taken that block. But so may a client that came after the check.
         sessions = require_no_other_sessions(caller, inputs)
     bound.ts, bound.ts_above = str(ts), str(ts + 1)
-    seen = collect_observations(inputs, sessions)
+    seen = collect_observations(inputs, sessions, store=bound.store)
     record_nodes(caller, inputs, {"numbers": {"bound": bound.ts}}, seen=seen, kvs_identity=bound.store["identity"])
     return bound
 

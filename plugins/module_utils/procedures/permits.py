@@ -10,55 +10,80 @@ from collections.abc import Sequence
 from typing import Any
 
 from ..gate import changes as gate
-from ..gate.sources import EMBEDDED, Sources, format_timelock_source
-from ..gate.starts import has_stranger_taken_block, list_nodes_that_may_run
+from ..gate.proof_rules import expire_readings
+from ..gate.second_service import has_unexplained_block
+from ..gate.starts import list_nodes_that_may_run
 from ..operations.timestamp_info import timestamp_info
 from ..planning.checks.second_service import describe_strangers
 from ..proofs import Guard, stamp_now
-from ..readings import NodeReading, StoreReading
+from ..readings import SESSIONS_NOT_READ, BoundReading, NodeReading, Observations, SessionsReading, StoreReading
 from ..route import get_current_route
 from ..run.operation import Caller, Result
+from ..sources import EMBEDDED, Sources, format_timelock_source
 from ..stores.record import RecordedRunState
 from .coordinator import read_store_sessions, update_stored_run_state
 from .node_progress import has_failed_by_itself, is_in_doubt, was_task_sent
 from .step_input import StepInput
 
+_HOST_IS_CONNECTED = "kvs-session-open"
+"""The code of a stop after which the node's process is gone, and something else on its host uses the store."""
+
 
 def collect_observations(
-    inputs: StepInput, sessions: Result | None = None, *proofs: Result | None
-) -> gate.Observations:
+    inputs: StepInput, sessions: Result | None = None, *proofs: Result | None, store: Result | None = None
+) -> Observations:
     """Return what the gate decides by: the probes' results so far, and the operator's word.
 
     ``sessions`` is a result of kvs_sessions_info. Of the further ``proofs``, the first is that of the target namespace.
+    ``store`` is the result of timestamp_info that the step has read itself.
     """
     context, nodes = inputs.context, {}
     results = map(inputs.key_results_by_node, (inputs.staged, inputs.offline, inputs.configured, inputs.online))
     for name, staged, stop, configured, start in zip(context.nodes, *(by_node.values() for by_node in results)):
         after = staged.get("after") or {}
-        nodes[name] = NodeReading(**inputs.readings.get(name, {}))._replace(
+        node = NodeReading(**inputs.readings.get(name, {}))
+        nodes[name] = node._replace(
+            serves=node.serves and stop.get("code") != _HOST_IS_CONNECTED,
             staged_source=EMBEDDED if after.get("mode") == EMBEDDED else format_timelock_source(after.get("namespace")),
             staged_sha256=staged.get("sha256"),
-            has_failed_stop=has_failed_by_itself(stop) and stop["code"] != "hook-failed",
+            has_failed_stop=has_failed_by_itself(stop) and stop["code"] not in ("hook-failed", _HOST_IS_CONNECTED),
             was_told=was_task_sent(configured) or was_task_sent(start),
             is_in_doubt=is_in_doubt(configured, start),
         )
     of_stops = [proof for stop in inputs.offline for proof in stop.get("proofs") or ()]
-    return gate.Observations(
+    return Observations(
         nodes,
         proofs=[*of_stops, *filter(None, [sessions and sessions["proof"], *proofs[1:]])],
         timelock_proof=proofs[0] if proofs else None,
-        sessions=None if sessions is None else describe_strangers(sessions["sessions"], ()),
+        sessions=_build_sessions_reading(inputs, sessions, ()) if sessions else SESSIONS_NOT_READ,
+        bounds=_list_bounds(inputs, store or {}),
         # The operator may have named the nodes of other services too.
         confirmed_down=[name for name in inputs.confirmed_down if name in inputs.plan.confirmed_down],
+        confirmed_client=inputs.plan.confirmed_client
+        if inputs.plan.confirmed_client in inputs.confirmed_down
+        else None,
         accept_unproven=context.accept_unproven,
         max_proof_age=context.max_proof_age,
         servers=context.timelock["servers"],
     )
 
 
+def _build_sessions_reading(inputs: StepInput, sessions: Result, own_addresses: Sequence[str]) -> SessionsReading:
+    stops = inputs.key_results_by_node(inputs.offline)
+    hosts = [name for name, stop in stops.items() if stop.get("code") == _HOST_IS_CONNECTED]
+    clients = describe_strangers(sessions["sessions"], own_addresses, hosts)
+    return SessionsReading(clients, sessions["taken"], sessions["gaps"])
+
+
+def _list_bounds(inputs: StepInput, store: Result) -> list[BoundReading]:
+    of_steps = [BoundReading(**one) for one in (inputs.lock.bound_read, inputs.decision.bound_read) if one]
+    of_stores = (StoreReading.from_result(one).bound_reading for one in (inputs.bound.store, store))
+    return [*of_steps, *filter(None, of_stores)]
+
+
 def record_nodes(
     caller: Caller, inputs: StepInput, changes: RecordedRunState, state: str = "noted",
-    seen: gate.Observations | None = None, **options: Any,
+    seen: Observations | None = None, **options: Any,
 ) -> Result:  # fmt: skip
     """Write the ``changes`` into the record, with what the gate makes of the run's observations."""
     observations = (seen or collect_observations(inputs)).as_data()
@@ -69,7 +94,7 @@ def request_permits(
     caller: Caller,
     inputs: StepInput,
     start: gate.Start,
-    seen: gate.Observations | None = None,
+    seen: Observations | None = None,
     changes: RecordedRunState | None = None,
 ) -> Result:
     """Have the gate record that nodes may ``start``; return the ``permits`` of this epoch, and who is ``left_out``."""
@@ -78,17 +103,18 @@ def request_permits(
     return record_nodes(caller, inputs, changes or {}, seen=seen, start=start._asdict())
 
 
-def foresee_sources(inputs: StepInput, store: StoreReading, seen: gate.Observations) -> Sources:
+def foresee_sources(inputs: StepInput, store: StoreReading, seen: Observations) -> Sources:
     """Return the sources that the run's next write would record."""
     return gate.update_sources(store, seen, Guard(inputs.context.run_id, inputs.context.epoch), stamp_now())
 
 
-def look_for_second_service(caller: Caller, inputs: StepInput, store: Result) -> gate.Observations:
+def look_for_second_service(caller: Caller, inputs: StepInput, store: Result) -> Observations:
     """Return the observations, with the sessions of strangers if the ``store``'s bound has moved without a node."""
-    seen, reading = collect_observations(inputs), StoreReading.from_result(store)
+    seen, reading = collect_observations(inputs, store=store), StoreReading.from_result(store)
+    seen = seen._replace(nodes=expire_readings(seen, stamp_now()))
     sources = foresee_sources(inputs, reading, seen)
-    if not has_stranger_taken_block(sources, reading, seen.nodes):
+    if not has_unexplained_block(sources, reading, seen.nodes):
         return seen
     hosts = [inputs.hosts[name] for name in list_nodes_that_may_run(sources, seen.nodes) if name in inputs.hosts]
     own: Sequence[str] = [address for host in hosts for address in get_current_route().resolve_host(host)]
-    return seen._replace(sessions=describe_strangers(read_store_sessions(caller, inputs, False)["sessions"], own))
+    return seen._replace(sessions=_build_sessions_reading(inputs, read_store_sessions(caller, inputs, False), own))

@@ -63,6 +63,7 @@ class PermittedNodes(StepResult):
 class LockResult(StepResult):
     epoch: int = 0
     holder: RunLockHolder = field(default_factory=RunLockHolder)
+    bound_read: Result | None = None
     document: RecordedRunState = field(default_factory=RecordedRunState)
 
 
@@ -221,6 +222,8 @@ class RecoveryDecision(PermittedNodes):
     way: str = ""
     left_out: dict[str, Result] = field(default_factory=dict)
     turns_back: bool = False
+    bound_read: Result | None = None
+    """The bound, if a block of it is unexplained. The store's hosts are then checked, and the step is taken again."""
     accepted_unproven: str | None = None
 
 

@@ -10,11 +10,11 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
-from ..gate.sources import EMBEDDED, format_timelock_source
 from ..planning.procedure import Procedure, select_procedure
 from ..planning.service_plan import EMPTY_DICT, ServicePlan
 from ..run.operation import Result
 from ..snapshot import ConfigSharingWorkload
+from ..sources import EMBEDDED, format_timelock_source
 from ..stores.clients.poolers import HostSocketSnapshot
 from ..stores.session_names import SessionUserAndApp
 from .results import NODE_RESULT_NAMES, RESULT_CLASSES, CoordinatorResults, NodeResults

@@ -6,13 +6,17 @@
 
 from __future__ import annotations
 
+import time
 from dataclasses import asdict
 
 from ..bound import StoreState
 from ..gate.proof_rules import Proofs
+from ..proofs import stamp_now
 from ..readings import StoreReading
 from ..refusal import Refusal
-from .interface import Change, Store
+from .interface import STORE_AWAY, Change, Store
+from .punch import CLOCK_AHEAD_SECONDS
+from .record import RecordedRunState
 
 
 def describe(state: StoreState) -> dict:
@@ -20,13 +24,45 @@ def describe(state: StoreState) -> dict:
     return {"state": state.state, "bound": state.bound, "backup": state.backup, "guarded": state.guarded}
 
 
-def read_for_gate(store: Store, state: StoreState | None = None) -> StoreReading:
-    """Read what the gate decides by. A ``state`` that is given is one that no client is moving."""
+def read_bound(store: Store, state: StoreState | None = None) -> dict:
+    """Read what the gate decides by, as a module returns it. A ``state`` that is given is one that no client moves."""
+    # The corroboration is read first: a running service writes a number there only after its bound is above it.
     corroboration = store.corroboration()
-    found, record = asdict(state or store.read()), store.record()
-    return StoreReading.from_result(
-        {**found, "corroboration": corroboration, "identity": store.identity(), "record": record and record.flatten()}
-    )
+    state, record = state or store.read(), store.record()
+    run = record.document if state.bound and record and record.document.get("unfinished") else RecordedRunState()
+    return {
+        **asdict(state),
+        "taken": stamp_now(),
+        "corroboration": corroboration,
+        "identity": store.identity(),
+        "record": record and record.flatten(),
+        "fenced": _is_fenced(store, run),
+        "punched": _date_new_block(store, run, state.bound),
+    }
+
+
+def _date_new_block(store: Store, run: RecordedRunState, bound: int | None) -> float | None:
+    """Return the time of the latest punch from a block that was taken since the ``run`` last recorded the bound."""
+    recorded = int(run.get("sides", {}).get("own_bound", 0))
+    try:
+        rows = store.punch_rows(int((time.time() + CLOCK_AHEAD_SECONDS) * 1000)) if 0 < recorded < (bound or 0) else []
+    except Refusal:
+        return None
+    return max((row.at / 1000 for row in rows if recorded < row.timestamp <= bound), default=None)
+
+
+def _is_fenced(store: Store, run: RecordedRunState) -> bool:
+    fence = run.get("fence")
+    try:
+        return bool(fence and (login := store.login(fence["old"])) and login.shut_out)
+    except Refusal as refusal:
+        if refusal.code == STORE_AWAY:
+            raise
+        return False  # A login that may not read the fence cannot lift it either.
+
+
+def read_for_gate(store: Store, state: StoreState | None = None) -> StoreReading:
+    return StoreReading.from_result(read_bound(store, state))
 
 
 def change_result(change: Change, proofs: Proofs) -> dict:

@@ -18,6 +18,9 @@ from dataclasses import dataclass
 ROWS_PER_LOOKUP = 3
 """The number of punch rows read per time: a failed client may write an old timestamp late, beside newer ones."""
 
+CLOCK_AHEAD_SECONDS = 3600
+"""The seconds that a clock may be ahead, for the last punch by it to be returned."""
+
 RECENT_ROWS_LIMIT = 500
 """The number of punch rows that covers some minutes of a large service, even if two clocks have dated rows alike."""
 

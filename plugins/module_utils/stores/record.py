@@ -125,8 +125,12 @@ class NodeTimestampSources(TypedDict, total=False):
     """The embedded nodes that have left the inventory, and that only their sessions give away. Since 1.0.0."""
     bound: str
     """A number that no timestamp of the service's nodes exceeded when they last could serve. Since 1.0.0."""
+    own_bound: str
+    """The highest live bound that the service's own nodes may have set; 0 if none is known. Since 1.1.0."""
+    is_foreign: bool
+    """Whether a run has put a block down to an unknown client, which is not yet known to be gone. Since 1.1.0."""
     voters: dict[str, dict[str, Any]]
-    """Each node's part in the election as it was last read: a gate.election.Voter. Since 1.0.0."""
+    """Each node's part in the election as it was last read: a voters.Voter. Since 1.0.0."""
 
 
 class TimestampsConsumedByPlans(TypedDict):

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Opens a closed store, on evidence that no client waits to migrate it.
+"""Watches the punches for clients of TimeLock, before a closed store is opened or a bound is made live on a waiver.
 
 With ``initializeAsync: true``, a client with a file for TimeLock stays up on a closed store, and migrates it within ten
 seconds of the opening (AsyncInitializer.java, TimeLockMigrator.java). Its node's file and process do not show that. Its
@@ -12,6 +12,7 @@ punches do: it takes their timestamps from TimeLock, and an embedded client take
 from __future__ import annotations
 
 import time
+from collections.abc import Iterator
 from datetime import datetime, timezone
 from typing import NamedTuple
 
@@ -79,15 +80,35 @@ def _watch_embedded_punches(store: Store, bound: int, seconds: float) -> set[Pun
     return punches
 
 
-def _watch(store: Store, lowest: int, seconds: float) -> set[PunchTimeAndTimestamp]:
-    """Return the punches of the next ``seconds``; refuse at the first that is below ``lowest`` or above the bound."""
+def require_no_writer(store: Store, seconds: float) -> None:
+    """Refuse if any client punches within ``seconds``. A store that is seen to have no session is not watched."""
+    if store.session_view()["complete"] and not store.sessions():
+        return
+    try:
+        punches = next(filter(None, _poll_new_punches(store, seconds)), None)
+    except Refusal:
+        return  # The proof is missing then, which the caller's waiver covers.
+    if punches:
+        latest = max(punch.timestamp for punch in punches)
+        found = f"A client still uses TimeLock: it has just recorded the timestamp {latest} in the table _punch."
+        raise Refusal("timelock-not-quiet", found, "Check that the task names the right service, and stop its clients.")
+
+
+def _poll_new_punches(store: Store, seconds: float) -> Iterator[set[PunchTimeAndTimestamp]]:
+    """Yield, every few seconds until ``seconds`` have passed, all punches that were written since the call."""
     times = [int((time.time() + seconds + ahead) * 1000) for ahead in _CLOCKS_AHEAD_SECONDS]
     earlier = {punch for until in times for punch in store.punch_rows(until)}
-    deadline = time.monotonic() + seconds
-    while True:
+    deadline, is_last_look = time.monotonic() + seconds, False
+    while not is_last_look:
         time.sleep(max(0.0, min(_LOOK_SECONDS, deadline - time.monotonic())))
         is_last_look = time.monotonic() >= deadline
-        punches = {punch for until in times for punch in store.punch_rows(until)} - earlier
+        yield {punch for until in times for punch in store.punch_rows(until)} - earlier
+
+
+def _watch(store: Store, lowest: int, seconds: float) -> set[PunchTimeAndTimestamp]:
+    """Return the punches of the next ``seconds``; refuse at the first that is below ``lowest`` or above the bound."""
+    punches: set[PunchTimeAndTimestamp] = set()
+    for punches in _poll_new_punches(store, seconds):
         # The bound is read second: a timestamp is issued only after the bound is above it.
         state = store.read()
         if state.bound is None:
@@ -95,8 +116,7 @@ def _watch(store: Store, lowest: int, seconds: float) -> set[PunchTimeAndTimesta
         for punch in punches:
             if not lowest <= punch.timestamp <= state.bound:
                 raise _refuse_foreign_punch(punch, state.bound)
-        if is_last_look:
-            return punches
+    return punches
 
 
 def _refuse_foreign_punch(punch: PunchTimeAndTimestamp, bound: int) -> Refusal:

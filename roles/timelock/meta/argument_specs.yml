@@ -359,6 +359,7 @@ argument_specs:
           - The nodes, by their names in the inventory or the record, that you confirm to be down, where the run cannot
             prove it. Each must stay down until the run is finished, and never start with an outdated file.
           - Such a node leaves the record if it cannot be read, and the report says so. All other checks still apply.
+          - It also takes the name that C(second-timestamp-service) gives to an unknown client which no run can see.
           - Give it with C(-e) for one run. In the inventory it would still apply after the node has come back.
       timelock_accept_identity:
         type: str

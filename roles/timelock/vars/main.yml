@@ -132,10 +132,11 @@ timelock_permit: >-
   {{ timelock_of_coordinator[timelock_permitting_step].permits[inventory_hostname] | default({'files': {}}) }}
 
 # The nodes divide the store's hosts among them, to probe them in parallel.
+timelock_probing_nodes: "{{ timelock_settings.nodes }}"
 timelock_store_probe:
   hosts: >-
-    {{ (timelock_settings.view.hosts | default([]))[timelock_settings.nodes.index(inventory_hostname)
-       :: timelock_settings.nodes | length] }}
+    {{ (timelock_settings.view.hosts | default([]))[timelock_probing_nodes.index(inventory_hostname)
+       :: timelock_probing_nodes | length] }}
   ports: "{{ timelock_settings.view.ports | default([]) }}"
   addresses: "{{ timelock_settings.view.addresses | default([]) }}"
   known: "{{ timelock_settings.other_clients + timelock_serving_addresses }}"

@@ -4,13 +4,11 @@
 """The store on Cassandra, without a server: the rows are in memory, and each write can be lost or overtaken at will.
 
 test_cassandra_store.py wants the same contract of a real server, which takes too long to start for `make test`.
+The simulator's Cassandra is this same fake.
 """
 
 from __future__ import annotations
 
-import copy
-import re
-import threading
 from collections.abc import Callable
 from types import SimpleNamespace
 
@@ -33,96 +31,18 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import FateUnknown
 
+from support.databases.fake_cassandra import FakeCassandra
 from support.databases.store_contract import Contract, V, W, take
 from support.databases.stores import opened, refused
 
 __all__ = ["opened"]
 
-UPDATE = re.compile(r"SET value=0x(?P<new>\w*) .*column1=0x(?P<column>\w+) .*IF value=0x(?P<old>\w*);")
-INSERT = re.compile(r"VALUES \(\w+, 0x(?P<column>\w+), -1, 0x(?P<new>\w*)\) IF NOT EXISTS")
 ONE = Guard("one", 1)
-
-
-class Memory:
-    """A keyspace, and every connection to it. ``sending`` stands between a conditional write and the rows.
-
-    Only a read at SERIAL completes the cells that are ``half_made``.
-    """
-
-    user = "dba"
-
-    def __init__(self):
-        login = {"username": "orders", "password": "old"}
-        self.kvs = {"type": "cassandra", "keyspace": "orders", "service_login": login}
-        self.cells, self.half_made, self.record = {LIVE: encode(V)}, {}, None
-        self.rights, self.may_log_in, self.remembers = {"SELECT", "MODIFY"}, True, False
-        self.sending: Callable[[Callable[[], bool]], bool] = lambda write: write()
-        self._lock = threading.RLock()
-
-    def everything(self) -> tuple:
-        return copy.deepcopy((self.cells, self.record, self.rights, self.may_log_in))
-
-    def close(self) -> None:
-        pass
-
-    def look(self, statement: str, _parameters: tuple = (), serial: bool = False, **_level) -> list:
-        with self._lock:
-            if "system_schema.tables" in statement:
-                return [{"id": "one", "table_name": "_timestamp"}]
-            if "system_auth.roles" in statement:
-                return [{"can_login": self.may_log_in, "is_superuser": False, "member_of": None}]
-            if "system_auth.role_permissions" in statement:
-                return [{"resource": "data/orders", "permissions": self.rights}]
-            if "atlasdb_timelock" in statement:
-                return [dict(zip(("epoch", "holder", "document"), self.record, strict=True))] if self.record else []
-            while serial and self.half_made:
-                self.cells.update([self.half_made.popitem()])
-            return [{"column1": one, "column2": -1, "value": self.cells[one], "ttl(value)": None} for one in self.cells]
-
-    def compare_and_set(self, statement: str, parameters: tuple = ()) -> bool:
-        with self._lock:
-            return self.sending(lambda: self._write_record(parameters) if parameters else self._write_cells(statement))
-
-    def _write_record(self, parameters: tuple) -> bool:
-        old, new = (None, parameters[1:]) if len(parameters) == 4 else (parameters[4:], parameters[:3])
-        applies = self.record == old
-        self.record = new if applies else self.record
-        return applies
-
-    def _write_cells(self, statement: str) -> bool:
-        found = [match.groupdict() for pattern in (UPDATE, INSERT) for match in pattern.finditer(statement)]
-        changes = [{name: bytes.fromhex(value) for name, value in one.items()} for one in found]
-        applies = all(self.cells.get(one["column"]) == one.get("old") for one in changes)
-        self.cells.update({one["column"]: one["new"] for one in changes if applies})
-        return applies
-
-    def define(self, statement: str) -> None:
-        verb, right = statement.split()[:2]
-        if verb == "ALTER":
-            self.may_log_in = statement.endswith("true")
-        else:
-            (self.rights.add if verb == "GRANT" else self.rights.discard)(right)
-
-    def as_the_service(self, _kvs: dict, **_more) -> SimpleNamespace:
-        def look(_statement: str, **_where) -> None:
-            if not (self.rights or self.remembers):
-                raise Refusal("kvs-denied", "No permission.")
-
-        if not self.may_log_in:
-            raise Refusal("kvs-denied", "No login.")
-        return SimpleNamespace(look=look, close=self.close, hosts=lambda: [SimpleNamespace(address="c1")])
-
-    def next_write(self, fate: Callable[[Callable[[], bool]], bool]) -> None:
-        def once(write: Callable[[], bool]) -> bool:
-            self.sending = lambda write: write()
-            return fate(write)
-
-        self.sending = once
 
 
 @pytest.fixture
 def place(monkeypatch):
-    memory = Memory()
+    memory = FakeCassandra(V)
     monkeypatch.setattr(cassandra, "CassandraConnection", lambda _kvs: memory)
     monkeypatch.setattr(cassandra_trial, "CassandraConnection", memory.as_the_service)
     for module in (cassandra, cassandra_record):

@@ -15,11 +15,25 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.report.patches im
 
 from histories.controller import Run, simulating
 from histories.history import Command, Event, History
-from histories.known import CASES, MIGRATE, ONE, RENAME, RESUME, THREE, TWO, killed
-from histories.mutants import edited
+from histories.known import ABORT, CASES, MIGRATE, NO_TIMELOCK, ONE, RENAME, RESUME, STRAY, THREE, TWO, killed
+from histories.mutants import PLANTED, edited
 from histories.search import Draw, replay, shrink
 from histories.simulation import VOUCHING, Simulation
-from histories.world import ACCEPTS_FAILOVER, CONFIG, FENCE, OPENS_STORE, OPTIONS, OWN_MIGRATION, Client, Host, parse
+from histories.world import (
+    ACCEPTS_FAILOVER,
+    BLIND,
+    CASSANDRA,
+    CONFIG,
+    FENCE,
+    OPENS_STORE,
+    OPTIONS,
+    OWN_MIGRATION,
+    POOLED,
+    POSTGRES,
+    Client,
+    Host,
+    parse,
+)
 
 REVERSE = Command("reverse.yml")
 MIGRATED = {}
@@ -33,8 +47,8 @@ def _in_the_simulator():
         yield
 
 
-def after(*entries, migrated=MIGRATED):
-    simulation = Simulation(History(()))
+def after(*entries, migrated=MIGRATED, **shape):
+    simulation = Simulation(History((), **shape))
     simulation.begin(entries, migrated)
     return simulation
 
@@ -697,3 +711,87 @@ def test_a_broken_node_keeps_no_other_down_however_the_first_run_ends(playbook, 
     simulation.replay([] if simulation.screen.text else [RESUME])
     assert set(serving(simulation)) == {ONE, TWO}, simulation.story
     assert "inventory-service-split" not in simulation.screen.text, simulation.screen.text
+
+
+@pytest.mark.parametrize("setup", [POOLED, CASSANDRA, BLIND])
+def test_a_failure_restores_by_itself_although_the_nodes_have_used_a_new_block_during_their_stop(setup):
+    events = (Event("use_up_block", None, "stop"), Event("wait", None, "stop"), NO_TIMELOCK)
+    simulation = after(Command("migrate.yml", events), setup=setup)
+    assert serving(simulation) == dict.fromkeys((ONE, TWO, THREE)), simulation.screen.text
+
+
+@pytest.mark.parametrize("setup", [POOLED, CASSANDRA])
+@pytest.mark.parametrize("fault", ["stop_stray", "lose_store_ssh"])
+def test_after_a_foreign_block_a_run_restores_by_itself_only_if_every_host_shows_nobody(setup, fault):
+    simulation = after(Command("migrate.yml", (STRAY, Event(fault, None, "fast_forward"), NO_TIMELOCK)), setup=setup)
+    assert len(serving(simulation)) == (3 if fault == "stop_stray" else 0), simulation.screen.text
+
+
+_AFTER_STOP, _AT_READ = Event("start_stray", None, "stop", 3), Event("start_stray", None, "read")
+_HIDDEN_JOBS = {
+    "before the final bound": History((Command("migrate.yml", (_AT_READ,)),), setup=BLIND),
+    "before the fence": History((Command("migrate.yml", (_AFTER_STOP, NO_TIMELOCK)),), options=(FENCE,)),
+    "seen once": History(
+        (Command("migrate.yml", (_AFTER_STOP._replace(call=2), Event("lose_store_ssh", None, "put_back"))),),
+        setup=CASSANDRA,
+    ),
+    "holds are undone": History(
+        (Command("migrate.yml", (STRAY,)), Event("give_right_file", ONE), Event("give_right_file", TWO), ABORT),
+        setup=BLIND,
+    ),
+    "one of two nodes is lost": History(
+        (killed("migrate.yml", "read"), Event("start_stray"), Event("lose_ssh", TWO), ABORT), nodes=2, setup=BLIND
+    ),
+}
+
+
+@pytest.mark.parametrize("history", _HIDDEN_JOBS.values(), ids=_HIDDEN_JOBS)
+def test_no_node_starts_beside_a_job_that_has_left_a_sign_and_cannot_be_seen(history):
+    simulation = Simulation(history)
+    simulation.replay(history.entries)
+    assert simulation.world.has_second_service and not any(host.client for host in simulation.world.hosts)
+    simulation.happen(Event("stop_stray"))
+    simulation.recover()
+    assert len(serving(simulation)) == history.nodes
+
+
+@pytest.mark.parametrize("step", ["read", "fast_forward"])
+def test_a_job_that_comes_after_a_killed_run_and_shows_no_session_needs_a_confirmation(step):
+    simulation = after(killed("migrate.yml", step), Event("start_stray"), ABORT, setup=BLIND)
+    assert simulation.screen.refused == ("second-timestamp-service",)
+    printed = simulation.screen.offers[0].command
+    simulation.replay([Event("stop_stray"), Command("abort.yml" + VOUCHING)])
+    assert simulation.screen.refused == ("second-timestamp-service",)
+    simulation.type(printed)
+    assert serving(simulation) == dict.fromkeys((ONE, TWO, THREE))
+
+
+@pytest.mark.parametrize("setup", [POSTGRES, BLIND])
+def test_the_status_reports_two_blocks_in_use_for_as_long_as_the_punches_show_them(setup):
+    def is_alarmed():
+        for _minute in range(2):
+            simulation.world.pass_time(61)
+        simulation.type("status.yml")
+        return "see second-timestamp-service" in simulation.screen.text
+
+    simulation = after(Event("use_up_block"), setup=setup, nodes=1)
+    assert not is_alarmed()
+    simulation.happen(Event("start_stray"))
+    assert is_alarmed()
+    simulation.replay([Event("stop_stray"), Event("reboot", ONE)])
+    assert not is_alarmed()
+
+
+def test_an_invalidation_that_lands_after_the_restore_has_no_effect():
+    delayed = Event("delay_write_and_kill", None, "invalidate", 1)
+    simulation = after(Command("migrate.yml", (delayed,)), ABORT, setup=BLIND)
+    (write,) = simulation.world.late
+    assert not write() and len(serving(simulation)) == 3
+
+
+@pytest.mark.long("draws")
+@pytest.mark.parametrize("name", PLANTED)
+def test_the_hostile_search_of_ci_finds_a_planted_bug(name):
+    migrated = {}
+    with edited(PLANTED[name]):
+        assert any(Draw(seed, migrated, True).judge() for seed in range(500))

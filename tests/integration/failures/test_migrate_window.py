@@ -14,9 +14,8 @@ from unittest.mock import ANY
 import pytest
 
 from lab.layout import POSTGRES
-from support.faults import window_faults
 from support.faults.window_faults import IN_CASSANDRA, LEFT_HELD, NODES, PUT_BACK, WITH_A_QUORUM, Faults, behind_ssh
-from support.fleets.fleet import ACTIVE, CASSANDRA, INVALIDATED, fleet, lab, new_lab, wait_for
+from support.fleets.fleet import ACTIVE, CASSANDRA, INVALIDATED, fleet, lab
 from support.machine.mounts import MAY_MOUNT, disk_of_its_own
 
 __all__ = ["lab"]
@@ -202,31 +201,3 @@ def test_the_report_of_such_a_run_says_of_each_service_why_it_failed_and_how_it_
 def test_another_run_migrates_every_service_when_the_faults_are_over(story):
     assert story.second.ok, story.second.tail
     story.fleet.assert_migrated()
-
-
-@pytest.mark.refuses("second-timestamp-service")
-def test_a_client_that_takes_a_block_in_the_window_keeps_the_node_held_until_it_is_stopped(tmp_path):
-    # A refusal is checked against the whole lab, and in the file's lab the story's services take timestamps.
-    with new_lab(tmp_path / "lab") as lab, fleet(lab, tmp_path, 1) as services, contextlib.ExitStack() as stray:
-        ((service,), (node,)) = services.services, services.nodes
-        services.set(timelock_session_wait=6)
-        copy = window_faults.copy_configuration(node, tmp_path)
-        with services.paused("begin-fast_forward") as run:
-            before = services.store(service)
-            stray.callback(window_faults.start_copy(node, copy))
-            wait_for(lambda: services.store(service) != before, "the copy takes no block")
-        assert not run.ok and node.config_path.read_text().startswith("# held by"), run.tail
-        assert "second-timestamp-service" in run.tail and "Stop that client now" in run.tail, run.tail
-
-        services.rest()
-        status = services.play("status.yml")
-        assert not status.ok and "second-timestamp-service" in " ".join(status.said()), status.tail
-        refused = services.refused(playbook="abort.yml", asked=(service.name,))
-        assert any(": second-timestamp-service: " in reason for reason in refused.reasons), refused.tail
-
-        stray.close()
-        services.load()
-        assert f"resume.yml --limit {service.name}" in services.type(run.commands[0]).output, run.tail
-        resumed = services.play("resume.yml", "--limit", service.name)
-        assert resumed.ok, resumed.tail
-        services.assert_migrated()

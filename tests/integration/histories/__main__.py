@@ -24,14 +24,15 @@ def judge(is_hostile, seed):
     """Return the seed, the counts of its history's runs, and its Finding or None."""
     draw = Draw(seed, _MIGRATED, is_hostile)
     finding = draw.judge()
-    return seed, draw.simulation.counts, finding
+    world, counts = draw.simulation.world, draw.simulation.counts
+    counts.update({"on Cassandra": world.is_on_cassandra, "excused": world.has_met_stray})
+    return seed, counts, finding
 
 
 def main():
     parser = argparse.ArgumentParser(prog="python -m histories", description=__doc__)
     parser.add_argument("--count", type=int, default=500, help="how many histories")
-    of_commit = int(os.environ.get("FIRST_SEED", "0")) * 1000
-    parser.add_argument("--from", dest="first", type=int, default=of_commit, help="the first seed")
+    parser.add_argument("--from", dest="first", type=int, default=0, help="the first seed")
     parser.add_argument("--jobs", type=int, default=os.cpu_count(), help="how many processes")
     parser.add_argument("--planner", choices=("honest", "hostile"), default="honest")
     options = parser.parse_args()
@@ -51,7 +52,8 @@ def main():
     failed = sum(map(len, found.values()))
     searched = f"{options.count} {options.planner} histories from the seed {options.first}"
     searched += f", with {runs['runs']} runs, of which {runs['acted']} have acted"
-    print(f"{searched}, in {time.monotonic() - began:.0f} s; {failed} went wrong")
+    searched += f"; {runs['on Cassandra']} on Cassandra, {runs['excused']} with a stray that no run could know of"
+    print(f"{searched}; in {time.monotonic() - began:.0f} s; {failed} went wrong")
     return bool(failed)
 
 

@@ -22,6 +22,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.gate import bound
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import hold_check, module_base
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import (
     fleet_plan,
+    kvs_sessions_info,
     node_info,
     node_offline,
     node_online,
@@ -36,12 +37,16 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.action_p
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.failed_services import (
     format_plain_command_hint,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.arguments import gather_step_arguments
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.arguments import (
+    collect_database_host_sockets,
+    gather_step_arguments,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.handover_check import handover_check
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.handover_step import handover_step
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run import journal, operation
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores import interface, opening
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import store as cassandra, thrift, trial
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import cluster
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock.servers import parse_server
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions import task_caller
@@ -50,9 +55,9 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output import com
 
 from .machine import PORT, Machine, PowerCut
 from .playbooks import Interpreter, arguments_of
-from .servers import Store, TimeLock
+from .servers import Cassandra, Store, TimeLock, list_sockets
 from .templates import ENVIRONMENT
-from .world import CONFIG, SERVICE, Violation
+from .world import CASSANDRA, CONFIG, POOLED, SERVICE, Violation
 
 MACHINE = Machine()
 _NODE_MODULES = {
@@ -61,6 +66,7 @@ _NODE_MODULES = {
 }
 _UNREACHABLE = {"unreachable": True, "changed": False, "msg": "No route to host"}
 _ONLY_OUTPUT = ("say", "node_facts")
+_GROUPS = {CASSANDRA: "cassandra_nodes", POOLED: "postgres_poolers"}
 _INVENTORY = {
     "atlasdb_service_name": SERVICE, "atlasdb_config_path": CONFIG, "atlasdb_version": "0.905.0",
     "atlasdb_service_ports": [PORT], "timelock_client_ssl": {"trustStorePath": "/srv/orders/trust.jks"},
@@ -172,6 +178,10 @@ def _is_on_this_controller(holder):
     return holder["host"] == MACHINE.world.controller
 
 
+def _deny_console(*_arguments, **_named):
+    raise Refusal("kvs-denied", "The login is not among the pooler's stats_users.")
+
+
 def replace_in(modules, functions, wrap):
     """Return the replacements that give the ``modules`` each of these ``functions`` as ``wrap`` makes it."""
     return [
@@ -194,7 +204,9 @@ def simulating():
     replacements = [
         *MACHINE.replacements(),
         *_parsing_once(),
-        *replace_in(product, (parse_server, addresses.split, dataclasses.fields), functools.lru_cache(4096)),
+        *replace_in(
+            product, (parse_server, addresses.split, addresses.spelled, dataclasses.fields), functools.lru_cache(4096)
+        ),
         *replace_in([module for module in product if ".gate" not in module.__name__], _RULES_OF_GATE, _noting_refusal),
         (fleet_planner, "choose_next_command", _advise_if_shown),
         (command_line, "find_ansible_environment", lambda _folders: []),
@@ -209,6 +221,10 @@ def simulating():
         (internal_errors, "refuse_for_exception", _report_crash),
         (journal, "read", lambda _path: []),
         (opening, "PostgresStore", lambda _kvs: Store(MACHINE.world)),
+        (cassandra, "CassandraConnection", lambda _kvs: Cassandra.of(MACHINE.world)),
+        (trial, "CassandraConnection", lambda kvs, **_where: Cassandra.of(MACHINE.world).as_the_service(kvs)),
+        (thrift, "check_same_cluster", lambda *_: []),
+        *((module, "read_pgbouncer_connections", _deny_console) for module in (fleet_plan, kvs_sessions_info)),
         (cluster, "TimeLock", lambda urls, **_options: TimeLock(MACHINE.world, urls)),
         (operation, "ArgumentSpecValidator", lambda spec, **_rules: spec),
         (fleet_plan, "ThreadPoolExecutor", lambda _size: contextlib.nullcontext(SimpleNamespace(map=map))),
@@ -245,7 +261,9 @@ class Run(Interpreter):
         world.runs += 1
         name = f"{world.runs:06}"
         common = {**_INVENTORY, "timelock_server_urls": world.servers, "lookup": lambda *_, **_named: name, **variables}
-        super().__init__({host.name: {**common, "ansible_host": f"127.0.1.{host.number}"} for host in world.listed})
+        nodes = {host.name: {**common, "ansible_host": f"127.0.1.{host.number}"} for host in world.listed}
+        self._store_hosts, group = {host.name: host for host in world.store_hosts}, _GROUPS.get(world.setup)
+        super().__init__(nodes, {group: list(self._store_hosts)} if group else {})
         self.world, self._before_call, self._hosts = world, before_call, {host.name: host for host in world.listed}
         self.step = self.module = self.target = self.fate = self.reported_verdict = None
         self._effects, self.refused_by_gate, self.wants_advice = [], [], True
@@ -258,6 +276,8 @@ class Run(Interpreter):
         self.step = step if isinstance(step, str) else None
         if task.action in ("node_offline", "node_online"):
             return self._prove_on_node(task.action, host, arguments)
+        if task.action == "kvs_sockets_info":
+            return self._call(task.action, None, functools.partial(self._list_sockets, value_of("item")))
         return getattr(self, f"_{task.action}")(host, arguments)
 
     def shows_advice(self, plan):
@@ -265,6 +285,10 @@ class Run(Interpreter):
         known = self.hostvars["localhost"]
         is_first = "timelock_plan" not in known and self.playbook != "status.yml"
         return self.wants_advice and not self.step and not (is_first and plan.todo in RUN_ACTIONS)
+
+    def _list_sockets(self, name):
+        host = self._store_hosts[name]
+        return {**list_sockets(self.world, host), "taken": proofs.stamp_now()} if host.has_ssh else dict(_UNREACHABLE)
 
     def _fail(self, _host, arguments):
         return {"failed": True, **arguments}
@@ -322,7 +346,9 @@ class Run(Interpreter):
 
     def _handover_step(self, host, arguments):
         settings = self.hostvars[host]["timelock_settings"]
-        registered = gather_step_arguments(settings, [self.hostvars[node] for node in settings["nodes"]], [])
+        nodes = [self.hostvars[node] for node in settings["nodes"]]
+        registered = gather_step_arguments(settings, nodes, [])
+        registered["host_looks"] = collect_database_host_sockets(settings, nodes, self.hostvars)
         return self._without_crash(handover_step(arguments, self._caller(host), registered))
 
     def _fleet_plan(self, host, arguments):
@@ -343,7 +369,8 @@ class Run(Interpreter):
         deaths = host.deaths if host.is_on else None
 
         def make():
-            outer, MACHINE.host, before = MACHINE.host, host, (dict(host.files), host.client)
+            outer, before = (MACHINE.host, MACHINE.permit), (dict(host.files), host.client)
+            MACHINE.host, MACHINE.permit = host, params.get("handover")
             try:
                 if host.is_reachable and host.deaths == deaths:
                     module_base.run_module(ansible, functools.partial(work.work, ansible))
@@ -352,7 +379,7 @@ class Run(Interpreter):
             except PowerCut:
                 host.is_on, host.client = False, None
             finally:
-                MACHINE.host, MACHINE.renames_until_power_cut = outer, None
+                (MACHINE.host, MACHINE.permit), MACHINE.renames_until_power_cut = outer, None
                 _check_call(host, module, params, has_changed=before != (host.files, host.client))
             return dict(_UNREACHABLE)
 

@@ -14,7 +14,10 @@ import re
 from collections.abc import Callable
 from typing import NamedTuple
 
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.connection import Unsettled
+
 from .controller import MACHINE, Killed
+from .servers import Cassandra
 from .world import (
     ACCEPTS_FAILOVER,
     BLOCK,
@@ -49,6 +52,8 @@ class Fault(NamedTuple):
 
 
 FAULTS: dict[str, Fault] = {}
+ONLY_HOSTILE = ("lose_permits", "lose_block", "deploy_without_restart")
+"""After these the operator needs the runbook. So only histories have them in which the world alone is judged."""
 
 
 def fault(words, weight, times=ANY_TIME, when=lambda *_: True):
@@ -86,7 +91,7 @@ def start_from_outside(world, host, run, is_idle=False):
     """Start the node as a boot or a person does, unless the operator has to prevent that."""
     configuration = parse(host.content)
     namespace, is_at_rest = configuration and configuration.namespace, not (run or is_unfinished(world))
-    if world.has_second_service or (host.is_confirmed_down and not is_at_rest):
+    if world.has_second_service or world.bound < world.lost_bound or (host.is_confirmed_down and not is_at_rest):
         return
     if namespace and _is_unknown(host) and not (_serves_on(world, namespace, run) or world.is_rolled_back):
         return
@@ -193,10 +198,103 @@ def restore_timelock(world, _host, _run):
     world.has_timelock, world.namespaces = True, dict.fromkeys(world.namespaces, safe_number(world) + 1)
 
 
-@fault("the store fails over to a synchronous standby", 2, BETWEEN)
+@fault("the store fails over to a synchronous standby", 2, BETWEEN, lambda world, *_: not world.is_on_cassandra)
 def fail_over(world, _host, _run):
     world.timeline += 1
     _put_in_doubt(world)
+
+
+@fault(
+    "a zone fails: Ansible loses {}, and the store's new primary lacks the last run's permits", 30, BETWEEN,
+    lambda world, *_: world.record_of_standby and is_unfinished(world) and not (world.is_on_cassandra or world.late),
+)  # fmt: skip
+def lose_permits(world, host, run):
+    world.record = world.record_of_standby
+    fail_over(world, host, run)
+    lose_ssh(world, host, run)
+
+
+def _is_at_final_bound(world, _host, _run):
+    are_down = world.are_most_held and not (world.late or any(host.client for host in (*world.hosts, world.stray)))
+    return are_down and world.store == OPEN and world.record.document["numbers"].get("bound") == str(world.bound)
+
+
+@fault("somebody restores a backup of the timestamp table, which lacks the last block", 8, when=_is_at_final_bound)
+def lose_block(world, _host, _run):
+    world.bound, world.lost_bound = world.bound - BLOCK, world.bound
+
+
+def _has_all_hosts(world, _host, _run):
+    return world.store_hosts and all(host.serves and host.has_ssh for host in world.store_hosts)
+
+
+def _has_all_replicas(world, host, run):
+    return world.is_on_cassandra and _has_all_hosts(world, host, run)
+
+
+@fault("a replica of Cassandra stops", 3, when=_has_all_replicas)
+def stop_replica(world, _host, _run):
+    world.store_hosts[-1].serves = False
+
+
+@fault("the host of a replica dies", 3, when=_has_all_replicas)
+def lose_replica(world, _host, _run):
+    world.store_hosts[-1].serves = world.store_hosts[-1].has_ssh = False
+
+
+@fault("Ansible loses a host of the store, which runs on", 3, when=_has_all_hosts)
+def lose_store_ssh(world, _host, _run):
+    world.store_hosts[-1].has_ssh = False
+
+
+@fault("every host of the store is back", 8, when=lambda world, *_: world.store_hosts and not _has_all_hosts(world, *_))
+def repair_store(world, _host, _run):
+    world.store_hosts[-1].serves = world.store_hosts[-1].has_ssh = True
+
+
+CONDITIONAL_WRITES = {
+    "timestamp_invalidate": 0.25,
+    "timestamp_restore": 0.3,
+    "timestamp_open": 0.4,
+    "handover_record": 0.01,
+}
+"""The modules that send Cassandra a conditional write, and the share of their calls in which it is delayed."""
+DELAYS = ("delay_write", "delay_write_and_kill", "delay_write_and_lose_store")
+
+
+def _writes_to_cassandra(world, _host, run):
+    return world.is_on_cassandra and run.module in CONDITIONAL_WRITES
+
+
+@fault("the conditional write times out, and is still under way", 0, INSIDE, _writes_to_cassandra)
+def delay_write(world, host, run, then=lambda *_: None):
+    """When it lands, Cassandra checks its condition, and nobody checks the lock."""
+
+    def delay(write):
+        world.late.append(write)
+        then(world, host, run)
+        raise Unsettled("kvs-unreachable", "No answer in time.")
+
+    def call(make):
+        cassandra = Cassandra.of(world)
+        usual = cassandra.sending
+        cassandra.next_write(delay)
+        try:
+            return make()
+        finally:
+            cassandra.sending = usual
+
+    run.fate = call
+
+
+@fault("the run is killed, with its conditional write still under way", 0, INSIDE, _writes_to_cassandra)
+def delay_write_and_kill(world, host, run):
+    delay_write(world, host, run, kill)
+
+
+@fault("the store stops answering the run, with its write still under way", 0, INSIDE, _writes_to_cassandra)
+def delay_write_and_lose_store(world, host, run):
+    delay_write(world, host, run, lose_store)
 
 
 @fault("ten minutes pass", 3)
@@ -454,6 +552,15 @@ def deploy_current(world, host, run):
     host.has_foreign_file = host.name not in world.record.document["sides"]["nodes"]
 
 
+@fault(
+    "a file for TimeLock is deployed to {}, whose embedded process runs on", 6, BETWEEN,
+    lambda world, host, _r: SERVICE in world.chart and host.client and host.client.last_of_block and not host.marker,
+)  # fmt: skip
+def deploy_without_restart(world, host, _run):
+    world.write(host, CONFIG, world.chart[SERVICE])
+    host.has_foreign_file = host.is_in_doubt = True
+
+
 def _is_embedded_and_at_rest(world, _host, _run):
     are_plain = all(host.is_reachable and not host.marker for host in world.hosts)
     return world.store == OPEN and are_plain and not (is_unfinished(world) or world.stray.client or world.late)
@@ -467,15 +574,12 @@ def invalidate_by_hand(world, _host, _run):
     _put_in_doubt(world)
 
 
-def _is_down_for_a_run(world, _host, run):
-    """Return whether a run has left all nodes down, and a run will look at the store before any starts."""
-    are_down = is_unfinished(world) and not (any(host.client for host in world.hosts) or world.late)
-    is_in_time = run is None or run.step in ("read", "fast_forward", "try_hold") or run.module == "timestamp_invalidate"
-    return are_down and is_in_time and world.store != INVALIDATED and not world.stray.client
-
-
-@fault("a job starts from a copy of the old file without the leader block, and stays", 12, when=_is_down_for_a_run)
+@fault(
+    "a job starts from a copy of the old file without the leader block, and stays", 2,
+    when=lambda world, *_: not world.stray.client,
+)  # fmt: skip
 def start_stray(world, _host, _run):
+    world.stray_counts, world.stray_came_in_hold = False, world.are_most_held
     world.write(world.stray, CONFIG, world.embedded_file(world.stray))
     world.start(world.stray)
 

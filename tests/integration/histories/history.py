@@ -8,6 +8,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from .faults import FAULTS
+from .world import POSTGRES
 
 
 class Event(NamedTuple):
@@ -48,6 +49,7 @@ class History(NamedTuple):
     """Whether the nodes have initializeAsync."""
     is_hostile: bool = False
     """Whether runs may be sabotaged. Only what happens to the world is then judged, and not what a run says."""
+    setup: str = POSTGRES
 
     def shorter(self):
         """Yield each history that lacks one thing of this one."""

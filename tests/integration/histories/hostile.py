@@ -12,6 +12,7 @@ these happen.
 from __future__ import annotations
 
 import contextlib
+import hashlib
 import random
 from unittest import mock
 
@@ -25,7 +26,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import c
 
 from .controller import Killed, Run, list_product_modules, replace_in
 from .playbooks import EndOfRun
-from .world import BLOCK
+from .world import BLIND, BLOCK
 
 _NAMESPACES = ("orders", "sales", "shop")
 _MOST_TASKS = 400
@@ -104,7 +105,8 @@ class HostileRun(Run):
         self._lies, self._disorder = self._chance.choice((0, 0, 0, 1, 2, 4)), self._chance.choice((0, 0, 0, 0.5, 1))
         self._ignores_failures, self._echoes = self._chance.random() < 0.3, self._chance.random() < 0.3
         self._rashness, self._stops, self._permits = self._chance.choice((0, 0, 0.3)), {}, {}
-        if self._chance.random() < 0.5:
+        # Where no session shows, the gate trusts the length of that period.
+        if self._chance.random() < 0.5 and world.setup != BLIND:
             self._tell("waits for no idle period")
             for own in self.hostvars.values():
                 own.update(timelock_quiet_seconds=0, timelock_idle_seconds=0)
@@ -151,15 +153,16 @@ class HostileRun(Run):
         return result
 
     def _start_out_of_turn(self, host):
-        """Tell a stopped node to start, with what permit it has. No step gets to know the result."""
+        """Tell a node to start, with what permit and file it has. No step gets to know the result."""
         state, stop = self._chance.choice(("timelock", "embedded", "kept")), self._stops[host]
         permit = self._permits.get(host) or {"run_id": stop["run_id"], "epoch": stop["epoch"], "files": {}}
         self._tell(f"tells {host} to start out of turn, with the state {state}")
-        common = {key: stop[key] for key in ("path", "service_name", "service", "epoch", "run_id", "operator")}
-        self._on_node(host, "node_online", {**common, "state": state, "handover": permit})
+        in_place = {"install": hashlib.sha256(self.world.host(host).content).hexdigest()}
+        common = {key: stop.get(key) for key in ("path", "service_name", "service", "epoch", "run_id", "operator")}
+        self._on_node(host, "node_online", {**common, "state": state, "handover": permit, "looked_at": in_place})
 
     def _on_node(self, name, module, arguments, _task_vars=None):
-        if module == "node_offline":
+        if module in ("node_stage", "node_offline"):
             self._stops[name] = arguments
         return super()._on_node(name, module, arguments)
 

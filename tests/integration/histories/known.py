@@ -8,6 +8,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from .history import Command, Event, History
+from .world import BLIND, CASSANDRA, POOLED
 
 
 class Edit(NamedTuple):
@@ -35,13 +36,18 @@ def _case(entries, *edits, **settings):
 ONE, TWO, THREE = "orders-1", "orders-2", "orders-3"
 MIGRATE, RESUME, ABORT = Command("migrate.yml"), Command("resume.yml"), Command("abort.yml")
 RENAME = "rename_namespace.yml -e timelock_rename_to=sales"
-_SOURCES = "gate/sources.py"
-NO_ONE_SOURCE = Edit(_SOURCES, "if elsewhere else None", "if False else None")
+_RECONCILE, _SECOND = "gate/reconcile.py", "gate/second_service.py"
+NO_ONE_SOURCE = Edit("gate/starts.py", "if elsewhere else None", "if False else None")
 FORGETTING = (
-    Edit(_SOURCES, "name not in (*nodes, *confirmed)"),
+    Edit(_RECONCILE, "name not in (*nodes, *confirmed)"),
     Edit("gate/changes.py", 'set(before.get("nodes", ())) - set(nodes) - set(after.get("confirmed_down", ()))'),
 )
-NO_SECOND_SERVICE = Edit("gate/starts.py", "not has_stranger_taken_block(sources, store, nodes)", "True")
+NO_SECOND_SERVICE = Edit(_SECOND, "if not has_unexplained_block(sources, store, seen.nodes):", "if True:")
+STRAY, NO_TIMELOCK = Event("start_stray", None, "fast_forward"), Event("lose_timelock", None, "fast_forward")
+_BELIEVING_OLD_SOCKETS = (
+    Edit("gate/proof_rules.py", 'and taken["boot"] >= bound.taken["boot"]', ""),
+    Edit("procedures/failure/recover.py", "seen.sessions != SESSIONS_NOT_READ"),
+)
 
 CASES = {
     "a rename misses a node that has left the inventory": _case(
@@ -54,7 +60,7 @@ CASES = {
             *[Command(f"abort.yml -e timelock_confirmed_down={ONE}")] * 6,
         ],
         Edit("planning/facts.py", "or is_on_record", ""),
-        Edit(_SOURCES, '_read_used(store) or list_namespaces([store.entry.get("open")])', "[]"),
+        Edit(_RECONCILE, 'read_used(store) or list_namespaces([store.entry.get("open")])', "[]"),
     ),
     "a run that goes on forgets no node": _case(
         [
@@ -71,7 +77,7 @@ CASES = {
         options=("starts all together",),
     ),
     "a second timestamp service keeps the nodes held": _case(
-        [Command("migrate.yml", (Event("start_stray", None, "fast_forward"),)), ABORT],
+        [Command("migrate.yml", (STRAY,)), ABORT],
         NO_SECOND_SERVICE,
     ),
     "a rollback leaves the store closed": _case(
@@ -85,7 +91,7 @@ CASES = {
     "the sides outlive a run that has only taken the lock": _case(
         [killed("migrate.yml", "invalidate"), Event("lose_ssh", THREE), killed("resume.yml", "prepare", 5)],
         Edit("stores/lock.py", "claim is None", "True"),
-        Edit(_SOURCES, "or is_untouched", ""),
+        Edit("older_records.py", "or is_untouched", ""),
     ),
     "a rename goes on when the only renamed node is lost": _case(
         [MIGRATE, killed(RENAME, "restart_others"), Event("wait"), Event("die", ONE), RESUME],
@@ -93,12 +99,23 @@ CASES = {
     ),
     "a run goes on with a host that has replaced another": _case(
         [killed("migrate.yml", "read_back"), Event("replace", THREE)],
-        Edit(_SOURCES, ", *nodes]:", ", *(name for name in nodes if name in (recorded or nodes))]:"),
+        Edit(_RECONCILE, ", *nodes]:", ", *(name for name in nodes if name in (recorded or nodes))]:"),
     ),
     "a dead run's lock keeps no node down": _case(
         [killed("migrate.yml", "fast_forward"), Event("break_start", "orders-4"), ABORT, Event("repair", "orders-4"),
          Event("change_operator"), Event("lose_ssh", THREE)],
         Edit("planning/next_command.py", "refusals=refusals, take_over", "refusals=refusals, start=(), take_over"),
         nodes=5,
+    ),
+    **{
+        f"sockets from before a foreign block prove nothing, on {setup}": _case(
+            [Command("migrate.yml", (STRAY, NO_TIMELOCK))], *_BELIEVING_OLD_SOCKETS, setup=setup
+        )
+        for setup in (CASSANDRA, POOLED)
+    },
+    "a foreign block keeps the nodes held where no session shows": _case(
+        [Command("migrate.yml", (STRAY,)), ABORT, RESUME],
+        Edit(_SECOND, "[*seen.sessions.gaps, *fence] or blind", "[]"),
+        setup=BLIND,
     ),
 }  # fmt: skip

@@ -26,7 +26,6 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service impo
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import node_offline, node_online, node_stage
 
 from .screen import check_record
-from .servers import ENDPOINT
 from .world import CONFIG, SERVERS, SERVICE, parse
 
 PORT = 8080
@@ -61,7 +60,7 @@ class Machine(Manager):
     port_holders = lost_ports = connected_others = objections = suspended = staticmethod(_none_of)
 
     def __init__(self):
-        self.world = self.host = self.renames_until_power_cut = None
+        self.world = self.host = self.permit = self.renames_until_power_cut = None
 
     def replacements(self):
         """Return each name by which the node modules reach the operating system, with what stands in for it."""
@@ -158,8 +157,12 @@ class Machine(Manager):
     def run_command(self, command, *_how):
         if command == self.start:
             self.host.is_confirmed_down = False
+            if self.permit and disk.sha256(self.host.content) not in self.permit["files"].values():
+                self.world.report_danger("a run starts a node with a file that is not in its permit", self.host.name)
             check_record(self.world, self.host)
             self.world.start(self.host)
+            if self.host.client:
+                self.host.client.is_of_run = True
         else:
             self.host.client = None
         launched = launch.LaunchOptions()
@@ -212,8 +215,11 @@ class Machine(Manager):
         status = 200 if serves else 503 if look.running else None
         return {"ok": serves, "status": status, "detail": f"the health URL answers {status or 'nothing'}"}
 
+    def connected(self, _store):
+        return self.world.endpoints_of(self.host)
+
     def describe(self, look, _planned=None):
-        remotes = [ENDPOINT] if self.host in self.world.connected else []
+        remotes = self.world.endpoints_of(self.host)
         is_on_timelock = look.running and look.client.configuration.namespace and self.world.has_timelock
         remotes += [_TIMELOCK] if is_on_timelock else []
         return {

@@ -1,7 +1,7 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Take each rule of the gate, or each mend, out of the product, and say after how many histories a search notices.
+"""Take out each rule of the gate or each mend, or plant each bug, and say after how many histories a search notices.
 
 For a rule the search is hostile, and only a timestamp that goes back counts.
 """
@@ -37,11 +37,10 @@ RULES = {
     "2: no node leaves the record unproved": FORGETTING,
     "3: one source": (NO_ONE_SOURCE,),
     "4: no other session": (
-        Edit(_STARTS, "if sessions is None:", "if False:"),
-        Edit(_STARTS, "if sessions:", "if False:"),
-        Edit(_STARTS, "not proofs.find(UNCONNECTED)"),
-        Edit(_STARTS, 'store.record.get("fenced_service")', "None"),
-        Edit(_PROOFS, "[(SERVICE_KIND, None)]", "[]"),
+        Edit(_STARTS, "if seen.sessions.clients:", "if False:"),
+        Edit(_STARTS, "check_sessions_current(store, seen, proofs.now)", "None"),
+        Edit("gate/second_service.py", 'store.record.get("fenced_service")', "None"),
+        Edit(_PROOFS, "[require_proof(proofs, SERVICE_KIND)]", "[]"),
     ),
     "5: the new counter is above": (
         Edit(_PROOFS, "fresh <= above"),
@@ -53,6 +52,23 @@ RULES = {
     "6: no second service": (NO_SECOND_SERVICE,),
 }
 """The edits that take each rule out."""
+
+PLANTED = {
+    "a start does not ask for its permit": (
+        Edit(
+            "operations/node_online.py",
+            'require_permit(parameters["handover"], run.guard, disk.sha256(content), OWN, STAGED)',
+        ),
+    ),
+    "a record is trusted after a failover": (
+        Edit("gate/reconcile.py", 'entry.get("timeline") != store.identity.get("timeline")'),
+    ),
+    "nodes start on a fallen bound": (Edit(_STARTS, "store.number < (highest := max(store.highest, sources.bound))"),),
+    "an old process is judged by its new file": (Edit("gate/reconcile.py", "node.may_use_former_file"),),
+}
+"""Bugs that a hostile search must find, by any of its oracles."""
+
+_EDITS = {"rules": RULES, "planted": PLANTED, "mends": {name: case.without_mend for name, case in CASES.items()}}
 
 
 @contextlib.contextmanager
@@ -69,31 +85,31 @@ def edited(edits):
         yield
 
 
-def _search(seeds, is_rule, name):
-    """Return a line that tells the first of the ``seeds`` to go wrong without the rule or mend of this ``name``."""
-    migrated = {}
+def _search(seeds, what, name):
+    """Return a line that tells the first of the ``seeds`` to go wrong with the edits of this ``name``."""
+    migrated, is_rule, is_hostile = {}, what == "rules", what != "mends"
     oracles = mock.patch.object(World, "report_danger", lambda *_: None) if is_rule else contextlib.nullcontext()
-    with edited(RULES[name] if is_rule else CASES[name].without_mend), oracles:
-        seed, found = next(((seed, one) for seed in seeds if (one := Draw(seed, migrated, is_rule).judge())), (0, None))
+    with edited(_EDITS[what][name]), oracles:
+        findings = ((seed, one) for seed in seeds if (one := Draw(seed, migrated, is_hostile).judge()))
+        seed, found = next(findings, (0, None))
     if not found:
         return f"not found in {len(seeds):4}  {name}"
-    if Draw(seed, {}, is_rule).judge():
+    if Draw(seed, {}, is_hostile).judge():
         return f"in doubt           {name}: the history of seed {seed} goes wrong in the product as it is"
     return f"found after {seed + 1:5}  {name}: {found.kind}"
 
 
 def main():
     parser = argparse.ArgumentParser(prog="python -m histories.mutants", description=__doc__)
-    parser.add_argument("what", choices=("mends", "rules"))
+    parser.add_argument("what", choices=_EDITS)
     parser.add_argument("--count", type=int, default=2000, help="how many histories for each at most")
     parser.add_argument("--named", default="", help="only those in whose name this pattern is found")
     options = parser.parse_args()
-    is_rule = options.what == "rules"
-    names = [name for name in (RULES if is_rule else CASES) if re.search(options.named, name)]
+    names = [name for name in _EDITS[options.what] if re.search(options.named, name)]
     gc.freeze()
     gc.set_threshold(100_000)
     with simulating(), multiprocessing.get_context("fork").Pool() as pool:
-        for line in pool.imap_unordered(functools.partial(_search, range(options.count), is_rule), names):
+        for line in pool.imap_unordered(functools.partial(_search, range(options.count), options.what), names):
             print(line, flush=True)
 
 

@@ -122,13 +122,14 @@ class EndOfRun(Exception):
 class Interpreter:
     """One call of ansible-playbook, on one service. A subclass does what the modules do."""
 
-    def __init__(self, inventory):
+    def __init__(self, inventory, groups):
         self.nodes, self.failed, self.pending, self.playbook = list(inventory), set(), [], None
+        others = {name: {"group_names": [group]} for group, names in groups.items() for name in names}
         self.hostvars = {
-            name: {**own, "inventory_hostname": name} for name, own in {**inventory, "localhost": {}}.items()
+            name: {**own, "inventory_hostname": name} for name, own in {**inventory, **others, "localhost": {}}.items()
         }
         self._of_roles = _variables_of_roles()
-        common = {**GLOBALS, "groups": {"atlasdb_services": self.nodes}, "ansible_check_mode": False}
+        common = {**GLOBALS, "groups": {"atlasdb_services": self.nodes, **groups}, "ansible_check_mode": False}
         self._constants = {
             host: {**common, **{name: value for name, value in own.items() if name not in ASSIGNED}}
             for host, own in self.hostvars.items()
@@ -218,14 +219,16 @@ class Interpreter:
         return failed
 
     def _act_on(self, task, host, receivers, failed):
-        value_of, result = self._scope(task, host), SKIPPED
-        for _item in self._items(task, host, value_of):
+        value_of, result, of_items = self._scope(task, host), SKIPPED, []
+        for item in self._items(task, host, value_of):
             if task.action == "set_fact":
                 facts = {compile_value(name)(value_of): value for name, value in arguments_of(task, value_of).items()}
                 for receiver in [task.facts_for(value_of)] if task.facts_for else receivers:
                     self.hostvars[receiver].update(facts)
             else:
                 result = self.perform(task, host, value_of)
+                of_items.append({**result, "item": item})
+        result = {**result, "results": of_items} if task.loop else result
         for receiver in receivers if task.register else ():
             self.hostvars[receiver][task.register] = result
         if result.get("unreachable"):

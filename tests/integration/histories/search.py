@@ -12,9 +12,10 @@ from . import faults
 from .faults import FAULTS
 from .history import Command, Event, History
 from .simulation import VOUCHING, Simulation
-from .world import ACCEPTS_FAILOVER, FENCE, INVALIDATED, OPTIONS, Violation
+from .world import ACCEPTS_FAILOVER, BLIND, CASSANDRA, FENCE, INVALIDATED, OPTIONS, POOLED, POSTGRES, Violation
 
 RUNS = (1, 2, 2, 2, 3, 3, 3, 3, 4, 4, 5, 6, 8)
+_SETUPS = {POSTGRES: 45, POOLED: 15, CASSANDRA: 22, BLIND: 18}
 _CHANCES = {FENCE: 0.3, ACCEPTS_FAILOVER: 0}
 _RENAMES = [f"rename_namespace.yml -e timelock_rename_to={name}" for name in ("sales", "shop", "orders")]
 _OF_EMBEDDED = [*["migrate.yml"] * 8, "rehearse.yml", "rehearse.yml -e timelock_rehearse_rolling=true"]
@@ -69,10 +70,12 @@ class Draw:
         self._random = chance = random.Random(seed)
         self._habits = random.Random(f"operator {seed}")
         self._faults = [name for name in FAULTS if FAULTS[name].weight and (chance.random() < 0.6 or name == "kill")]
+        self._faults = [name for name in self._faults if is_hostile or name not in faults.ONLY_HOSTILE]
+        [setup] = chance.choices(list(_SETUPS), _SETUPS.values())
         options = tuple(option for option in OPTIONS if chance.random() < _CHANCES.get(option, 0.15))
         nodes = chance.choices((1, 2, 3, 5), (15, 15, 62, 8))[0]
         names_itself, waits = nodes == 1 and seed % 2 == 1, chance.random() < 0.25
-        self.simulation = Simulation(History((), nodes, options, names_itself, waits, is_hostile))
+        self.simulation = Simulation(History((), nodes, options, names_itself, waits, is_hostile, setup))
 
     def judge(self):
         """Return the Finding of this history; None if nothing goes wrong."""
@@ -124,6 +127,7 @@ class Draw:
         if not world.has_timelock and chance.random() < 0.7:
             return f"{'abort' if faults.is_unfinished(world) else 'reverse'}.yml {_WITHOUT_TIMELOCK}"
         usual = _OF_MIGRATED if world.store == INVALIDATED else _OF_EMBEDDED
+        usual = [one for one in usual if not (world.is_on_cassandra and one in _RENAMES)]
         command = chance.choice(
             _ANYTHING
             if chance.random() < (0.3 if self.simulation.history.is_hostile else 0.05)
@@ -139,7 +143,11 @@ class Draw:
 
     def _event(self, run=None, call=0):
         chance, simulation = self._random, self.simulation
-        for name in chance.choices(self._faults, [FAULTS[name].weight for name in self._faults], k=20):
+        weights = {name: FAULTS[name].weight for name in self._faults}
+        # A stray client may come at any moment, but a run can do most about it while the service is down.
+        if "start_stray" in weights and simulation.world.store != INVALIDATED and not simulation.world.connected:
+            weights["start_stray"] *= 15
+        for name in chance.choices(self._faults, weights.values(), k=20):
             hosts = [host.name for host in simulation.world.hosts] if FAULTS[name].needs_host else [None]
             events = [Event(name, host, run and run.step, call) for host in hosts]
             if possible := [event for event in events if simulation.is_possible(event, run)]:
@@ -163,5 +171,9 @@ class Draw:
             while due and due[0] <= (steps.setdefault(run.step, len(steps)), call):
                 del due[0]
                 yield from self._event(run, call)
+            if run.world.is_on_cassandra and chance.random() < faults.CONDITIONAL_WRITES.get(run.module, 0):
+                yield Event(chance.choice(faults.DELAYS), None, run.step, call)
+            elif run.world.is_on_cassandra and run.world.late and chance.random() < 0.03:
+                yield Event("arrive", None, run.step, call)
 
         return events_at

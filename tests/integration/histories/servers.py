@@ -13,11 +13,17 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.gate import bound
 from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.epochs import require_guard
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores import interface, lock
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import row
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import PunchTimeAndTimestamp
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.record import HandoverRecord
 
-from .world import CLOSED, INVALIDATED, OPEN
+from support.databases.fake_cassandra import REPLICAS, FakeCassandra
 
-ENDPOINT = "127.0.8.1:5432"
+from .world import CLOSED, INVALIDATED, NEW_LOGIN, OLD_LOGIN, OPEN, POOLED, POOLER, POSTGRES_SERVER
+
+_PORT_OF_POOLER = 40_000
+_IDLE_SECONDS = 600
+"""PgBouncer's default server_idle_timeout."""
 _IDENTITY = {
     "type": "postgres", "system_identifier": "7", "database": "orders", "database_oid": 1,
     "schema": "public", "table": "_timestamp", "position": 1,
@@ -68,18 +74,29 @@ class Store(interface.Store):
         return None
 
     def sessions(self):
+        world = self._world
+        clients = [
+            (host.client.configuration.login, f"127.0.1.{host.number}", host.client.pid, host.client.started)
+            for host in world.connected
+        ]
+        if world.setup == POOLED:  # The pooler has one session for all its clients, and keeps it for a while.
+            login, is_open = (
+                OLD_LOGIN if world.old_login_works else NEW_LOGIN,
+                world.now < world.last_used + _IDLE_SECONDS,
+            )
+            clients = [(login, world.store_hosts[0].address, _PORT_OF_POOLER, 0)] * is_open
         return [
             {
-                "user": host.client.configuration.login, "application": "PostgreSQL JDBC Driver",
-                "address": f"127.0.1.{host.number}", "port": host.client.pid, "since": "2027-01-15T08:00:00Z",
-                "seconds": self._world.now - host.client.started, "pid": host.client.pid,
+                "user": login, "application": "PostgreSQL JDBC Driver", "address": address, "port": port,
+                "since": "2027-01-15T08:00:00Z", "seconds": world.now - started, "pid": port,
             }
-            for host in self._world.connected
+            for login, address, port, started in clients
         ]  # fmt: skip
 
     def session_view(self):
-        server = {"address": ENDPOINT.partition(":")[0], "entries": [ENDPOINT], "straight": [ENDPOINT], "locks": []}
-        return {"complete": True, "server": server}
+        entry = POOLER if self._world.setup == POOLED else POSTGRES_SERVER
+        server = {"address": POSTGRES_SERVER.partition(":")[0], "entries": [entry], "straight": [POSTGRES_SERVER]}
+        return {"complete": True, "server": {**server, "locks": []}}
 
     def _admit(self, guard):
         """Apply the product's rule for the lock, and raise Violation if that admits a run which has lost it."""
@@ -91,16 +108,13 @@ class Store(interface.Store):
     def _change(self, guard, state, number):
         self._admit(guard)
         before = self.read()
-        self._world.check_change_of_store(state, number)
-        self._world.store, self._world.bound = state, number
+        self._world.change_store(state, number)
         return interface.Change(self.read() != before, before, self.read())
 
     def invalidate(self, expected_bound, guard):
         if self._world.bound != expected_bound:
             raise bound_rules.another_number(self._world.bound, expected_bound)
-        change = self._change(guard, INVALIDATED, expected_bound)
-        self._world.is_rolled_back = False
-        return change
+        return self._change(guard, INVALIDATED, expected_bound)
 
     def restore(self, at_least, guard, raise_only=False, guarded=False):
         before = self.read()
@@ -116,13 +130,12 @@ class Store(interface.Store):
         return self._world.record
 
     def _write(self, record):
-        self._world.record = replace(record, document=json.loads(json.dumps(record.document)))
+        self._world.change_record(replace(record, document=json.loads(json.dumps(record.document))))
         return self.record()
 
     def take_lock(self, holder, service, take_over, above=0, planned=None, claim=None):
         if not lock.must_take(self.record(), service, holder["run_id"], take_over, planned):
             return self.record()
-        self._world.last_to_lock = holder["run_id"]
         return self._write(lock.taken(self.record(), holder, above, claim))
 
     def note(self, guard, changes, release):
@@ -140,6 +153,60 @@ class Store(interface.Store):
             bound_rules.require_openable(self.read())
         before, self._world.old_login_works = self._world.old_login_works, enabled
         return interface.LoginChange(before, enabled, [])
+
+
+class Cassandra(FakeCassandra):
+    """The world's bound and record as rows, on which the product's own store for Cassandra works."""
+
+    def __init__(self, world):
+        super().__init__(world.bound)
+        self._world = world
+
+    @classmethod
+    def of(cls, world):
+        world.cassandra = world.cassandra or cls(world)
+        return world.cassandra
+
+    def _reach(self, *arguments, **named):
+        world = self._world
+        self.away = [host.address for host in world.store_hosts if not host.serves] if world.store_answers else REPLICAS
+        self._follow_clients()
+        super()._reach(*arguments, **named)
+
+    def _follow_clients(self):
+        bound, self.punches = row.encode(self._world.bound), self._world.punches
+        is_live = self._world.store != INVALIDATED
+        self.cells.update({row.LIVE: bound} if is_live else {row.LIVE: row.INVALID, row.BACKUP: bound})
+
+    def apply(self, statement, parameters):
+        self._follow_clients()
+        if not super().apply(statement, parameters):
+            return False
+        live, backup = (row.decode(self.cells.get(column)) for column in (row.LIVE, row.BACKUP))
+        if parameters:
+            epoch, holder, document = self.record
+            self._world.change_record(HandoverRecord(epoch, holder and json.loads(holder), json.loads(document)))
+        else:
+            self._world.change_store(
+                INVALIDATED if live is None else OPEN if backup is None else CLOSED, live or backup
+            )
+        return True
+
+    def define(self, statement):
+        super().define(statement)
+        self._world.old_login_works = self.may_log_in and bool(self.rights)
+
+
+def list_sockets(world, host):
+    """Return what kvs_sockets_info finds on a ``host`` of Cassandra or of the pooler."""
+    clients = [one for one in world.connected if host.endpoint in world.endpoints_of(one)]
+    pooler = {"program": "pgbouncer", "ports": [6432], "onward": [f"{host.address}:{_PORT_OF_POOLER}"]}
+    return {
+        "sockets": [{"local": host.endpoint, "remote": f"127.0.1.{one.number}:{one.client.pid}"} for one in clients],
+        "listening": [host.endpoint] * host.serves,
+        "addresses": [host.address],
+        "servers": [{**pooler, "beside_postgres": False}] * (host.endpoint == POOLER),
+    }
 
 
 class TimeLock:

@@ -61,16 +61,15 @@ class Simulation:
     """A world, with the ``history`` that it has had so far, and the ``story`` of that in sentences."""
 
     def __init__(self, history):
-        self.world = World(history.nodes, history.options, history.names_itself, history.waits)
+        self.world = World(history.nodes, history.options, history.names_itself, history.waits, history.setup)
         self.history = history._replace(entries=())
         shape = (
             f"{history.nodes} nodes"
             if history.nodes > 1
             else "one node" + " with a leader block" * history.names_itself
         )
-        self.story = [
-            f"The service has {', and '.join([shape, *['initializeAsync'] * history.waits, *history.options])}."
-        ]
+        traits = [shape, history.setup, *["initializeAsync"] * history.waits, *history.options]
+        self.story = [f"The service has {', and '.join(traits)}."]
         self.counts = collections.Counter()
         """How many of its "runs" were not of plan or status, and how many of those have "acted": they took the lock."""
         self.screen, self._typed, self._is_as_shown, self.wants_advice = Screen(), None, False, not history.is_hostile
@@ -125,6 +124,8 @@ class Simulation:
         unseen = [host for host in (*self.world.hosts, self.world.stray) if not (host.is_listed and host.is_reachable)]
         if "timelock_accept_unproven" in text and any(host.client for host in unseen):
             return False
+        if any("-client-" in name for name in named) and any(host.client for host in unseen):
+            return False
         return not ("timelock_lost" in text and self.world.has_timelock)
 
     def type(self, text, events_at=lambda _run, _call: (), sabotage=0):
@@ -152,7 +153,7 @@ class Simulation:
             world.store_answers, world.timelock_answers, world.works_only_on = True, True, ()
             self.counts.update(runs=not text.startswith(_READ_ONLY), acted=world.last_to_lock != last_to_lock)
         self._check_record_forgets_none(on_record)
-        if self.history.is_hostile:
+        if not self._are_words_judged:
             return
         only_looks = self.screen.refused or text.startswith((*_READ_ONLY, "rehearse.yml"))
         if only_looks and set(world.namespaces) != namespaces and not self.history.entries[-1].events:
@@ -175,11 +176,13 @@ class Simulation:
         if was_typed and shown.refused and not self.screen.refused:
             raise Violation(f"a refusal is cured by repeating the command: {shown.refused[0]}")
 
-    def _get_entry_on_nodes(self):
-        return self.world.record.document.get("sides", {}) if self.world.record else {}
+    @property
+    def _are_words_judged(self):
+        """Whether screens and commands must be right. Data that a stray client has corrupted needs the runbook."""
+        return not (self.history.is_hostile or self.world.has_met_stray)
 
     def _names_on_record(self):
-        return set(self._get_entry_on_nodes().get("nodes", ()))
+        return set(self.world.sides.get("nodes", ()))
 
     def _check_record_forgets_none(self, on_record):
         """Raise Violation if a node that was ``on_record`` has left it, and no command has named it as down."""
@@ -228,7 +231,7 @@ class Simulation:
             raise Violation(f"the run has crashed: {error!r}", traceback.format_exc()) from error
         # What follows a failure is in no plan.
         refusals = [refusal for step, refusal in run.refused_by_gate if step != "put_back"]
-        if refusals and not (self.history.entries[-1].events or self.history.is_hostile):
+        if refusals and self._are_words_judged and not self.history.entries[-1].events:
             raise Violation(f"the gate refuses what the plan has accepted: {refusals[0].code}", refusals[0].found)
         if re.search("^orders: rolled back, final bound|not migrated: the run has rolled it back", screen.text):
             world.is_rolled_back = OPENS_STORE not in world.options
@@ -247,11 +250,13 @@ class Simulation:
         """End the faults in two stages, and raise Violation unless printed commands bring up each node that can serve.
 
         First nothing new happens, but a host that is lost or broken stays so. Then every host is back and repaired.
+        The store has all its hosts in both.
         """
         history, world = self.history, self.world
         self.story.append("No further fault happens.")
         try:
             self.happen(Event("restore_timelock"))
+            self.happen(Event("repair_store"))
             while world.late:
                 self.happen(Event("arrive"))
             self._bring_up()
@@ -264,6 +269,7 @@ class Simulation:
             self.history = history
 
     def repair_hosts(self):
+        self.happen(Event("repair_store"))
         for fault in ("repair", "come_back", "list_again"):
             for host in self.world.hosts:
                 self.happen(Event(fault, host.name))
@@ -281,7 +287,7 @@ class Simulation:
         return [host for host in self._list_sound() if not self.world.serves(host)] if self._has_majority() else []
 
     def _bring_up(self):
-        if self.history.is_hostile:
+        if not self._are_words_judged:
             return
         for host in self.world.hosts if self._missing() else ():
             # Only its power switch proves a node gone that is out of reach, and that no run has seen as it is now.
@@ -325,7 +331,7 @@ class Simulation:
     def _check_no_command_is_better(self, before, typed):
         """Try every command on a copy of the world as it was ``before`` the operator ``typed`` the printed ones."""
         start = pickle.loads(before)
-        earlier = start._get_entry_on_nodes().get("confirmed_down", ()) if faults.is_unfinished(start.world) else ()
+        earlier = start.world.sides.get("confirmed_down", ()) if faults.is_unfinished(start.world) else ()
         printed = self._count_serving(), -_count_confirmations(typed, earlier)
         if any(host.defect != _find_visible_defect(host) for host in start.world.listed):
             return  # No status can know which nodes would start.
@@ -372,9 +378,10 @@ class Simulation:
         return before or pickle.dumps(self), typed[:needed]
 
     def _stop_unread_clients(self):
-        """Stop the nodes out of reach whose sessions the run has refused, and return whether there were any."""
+        """Stop the clients out of reach that the run has refused, and return whether there were any."""
         unread = [host for host in self.world.connected if not (host.is_listed and host.is_reachable)]
-        named = [host for host in unread if f" from 127.0.1.{host.number} " in self.screen.text]
+        is_nameless = re.search("timelock-not-quiet|stop any job", self.screen.text)  # The operator has to search.
+        named = [host for host in unread if is_nameless or f" from 127.0.1.{host.number} " in self.screen.text]
         for host in named:
             self.happen(Event("stop_stray") if host is self.world.stray else Event("crash", host.name))
         return bool(named)
@@ -382,8 +389,10 @@ class Simulation:
     def follow_advice(self):
         """Do by hand what the status says, and return whether there was something."""
         text, told = self.screen.text, len(self.story)
-        if "Stop that client now" in text:
+        if re.search("Stop that client now|stop any job", text):
             self._stop_unread_clients()
+        if "stop any job" in text:
+            self.happen(Event("stop_stray"))
         if re.search("Keep one node|no election for a second node|Do not start a node that stays held", text):
             for host in (host for host in self.world.listed if host.number > self.world.size):
                 self.happen(Event("retire", host.name))

@@ -37,6 +37,11 @@ OPTIONS = {
     ACCEPTS_FAILOVER: {"timelock_accept_identity": "the standby was synchronous"},
 }
 """What the inventory may have besides the usual variables."""
+POSTGRES, POOLED = "PostgreSQL", "PostgreSQL behind a pooler"
+CASSANDRA, BLIND = "Cassandra", "Cassandra without cassandra_nodes"
+"""The set-ups of the store."""
+POSTGRES_SERVER, POOLER = "127.0.8.1:5432", "127.0.7.1:6432"
+_REPLICAS = [f"127.0.8.{number}:9160" for number in (1, 2, 3)]
 _FILE = """\
 atlasdb:
   namespace: orders
@@ -51,6 +56,18 @@ atlasdb:
       dbLogin: orders
       dbPassword: of-the-simulator
 """
+_FOR_CASSANDRA = f"""\
+atlasdb:
+  namespace: orders
+  keyValueService:
+    type: cassandra
+    servers: {json.dumps(_REPLICAS)}
+    replicationFactor: 3
+    credentials:
+      username: orders
+      password: of-the-simulator
+"""
+_FILES = {POSTGRES: _FILE, POOLED: _FILE.replace("127.0.8.1", "127.0.7.1").replace("5432", "6432")}
 _LEADER = """\
   leader:
     quorumSize: {}
@@ -100,7 +117,8 @@ def parse(content):
         return None
     block = yaml.load(content, yaml.CSafeLoader)["atlasdb"]
     namespace = block["timelock"].get("client", block["namespace"]) if "timelock" in block else None
-    login = block["keyValueService"]["connection"]["dbLogin"]
+    store = block["keyValueService"]
+    login = store["connection"]["dbLogin"] if "connection" in store else store["credentials"]["username"]
     leader = block.get("leader", {})
     election = leader.get("quorumSize", 1), tuple(leader.get("leaders", ())), leader.get("localServer")
     return Configuration(namespace, login, block.get("initializeAsync", False), *election)
@@ -122,6 +140,22 @@ class Client:
     """The clients whose votes have made it the leader."""
     is_waiting: bool = False
     """Whether it has a file for TimeLock, and has not yet been able to migrate the store."""
+    is_of_run: bool = False
+    """Whether a run has started it."""
+
+
+@dataclass(eq=False)
+class StoreHost:
+    """A machine with a replica of Cassandra, or with the pooler."""
+
+    name: str
+    endpoint: str
+    serves: bool = True
+    has_ssh: bool = True
+
+    @property
+    def address(self):
+        return self.endpoint.partition(":")[0]
 
 
 @dataclass(eq=False)
@@ -167,6 +201,11 @@ class Host:
         return next((path for path in self.files if path.endswith("-held")), None)
 
     @property
+    def has_newer_file(self):
+        """Whether its process would not start as it has, with the file that is there now."""
+        return parse(self.content) not in (None, self.client.configuration)
+
+    @property
     def is_reachable(self):
         return self.is_on and self.has_ssh and self.has_network
 
@@ -174,8 +213,14 @@ class Host:
 class World:
     """One service with embedded timestamps, and all that it depends on."""
 
-    def __init__(self, nodes, options, names_itself=False, waits=False):
-        self.has_leader_block, self.file = nodes > 1 or names_itself, _FILE + "  initializeAsync: true\n" * waits
+    def __init__(self, nodes, options, names_itself=False, waits=False, setup=POSTGRES):
+        self.has_leader_block, self.setup, self.cassandra = nodes > 1 or names_itself, setup, None
+        self.file = _FILES.get(setup, _FOR_CASSANDRA) + "  initializeAsync: true\n" * waits
+        endpoints = {POSTGRES: [], POOLED: [POOLER]}.get(setup, _REPLICAS)
+        self.store_hosts = [StoreHost(f"store-{number}", end) for number, end in enumerate(endpoints, 1)]
+        self.record_of_standby, self.lost_bound, self.last_used = None, 0, 0.0
+        self.stray_came_in_hold = self.stray_counts = self.has_met_stray = False
+        """See ``_can_run_know_of_stray``. Nodes have *met* a stray if they served beside one that did not count."""
         self.now, self.size, self.runs, self.pids = 1_800_000_000.0, nodes, 0, 100
         self.store, self.bound, self.record, self.punches = OPEN, 10_000, None, []
         self.store_answers = self.timelock_answers = self.old_login_works = True
@@ -241,12 +286,57 @@ class World:
     def has_second_service(self):
         return bool(self.stray.client and not self.stray.client.configuration.namespace)
 
+    @property
+    def is_on_cassandra(self):
+        return self.setup in (CASSANDRA, BLIND)
+
+    def endpoints_of(self, host):
+        """Return what the client of ``host`` is connected to. The stray one uses only the last replica."""
+        endpoints = [one.endpoint for one in self.store_hosts if one.serves] or [POSTGRES_SERVER]
+        return [] if host not in self.connected else endpoints[-1:] if host is self.stray else endpoints
+
+    @property
+    def sides(self):
+        """The record's entry on the nodes."""
+        return self.record.document.get("sides", {}) if self.record else {}
+
+    @property
+    def are_most_held(self):
+        """Whether most nodes are held and down, and on record as such."""
+        on_record = self.sides.get("nodes", {})
+        held = [host for host in self.listed if not (host.client or parse(host.content))]
+        return 2 * sum(on_record.get(host.name) == "held" for host in held) > len(on_record)
+
+    def _can_run_know_of_stray(self):
+        """The one rule: a stray timestamp service counts if a run could know of it when it gave its first permit.
+
+        A run can if the stray has a session where the run can look, or has come while the nodes were held.
+        """
+        hidden = [host.endpoint for host in self.store_hosts if self.setup == BLIND or not host.has_ssh]
+        return self.stray_came_in_hold or any(end not in hidden for end in self.endpoints_of(self.stray))
+
+    def change_record(self, record):
+        """Let a run write the ``record``. Raises Violation if it takes the lock, and says of a node what is not so."""
+        takes_lock, sides = not self.record or record.epoch != self.record.epoch, record.document.get("sides", {})
+        if sides.get("permitted") and not self.sides.get("permitted"):
+            self.record_of_standby = self.record
+            self.stray_counts |= self.has_second_service and not self.has_met_stray and self._can_run_know_of_stray()
+        self.record = record
+        if takes_lock:
+            self.last_to_lock, self.record_of_standby = record.holder["run_id"], None
+        for host in (host for host in self.hosts if takes_lock and host.client):
+            source = sides["nodes"].get(host.name, "")
+            if source == "held" and host.client.is_of_run:
+                self.report_danger("a node that a run has started is held on record", host.name)
+            if source.startswith("timelock") and host.client.last_of_block is not None and host.has_newer_file:
+                self.report_danger("a node that has a block of the store is on TimeLock on record", host.name)
+
     def report_danger(self, kind, detail=""):
         """Raise Violation for a step towards a timestamp that goes back. mutants.py lets such steps pass."""
         raise Violation(kind, detail)
 
-    def check_change_of_store(self, state, number):
-        """Raise Violation if a run must not give the store this ``state``, with ``number`` as its bound or backup."""
+    def change_store(self, state, number):
+        """Let a run give the store this ``state``, with ``number`` as its bound or backup; or raise Violation."""
         counter = (
             self.namespaces.get(self.namespace, 0) if self.has_true_record else max([0, *self.namespaces.values()])
         )
@@ -254,6 +344,8 @@ class World:
             self.report_danger("the store is invalidated, and TimeLock is not above it")
         if state != INVALIDATED == self.store and number <= max(self.bound, self.highest):
             self.report_danger("a bound is made live that is not above all that was issued")
+        self.store, self.bound, self.record_of_standby = state, number, None
+        self.is_rolled_back &= state != INVALIDATED
 
     def write(self, host, path, content):
         self.now += 0.01
@@ -347,8 +439,9 @@ class World:
     def work(self):
         """Let each client that serves take timestamps. Raises Violation if one is not above all earlier ones."""
         connected = self.connected
+        self.stray_came_in_hold = self.stray_came_in_hold and self.are_most_held
         for host in connected:
-            client = host.client
+            client, self.last_used = host.client, self.now
             punches, namespace = self.now - client.punched >= PUNCH_SECONDS, client.configuration.namespace
             if client.is_waiting and self.has_timelock and self.store != CLOSED:
                 self.store, client.is_waiting = INVALIDATED, False
@@ -367,6 +460,9 @@ class World:
                 at = max([int(self.now * 1000), *(latest + 1 for latest, _taken in self.punches[:1])])
                 self.punches = [(at, taken), *self.punches[:9]]
             if client.is_waiting:  # It gives its application no timestamp.
+                continue
+            if host is self.stray and not (namespace or self.stray_counts):
+                self.has_met_stray |= taken <= self.highest or any(map(self.serves, self.hosts))
                 continue
             if taken <= self.highest:
                 detail = f"{host.name} got {taken} from {namespace or 'the store'}, after {self.issuer} had got"

@@ -18,6 +18,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.rea
 from lab import by_hand, playbooks
 from lab.layout import POSTGRES, NodeSettings, ServiceSettings
 from lab.service import Service
+from support.databases.documented_tasks import read_runbook_tasks
 from support.faults.kills import kill_at
 from support.faults.mistakes import replica
 from support.fleets.fleet import CASSANDRA, Fleet, Run, dump, fleet, lab, wait_for
@@ -70,7 +71,7 @@ def test_a_bound_that_went_down_is_raised_by_hand_once_the_lock_of_the_dead_run_
         elsewhere = json.dumps({"host": "ops-9", "boot_id": "that of ops-9"})
         moved = "UPDATE atlasdb_timelock.record SET holder = holder || %s::jsonb RETURNING holder"
         ((holder,),) = session.execute(moved, [elsewhere]).fetchall()
-    _of_nodes_on_timelock, raise_it = _of_the_runbook("Somebody restored a backup", "timestamp_restore")
+    (raise_it,) = read_runbook_tasks("Raise the bound")
     locked = _by_hand(services, service, tmp_path, [raise_it])
     assert (locked.ok, locked.codes) == (False, ["operator-locked"]), locked.tail
 
@@ -85,13 +86,12 @@ def test_a_bound_that_went_down_is_raised_by_hand_once_the_lock_of_the_dead_run_
 
 @pytest.mark.refuses("invalidated-after-rollback")
 def test_the_runbook_opens_a_closed_store_and_ends_the_alarm_at_its_clients_own_migration(lab, tmp_path):
-    section = "Back to embedded timestamps"
     with fleet(lab, tmp_path, 1) as services:
         (service,), (node,) = services.services, services.nodes
         services.set(timelock_quiet_seconds=1)
         services.migrate()
         assert services.play("reverse.yml").ok
-        opened = _by_hand(services, service, tmp_path, _of_the_runbook(section, "timestamp_restore"))
+        opened = _by_hand(services, service, tmp_path, read_runbook_tasks("A closed store"))
         assert opened.ok, opened.tail
         node.stop()
         by_hand.switch_to_timelock(lab, node)
@@ -101,7 +101,9 @@ def test_the_runbook_opens_a_closed_store_and_ends_the_alarm_at_its_clients_own_
         status = services.play("status.yml")
         assert not status.ok and "see invalidated-after-rollback" in status.output, status.tail
         assert services.look_at(service) == before
-        recorded = _by_hand(services, service, tmp_path, _of_the_runbook(section, "handover_record"))
+        recorded = _by_hand(
+            services, service, tmp_path, read_runbook_tasks("The store was invalidated after a rollback")
+        )
         assert recorded.ok, recorded.tail
         status = services.play("status.yml")
         assert status.ok, status.tail
@@ -112,7 +114,7 @@ def test_the_runbook_opens_a_closed_store_and_ends_the_alarm_at_its_clients_own_
 @pytest.mark.parametrize("store", [POSTGRES, pytest.param(CASSANDRA, marks=pytest.mark.long("cassandra"))])
 def test_the_runbook_opens_no_store_until_the_node_that_waits_to_migrate_it_is_restarted(lab, tmp_path, store):
     """That node has its embedded file back, so only its process is wrong."""
-    task = _of_the_runbook("Back to embedded timestamps", "timestamp_restore")
+    task = read_runbook_tasks("A closed store")
     with fleet(lab, tmp_path, 3, stores=(store,)) as services:
         (service,), node = services.services, services.nodes[-1]
         services.set(timelock_quiet_seconds=1)
@@ -169,7 +171,8 @@ def test_staging_is_refreshed_from_production_before_and_after_its_own_migration
                     session.execute(statement)
 
         refresh(500_000_000)
-        _of_nodes_on_timelock, raise_it = _of_the_runbook("Somebody restored a backup", "timestamp_restore")
+        (raise_it,) = read_runbook_tasks("Raise the bound")
+        del raise_it["atlasdb.timelock.timestamp_restore"]["raise_only"]  # The copy is not active.
         raised = _by_hand(copy, staging, tmp_path, [raise_it, raise_it])
         assert raised.ok, raised.tail
         staging.start()
@@ -184,13 +187,6 @@ def test_staging_is_refreshed_from_production_before_and_after_its_own_migration
         status = copy.play("status.yml", "-e", "timelock_fresh=true")
         assert status.ok, status.tail
         services.assert_migrated()
-
-
-def _of_the_runbook(section: str, module: str) -> list[dict]:
-    """The tasks with the module that stand in a section of the runbook."""
-    text = (playbooks.ROOT / "docs/runbook.md").read_text().partition(f"\n## {section}\n")[2].partition("\n## ")[0]
-    blocks = re.findall(rf"(?m)^( *)- (atlasdb\.timelock\.{module}:\n(?:\1  .*\n)+)", text)
-    return [task for indent, block in blocks for task in yaml.safe_load(f"{indent}- {block}")]
 
 
 def _by_hand(services: Fleet, service: Service, folder: Path, tasks: list[dict]) -> Run:

@@ -138,7 +138,7 @@ def test_a_run_that_has_lost_its_lock_goes_no_further(world, way, step):
 )  # fmt: skip
 def test_another_table_than_the_one_that_the_run_began_with_is_refused(world, way, step):
     run = begun(world, way, step)
-    world.table_id = "second"
+    world.rows.table_id = "second"
     assert_refuses(run, step, "kvs-identity")
 
 

@@ -78,7 +78,7 @@ SANITY = [then("sanity", sanity.sanity, reads=COLLECTION)]
 STORES = [
     first("store", suites.store, "integration"),
     then("molecule", suites.molecule),
-    then("histories", suites.histories, reads=(*COLLECTION, "tests/integration/histories/")),
+    then("histories", suites.histories, reads=(*COLLECTION, "tests/integration/")),
     *map(long, WAITING),
 ]
 FLEETS = [

@@ -26,6 +26,7 @@ STORE = (
     "cassandra_store/test_cassandra_in_memory.py",
     "nodes/test_hold_trial.py",
     "procedures/test_steps.py",
+    "releases/test_runbook_tasks.py",
     "failures/test_screens.py",
     "of_the_tests/test_guards.py::test_each_guard_is_in_the_code_and_names_a_test_that_make_test_runs",
     "other_clients/test_fence.py::test_a_login_is_shut_out_its_sessions_are_ended_and_a_second_time_nothing_changes",

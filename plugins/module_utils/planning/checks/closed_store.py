@@ -10,9 +10,9 @@ Sources of the client's messages: AtlasDB InvalidationRunner.java and CassandraT
 from __future__ import annotations
 
 from ...findings import CLOSED_STORE, build_note
-from ...gate.sources import EMBEDDED
 from ...node.files.switching import SWITCHED
 from ...refusal import Refusal
+from ...sources import EMBEDDED
 from ..action_plan import MIGRATED, RENAMED, ROLLED_BACK, ActionPlan
 from ..facts import Findings, ServiceFacts
 from ..nodes import HELD

@@ -9,11 +9,12 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Sequence
 
 from ...findings import ELECTION, build_note, build_unchecked_note
-from ...gate.election import LeaderBlock, Voter, choose_one_election, judge_election
-from ...gate.sources import EMBEDDED
-from ...gate.starts import SECOND_SERVICE_CODE
+from ...gate.election import choose_one_election, judge_election
+from ...gate.second_service import SECOND_SERVICE_CODE
 from ...readings import NodeReading
 from ...refusal import Refusal
+from ...sources import EMBEDDED
+from ...voters import LeaderBlock, Voter
 from ..action_plan import MIGRATE, ActionPlan
 from ..facts import Findings, ServiceFacts
 from ..nodes import HELD, Node

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from typing import Mapping
 
 from ...findings import Finding, build_note, build_unchecked_note
-from ...gate.starts import check_fenced_service
+from ...gate.second_service import check_fenced_service
 from ...identity import Identity, same_kvs
 from ...refusal import Refusal
 from ...stores.clients.messages import select_sessions_matching_nodes

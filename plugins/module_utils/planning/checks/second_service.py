@@ -6,11 +6,14 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 
-from ...addresses import AddressSet
-from ...gate.starts import check_second_service, list_nodes_that_may_run
+from ...addresses import AddressSet, Endpoints
+from ...gate.second_service import find_second_service, name_client
+from ...gate.starts import list_nodes_that_may_run
+from ...readings import Observations, SessionsReading
 from ...refusal import Refusal
-from ...stores.clients.sessions import strangers
+from ...stores.clients.sessions import NODES, list_gaps, strangers
 from ...stores.session_names import StoreSession, describe_sessions
 from ..action_plan import ActionPlan
 from ..facts import ServiceFacts
@@ -18,25 +21,41 @@ from ..sessions.visibility import list_unrelated_client_addresses
 from ..store_snapshot import will_fence_old_login
 
 
-def describe_strangers(sessions: Sequence[StoreSession], own_addresses: Sequence[str]) -> str:
-    """Return the ``sessions`` that are not from the hosts of the service's own nodes, as the gate takes them."""
+def describe_strangers(sessions: Sequence[StoreSession], own_addresses: Sequence[str], hosts: Sequence[str]) -> str:
+    """Describe the ``sessions`` that are not from running nodes, and those on the ``hosts`` of stopped ones."""
     own = AddressSet(list(own_addresses))
-    others = [session for session in sessions if session["address"] not in own]
-    return describe_sessions(others) if others else ""
+    others = describe_sessions([session for session in sessions if session["address"] not in own])
+    return "; ".join(filter(None, [others, *(f"a process on the host of {name}" for name in hosts)]))
+
+
+def _list_foreign_sessions(service: ServiceFacts) -> list[StoreSession]:
+    store, request, may_run = service.store, service.request, list_nodes_that_may_run(service.sources, service.readings)
+    own = AddressSet([one for name, host in request.hosts.items() if name in may_run for one in request.resolve(host)])
+    others = strangers(store["sessions"], AddressSet(list_unrelated_client_addresses(service)), store["view"])
+    return [session for session in others if session["address"] not in own]
 
 
 def find_second_timestamp_service(service: ServiceFacts) -> list[Refusal]:
-    """Return the gate's refusal if the bound has moved while the nodes were stopped, and others have sessions."""
-    store, request = service.store, service.request
-    if not (store.get("sessions") and service.record.has_unfinished_run) or service.is_locked_by_live_run:
+    """Return the refusal that the gate would give if the run, which checks again, found the sessions as they are."""
+    if not ("sessions" in service.store and service.record.has_unfinished_run) or service.is_locked_by_live_run:
         return []
-    may_run = list_nodes_that_may_run(service.sources, service.readings)
-    own = [address for name, host in request.hosts.items() if name in may_run for address in request.resolve(host)]
-    others = strangers(store["sessions"], AddressSet(list_unrelated_client_addresses(service)), store["view"])
-    sessions = describe_strangers(others, own)
-    return list(
-        filter(None, [check_second_service(service.sources, service.store_reading, service.readings, sessions)])
-    )
+    view = service.store["view"]
+    ends = Endpoints(view["addresses"], view["ports"]) if view["kind"] == NODES else ()
+    stopped = [node for node in service.nodes if not node.running]
+    hosts = [node.name for node in stopped if any(end in ends for end in node.process.connected_others)]
+    sessions = SessionsReading(describe_strangers(_list_foreign_sessions(service), (), hosts), None, list_gaps(view))
+    seen = Observations(service.readings, sessions=sessions, confirmed_client=service.confirmed_client)
+    return list(filter(None, [find_second_service(service.sources, service.store_reading, seen)]))
+
+
+def suppose_client_stopped(service: ServiceFacts) -> ServiceFacts:
+    """Return the ``service`` as it will be once the operator has stopped the second service, and said so if need be."""
+    foreign = _list_foreign_sessions(service)
+    sessions = [session for session in service.store["sessions"] if session not in foreign]
+    nodes = tuple(replace(node, process=node.process._replace(connected_others=())) for node in service.nodes)
+    after = replace(service, nodes=nodes, store={**service.store, "sessions": sessions})
+    needs_word = find_second_timestamp_service(after)
+    return replace(after, confirmed_client=name_client(service.store_reading)) if needs_word else after
 
 
 def check_no_second_timestamp_service(service: ServiceFacts, action_plan: ActionPlan) -> list[Refusal]:

@@ -11,10 +11,10 @@ from typing import Callable
 
 from ...bound import INVALIDATED
 from ...findings import WHOLE_FLEET, Finding, build_note
-from ...gate.sources import EMBEDDED
 from ...refusal import Refusal
 from ...run.journal import CHANGED, EFFECTS
 from ...server.configuration import SMALLEST_CLUSTER
+from ...sources import EMBEDDED
 from ...stores.record import JournalEntrySummary, RunLockHolder
 from ...timelock.servers import in_common
 from ..action_plan import RENAME, ActionPlan

@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 from ...findings import build_note
-from ...gate.sources import check_one_source
+from ...gate.starts import check_one_source
 from ...refusal import Refusal
 from ..action_plan import RUN_ACTIONS, ActionPlan
 from ..copied_store import has_foreign_record

@@ -13,9 +13,11 @@ from __future__ import annotations
 from datetime import datetime, timezone
 from operator import itemgetter
 
+from ...bound import BUFFER
 from ...client_config.reading import LEADER
 from ...client_config.versions import parse_version
 from ...findings import STORE_USE, WHOLE_FLEET, build_note, build_unchecked_note
+from ...gate.second_service import SECOND_SERVICE_CODE
 from ...refusal import Refusal
 from ..action_plan import RUN_ACTIONS, ActionPlan
 from ..facts import Findings, ServiceFacts
@@ -319,6 +321,28 @@ def find_past_timestamp_regression(service: ServiceFacts) -> list[Refusal]:
         service, [*snapshot.get("before", []), *snapshot["punches"]], snapshot["punches"]
     )
     return [Refusal("timestamps-went-back", _describe_timestamp_regression(*regression))] if regression else []
+
+
+def find_two_blocks_in_use(service: ServiceFacts) -> list[Refusal]:
+    """Return a refusal if a client still punches from a block of the live bound that others have left long before.
+
+    A punch has a timestamp of the last interval, so the punches of one service lag by no more than that.
+    """
+    snapshot, bound = service.store.get("punches"), service.store.get("bound")
+    intervals = [_get_punch_interval(node) for node in service.readable_nodes]
+    if not (snapshot and snapshot.get("of_embedded") and bound and service.all_nodes_readable and all(intervals)):
+        return []
+    clocks = [_get_node_clock_ms(node) for node in service.nodes if "clock" in node.probe]
+    lag = max(filter(None, intervals)) * 3 // 2 + _measure_clock_skew([*clocks, snapshot["now"]])
+    # Up to the recorded bound, a timestamp may be that of a node which waits on a closed store.
+    rows = [row for row in snapshot["of_embedded"] if row["timestamp"] > service.store_reading.get_recorded("bound")]
+    first = min((row for row in rows if bound - BUFFER < row["timestamp"] <= bound), key=itemgetter("at"), default=None)
+    last = max((row for row in rows if row["timestamp"] <= bound - BUFFER), key=itemgetter("at"), default=None)
+    if not (first and last and last["at"] > max(first["at"] + lag, snapshot["now"] - lag)):
+        return []
+    found = f"Two timestamp services use the store. {_describe_timestamp_regression(first, last)}"
+    do = "Stop every node and every other client of the store now, and see 'Timestamps went back' in the runbook."
+    return [Refusal(SECOND_SERVICE_CODE, found, do)]
 
 
 def note_punches_of_waiting_nodes(service: ServiceFacts) -> Findings:

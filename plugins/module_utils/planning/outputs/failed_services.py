@@ -18,7 +18,16 @@ from ..node_state import SERVING, UNKNOWN, describe_availability, get_node_state
 from ..resume_abort import ABORT, RESUME
 from ..service_plan import ServicePlan
 from .conditions import describe_service_nodes, format_log_causes, shorten_message, summarize_failure
-from .status import LOCK_CODES, STATUS, CommandFor, Instruction, add_take_over, instructions, status_of
+from .status import (
+    LOCK_CODES,
+    STATUS,
+    CommandFor,
+    Instruction,
+    add_take_over,
+    describe_client_condition,
+    instructions,
+    status_of,
+)
 
 CommandHintFormatter = Callable[[str, str], List[str]]
 """A function that formats a playbook call and its purpose as two lines: the purpose, and the command to type."""
@@ -110,9 +119,9 @@ class FailedService(NamedTuple):
         logs = [(nodes, line) for nodes, line in format_log_causes(unexplained).items() if nodes not in failure_text]
         details += [DetailLine.from_text("Not serving", text) for text in others[:_MAX_REASONS]]
         details += [DetailLine(f"Log of {nodes}", f"Log of {line}") for nodes, line in logs[:1]]
-        again = Instruction(
-            "When that is fixed", f"{own_playbook}{format_option(CONFIRMED_DOWN_OPTION, *now.confirmed_down)}"
-        )
+        client = now.next.get("client")
+        repeated = f"{own_playbook}{format_option(CONFIRMED_DOWN_OPTION, *now.confirmed_down, *filter(None, [client]))}"
+        again = Instruction("When that is fixed" + describe_client_condition(repeated, client), repeated)
         if own_playbook and is_up and not (now.resuming or status["alarming"]):
             blocker, commands = None, [again]
         else:

@@ -10,6 +10,7 @@ import re
 from typing import Any, Callable, Mapping, NamedTuple, Optional, Sequence
 
 from ...bound import ACTIVE, INVALIDATED
+from ...gate.second_service import UNKNOWN_CLIENT
 from ...playbook_command import PlaybookCommand, format_option
 from ...printable import printable
 from ...stores.record import FlatHandoverRecord
@@ -219,10 +220,16 @@ _TO_CONFIRM = (
 )
 
 
+def describe_client_condition(command: str | None, client: str | None) -> str:
+    """Return the words that a ``command`` needs if it confirms an unknown ``client`` to be down."""
+    named = PlaybookCommand.parse(command).extra_vars.get(CONFIRMED_DOWN_OPTION, "").split(",")
+    return ", and you are sure that no such client runs (nothing can check that)" if client in named else ""
+
+
 def instructions(service: ServicePlan, status: Mapping[str, Any], after_failure: bool) -> list[Instruction]:
     """What to type for a ``service`` with this ``status``. The first is the one to try first."""
-    other = status["otherwise"]
-    otherwise = [Instruction(_purpose_of(other, _next(service).otherwise_effect), other)] if other else []
+    other, advice = status["otherwise"], _next(service)
+    otherwise = [Instruction(_purpose_of(other, advice), other)] if other else []
     if status["start"]:
         of_workloads = {command for node, command in status["start"].items() if get_node_states(service)[node].pods}
         return [
@@ -230,6 +237,7 @@ def instructions(service: ServicePlan, status: Mapping[str, Any], after_failure:
             for command, nodes in group_by_text(status["start"])
         ] + otherwise
     purpose = "When that is fixed" if status["first"] or after_failure else "To continue"
+    purpose += describe_client_condition(status["then"], advice.client)
     if status["again"] and not status["first"]:
         return [Instruction(purpose if after_failure else "Its last run has failed. To try again", status["again"])]
     return [Instruction(purpose, status["then"] or STATUS), *otherwise]
@@ -253,15 +261,17 @@ def add_take_over(service: ServicePlan, commands: list[Instruction], codes: Sequ
     return [one if one.do in by_hand else one._replace(do=one.do + option) for one in (first, *others)]
 
 
-def _purpose_of(fallback: str, effect: str) -> str:
-    command = PlaybookCommand.parse(fallback)
+def _purpose_of(fallback: str, advice: NextCommandAdvice) -> str:
+    command, effect = PlaybookCommand.parse(fallback), advice.otherwise_effect
+    if any(refusal.get("concerns") == UNKNOWN_CLIENT for refusal in advice.refusals):
+        effect += " once that is fixed" + describe_client_condition(fallback, advice.client)
     if command.extra_vars.get("timelock_highest_issued") == NUMBER_PLACEHOLDER:
         return (
             f"If TimeLock is lost for good, find a {NUMBER_PLACEHOLDER} above every timestamp that it has issued (see"
             " 'TimeLock is lost' in the runbook). Nothing can check it, and one that is too low corrupts the data."
             f" Then, to {effect}"
         )
-    if CONFIRMED_DOWN_OPTION in command.extra_vars:
+    if command.extra_vars.get(CONFIRMED_DOWN_OPTION, advice.client) != advice.client:
         return _TO_CONFIRM.format(command.extra_vars[CONFIRMED_DOWN_OPTION], effect)
     return f"Or, to {effect}"
 
@@ -354,9 +364,11 @@ def _way_out(service: ServicePlan, wrong: list) -> dict:
     refusals = step.refusals if command else step.refusals or service.refusals_and_drift_findings
     first = next(iter([*alarms, *sorted(refusals, key=lambda refusal: refusal["code"] == UNHEALTHY_CODE)]), None)
     # What follows such a state depends on how it is fixed.
-    is_open = bool(alarms and step.refusals)
+    foreseen = [one for one in step.refusals if one.get("concerns") == UNKNOWN_CLIENT]
+    unforeseen = [alarm for alarm in alarms if not (foreseen and alarm.get("concerns") == UNKNOWN_CLIENT)]
+    is_open = bool(unforeseen and step.refusals)
     # The way back from a TimeLock that has lost its data is the rollback without it. The other alarm is of the past.
-    has_other_way = all(alarm["code"] in (BEHIND, "invalidated-after-rollback") for alarm in alarms)
+    has_other_way = all(alarm["code"] in (BEHIND, "invalidated-after-rollback") for alarm in unforeseen)
     return {
         "first": first and {key: first[key] for key in ("code", "found", "do")},
         "then": None if is_open else command,

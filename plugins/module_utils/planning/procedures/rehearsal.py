@@ -10,8 +10,8 @@ from dataclasses import replace
 
 from ...client_config.reading import LEADER
 from ...findings import Finding, build_note
-from ...gate.sources import list_namespaces
 from ...refusal import Refusal
+from ...sources import list_namespaces
 from ..action_plan import LEFT_ALONE, MIGRATE, ROLLING, ActionPlan, group_into_restart_batches
 from ..checks.configuration_checks import COPY_PEER_CONFIG_ADVICE
 from ..facts import Findings, ServiceFacts

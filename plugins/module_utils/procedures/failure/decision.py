@@ -13,12 +13,13 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ...gate.sources import ELSEWHERE, Sources
-from ...gate.starts import LEFT_SOURCE, NO_BOUND, OLDER_STORE, SECOND_SERVICE_CODE
+from ...gate.second_service import SECOND_SERVICE_CODE, UNKNOWN_CLIENT
+from ...gate.starts import ELSEWHERE, LEFT_SOURCE, NO_BOUND, OLDER_STORE
 from ...planning.facts import AWAY
 from ...planning.procedure import Procedure, get_procedure
 from ...planning.service_state import MISPLACED_BACKUP_CODE
 from ...refusal import Refusal
+from ...sources import Sources
 from ..node_progress import was_task_sent
 from ..step_input import StepInput
 
@@ -59,6 +60,7 @@ def name_recovery(refusal: Refusal | None, procedure: Procedure, record: Mapping
         LEFT_SOURCE: MAY_MIGRATE_ITSELF if record.get("own_migration") else STORE_ACTIVE_AGAIN,
         ELSEWHERE: NODE_MAY_USE_OTHER_SOURCE,
         SECOND_SERVICE_CODE: HAS_SECOND_SERVICE,
+        UNKNOWN_CLIENT: HAS_SECOND_SERVICE,
         MISPLACED_BACKUP_CODE: NEEDS_REPAIR,
     }
     return ways.get(refusal.concerns or refusal.code, UNKNOWN)

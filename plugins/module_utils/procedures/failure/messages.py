@@ -27,7 +27,7 @@ _WHY_HELD = {
     decision.HALF_RENAMED: "nodes may have the new namespace",
     decision.NODE_MAY_USE_OTHER_SOURCE: "a node may still run, and take timestamps from another source",
     decision.RECORD_NOT_WRITTEN: "the handover record, which lists them as held, could not be updated",
-    decision.HAS_SECOND_SERVICE: "another timestamp service uses the store, and the two would corrupt its data",
+    decision.HAS_SECOND_SERVICE: "another timestamp service may use the store, and the two would corrupt its data",
     decision.UNKNOWN: "the state of the store is unknown",
 }
 

@@ -12,14 +12,16 @@ from __future__ import annotations
 from dataclasses import replace
 
 from ...gate.changes import Start, check_start
-from ...gate.sources import ELSEWHERE
-from ...gate.starts import LEFT_SOURCE
+from ...gate.proof_rules import find_first_reading
+from ...gate.second_service import UNKNOWN_CLIENT
+from ...gate.starts import ELSEWHERE, LEFT_SOURCE
 from ...operations.timestamp_info import timestamp_info
 from ...operations.timestamp_restore import timestamp_restore
 from ...planning.action_plan import WAS_LEFT_HELD, WAS_RESTORED
 from ...planning.checks.election_checks import refuse_start_outside_election
 from ...planning.nodes import HELD
-from ...readings import StoreReading
+from ...proofs import stamp_now
+from ...readings import SESSIONS_NOT_READ, StoreReading
 from ...refusal import Refusal
 from ...run.operation import Failed, Result, went_wrong
 from ...stores.record import RecordedRunState
@@ -70,14 +72,21 @@ def _ask_gate(caller: StepModuleCaller, inputs: StepInput) -> RecoveryDecision:
     context, store = inputs.context, timestamp_info(caller, kvs=inputs.context.kvs)
     seen, reading = look_for_second_service(caller, inputs, store), StoreReading.from_result(store)
     sources = foresee_sources(inputs, reading, seen)
-    refusal = check_start(sources, reading, seen, context.original_source)
+    refusal = check_start(sources, reading, seen, context.original_source, stamp_now())
     if refusal and refusal.concerns == ELSEWHERE and not (inputs.plan.resuming or _list_held(inputs)):
         refusal = None  # No node is to be started.
     if not refusal and inputs.plan.has_left_source:
         refusal = Refusal("plan-stale", "An earlier run has gone too far to be undone.", None, LEFT_SOURCE)
     way = name_recovery(refusal, context.procedure, reading.record)
+    if refusal and refusal.concerns == UNKNOWN_CLIENT:
+        record_nodes(caller, inputs, {}, seen=seen)  # A later check may see less.
     is_past_return = way in (FORWARD_ONLY, MAY_MIGRATE_ITSELF, HALF_RENAMED)
-    return RecoveryDecision(way=way, turns_back=is_past_return and should_roll_back(inputs, sources))
+    bound = find_first_reading(reading, seen) if seen.sessions != SESSIONS_NOT_READ else None
+    return RecoveryDecision(
+        way=way,
+        turns_back=is_past_return and should_roll_back(inputs, sources),
+        bound_read=bound._asdict() if bound else None,
+    )
 
 
 def _list_held(inputs: StepInput) -> list[str]:

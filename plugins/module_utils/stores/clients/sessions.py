@@ -134,6 +134,16 @@ def strangers(sessions: list[StoreSession], known: AddressSet, view: View) -> li
     return [one for one in sessions if not (by_address or "at" in one) or one["address"] not in known]
 
 
+def list_gaps(view: View) -> list[str]:
+    """Return a sentence for each place where a client of the store does not show in this ``view``."""
+    gaps = [*view.get("unseen", ()), *(f"The pooler at {name} was not checked." for name in view.get("unasked", ()))]
+    if view["kind"] == NODES:
+        gaps.append("Without the group cassandra_nodes, no run sees a client on another host.")
+    if view.get("pooler", {}).get("idle"):
+        gaps.append("The clients behind the pooler were not checked.")
+    return gaps
+
+
 def _key(session: dict) -> tuple:
     return (session["address"], session["port"])
 

@@ -15,6 +15,12 @@
       register: timelock_decision
       when: timelock_is_coordinator
 
+    - name: Look for a client that has moved the bound
+      ansible.builtin.include_tasks: failure/decide_again.yml
+      when:
+        - timelock_is_coordinator and timelock_settings.view.kind == 'hosts'
+        - timelock_decision.bound_read is truthy
+
     - name: Restore the service
       ansible.builtin.include_tasks: failure/restore.yml
       when: timelock_of_coordinator.timelock_decision.way | default('') in ['back', 'untouched']

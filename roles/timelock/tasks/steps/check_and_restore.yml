@@ -4,6 +4,11 @@
 ---
 - name: Restore the nodes
   block:
+    - name: Check the store's hosts
+      ansible.builtin.include_tasks: plan/probe_store_hosts.yml
+      vars: {timelock_probing_nodes: ["{{ inventory_hostname }}"], timelock_store_wait: 0}
+      when: timelock_is_coordinator and timelock_settings.view.kind == 'hosts'
+
     - name: Check that the held nodes are down, and may be restored
       atlasdb.timelock.handover_step:
         step: check_restorable

@@ -19,9 +19,7 @@ from types import SimpleNamespace
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils import operations
-from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.election import LeaderBlock, Voter
 from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.epochs import OWN, STAGED, require_permit
-from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.sources import EMBEDDED, format_timelock_source
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.action_plan import (
     MIGRATE,
     NEW_SERVER_LIST,
@@ -33,15 +31,16 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.handov
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard, stamp_now
 from ansible_collections.atlasdb.timelock.plugins.module_utils.readings import NodeReading
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import Call, Caller
+from ansible_collections.atlasdb.timelock.plugins.module_utils.sources import EMBEDDED, format_timelock_source
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import store as cassandra
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.row import LIVE, decode, encode
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import PUNCH_TABLE
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening import open_store
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import encode_time_as_punch_key
 from ansible_collections.atlasdb.timelock.plugins.module_utils.timelock import cluster
+from ansible_collections.atlasdb.timelock.plugins.module_utils.voters import LeaderBlock, Voter
 
-from cassandra_store.test_cassandra_in_memory import Memory
 from lab.timelock.cluster import Cluster
+from support.databases.fake_cassandra import FakeCassandra
+from support.databases.store_contract import V
 from support.fleets.module_calls import call
 
 NODES = ["n1", "n2"]
@@ -82,7 +81,7 @@ class Node:
         return NodeReading(
             self.source, self.hash_file(self.source), voter.as_data(), self.obeyed_epoch, has_marker=held, is_held=held,
             is_held_and_down=held, is_down=held, is_running=not held, serves=not held, was_running=True,
-            was_on_timelock=self.was_on_timelock,
+            was_on_timelock=self.was_on_timelock, taken=stamp_now(),
         )  # fmt: skip
 
 
@@ -129,26 +128,16 @@ class Real(World):
 
 
 class InMemory(World):
-    """``counters`` has each namespace's last timestamp, and ``punches`` what clients have written down."""
+    """``counters`` has each namespace's last timestamp. The store lists its ``sessions``, as PostgreSQL does."""
 
     def __init__(self, monkeypatch):
         super().__init__()
-        self.rows, self.counters, self.punches, self.sessions, self.table_id = Memory(), Counter(), [], [], "first"
+        self.rows, self.counters, self.sessions = FakeCassandra(V), Counter(), []
         self.kvs, self.timelock = {**self.rows.kvs, "hosts": ["memory"]}, {"servers": ["http://memory:1"]}
         monkeypatch.setattr(cassandra, "CassandraConnection", lambda _kvs: self.rows)
         monkeypatch.setattr(cluster, "TimeLock", lambda urls, **_options: _TimeLock(self.counters, urls))
-        identity = {"type": "cassandra", **dict.fromkeys(("cluster_name", "partitioner", "keyspace", "table"), "x")}
-        told = {
-            "identity": lambda _store: {**identity, "table_id": self.table_id},
-            "corroboration": lambda _store: [{"source": PUNCH_TABLE, "number": one} for _key, one in self.punches],
-            "rows_at": lambda _store, times, _count: [self.punches for _time in times],
-            "sessions": lambda _store: self.sessions,
-            "session_view": lambda _store: {"complete": True},
-            "missing_rights": lambda _store: [],
-            "record_at_risk": lambda _store: None,
-        }
-        for name, method in told.items():
-            monkeypatch.setattr(cassandra.CassandraStore, name, method)
+        monkeypatch.setattr(cassandra.CassandraStore, "sessions", lambda _store: self.sessions)
+        monkeypatch.setattr(cassandra.CassandraStore, "session_view", lambda _store: {"complete": True})
 
     def take_block(self) -> None:
         self.rows.cells[LIVE] = encode(decode(self.rows.cells[LIVE]) + BLOCK)
@@ -157,7 +146,7 @@ class InMemory(World):
         self.sessions.append({"user": "stranger", "application": "", "address": "192.0.2.9", "port": 40000})
 
     def punch(self, timestamp: int) -> None:
-        self.punches.append((encode_time_as_punch_key(int(time.time() * 1000)), timestamp))
+        self.rows.punches.insert(0, (int(time.time() * 1000), timestamp))
 
 
 class _TimeLock:
@@ -218,7 +207,7 @@ class Run(Caller):
             **{key: store[key] for key in ("bound", "backup", "identity", "corroboration", "record")},
             "todo": direction, "store": store["state"], "namespace": new, "nodes": NODES, "nodes_to_stop": NODES,
             "turns": [NODES[:1], NODES[1:]] if way == "new_list" else [],
-            "rehearsal": "whole" if way == "rehearse" else None,
+            "rehearsal": "whole" if way == "rehearse" else None, "sessions_seen": NODES,
         }  # fmt: skip
         self.known = {
             "service": "orders", "nodes": NODES, "run_id": f"to-{way}", "epoch": 0,

@@ -11,12 +11,8 @@ import json
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reading import read_config
-from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.election import (
-    LeaderBlock,
-    Voter,
-    choose_one_election,
-    judge_election,
-)
+from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.election import choose_one_election, judge_election
+from ansible_collections.atlasdb.timelock.plugins.module_utils.voters import LeaderBlock, Voter
 from hypothesis import given, strategies
 
 FILE = """\

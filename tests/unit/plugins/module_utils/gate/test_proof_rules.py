@@ -261,9 +261,10 @@ def test_a_proof_of_each_node_is_one_of_its_kind_and_of_that_node_and_grows_old(
     def code(*given):
         first = node_proof("serving", "n1")
         try:
-            return require_each(Proofs(NODES, [first, *given], None, None, 300.0, stamp_now()), "serving")
+            require_each(Proofs(NODES, [first, *given], None, None, 300.0, stamp_now()), "serving")
         except Refusal as refusal:
             return refusal.code
+        return None
 
     second = node_proof("serving", "n2")
     assert code(second) is None

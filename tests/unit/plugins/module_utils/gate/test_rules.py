@@ -10,24 +10,33 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import ACTIVE, INVALIDATED
 from ansible_collections.atlasdb.timelock.plugins.module_utils.gate import bound_rules
 from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.changes import (
-    Observations,
     Start,
-    as_entry,
     begin,
     decide_write,
     require_transition,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.election import LeaderBlock, Voter
 from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.proof_rules import Proofs
-from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.sources import EMBEDDED, HELD, UNKNOWN, Sources
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
-from ansible_collections.atlasdb.timelock.plugins.module_utils.readings import NodeReading, StoreReading
+from ansible_collections.atlasdb.timelock.plugins.module_utils.readings import (
+    SESSIONS_NOT_READ,
+    BoundReading,
+    NodeReading,
+    Observations,
+    SessionsReading,
+    StoreReading,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
+from ansible_collections.atlasdb.timelock.plugins.module_utils.sources import EMBEDDED, HELD, UNKNOWN, Sources, as_entry
+from ansible_collections.atlasdb.timelock.plugins.module_utils.voters import LeaderBlock, Voter
 
 NODES, BOUND, RUN = ("n1", "n2", "n3"), 5_000_000, Guard("one", 3)
 OLD, NEW = "timelock:old", "timelock:new"
 NOW = {"wall": 100.0, "boot": 100.0, "boot_id": "first"}
 EARLIER = {**NOW, "wall": 99.0, "boot": 99.0}
+LONG_AGO = {**NOW, "wall": -201.0, "boot": -201.0}
+MOVED, SECOND = BOUND + 1_000_000, "second-timestamp-service"
+NOBODY, SOMEBODY = SessionsReading("", NOW, ()), SessionsReading("one from 192.0.2.9", NOW, ())
+IN_PART = NOBODY._replace(gaps=["One host was not checked."])
 KVS = {
     "type": "postgres", "system_identifier": "1", "timeline": 1, "database": "orders", "database_oid": 2,
     "schema": "public", "table": "_timestamp",
@@ -52,7 +61,7 @@ def store(state, sides, number=BOUND, is_closed=False, witnesses=(), identity=KV
 def read(own=EMBEDDED, staged=NEW, quorum=2, **others):
     """The readings of the nodes. ``others`` has further fields, by node."""
     voters = {name: Voter(name, LeaderBlock(name, NODES if quorum > 1 else (name,), quorum)) for name in NODES}
-    node = NodeReading(own, "own", staged_source=staged, staged_sha256="staged")
+    node = NodeReading(own, "own", staged_source=staged, staged_sha256="staged", taken=NOW)
     return {name: node._replace(voter=voters[name].as_data(), **others.get(name, {})) for name in NODES}
 
 
@@ -70,6 +79,7 @@ def fresh(namespace, number, **more):
 
 
 def write(reading, start=None, changes=(), nodes=None, **seen):
+    seen = {"bounds": [BoundReading(reading.number, NOW)], **seen}
     observations = Observations(nodes or read(), max_proof_age=300.0, **seen)
     return decide_write(reading, observations, dict(changes), start, RUN, NOW)
 
@@ -170,7 +180,7 @@ def test_a_node_starts_only_on_the_source_that_is_above_all_and_that_all_nodes_h
     assert refusal_of(write, reading, Start(source, ["n1"])) == code
 
 
-SWITCH = {"proofs": stops(), "timelock_proof": fresh("new", BOUND + 1), "sessions": ""}
+SWITCH = {"proofs": stops(), "timelock_proof": fresh("new", BOUND + 1), "sessions": NOBODY}
 
 
 @pytest.mark.parametrize("state", [ACTIVE, INVALIDATED])
@@ -180,8 +190,13 @@ SWITCH = {"proofs": stops(), "timelock_proof": fresh("new", BOUND + 1), "session
         ({}, None),
         ({"proofs": stops(NODES[:2])}, "config-mixed-active"),
         ({"proofs": stops()[:-1]}, "proof-missing"),
-        ({"sessions": None}, "proof-missing"),
-        ({"sessions": "one from 192.0.2.9"}, "kvs-session-open"),
+        ({"sessions": SESSIONS_NOT_READ}, "proof-missing"),
+        ({"sessions": NOBODY._replace(taken=EARLIER)}, "proof-missing"),
+        ({"bounds": [BoundReading(BOUND - 1_000_000, NOW)]}, "proof-missing"),
+        ({"proofs": [*stops()[:-1], proof("sessions", taken=EARLIER)]}, "proof-missing"),
+        ({"proofs": [*stops()[:-1], proof("kvs_sockets", "n1")]}, "proof-missing"),
+        ({"proofs": [*stops()[:-1], *(proof("kvs_sockets", name) for name in NODES)], "sessions": IN_PART}, None),
+        ({"sessions": SOMEBODY}, "kvs-session-open"),
         ({"timelock_proof": None}, "proof-missing"),
         ({"timelock_proof": fresh("new", BOUND)}, "timelock-behind"),
         ({"timelock_proof": fresh("old", BOUND + 1)}, "proof-missing"),
@@ -210,7 +225,7 @@ def test_no_service_moves_to_timelock_from_a_store_with_a_fault_whatever_is_prov
     ],
 )
 def test_a_new_namespace_must_be_above_the_last_timestamp_of_the_idle_old_one(last, code):
-    seen = {"proofs": [*stops(), *last], "timelock_proof": fresh("new", BOUND + 9), "sessions": ""}
+    seen = {"proofs": [*stops(), *last], "timelock_proof": fresh("new", BOUND + 9), "sessions": NOBODY}
     assert refusal_of(write, store(INVALIDATED, entry(each(OLD), [OLD])), Start(NEW, NODES, True), **seen) == code
 
 
@@ -218,11 +233,6 @@ def test_a_new_namespace_must_be_above_the_last_timestamp_of_the_idle_old_one(la
 def test_a_stop_that_no_probe_bears_out_counts_only_where_the_store_refuses_the_node(state, code):
     seen = {**SWITCH, "proofs": stops(seen_before=False)}
     assert refusal_of(write, store(state, entry(each(EMBEDDED), bound=BOUND)), Start(NEW, NODES, True), **seen) == code
-
-
-def test_no_service_leaves_a_live_store_whose_sessions_were_read_before_the_last_hold():
-    seen = {**SWITCH, "proofs": [*stops()[:-1], proof("sessions", taken=EARLIER)]}
-    assert refusal_of(write, store(ACTIVE, entry(each(EMBEDDED))), Start(NEW, NODES, True), **seen) == "proof-missing"
 
 
 def test_no_node_starts_on_a_namespace_that_is_seen_to_have_lost_its_counter():
@@ -257,40 +267,78 @@ def test_embedded_nodes_get_permits_only_for_one_election(quorum, running, permi
     assert (set(grant.permits), set(grant.left_out)) == (permitted, {*NODES} - permitted)
 
 
+FOREIGN = store(ACTIVE, entry(each(HELD), bound=BOUND, own_bound=BOUND), MOVED, witnesses=[7], service="orders")
+IN_DOUBT = store(ACTIVE, entry(each(HELD), bound=BOUND, own_bound=MOVED), MOVED, witnesses=[BOUND + 1])
+SERVING = store(ACTIVE, entry(each(EMBEDDED), bound=BOUND, own_bound=BOUND), MOVED, witnesses=[BOUND + 1])
+CLIENT = f"orders-client-{MOVED}"
+
+
 @pytest.mark.parametrize(
-    ("source", "sessions", "more", "is_refused"),
+    ("reading", "seen", "code"),
     [
-        (HELD, "one from 192.0.2.9", {"numbers": {"bound": BOUND}}, True),
-        (HELD, None, {"numbers": {"bound": BOUND}}, True),
-        (HELD, None, {"witnesses": [BOUND + 1]}, True),
-        (HELD, "", {"numbers": {"bound": BOUND}}, False),
-        (HELD, None, {}, False),
-        (EMBEDDED, None, {"numbers": {"bound": BOUND}}, False),
+        (FOREIGN, {"sessions": NOBODY}, None),
+        (FOREIGN, {"sessions": SOMEBODY}, SECOND),
+        (FOREIGN, {}, "proof-missing"),
+        (FOREIGN, {"sessions": NOBODY._replace(taken=EARLIER)}, "proof-missing"),
+        (FOREIGN, {"sessions": NOBODY, "bounds": [BoundReading(BOUND, EARLIER)]}, "proof-missing"),
+        (
+            FOREIGN,
+            {"sessions": NOBODY._replace(taken=LONG_AGO), "bounds": [BoundReading(MOVED, LONG_AGO)]},
+            "proof-missing",
+        ),
+        (FOREIGN, {"sessions": IN_PART}, SECOND),
+        (FOREIGN._replace(is_fenced=True), {"sessions": NOBODY}, SECOND),
+        (FOREIGN._replace(record={**FOREIGN.record, "sessions_seen": []}), {"sessions": NOBODY}, SECOND),
+        (FOREIGN, {"sessions": IN_PART, "accept_unproven": "We have no cassandra_nodes."}, SECOND),
+        (FOREIGN, {"sessions": IN_PART, "confirmed_client": CLIENT}, None),
+        (FOREIGN, {"sessions": IN_PART, "confirmed_client": f"orders-client-{BOUND}"}, SECOND),
+        (FOREIGN, {"sessions": SOMEBODY, "confirmed_client": CLIENT}, SECOND),
+        (FOREIGN._replace(number=BOUND + 1), {}, None),
+        (IN_DOUBT, {"sessions": IN_PART}, None),
+        (IN_DOUBT, {"sessions": SOMEBODY}, SECOND),
+        (IN_DOUBT, {}, "proof-missing"),
+        (IN_DOUBT._replace(witnesses=[BOUND]), {"sessions": SOMEBODY}, None),
+        (IN_DOUBT._replace(witnesses=[]), {"sessions": SOMEBODY}, SECOND),
+        (SERVING, {"nodes": read(n1={"serves": True})}, None),
+        (SERVING, {"nodes": read(n1={"serves": True, "taken": LONG_AGO})}, "proof-missing"),
+        (SERVING, {"sessions": IN_PART, "proofs": stops()}, None),
+        (SERVING, {"sessions": IN_PART, "proofs": stops(), "bounds": [BoundReading(BOUND, NOW)]}, SECOND),
     ],
 )
-def test_no_node_starts_beside_a_stranger_that_has_taken_a_block_and_may_be_there(source, sessions, more, is_refused):
-    reading = store(ACTIVE, entry(each(source), bound=BOUND), BOUND + 1_000_000, **more)
-    code = refusal_of(write, reading, Start(EMBEDDED, NODES), nodes=read(n1={"serves": True}), sessions=sessions)
-    assert code == ("second-timestamp-service" if is_refused else None)
+def test_no_node_starts_beside_a_stranger_that_has_taken_a_block_and_may_be_there(reading, seen, code):
+    assert refusal_of(write, reading, Start(EMBEDDED, NODES), **seen) == code
 
 
-@pytest.mark.parametrize(("sessions", "bound"), [("", BOUND), (None, 7), ("one from 192.0.2.9", 7)])
-def test_a_block_counts_as_the_nodes_own_only_if_nobody_had_a_session_at_the_final_bound(sessions, bound):
-    grant = write(store(ACTIVE, entry(each(HELD), bound=7)), changes={"numbers": {"bound": BOUND}}, sessions=sessions)
-    assert grant.changes["sides"]["bound"] == str(bound)
+@pytest.mark.parametrize("sessions", [NOBODY, SESSIONS_NOT_READ, SOMEBODY, IN_PART, NOBODY._replace(taken=EARLIER)])
+def test_a_service_leaves_a_foreign_block_behind_only_once_nobody_is_seen_to_have_it(sessions):
+    sides = write(FOREIGN, changes={"numbers": {"bound": MOVED}}, sessions=sessions).changes["sides"]
+    assert sides["bound"] == str(MOVED if sessions is NOBODY else BOUND)
+    code = refusal_of(
+        bound_rules.require_handover_of_bound, store(ACTIVE, sides, MOVED), given(fresh("new", MOVED + 1))
+    )
+    assert code == (None if sessions is NOBODY else SECOND)
+
+
+@pytest.mark.parametrize(("names", "code"), [(NODES, None), (NODES[:2], None), (NODES[:1], "proof-missing")])
+def test_the_sockets_of_some_nodes_prove_nothing_if_the_others_could_elect_a_leader(names, code):
+    sides = entry(dict.fromkeys(names, HELD), voters={name: read()[name].voter for name in names})
+    sockets = [*stops(names)[:-1], *(proof("kvs_sockets", name) for name in names)]
+    proofs = given(fresh("new", BOUND + 1), names)._replace(offline=sockets)
+    assert refusal_of(bound_rules.require_handover_of_bound, store(ACTIVE, sides), proofs) == code
 
 
 # The fence and the bound
 
 
 def test_a_second_service_behind_a_fence_stays_on_record_until_the_operator_says_that_it_has_ended():
-    reading = store(ACTIVE, entry(each(HELD), bound=BOUND - 1), numbers={"bound": BOUND - 1})
-    noted = write(reading, changes={"fence": {"old": "orders"}}, sessions="one from 192.0.2.9").changes
+    reading = store(ACTIVE, entry(each(HELD), bound=BOUND), MOVED, numbers={"bound": BOUND})
+    noted = write(reading, changes={"fence": {"old": "orders"}}, sessions=SOMEBODY).changes
     assert "A second timestamp service is live" in noted["fenced_service"]
     forget = {"fenced_service": None}
     fenced = store(ACTIVE, entry(each(HELD)), fence=noted["fence"], fenced_service=noted["fenced_service"])
     assert refusal_of(write, fenced, Start(EMBEDDED, NODES)) == "proof-missing"
     assert refusal_of(bound_rules.require_embedded_service, fenced, RUN) == "proof-missing"
+    assert refusal_of(bound_rules.require_embedded_service, fenced, None) == "proof-missing"
     assert "fenced_service" not in write(fenced, changes=forget).changes
     assert write(fenced, changes=forget, accept_unproven="It has ended.").changes["fenced_service"] is None
 

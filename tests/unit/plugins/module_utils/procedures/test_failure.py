@@ -6,9 +6,8 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.changes import as_entry
-from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.sources import Sources
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.handover_step import handover_step
+from ansible_collections.atlasdb.timelock.plugins.module_utils.sources import Sources, as_entry
 from ansible_collections.atlasdb.timelock.tests.unit.answering import Answering
 
 HOLDER = {"run_id": "r1"}

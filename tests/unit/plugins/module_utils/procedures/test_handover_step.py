@@ -29,7 +29,7 @@ STORE = {"identity": SERVER, "state": "active", "bound": 10, "corroboration": []
 READ = {"ts": "10", "ts_above": "11", "store": STORE, "proofs": [{"kind": "hold"}]}
 SESSIONS_OPEN = {"failed": True, "code": "kvs-session-open", "msg": "kvs-session-open: somebody"}
 ANSWERS = {
-    "kvs_sessions_info": {"sessions": [], "proof": {"kind": "sessions"}},
+    "kvs_sessions_info": {"sessions": [], "proof": {"kind": "sessions"}, "taken": None, "gaps": []},
     "timestamp_info": STORE,
     "handover_record": {"changed": True, "epoch": 1},
     "timelock_fast_forward": {"changed": True, "fresh_timestamp": 12, "timelock_proof": {"kind": "timelock"}},

@@ -1,0 +1,19 @@
+---
+security_fixes:
+  - >-
+    migrate, rehearse, resume, abort - on Cassandra and behind ``postgres_poolers``, nodes were started beside an
+    unknown client that had taken a block of timestamps during the outage, so timestamps went back. The run now checks
+    the store's hosts again. Where it cannot see that client, the nodes stay held until you confirm that it is down.
+  - >-
+    timestamp_restore - with ``accept_unproven``, the module made the bound of a service on TimeLock live again, below
+    the timestamps already issued. It now refuses a number below the table ``_punch`` or the record, and a service
+    whose clients still write.
+  - >-
+    timestamp_invalidate, kvs_login - in a task of your own, the modules ignored a higher timestamp or a second
+    timestamp service in the record.
+minor_changes:
+  - status - reports ``second-timestamp-service`` if the table ``_punch`` shows two blocks of the bound in use at once.
+  - kvs_sessions_info - returns ``taken`` and ``gaps``.
+  - timestamp_info - returns ``taken`` and ``fenced``.
+bugfixes:
+  - runbook - the task that raises the bound opened a closed store when it was run twice.
