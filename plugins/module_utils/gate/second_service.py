@@ -96,12 +96,14 @@ def find_second_service(sources: Sources, store: StoreReading, seen: Observation
     if not has_unexplained_block(sources, store, seen.nodes):
         return None
     moved = f"nodes were stopped, but the bound has moved to {store.number}"
+    gaps, name = _list_gaps(store, seen), name_client(store)
     if seen.sessions.clients:
         may_run = ", ".join(list_nodes_that_may_run(sources, seen.nodes))
         state = f"may be live, unless it is {may_run}: the other" if may_run else "is live: the"
         found = f"A second timestamp service {state} {moved}, and other clients have sessions at the store"
-        return Refusal(SECOND_SERVICE_CODE, f"{found}: {seen.sessions.clients}.", None, UNKNOWN_CLIENT)
-    gaps, name = _list_gaps(store, seen), name_client(store)
+        return Refusal(
+            SECOND_SERVICE_CODE, " ".join([f"{found}: {seen.sessions.clients}.", *gaps]), None, UNKNOWN_CLIENT
+        )
     if not (gaps and has_foreign_block(sources, store)) or seen.confirmed_client == name:
         return None
     found = f"A second timestamp service may be live: the {moved}. {' '.join(gaps)}"

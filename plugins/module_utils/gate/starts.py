@@ -113,7 +113,8 @@ def require_switch(sources: Sources, store: StoreReading, seen: Observations, pr
     if can_old_source_issue(sources, store, source):
         require_offline(proofs, store.identity)
     else:
-        require_unconnected(proofs, store.identity)
+        # An invalidated store gives no block to whoever has connected since, so these proofs do not expire.
+        require_unconnected(proofs._replace(max_age=float("inf")), store.identity)
     require_above(proofs, store, source, require_last_timestamps(sources, store, proofs, source))
 
 

@@ -782,6 +782,12 @@ def test_the_status_reports_two_blocks_in_use_for_as_long_as_the_punches_show_th
     assert not is_alarmed()
 
 
+@pytest.mark.parametrize("setup", [POSTGRES, POOLED, CASSANDRA, BLIND])
+def test_a_service_that_waits_for_its_wave_after_the_invalidation_is_started(setup):
+    simulation = after(Command("migrate.yml", (Event("wait", None, "read_back"),)), setup=setup)
+    assert serving(simulation) == dict.fromkeys((ONE, TWO, THREE), "orders")
+
+
 def test_an_invalidation_that_lands_after_the_restore_has_no_effect():
     delayed = Event("delay_write_and_kill", None, "invalidate", 1)
     simulation = after(Command("migrate.yml", (delayed,)), ABORT, setup=BLIND)

@@ -27,7 +27,7 @@ def _set_up(services: Fleet, setup: str, ending: contextlib.ExitStack) -> None:
     (service,), (node,), port = services.services, services.nodes, services.lab.postgres.port
     if setup == POOLED:
         require("pgbouncer")
-        pooler = ending.enter_context(poolers.pgbouncer(port, {service.name: service.settings.password}, "session"))
+        pooler = ending.enter_context(poolers.pgbouncer(port, {service.name: service.settings.password}, "session", ""))
         service.stop()
         node.config_path.write_text(node.config_path.read_text().replace(f"port: {port}\n", f"port: {pooler.port}\n"))
         service.start()
