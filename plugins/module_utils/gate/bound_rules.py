@@ -100,8 +100,8 @@ def require_handover_of_bound(store: StoreReading, proofs: Proofs) -> Guard | No
         namespace = require_timelock(proofs, store.identity, store.number)["namespace"]
         sources = after_stop(sources, store, {}, list_proved_stopped(proofs))
         require_one_source(sources, format_timelock_source(namespace))
-    recorded = Sources.on_record(store)
-    if recorded and (sources or not (proofs.find(SERVICE_KIND) or second_service.may_nodes_elect(recorded, {}))):
+        second_service.require_no_hidden_service(sources, store, proofs)
+    elif (recorded := Sources.on_record(store)) and recorded.is_foreign and not proofs.find(SERVICE_KIND):
         second_service.require_no_hidden_service(recorded, store, proofs)
     return guard
 

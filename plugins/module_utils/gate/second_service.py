@@ -86,9 +86,10 @@ def _list_gaps(store: StoreReading, seen: Observations) -> list[str]:
 
 
 def is_client_gone(store: StoreReading, seen: Observations, now: Stamp) -> bool:
-    """Return whether no unknown client can still have a block, as far as the sessions or the operator show."""
-    is_proved = not (_list_gaps(store, seen) or check_sessions_current(store, seen, now))
-    return not seen.sessions.clients and (is_proved or seen.confirmed_client == name_client(store))
+    """Return whether no unknown client still has a block: by the sessions, and for their gaps the operator."""
+    if seen.sessions.clients or check_sessions_current(store, seen, now):
+        return False
+    return not _list_gaps(store, seen) or seen.confirmed_client == name_client(store)
 
 
 def find_second_service(sources: Sources, store: StoreReading, seen: Observations) -> Refusal | None:
@@ -101,9 +102,8 @@ def find_second_service(sources: Sources, store: StoreReading, seen: Observation
         may_run = ", ".join(list_nodes_that_may_run(sources, seen.nodes))
         state = f"may be live, unless it is {may_run}: the other" if may_run else "is live: the"
         found = f"A second timestamp service {state} {moved}, and other clients have sessions at the store"
-        return Refusal(
-            SECOND_SERVICE_CODE, " ".join([f"{found}: {seen.sessions.clients}.", *gaps]), None, UNKNOWN_CLIENT
-        )
+        found = " ".join([f"{found}: {seen.sessions.clients}.", *gaps])
+        return Refusal(SECOND_SERVICE_CODE, found, None, UNKNOWN_CLIENT)
     if not (gaps and has_foreign_block(sources, store)) or seen.confirmed_client == name:
         return None
     found = f"A second timestamp service may be live: the {moved}. {' '.join(gaps)}"
@@ -126,9 +126,11 @@ def require_no_hidden_service(sources: Sources, store: StoreReading, proofs: Pro
     if has_foreign_block(sources, store):
         found = f"A client has moved the bound to {store.number} while the nodes were held, and may still run."
         raise Refusal(SECOND_SERVICE_CODE, found, None, UNKNOWN_CLIENT)
+    if proofs.find(SERVICE_KIND) or proofs.accept_unproven:
+        return
     voters = sources.list_voters(name for name in sources.nodes if name not in sources.retired)
     covered = sum(voter.processes for voter in voters) + len({*sources.confirmed_down} - {*sources.voters})
-    for block in () if proofs.find(SERVICE_KIND) or proofs.accept_unproven else (one.block for one in voters):
+    for block in (voter.block for voter in voters):
         if block and 0 < block.quorum <= block.size - covered:
             raise Refusal("proof-missing", f"The leader block has {block.size} nodes, but only {covered} were checked.")
 

@@ -94,8 +94,6 @@ def note_confirmed_down(service: ServiceFacts) -> list[Finding]:
     reason = waiver if is_in_reason else "timelock_confirmed_down"
     confirmed = describe_confirmed_down(service.confirmed_down, service.node_names)
     notes = [build_accepted_risk_note(reason, confirmed)] if service.confirmed_down else []
-    if service.confirmed_client:
-        notes.append(
-            build_accepted_risk_note("timelock_confirmed_down", describe_confirmed_client(service.confirmed_client))
-        )
+    if client := service.confirmed_client:
+        notes.append(build_accepted_risk_note("timelock_confirmed_down", describe_confirmed_client(client)))
     return notes

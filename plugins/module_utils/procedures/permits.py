@@ -37,7 +37,7 @@ def collect_observations(
     ``sessions`` is a result of kvs_sessions_info. Of the further ``proofs``, the first is that of the target namespace.
     ``store`` is the result of timestamp_info that the step has read itself.
     """
-    context, nodes = inputs.context, {}
+    context, client, nodes = inputs.context, inputs.plan.confirmed_client, {}
     results = map(inputs.key_results_by_node, (inputs.staged, inputs.offline, inputs.configured, inputs.online))
     for name, staged, stop, configured, start in zip(context.nodes, *(by_node.values() for by_node in results)):
         after = staged.get("after") or {}
@@ -59,9 +59,7 @@ def collect_observations(
         bounds=_list_bounds(inputs, store or {}),
         # The operator may have named the nodes of other services too.
         confirmed_down=[name for name in inputs.confirmed_down if name in inputs.plan.confirmed_down],
-        confirmed_client=inputs.plan.confirmed_client
-        if inputs.plan.confirmed_client in inputs.confirmed_down
-        else None,
+        confirmed_client=client if client in inputs.confirmed_down else None,
         accept_unproven=context.accept_unproven,
         max_proof_age=context.max_proof_age,
         servers=context.timelock["servers"],

@@ -80,10 +80,8 @@ class Store(interface.Store):
             for host in world.connected
         ]
         if world.setup == POOLED:  # The pooler has one session for all its clients, and keeps it for a while.
-            login, is_open = (
-                OLD_LOGIN if world.old_login_works else NEW_LOGIN,
-                world.now < world.last_used + _IDLE_SECONDS,
-            )
+            login = OLD_LOGIN if world.old_login_works else NEW_LOGIN
+            is_open = world.now < world.last_used + _IDLE_SECONDS
             clients = [(login, world.store_hosts[0].address, _PORT_OF_POOLER, 0)] * is_open
         return [
             {
@@ -187,9 +185,8 @@ class Cassandra(FakeCassandra):
             epoch, holder, document = self.record
             self._world.change_record(HandoverRecord(epoch, holder and json.loads(holder), json.loads(document)))
         else:
-            self._world.change_store(
-                INVALIDATED if live is None else OPEN if backup is None else CLOSED, live or backup
-            )
+            state = INVALIDATED if live is None else OPEN if backup is None else CLOSED
+            self._world.change_store(state, live or backup)
         return True
 
     def define(self, statement):

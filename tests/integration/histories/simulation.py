@@ -122,9 +122,7 @@ class Simulation:
             if host.is_on and not (host.is_reachable and (has_new_name or not host.client)):
                 return False
         unseen = [host for host in (*self.world.hosts, self.world.stray) if not (host.is_listed and host.is_reachable)]
-        if "timelock_accept_unproven" in text and any(host.client for host in unseen):
-            return False
-        if any("-client-" in name for name in named) and any(host.client for host in unseen):
+        if re.search("timelock_accept_unproven|-client-", text) and any(host.client for host in unseen):
             return False
         return not ("timelock_lost" in text and self.world.has_timelock)
 
@@ -391,7 +389,7 @@ class Simulation:
         text, told = self.screen.text, len(self.story)
         if re.search("Stop that client now|stop any job", text):
             self._stop_unread_clients()
-        if "stop any job" in text:
+        if "stop any job" in text:  # Behind a fence it has no session.
             self.happen(Event("stop_stray"))
         if re.search("Keep one node|no election for a second node|Do not start a node that stays held", text):
             for host in (host for host in self.world.listed if host.number > self.world.size):

@@ -310,7 +310,7 @@ class World:
     def _can_run_know_of_stray(self):
         """The one rule: a stray timestamp service counts if a run could know of it when it gave its first permit.
 
-        A run can if the stray has a session where the run can look, or has come while the nodes were held.
+        A run can if the stray has a session where the run can look, or came while the nodes were on record as held.
         """
         hidden = [host.endpoint for host in self.store_hosts if self.setup == BLIND or not host.has_ssh]
         return self.stray_came_in_hold or any(end not in hidden for end in self.endpoints_of(self.stray))

@@ -292,6 +292,7 @@ CLIENT = f"orders-client-{MOVED}"
         (FOREIGN, {"sessions": IN_PART, "accept_unproven": "We have no cassandra_nodes."}, SECOND),
         (FOREIGN, {"sessions": IN_PART, "confirmed_client": CLIENT}, None),
         (FOREIGN, {"sessions": IN_PART, "confirmed_client": f"orders-client-{BOUND}"}, SECOND),
+        (FOREIGN, {"confirmed_client": CLIENT}, "proof-missing"),
         (FOREIGN, {"sessions": SOMEBODY, "confirmed_client": CLIENT}, SECOND),
         (FOREIGN._replace(number=BOUND + 1), {}, None),
         (IN_DOUBT, {"sessions": IN_PART}, None),
@@ -317,6 +318,8 @@ def test_a_service_leaves_a_foreign_block_behind_only_once_nobody_is_seen_to_hav
         bound_rules.require_handover_of_bound, store(ACTIVE, sides, MOVED), given(fresh("new", MOVED + 1))
     )
     assert code == (None if sessions is NOBODY else SECOND)
+    of_own_task = Proofs((), [], None, "All nodes are down.", 300.0, NOW)
+    assert refusal_of(bound_rules.require_handover_of_bound, store(ACTIVE, sides, MOVED), of_own_task) == code
 
 
 @pytest.mark.parametrize(("names", "code"), [(NODES, None), (NODES[:2], None), (NODES[:1], "proof-missing")])
