@@ -86,6 +86,7 @@ class ProcessSnapshot(TypedDict, total=False):
     manager: ServiceManagerFacts  # What its manager has to remember. [0.3.0]
     child_likes: list[str]  # As likes, of the processes from a wrapper down to the service itself. [0.6.0]
     fixed_ports: list[int]  # The ports of its own choice on which it listens, or else last did. [1.0.0]
+    answering_ports: list[int]  # In a hold, those at which it has answered. [1.1.0]
     atlasdb_version: AtlasdbVersion  # Only in a hold: a container that is down shows no jars. [0.3.0]
 
 
@@ -400,6 +401,7 @@ class NodeInfo(ConfigContents, StopConsequences, JarAndKeyStoreInfo, total=False
     restarts: int | None  # How often it has been restarted at least, if that is known. [0.5.0]
     restarted_at: float | None  # When the process began that they have led to. [0.5.0]
     ended: str | None  # How its last process ended, if that is known. [0.5.0]
+    answered: bool  # Whether its health URL says 200 or, without one, its process answers at a port. [1.1.0]
     obstacle: str | None  # Why its process does not serve, whatever its health URL and ports show. [1.0.0]
 
 

@@ -246,10 +246,15 @@ ended:
   returned: success, on a host
   type: str
   version_added: 0.5.0
+answered:
+  description: Whether O(service.health_url) returns 200 or, without one, the process answers at a port of its own.
+  returned: success, on a host
+  type: bool
+  version_added: 1.1.0
 obstacle:
   description:
-    - Why the running process does not serve, whatever its health URL and ports show; null if nothing shows that.
-    - Its AtlasDB client may wait (C(initializeAsync)), or it may not listen yet on the ports that it had before.
+    - Why the running process does not serve, besides its health URL and O(service.ports); null if nothing shows that.
+    - Its AtlasDB client may wait (C(initializeAsync)), or it may not listen or answer yet at its ports.
   returned: success, on a host
   type: str
   version_added: 1.0.0

@@ -12,11 +12,19 @@ from pathlib import Path
 import pytest
 
 from lab.journal import read_folder
+from lab.real import jars
 from lab.real.lab import RealLab
 
 # The stories use what the integration tests share, and pytest imports a file without its folder.
 sys.path[:0] = [str(Path(__file__).parent), str(Path(__file__).parents[1] / "integration")]
 pytest.register_assert_rewrite("support.fleets.fleet")
+
+OLDEST_CLIENT = (0, 210, 2)
+
+
+def pytest_sessionstart():
+    if (jars.client_version() or OLDEST_CLIENT) < OLDEST_CLIENT:
+        pytest.exit("The lab's service needs AtlasDB 0.210.2 or later, and CLIENT_JARS has an older one.", 2)
 
 
 def pytest_configure(config):

@@ -11,15 +11,19 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from lab import processes
 from lab.lab import Lab
 from lab.layout import POSTGRES, NodeSettings, ServiceSettings
+from lab.real import jars
 from lab.real.node import TRUST_STORE
 from lab.service import Service
 from support.fleets.fleet import Fleet, Run, of_services
 
 CASSANDRA = "cassandra-palantir"
 RATE = 20
+ONE_LEADER_SINCE = (0, 910, 0)
 NEEDED = ("ansible_connection", "ansible_python_interpreter", "timelock_protocol", "timelock_ca_path")
 
 
@@ -82,6 +86,8 @@ def real_fleet(lab: Lab, folder: Path, *settings: ServiceSettings) -> Iterator[R
 
     At most one may be on Cassandra, where the connections of all real nodes come from one address.
     """
+    if any(len(one.nodes) > 1 for one in settings) and (jars.client_version() or ()) >= ONE_LEADER_SINCE:
+        pytest.skip("does not apply: from 0.910.0 on, a client refuses a leader block of several nodes")
     try:
         lab.add(list(settings))
         made = RealFleet(lab, folder, [lab.services[one.name] for one in settings])

@@ -11,6 +11,7 @@ import re
 import pytest
 from real_fleet import CASSANDRA, real_fleet, service
 
+from lab import ports
 from lab.journal import read_file
 from lab.layout import POSTGRES, write_whole
 from lab.timelock import certificates
@@ -82,6 +83,31 @@ def _let_a_node_wait_on_the_closed_store(services, elected, for_timelock):
     services.await_more_timestamps()
     run, status = services.status_of(elected, "-e", "timelock_history_hours=1")
     assert run.ok and status["up"] == "3/3", run.tail
+
+
+def test_a_rolling_rehearsal_and_a_new_server_list_keep_the_service_up_while_nodes_load(lab, tmp_path):
+    with real_fleet(lab, tmp_path, service("quotes", 3, leader=True)) as services:
+        for node in services.nodes:
+            node.load_slowly(SLOW_SECONDS)
+        TELL(f"a rolling rehearsal of three nodes that listen for {SLOW_SECONDS} s before they accept")
+        with services.pausing_less_than(SLOW_SECONDS):
+            services.succeed("rehearse.yml", "-e", "timelock_rehearse_rolling=true")
+        services.assert_as_before()
+
+        TELL("they are migrated, and then get a list without a server that is gone")
+        services.migrate()
+        (url,), gone = lab.settings.timelock_urls, f"https://127.0.0.1:{ports.free_port()}"
+        for node in services.nodes:
+            text = node.config_path.read_text()
+            (line,) = (line for line in text.splitlines(keepends=True) if url in line)
+            node.stop()
+            write_whole(node.config_path, text.replace(line, line + line.replace(url, gone)), 0o600)
+            node.start()
+        services.await_more_timestamps()
+        with services.pausing_less_than(SLOW_SECONDS):
+            services.succeed("server_list.yml")
+        assert len(services.end_of(services.services[0])["node_times"]) == len(services.nodes)
+        services.assert_migrated()
 
 
 def test_killed_runs_are_aborted_and_resumed_behind_a_fence_and_the_namespace_is_renamed(lab, tmp_path):

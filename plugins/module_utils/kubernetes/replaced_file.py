@@ -5,7 +5,8 @@
 """Detects and repairs a configuration file that a deployment has overwritten after a run switched it.
 
 A process reads its file once. So a pod has the earlier file if it began before the key was last written. One that
-began later may still have it, since the kubelet fetches the file before the start.
+began later may still have it, since the kubelet fetches the file before the start. The API only tells when the key's
+writer last changed anything, such as a label. So an early start vouches only for a pod that serves.
 """
 
 from __future__ import annotations
@@ -44,7 +45,7 @@ def inspect_overwritten_config(workload: Workload) -> PodsAfterConfigOverwrite |
     ended_first = [pod.name for pod in (*earlier, *unknown)] if later and may_overlap else []
     return {
         "earlier": [pod.name for pod in earlier],
-        "serving": sum(pod.is_ready for pod in (*earlier, *unknown)),
+        "serving": sum(pod in workload.ready_pods for pod in (*earlier, *unknown)),
         "later": later,
         "unknown": [pod.name for pod in unknown],
         "command": _build_repair_command(workload, switch, ended_first, later),
@@ -123,17 +124,18 @@ def _runs_with_pre_overwrite_config(workload: Workload, pod: Pod, since: float) 
     A pod that mounts its configuration from another object counts too.
     """
     runs = pod.get_start_time(workload.container["name"]) is not None
-    return runs and (
-        _find_config_read_time(workload, pod) < since or not is_key_mounted_in_pod(pod.spec, workload.install)
-    )
+    serves_from_before = pod in workload.ready_pods and _find_config_read_time(workload, pod) < since
+    return runs and (serves_from_before or not is_key_mounted_in_pod(pod.spec, workload.install))
 
 
 def _may_have_either_file(workload: Workload, pod: Pod, since: float) -> bool:
-    """Return whether nothing shows which file a ``pod`` has that began after the overwrite at ``since``.
+    """Return whether nothing shows which file a ``pod`` has, after the overwrite at ``since``.
 
-    It was made by then, to the second, and has not failed. Or it passes its probe, although the file is the one from
-    before the migration, with which it should not.
+    It began before, and does not serve. Or it was made by then, to the second, and has not failed. Or it passes its
+    probe, although the file is the one from before the migration, with which it should not.
     """
+    if pod.get_start_time(workload.container["name"]) and _find_config_read_time(workload, pod) < since:
+        return True
     if pod.uid in workload.waiting_uids:
         return False
     if not pod.is_ready:

@@ -23,7 +23,7 @@ from ..node.failed_start.log_analysis import INITIALIZER_STEP, find_unfinished_i
 from ..node.files.disk import sha256
 from ..node.files.epoch import Run, is_new_run
 from ..node.files.names import is_hold
-from ..node.waiting import WAITING
+from ..node.serving import WAITING
 from ..refusal import Refusal
 from .kubectl import ApiObject, CommandRunner, Kubectl, RetryableRefusal, format_patch_command
 from .mounts import MountedKey, find_service_container, is_key_mounted_in_pod
@@ -343,7 +343,7 @@ class Workload:
     def read_waiting_pods(self) -> None:
         """Read from the logs of the ready pods whose AtlasDB client still waits. Those no longer count as ready.
 
-        A readinessProbe may not ask AtlasDB. A log that cannot be read shows nothing. See node/waiting.py.
+        A readinessProbe may not ask AtlasDB. A log that cannot be read shows nothing. See node/serving.py.
         """
         self.waiting_uids = set()
         for pod in self.ready_pods:

@@ -47,7 +47,7 @@ from .processes.java import list_config_override_options, list_proxy_and_dns_opt
 from .processes.port_holders import describe_port_holders
 from .processes.probe import Look
 from .service import Service
-from .waiting import WAITING, is_client_waiting
+from .serving import Evidence, weigh_evidence
 
 
 def look(
@@ -78,7 +78,8 @@ def look(
     }
     jars = inspect_jars_and_tls_stores(node, seen, folders, required_files)
     version = node.service.atlasdb_version or (jars["atlasdb_version"] or {}).get("version") or ""
-    obstacle = _find_obstacle(node, seen, process, bool(health and health["ok"]), log_path, version)
+    evidence = weigh_evidence(node, seen, health, log_path, version) if seen.running else Evidence()
+    obstacle = evidence.obstacle or _describe_missing_ports(node, seen, process)
     last_change = None
     with contextlib.suppress(Refusal):  # A kept file that cannot be read costs only the patch.
         last_change = _read_last_change(node, record, marker, files)
@@ -118,6 +119,7 @@ def look(
         "manager_state": seen.state.words,
         **predict_stop_consequences(node, seen),
         "health": health,
+        "answered": evidence.answered,
         "obstacle": obstacle,
         **_course(node, seen, process, health, obstacle, log_path, bool(not marker or seen.running or holders)),
         **jars,
@@ -126,16 +128,10 @@ def look(
     }
 
 
-def _find_obstacle(
-    node: LocalNode, seen: Look, process: ProcessSnapshot, is_healthy: bool, log_path: str, version: str
-) -> str | None:
-    """Return what shows that a running process does not serve, besides the inventory's health URL and ports."""
+def _describe_missing_ports(node: LocalNode, seen: Look, process: ProcessSnapshot) -> str | None:
+    """Return the obstacle of a running process that has none of the ports that the service had before its stop."""
     began = node.probe.started_at(seen)
-    if began is None:
-        return None
-    if is_client_waiting(node, seen, log_path, is_healthy, version):
-        return WAITING
-    if process["listening_anywhere"] or not node.usual_ports:
+    if began is None or process["listening_anywhere"] or not node.usual_ports:
         return None
     # A service that has served with its file, and is past its start, may have given up its ports.
     change = (switching.read_record(node.install) or {}).get("change")

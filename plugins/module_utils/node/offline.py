@@ -24,6 +24,7 @@ from .node import LocalNode
 from .processes.port_holders import describe_port_holders
 from .processes.probe import Look
 from .processes.procfs import Process
+from .serving import list_answering_ports
 
 _FIRST_POLL_SECONDS = 0.02
 _LAST_POLL_SECONDS = 0.25
@@ -89,6 +90,8 @@ def go_offline(
     if marker is None:
         kept = switching.kept_sight(node.install, look.running)
         seen = kept["seen"] if kept else node.probe.describe(look, planned)
+        if look.running:
+            seen = {**seen, "answering_ports": list_answering_ports(node, look)}
         was_running = kept["was_running"] if kept else look.running
         saved_environment.save_environment(node, look)
         seen = {**seen, "atlasdb_version": version} if version else seen

@@ -37,7 +37,7 @@ from .offline import Restarts
 from .processes.port_holders import describe_port_holders
 from .processes.probe import Look
 from .processes.procfs import Process, descendants
-from .waiting import WAITING, is_client_waiting
+from .serving import weigh_evidence
 
 _FIRST_POLL_SECONDS = 0.02
 _LAST_POLL_SECONDS = 0.25
@@ -451,13 +451,13 @@ class Starting:
         if closed:
             kind = kinds.PORT_TAKEN if set(closed) & set(seen["listening"]) else kinds.NOT_SERVING
             return proof, _stuck(f"it does not listen on port {', '.join(map(str, closed))}", kind=kind)
-        if awaited := self._list_awaited_ports(look, seen, is_last):
+        evidence = weigh_evidence(self._node, look, answer, self._log_path, self._node.service.atlasdb_version)
+        if not evidence.is_conclusive and (awaited := self._list_awaited_ports(look, seen, is_last)):
             what = f"it does not listen on port {', '.join(map(str, awaited))}, which it used before the stop"
             return proof, _stuck(what, do=f"{_MAY_BE_SLOW} If its ports have changed, set atlasdb_service_ports.")
-        proof["health"] = answer
-        is_healthy, version = bool(answer and answer["ok"]), self._node.service.atlasdb_version
-        if is_client_waiting(self._node, look, self._log_path, is_healthy, version):
-            return proof, _stuck(WAITING)
+        proof.update(health=answer, answered=evidence.answered)
+        if evidence.obstacle:
+            return proof, _stuck(evidence.obstacle)
         if answer is not None and not answer["ok"]:
             kind = kinds.classify_health_failure(answer).kind
             return proof, _stuck(answer["detail"], kind=kind, may_hang=kind != kinds.HEALTH_LOGIN_REFUSED)

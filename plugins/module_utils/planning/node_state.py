@@ -52,7 +52,7 @@ class NodeState(NamedTuple):
     pods: Sequence[int] | None = None
     """How many pods of a workload serve, and how many it should have."""
     is_unverified: bool = False
-    """Whether the node only counts as serving because it runs and shows no fault: it has no health check."""
+    """Whether the node only counts as serving because it runs and shows no fault: it could not be asked."""
     obstacle: str | None = None
     """What shows that the node's process does not serve, whatever a health check says."""
     has_newer_file: bool = False
@@ -85,7 +85,7 @@ class NodeState(NamedTuple):
             answers=bool((node.probe.get("health") or {}).get("status")),
             health_timeout=(node.probe.get("health") or {}).get("timeout"),
             pods=None if ready is None else [ready, node.replicas],
-            is_unverified=node.running and not node.has_health_check,
+            is_unverified=node.running and not node.is_verified,
             obstacle=node.obstacle,
             has_newer_file=node.process.older_than_file,
         )

@@ -219,12 +219,17 @@ class Node:
 
     @property
     def has_health_check(self) -> bool:
-        """Whether anything asks the service itself if it serves. Otherwise that is only assumed of a process."""
+        """Whether anything asks the service itself if it is well."""
         return self.workload.get("is_probed", self.healthy is not None)
 
     @property
+    def is_verified(self) -> bool:
+        """Whether its state rests on an answer, and not only on a process or an open port."""
+        return self.has_health_check or self.probe.get("answered", False)
+
+    @property
     def obstacle(self) -> str | None:
-        """What else shows that its process does not serve: see node/waiting.py and cannot_serve.py."""
+        """What else shows that its process does not serve: see node/serving.py and cannot_serve.py."""
         return self.probe.get("obstacle")
 
     @property

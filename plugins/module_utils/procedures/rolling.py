@@ -11,6 +11,7 @@ from itertools import chain
 
 from ..gate.changes import Start
 from ..planning.action_plan import NEW_SERVER_LIST
+from ..planning.node_state import NodeState, get_node_states
 from ..refusal import Refusal
 from ..run.operation import Result
 from ..stores.record import RecordedRunState
@@ -57,6 +58,7 @@ def turn(caller: StepModuleCaller, inputs: StepInput) -> RollingRestartTurnResul
     probed = _verify_finished_restarts(caller, inputs, turns[: inputs.turn])
     if any(probed[node]["serves"] for node in turns[inputs.turn]):
         _require_nodes_serving(probed)
+        _require_nodes_answering(inputs, probed)
     nodes = list(turns[inputs.turn])
     permits = request_permits(caller, inputs, Start(inputs.context.target_source, nodes))["permits"]
     return RollingRestartTurnResult(nodes, permits, inputs.turn)
@@ -107,3 +109,16 @@ def _require_nodes_serving(probed: Mapping[str, Result]) -> None:
     down = [f"{node} does not serve: {probe['state']}." for node, probe in probed.items() if not probe["serves"]]
     if down:
         raise Refusal("node-unhealthy", " ".join(down), _UNHEALTHY_NODES_ADVICE)
+
+
+def _require_nodes_answering(inputs: StepInput, probed: Mapping[str, Result]) -> None:
+    """Refuse if a node that the plan has counted for its answer now shows only a process, or an open port."""
+    before = get_node_states(inputs.plan)
+    silent = [
+        node
+        for node, probe in probed.items()
+        if before[node].serves and not before[node].is_unverified and NodeState(**probe["node"]).is_unverified
+    ]
+    if silent:
+        found = f"{', '.join(silent)} answered before this run, and does not now."
+        raise Refusal("node-unhealthy", found, _UNHEALTHY_NODES_ADVICE)

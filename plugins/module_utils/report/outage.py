@@ -147,11 +147,13 @@ class ServiceOutage:
 
     ``began``: when the first node was asked to stop. ``since``: when the service was last asked to, if no node is known
     to serve again. ``seconds``: all the time for which none served, before ``since``. ``down``: the nodes that were
-    asked to stop and are not known to serve again, and ``gone`` those of them that were proved stopped.
+    asked to stop and are not known to serve again, and ``gone`` those of them that were proved stopped. ``ended``:
+    when the service last began to serve again.
     """
 
     began: str | None = None
     since: str | None = None
+    ended: str | None = None
     seconds: float | None = None
     down: set[str] = field(default_factory=set)
     gone: set[str] = field(default_factory=set)
@@ -174,8 +176,8 @@ class ServiceOutage:
             elif event.line["step"] in steps:
                 self._add_node_stop(event)
             if event is end and self.since:
-                ended = run.find_time_of_first_timestamp(event)
-                self.seconds = round((self.seconds or 0) + get_seconds_between(self.since, ended), 3)
+                self.ended = run.find_time_of_first_timestamp(event)
+                self.seconds = round((self.seconds or 0) + get_seconds_between(self.since, self.ended), 3)
                 self.since = None
 
     def _add_node_stop(self, event: NodeStopOrStart) -> None:

@@ -71,7 +71,7 @@ def ended(lines: list[JournalLine], plan: ServicePlan, earlier: Sequence[Journal
         told["outage_seconds"] = outage.seconds
         started = [change.time for change in part.node_events if not change.is_stop]
         if well and started and not outage.down:
-            told["window_seconds"] = get_seconds_between(outage.began, started[-1])
+            told["window_seconds"] = get_seconds_between(outage.began, max(started[-1], outage.ended or ""))
     return {key: value for key, value in told.items() if value is not None}
 
 

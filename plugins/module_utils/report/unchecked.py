@@ -66,7 +66,7 @@ def _of_nodes(end: dict) -> list:
     on_hosts = [proof for proof in serving if proof not in of_pods]
     for proofs, key, what in (
         (on_hosts, "health", "are healthy: atlasdb_health_url"),
-        (on_hosts, "listening", "listen: atlasdb_service_ports"),
+        ([proof for proof in on_hosts if not proof.get("answered")], "listening", "listen: atlasdb_service_ports"),
         (of_pods, "health", "are healthy: the container's readinessProbe"),
     ):
         names = sorted({proof["node"] for proof in proofs if not proof.get(key)})

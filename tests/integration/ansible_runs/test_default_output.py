@@ -90,8 +90,8 @@ def test_no_task_has_a_name_that_alarms(story):
 
 
 def test_the_verdict_is_below_the_recap(story):
-    verdict, unverified, patches, report = story.run.below_recap.splitlines()[-4:]
-    assert unverified.startswith(UNVERIFIED + ", ".join(node.name for node in story.fleet.nodes))
+    verdict, patches, report = story.run.below_recap.splitlines()[-3:]
+    assert UNVERIFIED not in story.run.output
     assert patches.startswith(PATCH_LINE) and patches.endswith(".patch and 2 more beside it")
     assert verdict.startswith(f"{story.name}: migrated, final bound ") and report.startswith("The report of this run: ")
 

@@ -69,7 +69,7 @@ def test_a_node_that_waits_on_a_closed_store_is_called_that_and_its_punches_are_
         for playbook in ("status.yml", "migrate.yml"):
             assert services.play(playbook).ok
             run, _plan, status = read_status(services, "-e", "timelock_history_hours=1")
-            assert run.ok and (status["up"], status["unverified"]) == ("1/1", [node.name]), run.tail
+            assert run.ok and (status["up"], status["unverified"]) == ("1/1", []), run.tail
         services.assert_migrated()
 
 

@@ -24,7 +24,7 @@ SECONDS = 30
 
 
 @contextlib.contextmanager
-def slow_fleet(lab, folder, nodes, listens=False):
+def slow_fleet(lab, folder, nodes, listens=True):
     """A service whose nodes need 30 s to their first timestamp. Meanwhile each ``listens``, or does nothing."""
     with fleet(lab, folder, nodes, rate=2, names_health=False) as services:
         services.set(timelock_quiet_seconds=1)
@@ -34,11 +34,11 @@ def slow_fleet(lab, folder, nodes, listens=False):
 
 
 def play(services, playbook, *arguments):
-    """A run that ends well, only once each node listens, and that says what it could not verify."""
+    """A run that ends well, and only once each node answers."""
     run = services.play(playbook, *arguments)
     assert run.ok, run.tail
     assert None not in services.modes().values(), run.tail
-    assert UNVERIFIED in run.output, run.tail
+    assert UNVERIFIED not in run.output, run.tail
     return run
 
 
@@ -54,7 +54,7 @@ def test_a_migration_and_a_rollback_wait_for_the_first_timestamp_and_give_the_tr
         play(services, "migrate.yml")
         services.assert_migrated()
         play(services, "reverse.yml")
-        assert read_end(services)["outage_seconds"] > SECONDS
+        assert read_end(services)["window_seconds"] >= read_end(services)["outage_seconds"] > SECONDS
         services.assert_as_before()
 
 
@@ -110,7 +110,8 @@ def assert_restarted_in_turn(services):
 
 def test_a_rolling_rehearsal_waits_for_each_node(lab, tmp_path):
     with slow_fleet(lab, tmp_path, 3) as services:
-        play(services, "rehearse.yml", "-e", "timelock_rehearse_rolling=true")
+        with services.pausing_less_than(SECONDS * 2 / 3):
+            play(services, "rehearse.yml", "-e", "timelock_rehearse_rolling=true")
         assert_restarted_in_turn(services)
         services.assert_as_before()
 
@@ -121,6 +122,7 @@ def test_a_new_list_of_servers_waits_for_each_node(lab, tmp_path):
         servers = [*lab.settings.timelock_urls, f"http://127.0.0.1:{silent.getsockname()[1]}"]
         first = {"timelock_server_urls": servers, "timelock_start_together": True}
         play(services, "migrate.yml", "-e", json.dumps(first))
-        play(services, "server_list.yml")
+        with services.pausing_less_than(SECONDS * 2 / 3):
+            play(services, "server_list.yml")
         assert_restarted_in_turn(services)
         services.assert_migrated()

@@ -82,7 +82,7 @@ def test_status_knows_what_others_have_migrated_alarms_of_nodes_that_they_forgot
         told = json.loads(file.read_text())
         for service in migrated:
             row, found = _rows(fresh)[service.name], told["services"][service.name]
-            assert (row["CONSISTENT"], row["UP"], found["status"]["state"]) == ("yes", "1/1 unverified", "migrated")
+            assert (row["CONSISTENT"], row["UP"], found["status"]["state"]) == ("yes", "1/1", "migrated")
             assert row["TIMELOCK"] == found["status"]["timelock"] == found["fresh_timestamp"]
             assert told["kind"] == "status" and int(found["fresh_timestamp"]) > int(found["backup"])
 

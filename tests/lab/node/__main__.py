@@ -25,11 +25,11 @@ from lab.node.log import log, log_failed_start, log_start
 from lab.node.punch import WHEN_IDLE_SINCE, punch_every_minute
 from lab.node.server import serve
 from lab.node.service_http import Server
+from lab.node.serving import WaitingTimestamps
 from lab.node.store import BoundStore, bound_store, no_invalidator
 from lab.node.timelock import TimeLockClient, TimeLockTimestamps
 from lab.node.timestamps import Timestamps
 from lab.node.tls import context_of
-from lab.node.waiting import WaitingTimestamps
 from lab.node.work import Load, work_when_idle
 
 TERMINATED = 143
@@ -52,7 +52,7 @@ def main(arguments: list[str]) -> int:
     parser.add_argument("--substitute", action="store_true", help="${NAME} from the environment, as Dropwizard does")
     parser.add_argument("--atlasdb-version", default="0.905.0")
     parser.add_argument("--start-seconds", type=float, default=0, help="until it does anything, as a JVM that loads")
-    parser.add_argument("--hang-seconds", type=float, default=0, help="for which it listens, and its requests hang")
+    parser.add_argument("--hang-seconds", type=float, default=0.2, help="for which it listens, and accepts nobody")
     parser.add_argument("--distrust-timelock", action="store_true", help="no handshake with TimeLock succeeds")
     options = parser.parse_args(arguments)
     # libpq heeds them, and the Java driver does not.
@@ -87,8 +87,8 @@ def _run(options: argparse.Namespace) -> None:
         store.create_punch_table()
         timestamps = _create(read, options, store)
         origin = Origin(options.service, read.namespace, options.node, os.getpid(), timestamps.mode)
-        take = _recorded(timestamps, Journal(options.journal, origin), time.monotonic() + options.hang_seconds)
-        serve(options.listen, read.port, timestamps, take)
+        take = _recorded(timestamps, Journal(options.journal, origin))
+        serve(options.listen, read.port, timestamps, take, options.hang_seconds)
         log("INFO", "com.palantir.atlasdb.factory.TransactionManagers", "Successfully created, and now returning a"
             " transaction manager: this may not be fully initialised.")  # fmt: skip
         log("INFO", "org.eclipse.jetty.server.Server", "Started @1ms")
@@ -136,9 +136,8 @@ def _sources_of_punches(
     return lambda count: client.fresh(count) if timestamps.waits else take(count), lambda: client.current_time() / 1000
 
 
-def _recorded(timestamps: Timestamps, journal: Journal, ready_at: float) -> Callable[[int], tuple[int, int]]:
+def _recorded(timestamps: Timestamps, journal: Journal) -> Callable[[int], tuple[int, int]]:
     def take(count: int) -> tuple[int, int]:
-        time.sleep(max(0.0, ready_at - time.monotonic()))
         start = time.monotonic_ns()
         try:
             lower, upper = timestamps.fresh(count)

@@ -71,6 +71,11 @@ class LeaderTimestamps:
         shared.mkdir(parents=True, exist_ok=True)
         self._quorum_until = 0.0
         self._leaders_promise: Path | None = None
+        self._local_server = local_server
+
+    def join_election(self) -> None:
+        """Votes are asked for over HTTP, so a node has none before it accepts connections."""
+        shared, local_server = self._shared, self._local_server
         with _locked(shared / "campaign.lock"):
             is_twin = _votes(_ballot(shared, local_server))
             ballot = os.open(_ballot(shared, local_server), os.O_RDWR | os.O_CREAT, 0o666)

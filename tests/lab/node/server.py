@@ -31,8 +31,12 @@ class _Server(ThreadingHTTPServer):
         socketserver.TCPServer.server_bind(self)
 
 
-def serve(address: str, port: int, timestamps: Timestamps, take: Callable[[int], tuple[int, int]]) -> None:
-    """Listen on address:port in threads of their own. Raises OSError when the port stays taken for BIND_SECONDS.
+def serve(
+    address: str, port: int, timestamps: Timestamps, take: Callable[[int], tuple[int, int]], load_seconds: float
+) -> None:
+    """Listen on address:port, and accept after `load_seconds`, as Dropwizard does, in threads of their own.
+
+    Raises OSError when the port stays taken for BIND_SECONDS.
 
     GET /health: 200 when a timestamp can be had. POST /timestamp/fresh-timestamp, and /timestamp/fresh-timestamps with
     `number`: as the node's own load takes them. /leader/...: for the other nodes of the service.
@@ -90,7 +94,11 @@ def serve(address: str, port: int, timestamps: Timestamps, take: Callable[[int],
             self._headers_buffer.append(b"\r\n" + content)
             self.flush_headers()
 
-    threading.Thread(target=_bind((address, port), Handler).serve_forever, daemon=True).start()
+    server = _bind((address, port), Handler)
+    time.sleep(load_seconds)
+    if isinstance(timestamps, LeaderTimestamps):
+        timestamps.join_election()
+    threading.Thread(target=server.serve_forever, daemon=True).start()
 
 
 def _bind(place: tuple[str, int], handler: type[BaseHTTPRequestHandler]) -> _Server:

@@ -20,6 +20,7 @@ import com.palantir.tritium.metrics.registry.DefaultTaggedMetricRegistry;
 import io.dropwizard.Application;
 import io.dropwizard.Configuration;
 import io.dropwizard.jackson.DiscoverableSubtypeResolver;
+import io.dropwizard.lifecycle.Managed;
 import io.dropwizard.setup.Bootstrap;
 import io.dropwizard.setup.Environment;
 import java.io.File;
@@ -83,8 +84,16 @@ public final class RealNode extends Application<RealNode.Settings> {
 
     @Override
     public void run(Settings settings, Environment environment) throws IOException, InterruptedException {
-        File delay = new File("var/start-seconds");
-        Thread.sleep(delay.exists() ? 1000 * JSON.readTree(delay).asLong() : 0);
+        sleepFor("var/start-seconds");
+        environment.lifecycle().manage(new Managed() {
+            @Override
+            public void start() throws IOException, InterruptedException {
+                sleepFor("var/load-seconds");
+            }
+
+            @Override
+            public void stop() {}
+        });
         environment.jersey().register(ConjureJerseyFeature.INSTANCE);
         environment.jersey().register(new Health());
         manager = TransactionManagers.builder()
@@ -100,6 +109,11 @@ public final class RealNode extends Application<RealNode.Settings> {
         environment.lifecycle().addServerLifecycleListener(server -> {
             Executors.newSingleThreadExecutor().submit(this::work);
         });
+    }
+
+    private static void sleepFor(String path) throws IOException, InterruptedException {
+        File seconds = new File(path);
+        Thread.sleep(seconds.exists() ? 1000 * JSON.readTree(seconds).asLong() : 0);
     }
 
     private void openJournal(Settings settings) throws IOException {

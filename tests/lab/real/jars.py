@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import os
+import re
 from pathlib import Path
 
 SERVER, CLIENT = "TIMELOCK_JARS", "CLIENT_JARS"
@@ -17,3 +18,9 @@ FRUGAL = ("-Xmx384m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePe
 
 def folder(name: str) -> Path:
     return Path(os.environ[name]).expanduser().resolve()
+
+
+def client_version() -> tuple[int, ...] | None:
+    """That in the name of the client's jar atlasdb-config; None if there is none."""
+    found = re.search(r"atlasdb-config-(\d+)\.(\d+)\.(\d+)", " ".join(os.listdir(folder(CLIENT))))
+    return tuple(map(int, found.groups())) if found else None

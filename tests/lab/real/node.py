@@ -55,6 +55,10 @@ class RealNode(Node):
         """Each later start waits so long before it creates the client, as a service that has more to load."""
         (self.unit / "var/start-seconds").write_text(str(seconds))
 
+    def load_slowly(self, seconds: int) -> None:
+        """Each later start listens for so long before it accepts, as a service whose managed objects take time."""
+        (self.unit / "var/load-seconds").write_text(str(seconds))
+
     def command(self, config_path: Path | None = None) -> str:
         facts = {"service": self.service.name, "node": self.name, "shared": self._shared, "journal": self._journal}
         return shlex.join([

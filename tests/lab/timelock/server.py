@@ -16,6 +16,7 @@ import ssl
 import subprocess
 import sys
 import tempfile
+import time
 from pathlib import Path
 
 import yaml
@@ -25,6 +26,7 @@ from lab.timelock.peers import Peer
 from lab.timelock.wire import LIMIT
 
 PEER = 2
+LOAD_SECONDS = 1
 COLD = "/srv/timelock-cold"
 """A file with the seconds for which the next start takes part in no election. That start empties it."""
 DATA_EXISTS = (
@@ -139,6 +141,7 @@ async def serve(settings):
         await asyncio.start_server(handler, host, port, ssl=tls, limit=LIMIT)
     loop = asyncio.get_running_loop()
     loop.add_signal_handler(signal.SIGTERM, lambda: os._exit(143))
+    time.sleep(LOAD_SECONDS)  # The ports are open, and nobody is accepted.
     await asyncio.sleep(_cold_seconds())
     await node.election.run()
 

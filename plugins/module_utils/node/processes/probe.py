@@ -21,7 +21,7 @@ from ..files.config_in_use import check_service_sees_replaced_file
 from ..files.file_view import ProcessFileView
 from ..managers.interface import Manager, State
 from ..service import Service
-from . import linux_namespaces
+from . import linux_namespaces, port_check
 from .conntrack import read_nat_translations
 from .ownership import ClassifiedPids, ServiceProcessClassifier
 from .port_holders import describe_command
@@ -315,9 +315,24 @@ class Probe:
 
     def fixed_ports(self, look: Look) -> list[int]:
         """The ports on which the service listens, except those that the kernel may have chosen for this process."""
-        own, ephemeral = self._own(look), self._processes.ephemeral_ports()
-        ports = {found.port for table in self._tables(look) for found in table.listening if found.inode in own}
-        return sorted(port for port in ports if port not in ephemeral)
+        ephemeral = self._processes.ephemeral_ports()
+        return sorted({found.port for found in self.listeners(look) if found.port not in ephemeral})
+
+    def listeners(self, look: Look) -> list[Socket]:
+        """The service's own listening sockets."""
+        own = self._own(look)
+        return [found for table in self._tables(look) for found in table.listening if found.inode in own]
+
+    def ask(self, look: Look, listeners: list[Socket]) -> dict[int, bool]:
+        """By port, whether the service answers at these ``listeners``. Each is asked in its own network."""
+        timeout, inner = self._service.health_timeout, set(listeners) - set(look.table.listening)
+        answers = port_check.ask_ports([one for one in listeners if one not in inner], timeout)
+        for pid in look.pids if inner else ():
+            if held := {one for one in inner if one.inode in self._processes.sockets(pid)}:
+                inner -= held
+                with contextlib.suppress(OSError), linux_namespaces.enter_netns_temporarily(pid):
+                    answers.update(port_check.ask_ports(held, timeout))
+        return answers
 
     def health(self, look: Look, is_last: bool = False, was_accepted: bool = False) -> HealthCheckResult | None:
         """The answer of the health URL; None without one. A port that only the service's network has is asked there.

@@ -12,7 +12,7 @@ import os
 import socket
 import struct
 import time
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from ...addresses import AddressSet, addresses_of, joined, leads_to_server, spelled, split
 from ...refusal import Refusal
@@ -30,6 +30,8 @@ class Socket:
     remote: str
     port: int
     inode: int
+    unaccepted: int = field(default=0, compare=False)
+    """How many connections wait for a listening socket's process."""
 
 
 @dataclass(frozen=True)
@@ -112,8 +114,9 @@ def parse(text: str) -> list[tuple[str, Socket]]:
         if fields[3] in (_LISTEN, _ESTABLISHED):
             local, port = _address(fields[1])
             remote, remote_port = _address(fields[2])
-            socket_of_line = Socket(endpoint(local, port), endpoint(remote, remote_port), port, int(fields[9]))
-            found.append((fields[3], socket_of_line))
+            queued = int(fields[4].rpartition(":")[2], 16) if fields[3] == _LISTEN else 0
+            ends = endpoint(local, port), endpoint(remote, remote_port)
+            found.append((fields[3], Socket(*ends, port, int(fields[9]), queued)))
     return found
 
 

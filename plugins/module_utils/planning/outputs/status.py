@@ -138,7 +138,7 @@ def fleet_status(plan: FleetPlan, command_for: CommandFor = no_command, lacking_
 
 
 def describe_unverified(statuses: Mapping[str, Mapping[str, Any]]) -> list[str]:
-    """Return one line on all nodes that count as serving without a health check, from each service's status."""
+    """Return one line on all nodes that count as serving without an answer, from each service's status."""
     nodes = [node for status in statuses.values() for node in status["unverified"]]
     advice = "To verify it, set atlasdb_health_url, or give a pod a readinessProbe that calls the service."
     return [f"It is {UNVERIFIED} that these running nodes serve: {abbreviate_names(nodes)}. {advice}"] if nodes else []

@@ -82,8 +82,13 @@ def check_quorum_survives_restart(service: ServiceFacts, action_plan: ActionPlan
         ]
     count = len(service.nodes)
     needed = max(node.config.get("quorum") or count for node in service.nodes)
-    if needed < count:
+    unasked = [node.name for node in service.nodes if node.serves and not node.is_verified]
+    if needed < count - len(unasked):
         return []
+    if needed < count:
+        found = f"The run gets no answer from {', '.join(unasked)}, so it could stop a node that the quorum needs."
+        do = "Set atlasdb_health_url, or give a pod a readinessProbe that calls the service."
+        return [Refusal("rehearsal-needs-outage", found, do)]
     return [
         Refusal(
             "rehearsal-needs-outage",

@@ -29,6 +29,7 @@ from lab import by_hand, controller_python, inventory, playbooks, processes
 from lab.cassandra import distribution
 from lab.checker import check_folder
 from lab.controller_python import forked_runs
+from lab.journal import read_folder
 from lab.lab import Lab
 from lab.layout import DEFAULT_VERSION, POSTGRES, NodeSettings, ServiceSettings
 from lab.postgres import Postgres
@@ -405,6 +406,18 @@ class Fleet:
             wait_for(lambda: requests_of(self.lab, node) >= number, f"{node.name} takes no timestamps", 120)
         except TimeoutError as error:
             raise TimeoutError(f"{error}\n{node.log()[-1500:]}") from None
+
+    @contextlib.contextmanager
+    def pausing_less_than(self, seconds: float) -> Iterator[None]:
+        """During the block, no service goes so long without a timestamp."""
+        began = time.monotonic_ns()
+        yield
+        self.await_more_timestamps(1)
+        journals = read_folder(self.lab.layout.journal)
+        for service in self.services:
+            times = [end for one in journals if one.origin.service == service.name for end in one.end if end > began]
+            longest = max(later - earlier for earlier, later in itertools.pairwise([began, *sorted(times)])) / 1e9
+            assert longest < seconds, f"{service.name} took no timestamp for {longest:.1f} s"
 
     def modes(self) -> dict[str, str | None]:
         return {node.name: node.mode() for node in self.nodes}

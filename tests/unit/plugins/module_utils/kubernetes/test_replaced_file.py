@@ -174,3 +174,12 @@ def test_a_pod_that_came_together_with_the_old_file_is_unknown_and_is_kept_while
     (pod,), replaced = cluster.pods, Run(2).info()["workload"]["replaced"]
     assert replaced["serving"] == 1 and replaced["unknown"] == [f"pod/{pod['metadata']['name']}"]
     assert restore(2)[-1]["proof"] and cluster.pods == [pod] and cluster.files == NEW
+
+
+def test_a_pod_that_hangs_is_named_and_replaced_although_a_later_deployment_has_only_changed_a_label(monkeypatch):
+    cluster = drifted(monkeypatch)
+    cluster.objects["configmap/orders"]["metadata"]["managedFields"][-1]["time"] = cluster._date()
+    cluster.sleep(10)
+    replaced = Run(2).info()["workload"]["replaced"]
+    assert (replaced["earlier"], replaced["unknown"]) == (["pod/orders-3", "pod/orders-4"], ["pod/orders-5"])
+    assert restore(2)[-1]["proof"] and [pod["read"] for pod in cluster.pods] == [NEW] * 3

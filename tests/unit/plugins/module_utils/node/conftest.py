@@ -8,6 +8,7 @@ from types import SimpleNamespace
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import offline, online
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes import port_check
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.node.hosts import OWN, Host
 
 
@@ -18,5 +19,6 @@ def host(tmp_path, monkeypatch):
     monkeypatch.setattr(offline, "_KILLED_SECONDS", 0)
     monkeypatch.setattr(offline, "_PORT_SECONDS", 0)
     monkeypatch.setattr(online, "_patience", lambda _node: 0)
+    monkeypatch.setattr(port_check, "ask_ports", made.ask_ports)
     made.names(OWN)
     return made

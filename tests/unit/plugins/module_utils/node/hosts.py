@@ -25,8 +25,9 @@ from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 # Above every number that Linux gives a process.
 OWN, OTHER, WRAPPER = 5_000_001, 5_000_002, 5_000_003
-LISTENING, CONNECTED = "socket:[11]", "socket:[12]"
+LISTENING, CONNECTED, JMX = "socket:[11]", "socket:[12]", "socket:[13]"
 SOCKETS = {
+    JMX: "2: 0100007F:1C1F 00000000:0000 0A 0 0 0 0 0 13\n",
     LISTENING: "0: 0100007F:1F90 00000000:0000 0A 0 0 0 0 0 11\n",
     CONNECTED: "1: 0100007F:9C40 0100007F:1538 01 0 0 0 0 0 12\n",
 }
@@ -40,6 +41,7 @@ class Host:
 
     def __init__(self, folder: Path):
         self.folder, self.root, self.signals = folder, folder / "proc", []
+        self.silent_ports: set[int] = set()
         self.config, self.runtime = folder / "orders/install.yml", None
         files = {self.config: OLD.decode(), self.root / "self/net/tcp": "\n"}
         for path, text in {**files, self.root / "sys/kernel/random/boot_id": "boot"}.items():
@@ -59,6 +61,9 @@ class Host:
             (folder / f"fd/{number}").symlink_to(name)
             with (self.root / "self/net/tcp").open("a") as table:
                 table.write(SOCKETS.get(name, ""))
+
+    def ask_ports(self, listeners, _timeout) -> dict[int, bool]:
+        return {one.port: one.port not in self.silent_ports for one in listeners}
 
     def end(self, pid: int) -> None:
         shutil.rmtree(self.root / str(pid))

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.waiting import WAITING
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.serving import WAITING
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import punches as punch_look
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.nodes import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import encode_time_as_punch_key

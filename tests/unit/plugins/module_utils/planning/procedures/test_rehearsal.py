@@ -70,3 +70,11 @@ def test_the_plan_says_when_a_service_was_rehearsed_and_expects_what_was_measure
     assert last["at"] in planned["rehearsal_lines"][0]
     times = estimate_durations(planned["services"], {"at_once": 1, "sizes": [3]}, [], {"orders": 60}, datetime.now())
     assert times["outage_seconds"] == {"orders": estimate}
+
+
+@pytest.mark.parametrize("answered", [False, True])
+def test_a_rolling_rehearsal_counts_only_nodes_that_answer_for_its_quorum(answered):
+    nodes = fleets.nodes(*["leader"] * 3)
+    nodes[0]["look"]["probe"].update(health=None, answered=answered)
+    refusals = plan(nodes=nodes, rehearsal="rolling")["services"]["orders"]["refusals"]
+    assert [refusal["code"] for refusal in refusals] == ["rehearsal-needs-outage"] * (not answered)

@@ -12,10 +12,15 @@ from datetime import UTC, datetime
 from types import SimpleNamespace
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node import info, online
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node import info, online, serving
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.processes.procfs import Processes
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.waiting import WAITING
-from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.node.hosts import CONNECTED, LISTENING, OWN
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.serving import WAITING
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.node.hosts import (
+    CONNECTED,
+    JMX,
+    LISTENING,
+    OWN,
+)
 from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 TIMELOCK = ["127.0.0.1:5432"]
@@ -76,6 +81,8 @@ def run(host, threads=JVM, log="", has=(LISTENING, CONNECTED), usual=(), **servi
         (JVM, FAILURE, "0.905.0", False),
         (WAITING_JVM, FAILURE + SUCCESS, "0.70.0", False),
         (WAITING_JVM, FAILURE, "0.70.0", True),
+        (WAITING_JVM, "", "0.90.0", False),
+        (WAITING_JVM, FAILURE + SUCCESS, "", False),
         (OLD_JVM, "", "0.905.0", False),
         (OLD_JVM, ATTEMPT, "0.905.0", True),
         (OLD_JVM, FAILURE + ATTEMPT + SUCCESS, "0.905.0", False),
@@ -124,7 +131,7 @@ def test_an_old_process_without_ports_serves_only_if_a_run_has_seen_it_serve_wit
     node, _path = run(host, has=(CONNECTED,), usual=[8080], start_timeout=-5)
     monkeypatch.setattr(info.switching, "read_record", lambda _install: {"change": {"served": served}})
     look = node.probe.look(None)
-    assert (info._find_obstacle(node, look, node.probe.describe(look), False, "", "") is None) == served
+    assert (info._describe_missing_ports(node, look, node.probe.describe(look)) is None) == served
 
 
 @pytest.mark.parametrize(("has", "endpoints"), [((LISTENING,), []), ((CONNECTED,), TIMELOCK)])
@@ -143,3 +150,37 @@ def test_a_starting_node_has_most_of_the_time_to_itself_although_each_look_is_sl
     monkeypatch.setattr(type(node.probe), "look", lambda *arguments: looks.append(0.3) or look(*arguments))
     assert refused(online.Starting(node, [], path).await_service, None).code == "node-unhealthy"
     assert sum(rests) > 2 * sum(looks)
+
+
+@pytest.mark.parametrize(("log", "obstacle"), [("", None), (SUCCESS, None), (FAILURE, WAITING)])
+def test_a_health_url_outweighs_a_threads_name_but_not_what_the_client_has_logged(host, log, obstacle):
+    node, path = run(host, WAITING_JVM, log)
+    assert serving.weigh_evidence(node, node.probe.look(None), {"ok": True}, path, "0.905.0").obstacle == obstacle
+
+
+FILES = (
+    "server:\n  applicationConnectors:\n\n# ours\n    - type: https\n      port: 8080\njmx:\n  port: 7199\n",
+    "\ufeffserver:\r\n\r\n  connector: {port: '8080'}  # port: 7199\r\n",
+    "atlasdb:\n  leader:\n    localServer: https://[::1]:8080/api\n",
+)
+
+
+@pytest.mark.parametrize(("file", "known"), [*((file, None) for file in FILES), ("a: 1\n", [7199, 8080])])
+def test_a_node_that_listens_and_accepts_nobody_has_not_started_although_its_jmx_answers(host, file, known):
+    host.config.write_text(file)
+    node, path = run(host, has=(LISTENING, JMX))
+    node = dataclasses.replace(node, before={"answering_ports": known} if known else {})
+    host.silent_ports = {8080}
+    assert "port 8080, but does not answer" in refused(online.Starting(node, [], path).await_service, None).found
+    assert "port 8080, but does not answer" in info.look(node, [], [])["obstacle"]
+    host.silent_ports = set()
+    assert online.Starting(node, [], path).await_service(None)[0]["answered"] and info.look(node, [], [])["answered"]
+
+
+@pytest.mark.parametrize("silent", [{7199}, {7199, 8080}])
+def test_a_port_that_was_silent_before_the_stop_fails_no_start(host, silent):
+    node, path = run(host, has=(LISTENING, JMX))
+    host.silent_ports = silent
+    known = serving.list_answering_ports(node, node.probe.look(None))
+    node = dataclasses.replace(node, before={"answering_ports": known})
+    assert online.Starting(node, [], path).await_service(None)[0]["answered"] == (8080 not in silent)
