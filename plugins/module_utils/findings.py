@@ -82,6 +82,7 @@ class FindingData(TypedDict, total=False):
     is_of_dry_run: bool  # Among a node's objections: whether it concerns DRY_RUN.
     weight: str  # In a node's reach: "fails", "may fail" or "unchecked".
     sure_since: str  # In a node's reach.
+    predicts_start: bool  # Only if it is true.
 
 
 @dataclass(unsafe_hash=True)
@@ -102,6 +103,8 @@ class Finding:
     """A tag for the finding's subject, where some code must tell it from other findings."""
     sure_since: str = ""
     """The version of AtlasDB from which a note on a node's TLS settings is a refusal."""
+    predicts_start: bool = False
+    """Whether it only predicts a failed start. That puts no data at risk, so the operator may overrule it."""
 
     @property
     def is_refusal(self) -> bool:
@@ -124,11 +127,14 @@ class Finding:
             if data.get("kind") == known.value or data.get("weight", "") == _WEIGHT_BY_KIND.get(known):
                 kind = known
         concerns = DRY_RUN if data.get("is_of_dry_run") else data.get("concerns", "")
-        return cls(data.get("code") or "", data["found"], data.get("do"), kind, concerns, data.get("sure_since", ""))
+        more = data.get("sure_since", ""), data.get("predicts_start", False)
+        return cls(data.get("code") or "", data["found"], data.get("do"), kind, concerns, *more)
 
     def as_data(self) -> FindingData:
         """Return the finding's code, text and advice as a dictionary, as in a node's ``problems``."""
         data: FindingData = {"code": self.code, "found": self.found}
+        if self.predicts_start:
+            data["predicts_start"] = True
         return {**data, "do": self.do} if self.do else data
 
     def as_text_and_advice(self) -> FindingData:
@@ -141,7 +147,7 @@ class Finding:
         That list is the result ``objections``.
         """
         data: FindingData = {
-            "code": self.code, "found": printable(self.found), "do": printable(self.do or ""),
+            **self.as_data(), "found": printable(self.found), "do": printable(self.do or ""),
             "is_grave": self.is_refusal,
         }  # fmt: skip
         return {**data, "is_of_dry_run": True} if self.concerns == DRY_RUN else data
@@ -155,12 +161,12 @@ class Finding:
             "sure_since": self.sure_since,
         }
 
-    def as_replication_entry(self) -> dict[str, str | None]:
+    def as_replication_entry(self) -> dict[str, object]:
         """Return the finding as a dictionary for a module's list of findings on the database's replication.
 
         That list is a store's ``replication``. A missing code or advice is null.
         """
-        data = {"concerns": self.concerns, "found": self.found, "do": self.do, "code": self.code or None}
+        data = {**self.as_data(), "concerns": self.concerns, "do": self.do, "code": self.code or None}
         return {**data, "kind": self.kind.value} if self.kind is UNCHECKED else data
 
 

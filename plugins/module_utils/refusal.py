@@ -375,9 +375,9 @@ class Refusal(Finding, Exception):
 
     do: str
 
-    def __init__(self, code: str, found: str, do: str | None = None, concerns: str = ""):
+    def __init__(self, code: str, found: str, do: str | None = None, concerns: str = "", predicts_start: bool = False):
         advice = CODES[code] if do is None else do
-        Finding.__init__(self, code, printable(found), printable(advice), REFUSAL, concerns)
+        Finding.__init__(self, code, printable(found), printable(advice), REFUSAL, concerns, "", predicts_start)
         Exception.__init__(self, f"{code}: {self.found} {self.do}")
 
     @classmethod

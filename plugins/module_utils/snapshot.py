@@ -438,6 +438,7 @@ class ServicePostgresSettings(TypedDict):
     sslmode: str | None  # As its driver has it.
     ca_path: str | None  # The authority that it trusts.
     shows_certificate: bool  # Whether it has a client certificate.
+    unreproduced: list[str]  # Its other settings that may bear on a connection. [1.1.0]
 
 
 class NodeConfigSummary(TypedDict, total=False):
@@ -480,6 +481,7 @@ class LoginTestSession(TypedDict):
     as_itself: bool  # Whether the session is the login's own. A pooler may use another.
     system_identifier: str  # That of the cluster.
     database_oid: int  # That of the database.
+    is_read_only: bool  # Whether the driver would take the server for a standby. [1.1.0]
 
 
 class LoginTestResult(TypedDict):

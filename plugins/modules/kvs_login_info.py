@@ -78,6 +78,7 @@ sessions:
   description:
     - The addresses that accepted the login, in C(at). C(system_identifier) and C(database_oid) identify the database.
     - C(as_itself) is false if a pooler logs in to the database as somebody else.
+    - C(is_read_only) is true at a standby.
   returned: success
   type: list
   elements: dict

@@ -17,14 +17,16 @@ options:
       - V(package) - checks that O(package) matches O(checksum) and O(version), if they are given.
       - V(may_stop) - checks in O(cluster) that the cluster of O(urls) keeps working without the server O(name) at
         O(url).
-      - V(outdated) - finds in O(look) why the server needs a restart. Never refuses. Returns RV(reasons).
+      - V(outdated) - finds in O(look) why the server needs a restart. Refuses one with a Java that cannot run the
+        package. Returns RV(reasons) and RV(may_restore).
+      - V(failed) - refuses with the O(failure) of the server O(name). Added in 1.1.0.
       - V(answers) - checks in O(cluster) that the server O(name) at O(url) answered.
       - V(increased) - checks that the fresh timestamp in O(cluster) is above O(before). Returns RV(fresh).
       - V(proved) - makes the check V(increased). Every server must also answer, and send clients to the same leader.
         Returns RV(fresh).
       - V(bootstrapped) - checks in O(looks) that every server has been restarted as not new. Added in 0.4.0.
     type: str
-    choices: [package, may_stop, outdated, answers, increased, proved, bootstrapped]
+    choices: [package, may_stop, outdated, answers, increased, proved, bootstrapped, failed]
     required: true
   name:
     description: The name of a server.
@@ -54,6 +56,16 @@ options:
     description: The version that is to run.
     type: str
     default: ""
+  failure:
+    description: The result of the task at which the change of a server has failed.
+    type: dict
+    default: {}
+    version_added: 1.1.0
+  restored:
+    description: Whether that server serves again as before.
+    type: bool
+    default: false
+    version_added: 1.1.0
   differs:
     description: Whether the server's configuration, key store, trust store or unit needs to be written.
     type: bool
@@ -88,6 +100,11 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
+may_restore:
+  description: Whether the server may get its present files and version back, if it does not start with the new ones.
+  returned: for O(that=outdated)
+  type: bool
+  version_added: 1.1.0
 reasons:
   description: The reasons why the server needs a restart. Empty if it needs none.
   returned: for O(that=outdated)

@@ -43,9 +43,19 @@ options:
     type: str
     version_added: 0.4.0
   java_home:
-    description: Java's folder. By default the module tries C(JAVA_HOME), C(java) on the path, and the folders in
-      C(/usr/lib/jvm).
+    description: Java's folder. By default the module tries the server's present one, C(JAVA_HOME), C(java) on the path,
+      and the folders in C(/usr/lib/jvm).
     type: path
+  package:
+    description: The folder of the version that this Java is to run. It need not exist yet.
+    type: path
+    version_added: 1.1.0
+  jvm_options:
+    description: The options that Java gets besides those of the package.
+    type: list
+    elements: str
+    default: []
+    version_added: 1.1.0
 extends_documentation_fragment: [atlasdb.timelock.roles_only, atlasdb.timelock.attributes.read_only]
 seealso:
   - module: atlasdb.timelock.timelock_server_plan
@@ -125,6 +135,16 @@ java:
   description: C(home) and C(version) of Java; null where there is none.
   returned: success
   type: dict
+java_in_use:
+  description: Java's folder at the server's last start; null if that is not known.
+  returned: success
+  type: str
+  version_added: 1.1.0
+java_unfit:
+  description: Why RV(java) cannot run O(package); null if nothing shows that.
+  returned: success
+  type: str
+  version_added: 1.1.0
 java_looked:
   description: The folders that were searched for Java.
   returned: success
@@ -149,6 +169,8 @@ def main():
             "port": {"type": "int", "required": True},
             "admin_address": {"type": "str"},
             "java_home": {"type": "path"},
+            "package": {"type": "path"},
+            "jvm_options": {"type": "list", "elements": "str", "default": []},
         },
         supports_check_mode=True,
     )

@@ -48,6 +48,10 @@ options:
     type: list
     elements: path
     default: []
+  java_home:
+    description: Java's folder at that start.
+    type: path
+    version_added: 1.1.0
 extends_documentation_fragment: [atlasdb.timelock.roles_only, atlasdb.timelock.attributes.no_diff]
 attributes:
   check_mode:
@@ -86,6 +90,7 @@ def main():
             "cluster": {"type": "str", "required": True},
             "members": {"type": "list", "elements": "str", "required": True},
             "version": {"type": "str", "required": True},
+            "java_home": {"type": "path"},
             "fresh": {"type": "str"},
             "files": {"type": "list", "elements": "path", "default": []},
         },

@@ -52,7 +52,7 @@ The inventory and the controller:
     The planner crashed on this service, and nothing was done to it. `status`, `resume`, `abort` and any run with
     `timelock_skip_refused` continue with the other services.
   reason-missing: |
-    `timelock_accept_unproven` or `timelock_accept_identity` is a boolean, but must be a reason.
+    A variable whose name begins with `timelock_accept_` is a boolean, but must be a reason.
 
 The nodes' configuration:
   config-missing: |
@@ -332,7 +332,7 @@ TimeLock's servers:
   server-tls-missing: |
     The cluster has several servers but no key store. TimeLock's servers talk to each other only over TLS.
   server-java-missing: |
-    A server has no working Java.
+    A server has no working Java, or one that cannot run the package.
   server-package: |
     The package or its checksum is not set, or the package cannot be fetched, or it does not match its checksum or
     version.

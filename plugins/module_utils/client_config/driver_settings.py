@@ -106,12 +106,14 @@ class DriverSettings:
     """The servers, database and parameters with which a service's JDBC driver connects.
 
     ``hosts`` are pairs of a host and its port. ``parameters`` are those that the collection follows, by name.
+    ``names`` are those of all that are set.
     """
 
     hosts: list[tuple[str | Finding, str | Finding]]
     database: str | Finding | None
     parameters: dict[str, DriverParameter]
     key_findings: list[ConfigKeyFinding]
+    names: list[str]
 
     def get(self, name: str) -> str | Finding | None:
         """Return the value of the driver parameter ``name``, or None if it is not set."""
@@ -131,7 +133,7 @@ def read_driver_settings(connection: Mapping, runtime: Mapping | None, version: 
     url_parameters = {
         name: DriverParameter(f"{CONNECTION_KEY_PREFIX}url.{name}", value) for name, value in query.items()
     }
-    property_findings, properties = _read_driver_properties(connection, url, version)
+    names, property_findings, properties = _read_driver_properties(connection, url, version)
     return DriverSettings(
         hosts=[
             _fill_in_port(masker.unmask_unknowns(host), port and masker.unmask_unknowns(port))
@@ -151,6 +153,7 @@ def read_driver_settings(connection: Mapping, runtime: Mapping | None, version: 
             ),
             *property_findings,
         ],
+        names=[*query, *names],
     )
 
 
@@ -189,8 +192,8 @@ def _read_jdbc_url(connection: Mapping, masker: _PlaceholderMasker) -> JdbcUrl:
 
 def _read_driver_properties(
     connection: Mapping, url: JdbcUrl, version: str | None
-) -> tuple[list[ConfigKeyFinding], dict[str, DriverParameter]]:
-    """Read a connection block's JDBC properties. Return findings on bad names, and the values that matter here.
+) -> tuple[list[str], list[ConfigKeyFinding], dict[str, DriverParameter]]:
+    """Read a connection block's JDBC properties. Return their names, findings on bad ones, and some values.
 
     Those are the properties that the collection follows when it connects.
     """
@@ -206,7 +209,8 @@ def _read_driver_properties(
             properties["sslmode"] = DriverParameter(f"{CONNECTION_KEY_PREFIX}{name}.ssl", "require")
         elif value is not None:
             properties[key] = DriverParameter(f"{CONNECTION_KEY_PREFIX}{name}.{key}", value)
-    return list(check_key_names(names, DRIVER_PARAMETERS, f"{CONNECTION_KEY_PREFIX}{name}.", block)), properties
+    findings = check_key_names(names, DRIVER_PARAMETERS, f"{CONNECTION_KEY_PREFIX}{name}.", block)
+    return names, list(findings), properties
 
 
 def _maps_ssl_to_sslmode_require(version: str | None) -> bool:

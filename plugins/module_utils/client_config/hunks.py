@@ -11,6 +11,11 @@ The lines around a change decide under which key it lands. The usual three lines
   must match.
 - ``git apply`` takes a hunk without a last line of context for the end of the file. ``patch`` does so only if the hunk
   begins with three such lines, and only then does it insist on a single line of context at the end.
+- The ``patch`` of macOS takes a hunk without a first line of context for the start of the file, unless it has context
+  between two changes. It ignores as many lines at both ends as that context has, also lines that it removes.
+
+So a hunk has one line of context at each end wherever no secret forbids that. Any other shape comes with a check in the
+normal format of ``diff``, of which ``patch`` ignores nothing, and which ``git apply`` skips.
 """
 
 from __future__ import annotations
@@ -70,6 +75,11 @@ class _Hunk(NamedTuple):
     check: _Check | None = None
     """Set if ``patch`` would apply the hunk although other lines follow it in the file."""
 
+    @property
+    def needs_trail(self) -> bool:
+        """Whether its last line of context must be in the old file."""
+        return bool(self.trail and (self.lead == _FULL_CONTEXT or (self.check and REMOVED in self.check.signs)))
+
 
 def build_diffs(rows: Sequence[Row]) -> list[list[str]]:
     """Return the lines of the diffs that make the change of ``rows``, when they are applied one after the other.
@@ -82,16 +92,17 @@ def build_diffs(rows: Sequence[Row]) -> list[list[str]]:
         # These hunks might apply a second time.
         hunks = _plan_hunks(rows, spare_secrets=False)
     checks: dict[str, list[list[str]]] = {REMOVED: [], ADDED: []}
-    for check in (hunk.check for hunk in hunks if hunk.check):
+    for check in (hunk.check for hunk in hunks if hunk.check and not hunk.needs_trail):
         if options := [one for sign in check.signs if (one := _build_check(rows, check, sign))]:
             _is_masked, sign, lines = min(options, key=lambda option: option[0])
             checks[sign].append(lines)
-    return [*checks[REMOVED], [line for hunk in hunks for line in _format(rows, hunk)], *checks[ADDED]]
+    exact = [lines for hunk in hunks if (lines := _build_exact_check(rows, hunk))]
+    return [*exact, *checks[REMOVED], [line for hunk in hunks for line in _format(rows, hunk)], *checks[ADDED]]
 
 
 def _plan_hunks(rows: Sequence[Row], spare_secrets: bool) -> list[_Hunk]:
     hunks: list[_Hunk] = []
-    for start, end in _merge(sorted(_find_anchored_changes(rows, spare_secrets))):
+    for start, end in _merge(rows, sorted(_find_anchored_changes(rows, spare_secrets))):
         ends_file = _ends_file(rows, end)
         precedes_secret = _MIN_CHECKED <= end < len(rows) and rows[end].is_hidden and not rows[end - 1].is_hidden
         trail = int(end < len(rows))
@@ -112,7 +123,37 @@ def _plan_hunks(rows: Sequence[Row], spare_secrets: bool) -> list[_Hunk]:
             hunks.append(_Hunk(first, end, lead, trail, check if is_short else None))
         else:
             hunks.append(_Hunk(start, end, trail=trail, check=check))
+    for at, hunk in enumerate(hunks):
+        following = hunks[at + 1].start if hunks[at + 1 :] else len(rows)
+        hunks[at] = _add_leading_context(rows, hunk, range(hunks[at - 1].end if at else 0, following))
     return hunks
+
+
+def _add_leading_context(rows: Sequence[Row], hunk: _Hunk, free: range) -> _Hunk:
+    """Return the ``hunk`` in a shape that macOS takes, within the ``free`` rows, and without a secret if possible."""
+    if hunk.lead or not hunk.start:
+        return hunk
+    led = hunk._replace(start=hunk.start - 1, lead=1) if hunk.start - 1 in free else hunk
+    if led.lead and (not rows[led.start].is_hidden or any(row.is_hidden for row in rows[hunk.start : hunk.end])):
+        return led
+    for shape in (hunk, hunk._replace(end=hunk.end + 1), hunk._replace(trail=0)):
+        is_free = shape.end - 1 in free and not (shape.end > hunk.end and rows[hunk.end].is_hidden)
+        has_inner_context = any(row.sign == KEPT for row in rows[shape.start + 1 : shape.end - shape.trail - 1])
+        if is_free and (has_inner_context if shape.trail else shape.end == len(rows)):
+            return shape
+    return led
+
+
+def _build_exact_check(rows: Sequence[Row], hunk: _Hunk) -> list[str]:
+    """Return a diff in the normal format that changes nothing, and needs the old lines of an unusual ``hunk``."""
+    ends_file = hunk.lead == _FULL_CONTEXT and not hunk.trail
+    if ends_file or (hunk.lead == hunk.trail == 1 and not hunk.needs_trail):
+        return []
+    start = hunk.start + min(hunk.lead, _FULL_CONTEXT - 1)
+    end = hunk.end - (0 if hunk.needs_trail else hunk.trail)
+    lines, before = [row.shown for row in rows[start:end] if row.sign != ADDED], len(_side(rows[:start], REMOVED))
+    span = f"{before + 1},{before + len(lines)}"
+    return lines and [f"{span}c{span}\n", *(f"< {line}" for line in lines), "---\n", *(f"> {line}" for line in lines)]
 
 
 def _find_addition_after_secret(rows: Sequence[Row], first: int, start: int, end: int) -> int | None:
@@ -170,11 +211,11 @@ def _begins_at_same_depth(rows: Sequence[Row]) -> bool:
     return new in (old, 0)
 
 
-def _merge(spans: Sequence[tuple[int, int]]) -> list[tuple[int, int]]:
-    """Join the ``spans`` that leave no row between them for context."""
+def _merge(rows: Sequence[Row], spans: Sequence[tuple[int, int]]) -> list[tuple[int, int]]:
+    """Join the ``spans`` that leave too few rows between them for the context of both."""
     merged: list[tuple[int, int]] = []
     for start, end in spans:
-        if merged and start <= merged[-1][1]:
+        if merged and start <= merged[-1][1] + (not rows[start - 1].is_hidden):
             merged[-1] = merged[-1][0], max(end, merged[-1][1])
         else:
             merged.append((start, end))

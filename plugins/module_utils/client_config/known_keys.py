@@ -154,25 +154,30 @@ _ENCRYPTED_CLIENT_KEY = UnsupportedKey(
     "is for a client key that the collection cannot open", ("client_cert",), is_note=True
 )
 
+NEUTRAL_PARAMETERS = (
+    "ApplicationName", "adaptiveFetch", "adaptiveFetchMaximum", "adaptiveFetchMinimum", "allowEncodingChanges",
+    "assumeMinServerVersion", "autosave", "binaryTransfer", "binaryTransferDisable", "binaryTransferEnable",
+    "cancelSignalTimeout", "charSet", "cleanupSavepoints", "compatible", "connectTimeout",
+    "databaseMetadataCacheFields", "databaseMetadataCacheFieldsMiB", "defaultRowFetchSize", "disableColumnSanitiser",
+    "escapeSyntaxCallMode", "groupStartupParameters", "hideUnprivilegedObjects", "hostRecheckSeconds",
+    "loadBalanceHosts", "logLevel", "logServerErrorDetail", "logUnclosedConnections", "loggerFile", "loggerLevel",
+    "loginTimeout", "loglevel", "maxResultBuffer", "maxSendBufferSize", "preferQueryMode", "prepareThreshold",
+    "preparedStatementCacheQueries", "preparedStatementCacheSizeMiB", "quoteReturningIdentifiers",
+    "reWriteBatchedInserts", "readOnly", "readOnlyMode", "receiveBufferSize", "sendBufferSize", "socketTimeout",
+    "sslResponseTimeout", "stringtype", "tcpKeepAlive", "tcpNoDelay", "unknownLength", "xmlFactoryFactory",
+)  # fmt: skip
+"""The parameters of the driver that choose no store, and cannot make a server accept a login that it would reject."""
+
 DRIVER_PARAMETERS = BlockSchema(
     followed=(
         "channelBinding", "currentSchema", "gssEncMode", "options", "password", "ssl", "sslcert", "sslfactory",
         "sslkey", "sslmode", "sslrootcert", "targetServerType", "user",
     ),
     ignored=(
-        "ApplicationName", "adaptiveFetch", "adaptiveFetchMaximum", "adaptiveFetchMinimum", "allowEncodingChanges",
-        "assumeMinServerVersion", "autosave", "binaryTransfer", "binaryTransferDisable", "binaryTransferEnable",
-        "cancelSignalTimeout", "charSet", "cleanupSavepoints", "compatible", "connectTimeout",
-        "databaseMetadataCacheFields", "databaseMetadataCacheFieldsMiB", "defaultRowFetchSize",
-        "disableColumnSanitiser", "escapeSyntaxCallMode", "groupStartupParameters", "gssResponseTimeout", "gsslib",
-        "hideUnprivilegedObjects", "hostRecheckSeconds", "jaasApplicationName", "jaasLogin", "kerberosServerName",
-        "loadBalanceHosts", "localSocketAddress", "logLevel", "logServerErrorDetail", "logUnclosedConnections",
-        "loggerFile", "loggerLevel", "loginTimeout", "loglevel", "maxResultBuffer", "maxSendBufferSize",
-        "preferQueryMode", "prepareThreshold", "preparedStatementCacheQueries", "preparedStatementCacheSizeMiB",
-        "protocolVersion", "quoteReturningIdentifiers", "reWriteBatchedInserts", "readOnly", "readOnlyMode",
-        "receiveBufferSize", "replication", "sendBufferSize", "socketTimeout", "sslNegotiation", "sslResponseTimeout",
-        "sslfactoryarg", "sslhostnameverifier", "sspiServiceClass", "stringtype", "tcpKeepAlive", "tcpNoDelay",
-        "unknownLength", "useSpnego", "xmlFactoryFactory",
+        *NEUTRAL_PARAMETERS,
+        "gssResponseTimeout", "gsslib", "jaasApplicationName", "jaasLogin", "kerberosServerName", "localSocketAddress",
+        "protocolVersion", "replication", "sslNegotiation", "sslfactoryarg", "sslhostnameverifier", "sspiServiceClass",
+        "useSpnego",
         # These are for a socketFactory, which is refused itself.
         "cloudSqlInstance", "socketFactoryArg",
     ),

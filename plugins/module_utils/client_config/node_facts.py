@@ -305,7 +305,7 @@ def describe(probe: NodeInfo, options: dict, rendered: str | None = None) -> Nod
         leaving = reverse or bool(namespace)
         to_move = leaving == (config.mode == TIMELOCK)
         if probe["why_not_startable"] and to_move:
-            look["problems"].append({"code": "probe-blind", **probe["why_not_startable"]})
+            look["problems"].append({"code": "probe-blind", **probe["why_not_startable"], "predicts_start": True})
         if options["timelock"] and to_move and not leaving:
             look["problems"] += [problem.as_data() for problem in tls_problems(options["timelock"]["ssl"])]
         planned = None
@@ -380,7 +380,7 @@ def _of_tls_files(probe: NodeInfo) -> list[FindingData]:
         found = f"{', '.join(paths)} cannot be read by the service, which runs as the user {uid}."
         do = f"Give that user access to the file and its parent folders. Check with: namei -l {shlex.quote(paths[0])}"
         problems.append(Finding("config-tls-missing", found, do))
-    return [problem.as_data() for problem in problems]
+    return [problem.copy_with(predicts_start=True).as_data() for problem in problems]
 
 
 def _name_file(problem: Finding, paths: tuple[str, str]) -> FindingData:

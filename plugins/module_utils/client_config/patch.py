@@ -15,10 +15,16 @@ from pathlib import Path
 from typing import NamedTuple
 
 from ..masking import MASK
+from ..refusal import Refusal
+from .documents import parse
 from .hunks import ADDED, KEPT, REMOVED, Row, build_diffs, indent_of
-from .redaction import mask
+from .redaction import mask, mask_change
 
 _WITHOUT_FREE_TEXT = re.compile(r"\s*(#.*|---|type: \w+|[\w.-]+:( +(true|false|\d{1,5}|\{\}))?)?\s*")
+_PLAIN_WORDS = re.compile(
+    r"(?:(?:[A-Z]?[a-z]{1,12}|[A-Z]{1,8}|\d{1,5}[a-zA-Z]{0,3})(?![^\W_])|[-./_ ]|\$\{\w+\}){0,30}"
+)
+"""A value of words, small numbers and paths. A masked line matches nothing, so a patch may show such a neighbour."""
 _VALUE = re.compile(r"(\s*(?:[\w.-]+: +)?)[^\r\n]*")
 
 
@@ -66,8 +72,13 @@ def build_patch(changes: Sequence[FileChange]) -> str:
 
 def _diff_file(change: FileChange) -> Iterator[str]:
     """Yield the lines of one file's diff. The real lines are compared, so a changed secret is a change too."""
-    before, after = (_split_lines(text.decode(errors="surrogateescape")) for text in (change.before, change.after))
-    shown_before, shown_after = _mask_lines(before), _mask_lines(after)
+    old_text, new_text = (text.decode(errors="surrogateescape") for text in (change.before, change.after))
+    try:
+        masked = mask_change(parse(old_text), parse(new_text), _PLAIN_WORDS.fullmatch)
+    except Refusal:
+        masked, change = (mask(old_text), mask(new_text)), change._replace(is_secret=True)
+    before, after = _split_lines(old_text), _split_lines(new_text)
+    shown_before, shown_after = _align_lines(before, masked[0]), _align_lines(after, masked[1])
     matcher = difflib.SequenceMatcher(None, _with_parent_keys(before), _with_parent_keys(after))
     rows: list[Row] = []
     for kind, start, end, new_start, new_end in matcher.get_opcodes():
@@ -80,7 +91,9 @@ def _diff_file(change: FileChange) -> Iterator[str]:
     name = f"{change.name}\t" if " " in change.name else change.name
     yield f"# {change.title}\n"
     for diff in build_diffs(rows):
-        yield from (f"--- a/{name}\n", f"+++ b/{name}\n", *diff)
+        is_unified = diff[0].startswith("@@")
+        yield from (f"--- a/{name}\n", f"+++ b/{name}\n") if is_unified else (f"Index: a/{name}\n",)
+        yield from diff
 
 
 def _with_parent_keys(lines: list[str]) -> list[tuple[str, ...]]:
@@ -107,12 +120,12 @@ def _split_lines(text: str) -> list[str]:
     return io.StringIO(text, newline="\n").readlines()
 
 
-def _mask_lines(lines: list[str]) -> list[str]:
-    """Return a file's ``lines`` without secrets, each at its own line number.
+def _align_lines(lines: list[str], masked_text: str) -> list[str]:
+    """Return a file's ``lines`` as its ``masked_text`` has them, each at its own line number.
 
     Masking joins the lines of a secret that has several. Each of those is then hidden whole.
     """
-    masked = _split_lines(mask("".join(lines)))
+    masked = _split_lines(masked_text)
     if len(masked) == len(lines):
         return masked
     shown: list[str] = []

@@ -6,9 +6,46 @@
 
 from __future__ import annotations
 
+import re
+from collections.abc import Callable, Iterable
+
 from ..masking import MASK, is_secret_name, redact
 from ..refusal import Refusal
 from .documents import Document, Mapping, Scalar, Sequence, is_null, parse, resolved
+
+_MARKS_OF_A_BLOCK = ("keyValueService", "timelockRuntime")
+_OWN_KEYS = (*_MARKS_OF_A_BLOCK, "initializeAsync", "leader", "namespace", "timelock")
+"""The keys of AtlasDB's blocks that bear on a run. All other values are the service's, and any may be a secret."""
+_COMMENT = re.compile(r"(?<!\S)#.*")
+_TOKEN = re.compile(r"(?<![^\W_])(?=[^\W_]*\d)(?=\d*[^\W\d_])[^\W_]{12,}")
+
+
+def mask_change(
+    before: Document, after: Document, is_harmless: Callable[[str], object] = lambda _value: False
+) -> tuple[str, str]:
+    """The texts of a file before and after a change, without secrets and without the service's unchanged values."""
+    old, new = _find_foreign_values(before), _find_foreign_values(after)
+    hidden = {value for value in {one.value for one in old} & {one.value for one in new} if not is_harmless(value)}
+
+    def show(document: Document, values: list[Scalar]) -> str:
+        text = masked(document, [one for one in values if one.value in hidden])
+        return _COMMENT.sub(lambda comment: _TOKEN.sub(MASK, comment[0]), text)
+
+    return show(before, old), show(after, new)
+
+
+def _find_foreign_values(document: Document) -> list[Scalar]:
+    values, waiting = [], [document.root]
+    while waiting:
+        node = waiting.pop()
+        if isinstance(node, Mapping):
+            own = list(map(node.entry, _OWN_KEYS)) if any(map(node.entry, _MARKS_OF_A_BLOCK)) else []
+            waiting += [entry.value for entry in node.entries if entry not in own]
+        elif isinstance(node, Sequence):
+            waiting += node.items
+        elif isinstance(node, Scalar):
+            values.append(node)
+    return values
 
 
 def mask(text: str) -> str:
@@ -19,11 +56,11 @@ def mask(text: str) -> str:
         return redact(text)
 
 
-def masked(document: Document) -> str:
-    """The text of a parsed file without its secrets."""
+def masked(document: Document, more: Iterable[Scalar] = ()) -> str:
+    """The text of a parsed file without its secrets, and without ``more`` of its values."""
     spans, hidden = [], set()
     # No recursion: a chain of aliases may be as long as the file.
-    waiting = [] if document.root is None else [(document.root, False)]
+    waiting = [] if document.root is None else [(document.root, False), *((one, True) for one in more)]
     while waiting:
         node, secret = waiting.pop()
         if secret:

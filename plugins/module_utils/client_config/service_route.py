@@ -6,9 +6,12 @@
 
 from __future__ import annotations
 
+from ..printable import key_name
 from ..snapshot import ServicePostgresSettings
 from .documents import Mapping, Scalar, resolved
-from .driver_settings import read_driver_settings
+from .driver_settings import DriverSettings, read_driver_settings
+from .known_keys import NEUTRAL_PARAMETERS
+from .postgres_address import DRIVER
 from .store_settings import get_resolved_text, wrong_port
 from .values import mapping_of, text_of
 
@@ -17,6 +20,8 @@ DEFAULT_APPLICATION_NAME = "PostgreSQL JDBC Driver"
 
 _APPLICATION_NAME_KEY = "ApplicationName"
 _MAX_NAME_LENGTH = 63
+_REPRODUCED_PARAMETERS = ("currentSchema", "password", "ssl", "sslmode", "sslrootcert", "targetServerType", "user")
+"""The parameters that the trial of a start follows as the driver does."""
 
 
 def read_service_postgres_settings(
@@ -35,7 +40,7 @@ def read_service_postgres_settings(
     servers = settings.hosts if has_valid_ports else []
     name, ssl = settings.get(_APPLICATION_NAME_KEY), settings.get("ssl")
     name = _read_application_name(connection) if name is None else name
-    default_mode = "verify-full" if ssl is not None and str(ssl).lower() != "false" else "prefer"
+    default_mode = "verify-full" if ssl is not None and str(ssl).lower() in ("", "true") else "prefer"
     mode = get_resolved_text(settings.get("sslmode") or default_mode)
     return ServicePostgresSettings(
         hosts=[(get_resolved_text(host) or "").strip("[]") or None for host, _port in servers],
@@ -45,7 +50,25 @@ def read_service_postgres_settings(
         sslmode=mode and mode.lower(),
         ca_path=get_resolved_text(settings.get("sslrootcert")),
         shows_certificate=settings.get("sslcert") is not None,
+        unreproduced=list_unreproduced_settings(connection, settings),
     )
+
+
+def list_unreproduced_settings(connection: Mapping, settings: DriverSettings) -> list[str]:
+    """Return the settings that may bear on the connection, and that a node's trial does not reproduce.
+
+    An unknown one counts too, since a later driver may know it.
+    """
+    names = set(settings.names) - {*_REPRODUCED_PARAMETERS, *NEUTRAL_PARAMETERS}
+    if str(settings.get("sslfactory")).endswith(".LibPQFactory"):
+        names.discard("sslfactory")
+    names |= {
+        name for name in ("ssl", "sslrootcert") if settings.get(name) and not get_resolved_text(settings.get(name))
+    }
+    driver = connection.get("driverClass")
+    if isinstance(driver, Scalar) and driver.value != DRIVER:
+        names.add("driverClass")
+    return sorted(map(key_name, names))
 
 
 def _read_application_name(connection: Mapping) -> str | None:

@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from .documents import DocumentNode, Mapping, Scalar, Sequence
 from .driver_settings import read_driver_settings
-from .postgres_address import DRIVER
+from .service_route import list_unreproduced_settings
 from .store_settings import get_resolved_text, read_login, told
 from .values import text_read
 
@@ -28,8 +28,6 @@ class StartNeeds(NamedTuple):
     """The certificates, key stores and trust stores without which it fails."""
     replication_factor: int | None = None
     """The one that it demands of its keyspace (CassandraVerifier)."""
-    has_own_connection: bool = False
-    """Whether PostgreSQL's driver connects with a class or a client key that a node's trial cannot use."""
 
 
 def read_start_needs(
@@ -51,14 +49,10 @@ def read_start_needs(
 
 def _read_postgres(connection: Mapping, runtime: Mapping | None, version: str | None) -> StartNeeds:
     settings = read_driver_settings(connection, runtime, version)
-    has_own_tls = not str(settings.get("sslfactory") or "LibPQFactory").endswith("LibPQFactory")
+    has_own_tls = {"sslfactory", "driverClass"} & set(list_unreproduced_settings(connection, settings))
     verifies = str(settings.get("sslmode")).lower().startswith("verify") and not has_own_tls
     authority = get_resolved_text(settings.get("sslrootcert")) if verifies else None
-    login = read_login(settings.get("user"), settings.get("password"))
-    has_other_driver = _get_text(connection, "driverClass") not in (None, DRIVER)
-    has_own_connection = has_own_tls or has_other_driver or any(key.problem.is_refusal for key in settings.key_findings)
-    has_own_connection |= settings.get("sslkey") is not None
-    return StartNeeds(login, (authority,) if authority else (), has_own_connection=has_own_connection)
+    return StartNeeds(read_login(settings.get("user"), settings.get("password")), (authority,) if authority else ())
 
 
 def _read_cassandra(kvs: Mapping, runtime: Mapping | None) -> StartNeeds:

@@ -11,12 +11,10 @@ from collections.abc import Collection, Iterator
 from typing import Any
 
 from ..refusal import Refusal
-from .differences import build_unified_diff
 from .documents import DocumentNode, Mapping, Scalar, Sequence, parse
 from .logins import NewLogin
 from .reading import TIMELOCK, ClientConfig, read_config
-from .redaction import mask, masked
-from .transform import TimelockBlock, Transformed, to_timelock
+from .transform import TimelockBlock, Transformed, diff, to_timelock
 
 _SAME = ("namespace", "store", "kvs")
 """What a migration never changes."""
@@ -54,7 +52,7 @@ def templated(
         rendered,
         new.runtime_text,
         changed,
-        build_unified_diff("install", mask(old_text), masked(parse(rendered))) + new.diff_redacted,
+        diff("install", parse(old_text), parse(rendered)) + new.diff_redacted,
         [*(["The install configuration comes from the template."] if rendered != old_text else []), *new.summary],
     )
 

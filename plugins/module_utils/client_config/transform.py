@@ -22,7 +22,7 @@ from .namespaces import namespace_of
 from .plans import Plan, unsafe
 from .proofs import proved
 from .reading import FILE_NAMES
-from .redaction import masked
+from .redaction import mask_change
 from .store_settings import is_unresolved
 from .values import mapping_of, text_of, texts_of
 from .versions import INSTALL_WITH_CLIENT, RUNTIME, shape_for
@@ -275,4 +275,4 @@ def _camel(key: str) -> str:
 
 def diff(name: str, before: Document, after: Document) -> str:
     """The unified diff of a file, without secrets."""
-    return build_unified_diff(name, masked(before), masked(after))
+    return build_unified_diff(name, *mask_change(before, after))

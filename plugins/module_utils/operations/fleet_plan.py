@@ -54,6 +54,7 @@ def fence_look(store: Store, kvs: dict, old: str | None, new: dict | None) -> Lo
     """What a fence would meet. Writes nothing; raises Refusal as ``store`` does."""
     look: LoginFenceSnapshot = {
         "new": new["username"] if new else None, "old": old, "state": None, "untried": None, "trial": None,
+        "user": kvs.get("user"),
     }  # fmt: skip
     try:
         state = store.login(old) if old else None

@@ -11,11 +11,16 @@ from typing import cast
 
 from ..addresses import split
 from ..arguments import Kvs
+from ..client_config.known_keys import URL_ONLY_PARAMETERS
 from ..client_config.reading import TIMELOCK
 from ..node.postgres.login_check import build_untested_result
 from ..run.operation import Result
 from ..snapshot import LoginTestResult, NodeSnapshot, ServicePostgresSettings, SocketEndpoints
 from ..stores.postgres.parameters import parse_kvs_hosts
+
+PASSWORD_PLUGIN = "authenticationPluginClassName"
+_REPLACE_LOGIN_OR_ADDRESS = (PASSWORD_PLUGIN, "driverClass", "socketFactory", *URL_ONLY_PARAMETERS)
+"""With these the file's password or address may be a dummy. Sending it could lock the account, or disclose it."""
 
 
 def check_login_from_node(
@@ -36,11 +41,13 @@ def try_login_by_route(
     facts: NodeSnapshot, route: ServicePostgresSettings, login: Mapping[str, str], on_node: Callable[[Result], Result]
 ) -> LoginTestResult:
     """Have the node of these ``facts`` try a PostgreSQL ``login`` at the servers of a ``route``."""
+    if route["shows_certificate"]:
+        return build_untested_result("the service logs in with a client certificate (sslcert)")
+    if replacing := [name for name in route["unreproduced"] if name in _REPLACE_LOGIN_OR_ADDRESS]:
+        return build_untested_result(f"it was not tried, because the service connects with {', '.join(replacing)}")
     if facts["probe"].get("workload"):
         return build_untested_result("the plan does not test logins from a pod")
     servers = _list_database_servers(route, facts["probe"]["process"]["sockets"])
-    if route["shows_certificate"]:
-        return build_untested_result("the service logs in with a client certificate")
     if not servers or not route["sslmode"]:
         return build_untested_result("its connection settings are encrypted or have placeholders")
     kvs = cast(Kvs, facts["kvs"])

@@ -22,7 +22,7 @@ from ..run.operation import Result
 from ..snapshot import LoginTestResult, NodeSnapshot, StartTrial, StartTrials
 from ..stores.interface import StartingClients, Store, judge_denial_of_disabled_login
 from ..stores.opening import open_store
-from .kvs_login_info import try_login_by_route
+from .kvs_login_info import PASSWORD_PLUGIN, try_login_by_route
 
 
 class NodeCalls(NamedTuple):
@@ -41,7 +41,8 @@ def try_starts(
     """
     files = node.transformed(params["reverse"], params["rename_to"]) if facts["planned"]["changed"] else None
     present, planned = node.read_as_service(), node.read_as_service(files)
-    unchecked = bool(params["reach_unchecked"] or facts["probe"]["java_options"])
+    detours = reach["detours"] if (reach := facts["probe"].get("reach")) else ()
+    unchecked = bool(params["reach_unchecked"] or facts["probe"]["java_options"] or detours)
     # The fence has checks of its own for the new login.
     is_new_login = params["new_login"] and not params["reverse"] and planned.login != present.login
     tried = {"present": _try_login(facts, present, calls, unchecked)}
@@ -63,7 +64,7 @@ def _try_login(
     """If the file hides its password, the operator's for the same login still tests all else."""
     needs, route, kvs = config.start_needs, config.way, config.kvs or {}
     login = needs.login or read_login(config.login, kvs.get("password") if kvs.get("user") == config.login else None)
-    if not (login and route) or needs.has_own_connection or facts["probe"].get("workload"):
+    if not (login and route) or (facts["probe"].get("workload") and PASSWORD_PLUGIN not in route["unreproduced"]):
         return None
     # A pooler gives its session the name of its last client, and the plan knows the service's sessions by that name.
     tried = try_login_by_route(facts, route, {**login, "application": route["application"]}, calls.try_login)
@@ -109,7 +110,8 @@ def try_store_for_start(
     are_sharing = view.get("shown") or any(
         trial["login_tried"] and trial["login_tried"]["sessions"] for trial in trials
     )
-    clients = StartingClients(1 if are_sharing else sum(node.replicas for node in nodes), factors)
+    fenced = next((trial["login"] for trial in trials if is_locked_out(view, trial["login"])), None)
+    clients = StartingClients(1 if are_sharing else sum(node.replicas for node in nodes), factors, fenced)
     users = group_by_key(((one["username"], one["password"]), (one["node"], one["files"])) for one in logins)
     faults: dict[tuple[str, str], Finding] = {}
     for (user, password), starts in users.items():

@@ -15,7 +15,7 @@ ARGUMENT_SPEC = {
     "that": {
         "type": "str",
         "required": True,
-        "choices": ["package", "may_stop", "outdated", "answers", "increased", "proved", "bootstrapped"],
+        "choices": ["package", "may_stop", "outdated", "answers", "increased", "proved", "bootstrapped", "failed"],
     },
     "name": {"type": "str"},
     "url": {"type": "str"},
@@ -25,6 +25,8 @@ ARGUMENT_SPEC = {
     "looks": {"type": "dict", "default": {}},
     "version": {"type": "str", "default": ""},
     "differs": {"type": "bool", "default": False},
+    "failure": {"type": "dict", "default": {}},
+    "restored": {"type": "bool", "default": False},
     "package": {"type": "dict"},
     "checksum": {"type": "str", "default": ""},
     "before": {"type": "str", "default": "0"},
@@ -45,6 +47,11 @@ def timelock_server_check(caller: Caller, **params: Any) -> Result:
         gates.bootstrapped(params["looks"])
     elif that == "outdated":
         result = {"reasons": gates.outdated(params["look"], params["version"], params["differs"])}
+        if result["reasons"]:
+            gates.require_fit_java(params["name"] or "this server", params["look"], params["version"])
+        return {"changed": False, **result, "may_restore": gates.may_restore(params["look"], params["version"])}
+    elif that == "failed":
+        raise gates.refuse_failed_change(params["name"], params["failure"], params["restored"])
     elif that == "increased":
         result = {"fresh": gates.increased(params["before"], params["cluster"])}
     else:

@@ -82,6 +82,7 @@ class OperatorRequest:
     adopt_namespace: bool
     accept_unproven: str | None
     accept_identity: str | None
+    accept_start_risk: str | None
     rename_to: str | None
     highest_issued: str | None
     take_over: str | None

@@ -63,6 +63,7 @@ class FleetNode(TypedDict, total=False):
     adopt_namespace: bool
     accept_unproven: str
     accept_identity: str
+    accept_start_risk: str
     confirmed_down: list[str]
     migration: str
     is_new: bool
@@ -376,7 +377,7 @@ class Node:
 
     def refusal(self, finding: Finding) -> Refusal:
         """Return a ``finding`` of its look as a refusal that names it."""
-        return Refusal(finding.code, f"{self.name}: {finding.found}", finding.do, NAMED_NODE)
+        return Refusal(finding.code, f"{self.name}: {finding.found}", finding.do, NAMED_NODE, finding.predicts_start)
 
 
 def config_of(node: FleetNode) -> NodeConfigSummary:

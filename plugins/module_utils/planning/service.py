@@ -37,7 +37,7 @@ from .checks.manual_migration import get_requested_repair
 from .checks.reach_checks import check_nodes_reach_timelock
 from .checks.replaced_files import add_pod_details_to_refusals, find_reverted_workloads, note_config_fix_without_outage
 from .checks.second_service import find_second_timestamp_service
-from .checks.start_checks import check_nodes_would_start
+from .checks.start_checks import check_nodes_would_start, lift_accepted_risks
 from .checks.templates import check_pods_match_templates
 from .checks.timestamp_source_checks import find_unsafe_drift, note_config_rewritten_at_start
 from .checks.unlisted_nodes import find_nodes_elsewhere
@@ -75,7 +75,8 @@ def plan_service(service: ServiceFacts, inventory_refusals: Iterable[Finding]) -
     by_inventory = list(inventory_refusals)
     unsound = any(isinstance(one, Refusal) and one.code.startswith(_UNSOUND) for one in [*by_inventory, *findings])
     sound = service.store_state is not None and not unsound
-    refusals = _once([*by_inventory, *node_checks.check_nodes_ready(present, course, sound), *findings])
+    findings = lift_accepted_risks(service, [*node_checks.check_nodes_ready(present, course, sound), *findings])
+    refusals = _once([*by_inventory, *findings])
     # The gate refuses this after the stop. The other checks have better advice, if they see it too.
     refusals = refusals or _once([check_one_source(find_nodes_elsewhere(present, course))])
     if service.request.repair and service.store_state is not None and not service.required_repair_kind:

@@ -77,6 +77,8 @@ class LoginFenceSnapshot(TypedDict, total=False):
 
     old: str | None
     new: str | None
+    user: str | None
+    """The login with which the run itself connects."""
     state: dict[str, Any] | None
     """The fields of the old login's LoginState; None if it does not exist."""
     untried: str | None

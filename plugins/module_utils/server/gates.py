@@ -12,6 +12,7 @@ from ..timelock import remedies
 from ..timelock.servers import majority
 from .look import PRESENT
 from .record import SERVING
+from .versions import change
 
 _START_TIMEOUT = "timelock_server_start_timeout"
 _DOES_NOT_LISTEN = (
@@ -77,7 +78,41 @@ def outdated(look: dict, version: str, differs: bool) -> list[str]:
         reasons.append(f"it was last started with version {record.get('version')}")
     if not look["listening"]:
         reasons.append("it is not running")
+    if changes_java(look):
+        reasons.append(f"its Java changes from {look['java_in_use']} to {look['java']['home']}")
     return reasons
+
+
+def changes_java(look: dict) -> bool:
+    """Whether the server's next start would be with another Java than its last one."""
+    return bool(look.get("java_in_use") and look["java"]) and look["java_in_use"] != look["java"]["home"]
+
+
+def require_fit_java(name: str, look: dict, version: str) -> None:
+    """Refuse a Java that is seen not to run the package."""
+    if look.get("java_unfit"):
+        java = f"{look['java']['home']} ({look['java']['version']})"
+        found = f"The Java {java} on {name} cannot run TimeLock {version}: {look['java_unfit']}."
+        raise Refusal("server-java-missing", found, "Set timelock_server_java_home to a Java that can.")
+
+
+def may_restore(look: dict, version: str) -> bool:
+    """Whether a server may get back what it serves with now, after a start of ``version`` has touched its data."""
+    record = look["record"] or {}
+    if not look["listening"] or look["changed_files"] or record.get("state") != SERVING:
+        return False
+    try:
+        change(version, record["version"])
+    except Refusal:
+        return False
+    return look["version"] == record["version"]
+
+
+def refuse_failed_change(name: str, failure: dict, is_restored: bool) -> Refusal:
+    """The refusal for a server that has not come back from a change, as the result ``failure`` shows."""
+    left = "serves again as before the change" if is_restored else "keeps the change: it has no safe former state"
+    found = f"{(failure.get('found') or failure.get('msg') or 'The change has failed').rstrip('.')}. {name} {left}."
+    return Refusal(failure["code"] if failure.get("code") in CODES else "server-not-serving", found, failure.get("do"))
 
 
 def increased(before: str, cluster: dict) -> str:

@@ -10,9 +10,9 @@ import os
 import re
 import socket
 
-from ..node.commands.program import ask
 from . import lock, record as kept
 from .admin_port import choose_admin_address
+from .java import explain_why_unfit, find_home_in_use, list_usual_homes, read_java
 
 ABSENT, EMPTY, PRESENT = "absent", "empty", "present"
 """The states of a directory."""
@@ -20,7 +20,6 @@ ABSENT, EMPTY, PRESENT = "absent", "empty", "present"
 COMPLETE = ".complete"
 """The marker file in the folder of a fully unpacked version. It holds the package's hash."""
 
-_JAVA_SECONDS = 60.0
 _AS_NEW = re.compile(r"^ +is-new-service: true$", re.MULTILINE)
 
 
@@ -28,7 +27,9 @@ def look(params: dict) -> dict:
     """See the module timelock_server_info."""
     root = params["root"]
     record, locked = kept.read(root), lock.read_lock(root)
-    looked = [params["java_home"]] if params["java_home"] else _usual_homes()
+    in_use = find_home_in_use(root, params["files"]) or (record or {}).get("java_home")
+    looked = [params["java_home"]] if params["java_home"] else [*filter(None, [in_use]), *list_usual_homes()]
+    java, package = next(filter(None, map(read_java, looked)), None), params.get("package")
     configuration = _configuration(root)
     return {
         "version": _current(root),
@@ -43,7 +44,9 @@ def look(params: dict) -> dict:
         "configured_as_new": bool(_AS_NEW.search(configuration)),
         "admin": choose_admin_address(configuration, params["admin_address"])._asdict(),
         "listening": _listens(params["address"], params["port"]),
-        "java": next(filter(None, map(_java, looked)), None),
+        "java": java,
+        "java_in_use": in_use,
+        "java_unfit": explain_why_unfit(java, package, params["jvm_options"]) if java and package else None,
         "java_looked": looked,
     }
 
@@ -90,40 +93,3 @@ def _listens(address: str, port: int) -> bool:
             return True
     except (OSError, UnicodeError):
         return False
-
-
-def _usual_homes() -> list[str]:
-    """JAVA_HOME, what ``java`` on the path leads to, and Debian's and Red Hat's folder, the newest name first."""
-    homes = [os.environ["JAVA_HOME"]] if os.environ.get("JAVA_HOME") else []
-    for folder in os.environ.get("PATH", "").split(os.pathsep):
-        program = os.path.join(folder, "java")
-        if os.path.isfile(program):
-            homes.append(_lasting(os.path.dirname(os.path.dirname(os.path.realpath(program)))))
-    machines = "/usr/lib/jvm"
-    if os.path.isdir(machines):
-        homes += [os.path.join(machines, name) for name in sorted(os.listdir(machines), reverse=True)]
-    return list(dict.fromkeys([*homes, machines]))
-
-
-def _lasting(home: str) -> str:
-    """A path to ``home`` that survives Java updates.
-
-    Red Hat names the folder after the build, so the next update removes it and any direct link beside it. Links through
-    alternatives stay, and the longest one names the major version.
-    """
-    folder = os.path.dirname(home)
-    paths = [os.path.join(folder, name) for name in sorted(os.listdir(folder)) if re.search(r"\d", name)]
-    links = [path for path in paths if os.path.islink(path) and os.path.realpath(path) == home]
-    through = [path for path in links if os.path.dirname(os.path.join(folder, os.readlink(path))) != folder]
-    return max(through, key=len, default=home)
-
-
-def _java(home: str) -> dict | None:
-    """``home`` and the version that its Java reports; None if no Java runs from there."""
-    try:
-        said = ask([os.path.join(home, "bin", "java"), "-version"], _JAVA_SECONDS)
-    except OSError:
-        return None
-    if said.status != 0:
-        return None
-    return {"home": home, "version": (said.words or said.output).strip().partition("\n")[0]}

@@ -14,6 +14,7 @@ from ..timelock.servers import majority
 from .admin_port import LOOPBACK
 from .configuration import configuration
 from .founding import founding
+from .gates import changes_java, require_fit_java
 from .record import SERVING
 from .versions import change, require_trusted, server_version
 
@@ -96,6 +97,8 @@ def plan(
         if not node["java"]:
             raise Refusal("server-java-missing", f"{node['name']} has no Java in {', '.join(node['java_looked'])}.")
         require_java_home(node["name"], node["java"]["home"])
+        if changes_java(node) or not node["listening"]:
+            require_fit_java(node["name"], node, cluster["version"])
         _require_package(node, cluster["version"], package)
         _require_admin_address(node)
     changes = {node["name"]: change(_version(node), cluster["version"]) for node in nodes}
@@ -192,4 +195,5 @@ def _line(node: dict, new: list[str], step: str, version: str) -> str:
         do = f"TimeLock {version}, restart if anything differs"
     else:
         do = f"{step} from {_version(node)} to {version}"
+    do += f"; Java changes from {node['java_in_use']} to {node['java']['home']}" if changes_java(node) else ""
     return f"{node['name']}: {state}, {'up' if node['listening'] else 'down'}: {do}"

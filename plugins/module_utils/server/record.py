@@ -55,7 +55,7 @@ def renewed(before: dict | None, wanted: dict) -> dict:
     after = {**(before or {}), **{key: wanted[key] for key in ("state", "cluster", "members", "version")}}
     if wanted["state"] == SERVING:
         after.update(fresh=wanted["fresh"], files=fingerprints(wanted["files"]))
-    return after
+    return {**after, "java_home": wanted["java_home"]} if wanted.get("java_home") else after
 
 
 def public(record: dict | None) -> dict | None:

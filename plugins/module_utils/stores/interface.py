@@ -133,6 +133,8 @@ class StartingClients:
 
     count: int
     replication_factors: frozenset[int] = frozenset()
+    fenced_login: str | None = None
+    """The disabled login that they are to get back."""
 
 
 class Store:

@@ -12,7 +12,7 @@ argument_specs:
         service for the service's group.
       - Each node needs O(atlasdb_service_name) and O(atlasdb_config_path). Unless a systemd unit has the service's
         name, also set O(atlasdb_service_manager) and O(atlasdb_service_unit).
-      - Set O(atlasdb_health_url), so that a run can verify that a node serves. O(atlasdb_kvs_new_login) adds a fence.
+      - Set O(atlasdb_health_url), so that a run can verify that a node is well. O(atlasdb_kvs_new_login) adds a fence.
         O(atlasdb_before_stop_tasks) and O(atlasdb_after_start_tasks) are the hooks.
     author: the atlasdb.timelock authors
     options:
@@ -200,7 +200,7 @@ argument_specs:
         default: ""
         description:
           - An optional URL that returns 200 when the service is healthy. The node itself sends the request, and follows
-            a redirect on the same host. Without it, the output says that it is unverified whether the node serves.
+            a redirect on the same host. Without it, a node counts as serving once its process answers at its ports.
       atlasdb_health_login:
         type: dict
         default: {}

@@ -127,8 +127,8 @@ argument_specs:
     description:
       - Every procedure begins with this plan, and reads these variables. Set them for all hosts.
       - O(timelock_adopt_namespace), O(timelock_accept_unproven), O(timelock_accept_identity),
-        O(timelock_ignore_sessions), O(timelock_kvs_known_clients) and O(timelock_kvs_poolers) may instead be set for
-        the group of one service.
+        O(timelock_accept_start_risk), O(timelock_ignore_sessions), O(timelock_kvs_known_clients) and
+        O(timelock_kvs_poolers) may instead be set for the group of one service.
     author: the atlasdb.timelock authors
     options:
       <<: [*migrate, *rehearse, *status, *reverse, *rename, *server_list, *release_lock]
@@ -367,6 +367,13 @@ argument_specs:
         description: The reason for resuming an unfinished run although the identity of its store has changed
           (C(kvs-identity)), such as after a failover. The new store must have everything that the old store had
           committed. The plan shows the reason.
+      timelock_accept_start_risk:
+        type: str
+        default: ""
+        version_added: 1.1.0
+        description: The reason for going on although the plan predicts that a node will not start, such as V(a hook
+          installs the new password). It waives no proof, but if you are wrong the service may stay down. Plan and
+          report show each such finding with the reason.
       timelock_adopt_namespace:
         type: bool
         default: false

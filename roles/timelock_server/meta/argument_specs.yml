@@ -48,8 +48,8 @@ argument_specs:
       timelock_server_java_home:
         type: str
         default: ""
-        description: Java's folder on the servers. By default the role tries C(JAVA_HOME), C(java) on the path, and
-          C(/usr/lib/jvm).
+        description: Java's folder on the servers. By default a server keeps its Java. If it has none, the role tries
+          C(JAVA_HOME), C(java) on the path, and C(/usr/lib/jvm).
       timelock_server_jvm_options:
         type: list
         elements: str

@@ -12,6 +12,8 @@
     port: "{{ timelock_server_port }}"
     admin_address: "{{ timelock_server_admin_address | trim('[]') or omit }}"
     java_home: "{{ timelock_server_java_home or omit }}"
+    package: "{{ timelock_server_home }}"
+    jvm_options: "{{ [timelock_server_jvm_options] | flatten | select('match', '-XX:[+-]') | list }}"
   register: timelock_server_look
 
 - name: Note what was found

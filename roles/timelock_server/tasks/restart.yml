@@ -34,6 +34,22 @@
     cluster: "{{ timelock_server_before }}"
   when: timelock_server_before is not skipped
 
+- name: Keep the files that the server serves with
+  when: timelock_server_outdated.may_restore
+  block:
+    - name: Make a folder that only root reads
+      ansible.builtin.file:
+        path: "{{ timelock_server_former | dirname }}"
+        state: directory
+        mode: "0700"
+
+    - name: Pack the files, and the link to the version
+      ansible.builtin.command:
+        argv: >-
+          {{ timelock_server_former_tar + ['--create', '--ignore-failed-read', timelock_server_root ~ '/current']
+             + timelock_server_files }}
+      changed_when: true
+
 - name: Stop the server, and back up its data
   block:
     - name: Stop the server
@@ -54,19 +70,41 @@
           {{ inventory_hostname }} was not restarted, and runs as before with {{ timelock_server_look.version }}:
           {{ ansible_failed_result.msg | default('no reason given') }}
 
-- name: Configure the server
-  ansible.builtin.include_tasks: configure.yml
-  vars:
-    timelock_server_is_new: false
+- name: Change the server
+  block:
+    - name: Configure the server
+      ansible.builtin.include_tasks: configure.yml
+      vars:
+        timelock_server_is_new: false
 
-- name: Make the version current
+    - name: Make the version current
+      ansible.builtin.file:
+        path: "{{ timelock_server_root }}/current"
+        src: "{{ timelock_server_home }}"
+        state: link
+
+    - name: Start the server
+      ansible.builtin.include_tasks: start.yml
+  rescue:
+    - name: Note why the change has failed
+      ansible.builtin.set_fact:
+        timelock_server_failure: "{{ ansible_failed_result }}"
+
+    - name: Restore the server
+      ansible.builtin.include_tasks: restore.yml
+      when: timelock_server_outdated.may_restore
+
+    - name: Stop, since the server has not come back from the change
+      atlasdb.timelock.timelock_server_check:
+        that: failed
+        name: "{{ inventory_hostname }}"
+        failure: "{{ timelock_server_failure }}"
+        restored: "{{ timelock_server_outdated.may_restore }}"
+
+- name: Remove the server's former files
   ansible.builtin.file:
-    path: "{{ timelock_server_root }}/current"
-    src: "{{ timelock_server_home }}"
-    state: link
-
-- name: Start the server
-  ansible.builtin.include_tasks: start.yml
+    path: "{{ timelock_server_former | dirname }}"
+    state: absent
 
 - name: Take a fresh timestamp after the restart
   atlasdb.timelock.timelock_info: *fresh_timestamp
@@ -93,3 +131,4 @@
     version: "{{ timelock_server_version }}"
     fresh: "{{ timelock_server_kept.fresh }}"
     files: "{{ timelock_server_files }}"
+    java_home: "{{ timelock_server_looked.java.home }}"

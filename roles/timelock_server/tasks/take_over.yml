@@ -37,6 +37,7 @@
 - name: Check whether the server needs a restart
   atlasdb.timelock.timelock_server_check:
     that: outdated
+    name: "{{ inventory_hostname }}"
     look: "{{ timelock_server_look }}"
     differs: "{{ timelock_server_differs }}"
     version: "{{ timelock_server_version }}"

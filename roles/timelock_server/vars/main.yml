@@ -83,6 +83,8 @@ timelock_server_environment:
 timelock_server_backup: >-
   {{ timelock_server_backup_directory }}/{{ timelock_server_look.version }}-before-{{ timelock_server_version
   }}-{{ timelock_server_look.record.fresh | default('0') }}.tar.gz
+timelock_server_former: "{{ timelock_server_root }}/former/files.tar"
+timelock_server_former_tar: [tar, --absolute-names, "--file={{ timelock_server_former }}"]
 timelock_server_tar: [tar, --gzip, "--file={{ timelock_server_backup }}.partial", --directory=/]
 # The trailing dot makes tar archive the content of a symlinked folder, not just the link.
 timelock_server_kept_paths: >-

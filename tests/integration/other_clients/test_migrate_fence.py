@@ -9,6 +9,7 @@ from __future__ import annotations
 import contextlib
 import json
 import os
+import re
 import signal
 
 import psycopg
@@ -185,3 +186,44 @@ def test_a_run_that_finds_the_service_finished_by_another_one_keeps_on_record_wh
         (fence,) = logins.superuser("SELECT document -> 'fence' FROM atlasdb_timelock.record")
         assert fence == ({"old": logins.old, "new": logins.new},)
         assert not logins.old_may_log_in()
+
+
+@pytest.mark.long("faults")
+def test_each_remedy_gets_the_next_run_further_there_and_back_after_an_administrator_has_tidied_up(lab, tmp_path):
+    with fleet(lab, tmp_path, 1) as services:
+        logins, (service,) = Logins(services), services.services
+        old, new, dba = logins.old, logins.new, logins.dba
+        create_old = f"CREATE ROLE {old} PASSWORD '{service.settings.password}'"
+        by_hand = {
+            "Set an administrator's login": logins.fence,
+            "Set atlasdb_kvs_new_login to": lambda: logins.fence(atlasdb_kvs_overrides={}),
+            "create it again with its old password": lambda: logins.superuser(create_old),
+        }
+
+        def follow_remedies(playbook: str) -> int:
+            followed = []
+            while not (run := services.play(playbook)).ok:
+                assert run.reasons and run.reasons[0] not in followed, run.tail
+                followed.append(run.reasons[0])
+                if statements := re.search(r"administrator, run: (.*?)\.( |$)", run.reasons[0]):
+                    logins.superuser(statements[1])
+                else:
+                    remedies = [remedy for words, remedy in by_hand.items() if words in run.reasons[0]]
+                    assert remedies, run.tail
+                    remedies[0]()
+            return len(followed)
+
+        logins.superuser(f"REVOKE {old} FROM {new}", f"ALTER ROLE {new} RESET role", f"ALTER ROLE {dba} NOCREATEROLE")
+        logins.fence(atlasdb_kvs_overrides={})
+        assert follow_remedies("migrate.yml") >= 3
+        services.assert_migrated()
+
+        service.stop()
+        logins.superuser(f"REASSIGN OWNED BY {old} TO {new}", f"DROP OWNED BY {old}", f"DROP ROLE {old}")
+        logins.superuser(f"ALTER ROLE {new} RESET role")
+        service.start()
+        services.await_more_timestamps()
+        services.set(timelock_quiet_seconds=1)
+        assert follow_remedies("reverse.yml") >= 4
+        services.assert_as_before()
+        assert logins.superuser(f"SELECT FROM pg_roles WHERE rolcreaterole AND rolname IN ('{old}', '{new}')") == []

@@ -92,11 +92,13 @@ def test_whatever_is_withheld_the_bound_moves_or_the_plan_names_the_grant_that_h
 
 
 @pytest.mark.parametrize("state", ["feature_not_supported", "object_not_in_prerequisite_state", "undefined_function"])
-def test_a_function_may_be_withheld_by_an_error_of_the_servers_own(database, opened, state):
+def test_a_function_may_be_withheld_by_an_error_of_the_servers_own(own_database, opened, state):
+    database = own_database
+    database.run("CREATE TABLE _timestamp (last_allocated int8 NOT NULL)", "INSERT INTO _timestamp VALUES (1010001)")
     database.run_as_superuser(
-        "CREATE FUNCTION public.pg_current_wal_lsn() RETURNS pg_lsn LANGUAGE plpgsql"
+        "ALTER FUNCTION pg_current_wal_lsn RENAME TO hidden",
+        "CREATE FUNCTION pg_catalog.pg_current_wal_lsn() RETURNS pg_lsn LANGUAGE plpgsql"
         f" AS $$ BEGIN RAISE {state}; END $$",
-        f"ALTER ROLE {database.name} SET search_path = public, pg_catalog",
     )
     store = opened(database.kvs)
     plan = planned(store)

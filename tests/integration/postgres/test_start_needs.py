@@ -8,9 +8,13 @@ from __future__ import annotations
 
 import base64
 import os
+import random
+import tempfile
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, suppress
+from contextlib import closing, contextmanager, suppress
+from pathlib import Path
 from types import SimpleNamespace
+from urllib.parse import urlencode
 
 import psycopg
 import pytest
@@ -22,10 +26,15 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.action_plan import MIGRATE, WHOLE, ActionPlan
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks import start_checks
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.nodes import Node
+from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.opening import open_store
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.login_attempts import try_login_sparingly
 
 from lab import ports
+from support.databases.jdbc import jdbc
+from support.fleets.fleet import wait_for
+
+__all__ = ["jdbc"]
 
 FILE = """
 atlasdb:
@@ -41,6 +50,7 @@ atlasdb:
       dbLogin: {name}
       dbPassword: '{password}'
       connectionParameters: {{{parameters}}}
+      {more}
 """
 AT_EACH_START = (
     "CREATE TABLE dual (id BIGINT)",
@@ -75,6 +85,10 @@ def database(own_database):
         yield own_database
 
 
+class Unsupported(Exception):
+    """The plan refuses the file before any trial."""
+
+
 def try_on_node(asked):
     login = LoginParameters(*(asked[key] for key in ("username", "password", "database", "sslmode", "ca_path")))
     return check_login_as_service([split(server) for server in asked["servers"]], login, os.getpid())
@@ -89,19 +103,21 @@ def plan(
     ``fenced`` is what the record and the plan know of a fence that has disabled the login in the file.
     """
     own = {"name": database.name, "port": database.server.port, "password": database.password, "parameters": ""}
-    own["database_name"] = database.name
+    own |= {"database_name": database.name, "more": ""}
     file = {"path": "/install.yml", "exists": True, "is_symlink": False, "is_mount": False, "writable": {"ok": True}}
     file["content_b64"] = base64.b64encode(FILE.format(**own | in_file).encode()).decode()
     probe = dict.fromkeys(("hold", "atlasdb_version", "why_not_startable", "missing_files", "unreadable_files"))
     probe |= {"files": {"install": file, "runtime": None}, "java_options": [], "workload": workload}
-    probe["process"] = {"running": True, "sockets": [], "connected": []}
+    probe["process"] = {"running": True, "connected": [f"127.0.0.1:{own['port']}"]}
+    probe["process"]["sockets"] = [{"local": "127.0.0.1:1", "remote": end} for end in probe["process"]["connected"]]
     options = dict.fromkeys(("config_root", "runtime_config_root", "reverse", "rename_to"))
     options |= {"atlasdb_version": "0.905.0", "new_login": new_login, "reach_unchecked": unchecked}
     options["timelock"] = {"servers": ["https://timelock:8421"], "ssl": {"trustStorePath": "/trust.jks"}}
     administrator = {"user": "postgres", "password": database.server.settings["password"], "sslmode": "prefer"}
     options["kvs_overrides"] = {**administrator, "port": own["port"], "database": database.name, **dict(overrides)}
     look = describe(probe, options)
-    assert look["problems"] == []
+    if look["problems"]:
+        raise Unsupported(look["problems"])
     calls, nodes, logins = start_trial.NodeCalls(on_node, lambda paths: {"missing_files": paths}), [], []
     for name in (names := tuple(f"orders-{number + 1}" for number in range(count))):
         trials, left = start_trial.try_starts(look, NodeConfig(probe, options), options, calls)
@@ -249,3 +265,78 @@ def test_twelve_nodes_send_a_wrong_password_once(database, is_right, failures, s
     assert [bool(result["denied"]) for result in results] == [not is_right] * 12
     assert sum(len(call["sessions"]) for call in calls) == sessions
     assert database.server.log_path.read_text().count(f'authentication failed for user "{database.name}"') == failures
+
+
+@pytest.mark.parametrize("workload", [None, {"replicas": 1}], ids=["host", "workload"])
+def test_the_dummy_password_of_a_service_with_a_plugin_is_not_sent(database, workload):
+    (note,) = plan(database, workload, password="dummy", parameters="authenticationPluginClassName: shop.Vault")
+    assert not note.is_refusal and "not tried, because the service connects with authenticationPlugin" in note.found
+    assert f'authentication failed for user "{database.name}"' not in database.server.log_path.read_text()
+
+
+@contextmanager
+def rules(server, *lines):
+    """These lines stand first in the server's pg_hba.conf."""
+
+    def loaded():
+        with server.connect() as session:
+            return session.execute("SELECT pg_conf_load_time()").fetchone()
+
+    def load(text):
+        file.write_text(text)
+        earlier = loaded()
+        with server.connect() as session:
+            session.execute("SELECT pg_reload_conf()")
+        wait_for(lambda: loaded() != earlier, "no reload")
+
+    file = server.data / "pg_hba.conf"
+    before = file.read_text()
+    load("\n".join([*lines, before]))
+    try:
+        yield
+    finally:
+        load(before)
+
+
+def compare(database, jdbc, hosts=("127.0.0.1",), **settings):
+    """Whether the real driver connects with these settings, and the plan's findings."""
+    servers = ",".join(f"{host}:{database.server.port}" for host in hosts)
+    query = urlencode({"user": database.name, "password": database.password, **settings})
+    url = f"jdbc:postgresql://{servers}/{database.name}?{query}"
+    findings = plan(database, more=f"url: '{url}'")
+    return jdbc.connects(url), findings
+
+
+def test_no_setting_with_which_the_real_driver_connects_is_refused(database, jdbc):
+    """The server admits the node, and then only its second address. A failure is refused, or names the setting."""
+    local = {"localSocketAddress": "127.0.0.5"}
+    # The names that choose the server are left out, so that no connection leaves this machine.
+    names = sorted(jdbc.properties.keys() - {"PGHOST", "PGPORT", "service", "user", "password", *local})
+    draw, outcomes = random.Random(os.environ.get("FIRST_SEED")), []
+    assert len(names) > 70
+    for verdict in ("trust", "reject"):
+        lines = f"host all {database.name} 127.0.0.5/32 trust", f"host all {database.name} all {verdict}"
+        with rules(database.server, *lines):
+            for settings in (*({name: draw.choice(jdbc.properties[name])} for name in names), local):
+                with suppress(Unsupported, Refusal):  # The controller lacks a file, for example.
+                    connects, findings = compare(database, jdbc, **settings)
+                    outcomes.append((connects, "refusal" in kinds(findings)))
+                    assert outcomes[-1] != (True, True), settings
+                    if verdict == "reject" and "refusal" not in kinds(findings):
+                        assert all(name in str(findings) for name in settings), settings
+    assert outcomes[-1] == (True, False) and min(map(outcomes.count, [(True, False), (False, True)])) > 40
+
+
+def test_only_the_server_that_the_real_driver_would_use_counts(database, jdbc):
+    database.run_as_superuser(f"ALTER ROLE {database.name} PASSWORD '{database.password}'")  # with the usual hash
+    to_primary = {"targetServerType": "primary", "hostRecheckSeconds": "0"}  # The JVM remembers failures.
+    with tempfile.TemporaryDirectory() as folder:
+        os.chmod(folder, 0o755)
+        standby = database.server.standby(Path(folder), "127.0.0.2")
+        try:
+            for denying, expected in ((standby, (True, [])), (database.server, (False, ["refusal"]))):
+                with rules(denying, f"host all {database.name} all reject"):
+                    connects, findings = compare(database, jdbc, ("127.0.0.1", "127.0.0.2"), **to_primary)
+                assert (connects, kinds(findings)) == expected
+        finally:
+            standby.stop()

@@ -151,6 +151,27 @@ def test_no_other_cluster_is_founded_at_the_addresses_of_one_that_serves(cluster
 
 
 @pytest.mark.long("hosts")
+def test_a_newer_java_is_not_taken_unasked_and_a_server_that_a_change_breaks_is_restored(cluster):
+    script = '#!/bin/sh\n[ "$1" = -version ] || { echo "Unrecognized VM option $1" >&2; exit 1; }\n'
+    javas = [host.write("usr/lib/jvm/newer/bin/java", script) for host in cluster.hosts.all.values()]
+    for java in javas:
+        java.chmod(0o755)
+    version = cluster.version
+    assert untouched(cluster, version).ok
+    said = refused(cluster, "server-java-missing", version, timelock_server_java_home="/usr/lib/jvm/newer")
+    assert "UseBiasedLocking" in said
+
+    before, processes = cluster.configuration("tl-1"), cluster.processes()
+    run = cluster.play(NEWEST, timelock_server_settings={"runtime": {"misspelt": 1}}, timelock_server_start_timeout=20)
+    assert not run.ok and "tl-1 serves again as before" in " ".join(run.output.split()), run.tail
+    assert cluster.configuration("tl-1") == before and cluster.file("tl-1", "current").readlink().name == version
+    assert all(cluster.process(name) == processes[name] for name in NAMES[1:])
+    assert untouched(cluster, version).ok
+    for host in cluster.hosts.all.values():
+        host.run("rm", "-r", "/usr/lib/jvm/newer", f"/opt/timelock/versions/{NEWEST}")
+
+
+@pytest.mark.long("hosts")
 def test_a_run_for_a_part_of_the_cluster_is_refused(cluster):
     output = refused(cluster, "server-cluster-split", cluster.version, "--limit=tl-1,localhost")
     assert "This run leaves out tl-2, tl-3" in output

@@ -25,11 +25,11 @@ from lab.node.log import log, log_failed_start, log_start
 from lab.node.punch import WHEN_IDLE_SINCE, punch_every_minute
 from lab.node.server import serve
 from lab.node.service_http import Server
-from lab.node.serving import WaitingTimestamps
 from lab.node.store import BoundStore, bound_store, no_invalidator
 from lab.node.timelock import TimeLockClient, TimeLockTimestamps
 from lab.node.timestamps import Timestamps
 from lab.node.tls import context_of
+from lab.node.waiting import WaitingTimestamps
 from lab.node.work import Load, work_when_idle
 
 TERMINATED = 143

@@ -66,7 +66,8 @@ esac
 
 JAVA = f"""#!/bin/sh
 # The lab's: what it is asked to run is the simulator.
-if [ "$1" = -version ]; then
+for last; do :; done
+if [ "$last" = -version ]; then
     echo 'openjdk version "17.0.0-lab"' >&2
     exit 0
 fi
@@ -88,6 +89,7 @@ def write_package(path: Path, version: str) -> str:
             "manifest-version": "1.0", "product-group": "com.palantir.timelock", "product-name": "timelock-server",
             "product-version": version}))
         _write(top / "service/bin/init.sh", INIT.replace("VERSION", version).replace("MAIN", MAIN), 0o755)
+        _write(top / "service/bin/launcher-static.yml", "jvmOpts:\n- -XX:-UseBiasedLocking\n- -XX:+UseParallelGC\n")
         _write(top / "var/conf/timelock.yml", "install: {paxos: {is-new-service: false}}\n")
         jar = top / f"service/lib/timelock-server-{version}.jar"
         jar.parent.mkdir()

@@ -64,7 +64,7 @@ def check_new_pod_admission(workload: Workload) -> Iterator[Finding]:
         doubt = Finding("workload-denied", found, _ASK_ADMINISTRATOR_ADVICE, NOTE)
     if reason := _find_pod_security_rejection(workload) if doubt else _explain_rejection(workload, rejection):
         found = f"The pods of {workload.name} would not start again after the stop. {reason}"
-        yield Refusal("workload-denied", found, _ADMISSION_ADVICE)
+        yield Refusal("workload-denied", found, _ADMISSION_ADVICE, predicts_start=True)
     elif doubt:
         yield doubt
 

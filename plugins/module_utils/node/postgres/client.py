@@ -31,6 +31,8 @@ _OUT_OF_DATE, _UNKNOWN_AUTHORITY = (9, 10), (18, 19, 20)
 """OpenSSL's codes for a certificate that it does not accept."""
 _VERIFY_PARTIAL_CHAIN = 0x80000
 """Makes OpenSSL trust an intermediate authority, as Java does. Python has a name for it only since 3.10."""
+_ATTEMPTS_BY_MODE = {"allow": ("disable", "require"), "prefer": ("prefer", "disable")}
+"""The driver tries with and without TLS, since pg_hba.conf may allow only one."""
 _TRANSIENT_SQLSTATES = ("53", "57")
 """The classes of SQLSTATE for a server that is full, or does not serve just now."""
 
@@ -67,14 +69,14 @@ def query_first_row(host: str, address: str, port: int, login: LoginParameters, 
 
     Raises LoginDenied or LoginInconclusive.
     """
+    first, second = _ATTEMPTS_BY_MODE.get(login.sslmode, (login.sslmode, None))
     try:
-        return _connect_and_query(host, address, port, login, query)
+        return _connect_and_query(host, address, port, login._replace(sslmode=first), query)
     except LoginDenied as denied:
-        if login.sslmode not in ("allow", "prefer") or isinstance(denied, PasswordRejected):
+        if not second or isinstance(denied, PasswordRejected):
             raise
-        # The driver tries both, since pg_hba.conf may allow only one.
         try:
-            return _connect_and_query(host, address, port, login._replace(sslmode="disable"), query)
+            return _connect_and_query(host, address, port, login._replace(sslmode=second), query)
         except PasswordRejected:
             raise
         except (LoginDenied, LoginInconclusive):
@@ -107,7 +109,7 @@ def _negotiate_tls(wire: socket.socket, host: str, login: LoginParameters) -> so
         return wire
     wire.sendall(struct.pack("!II", 8, _TLS_REQUEST))
     if wire.recv(1) != b"S":
-        if login.sslmode in ("allow", "prefer"):
+        if login.sslmode == "prefer":
             return wire
         raise NoConnection(f"the server offers no TLS, but sslmode is {login.sslmode}")
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)

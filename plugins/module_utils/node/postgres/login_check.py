@@ -32,8 +32,9 @@ from .client import (
 _TIMEOUT_SECONDS = 120
 _DEFAULT_CERTIFICATE = ".postgresql/postgresql.crt"
 _IDENTITY_QUERY = (
-    "SELECT session_user, (SELECT system_identifier FROM pg_control_system()), oid FROM pg_database"
-    " WHERE datname = current_database()"
+    "SELECT session_user, (SELECT system_identifier FROM pg_catalog.pg_control_system()), oid,"
+    " pg_catalog.current_setting('transaction_read_only') FROM pg_catalog.pg_database"
+    " WHERE datname OPERATOR(pg_catalog.=) pg_catalog.current_database()"
 )
 
 
@@ -54,11 +55,12 @@ def check_login(servers: list[tuple[str, int]], login: LoginParameters) -> Login
         for address in addresses:
             at = endpoint(address, port)
             try:
-                user, system, oid = query_first_row(host, address, port, login, _IDENTITY_QUERY)
+                user, system, oid, read_only = query_first_row(host, address, port, login, _IDENTITY_QUERY)
                 # Ansible blanks a password in a result, even inside a name. So the names are compared here.
-                result["sessions"].append(
-                    {"at": at, "as_itself": user == login.user, "system_identifier": system, "database_oid": int(oid)}
-                )
+                result["sessions"].append({
+                    "at": at, "as_itself": user == login.user, "system_identifier": system, "database_oid": int(oid),
+                    "is_read_only": read_only == "on",
+                })  # fmt: skip
             except LoginDenied as error:
                 result["denied"].append(f"{at} says: {brief(str(error))}")
                 if isinstance(error, PasswordRejected):

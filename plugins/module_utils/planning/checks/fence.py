@@ -22,7 +22,7 @@ from ..grouping import describe_difference
 from ..nodes import TIMELOCK, Node
 from ..store_snapshot import LoginFenceSnapshot, StoreSnapshot, StoreSnapshots
 from ..timestamp_sources import get_target_source
-from .start_checks import is_other_database
+from .start_checks import doubt_unless_reproduced, is_admitted_where_needed, is_other_database
 
 _KNOWN = (
     "Check that all Cassandra nodes are up, and that the login works. If its password is encrypted in the service's"
@@ -109,7 +109,7 @@ def _against_letting_in(service: ServiceFacts, look: LoginFenceSnapshot, fence: 
     if look.get("refusal"):
         return [look["refusal"]]
     if look["state"] is None:
-        return [_no_such_login(look["old"])]
+        return [_refuse_dropped_login(look["old"])]
     return _rights(look)
 
 
@@ -144,7 +144,16 @@ def _unknown(service: ServiceFacts, look: LoginFenceSnapshot) -> Refusal | None:
     if look["old"] == look["new"]:
         found = f"atlasdb_kvs_new_login names {look['new']}, which the service already uses. A fence needs a new login."
         return Refusal("fence-login", found)
-    return None if look["state"] else _no_such_login(look["old"])
+    if look["state"]:
+        return None
+    is_fencing = service.record.has_unfinished_run and service.record.document.get("fence")
+    return (_refuse_dropped_login if is_fencing else _no_such_login)(look["old"])
+
+
+def _refuse_dropped_login(login: str) -> Refusal:
+    found = f"The login {login}, which a fence has disabled, no longer exists. The nodes' files from before name it."
+    do = "As a database administrator, create it again with its old password, but without the right to log in."
+    return Refusal("fence-login", found, do)
 
 
 def _no_such_login(login: str) -> Refusal:
@@ -179,9 +188,10 @@ def _of_old(look: LoginFenceSnapshot, fenced: bool) -> list:
 def _rights(look: LoginFenceSnapshot) -> list:
     missing = look["state"]["missing_rights"]
     said = f"The run's own database login lacks the privileges to disable or enable the login {look['old']}."
-    return (
-        [Refusal("fence-denied", said, f"As a database administrator, run: {'; '.join(missing)}.")] if missing else []
-    )
+    # A login of the service must not become an administrator.
+    is_the_services = look.get("user") in (look["old"], look["new"])
+    do = None if is_the_services else f"As a database administrator, run: {'; '.join(missing)}."
+    return [Refusal("fence-denied", said, do)] if missing else []
 
 
 def _of_new(look: LoginFenceSnapshot, store: StoreSnapshot) -> list:
@@ -200,13 +210,17 @@ def _of_new(look: LoginFenceSnapshot, store: StoreSnapshot) -> list:
 
 def _from_the_nodes(service: ServiceFacts, new: str) -> list:
     """A refusal unless the ``new`` login arrives in the service's database as itself, from each node that tried it."""
+    denials = []
     for node in service.nodes:
         tried = node.facts.get("login_tried")
         if not tried:
             continue
-        if tried["denied"]:
+        # The driver goes on to the file's next server, but may get any address of one name.
+        if tried["denied"] and not (node.store_servers[1:] and is_admitted_where_needed(tried, node)):
             found = f"The new login {new} cannot log in from {node.name}. {'; '.join(tried['denied'])}."
-            return [Refusal("fence-login", found, _LET_IT_IN)]
+            denials.append(
+                doubt_unless_reproduced(Refusal("fence-login", found, _LET_IT_IN, predicts_start=True), node)
+            )
         for session in tried["sessions"]:
             route = f"From {node.name} through {session['at']}, the new login {new}"
             if is_other_database(session, service.store["identity"]):
@@ -214,7 +228,7 @@ def _from_the_nodes(service: ServiceFacts, new: str) -> list:
             if not session["as_itself"]:
                 found = f"{route} becomes another login, because a connection pooler uses one login for all clients."
                 return [Refusal("fence-login", found, _OWN_LOGINS)]
-    return []
+    return sorted(denials, key=lambda denial: not denial.is_refusal)[:1]
 
 
 def _untried(service: ServiceFacts, new: str) -> list[Finding]:

@@ -271,9 +271,9 @@ def reasons_of(node: FleetNode) -> tuple:
     """The reason (or None) in each option for the service of ``node``, and refusals for values that are no reason."""
     reasons, refusals = {}, []
     for name in REASONS:
-        reasons[name] = node[name] or None
+        reasons[name] = node.get(name) or None
         try:
-            require_reason(f"timelock_{name}", node[name])
+            require_reason(f"timelock_{name}", node.get(name))
         except Refusal as refusal:
             reasons[name] = None
             refusals.append(refusal)

@@ -48,7 +48,7 @@ def _add_node_names_to_finding(finding: Finding, nodes: str) -> Finding:
         return build_unchecked_note(f"on {nodes}, {finding.found}. {check}", NODE_REACH)
     if finding.is_refusal:
         do = f"{finding.do} {_SKIP_CHECK_ADVICE}" if finding.code == ROUTE_FINDING_CODE else finding.do
-        return Refusal(finding.code, f"{nodes} would not start: {finding.found}.", do, NAMED_NODE)
+        return Refusal(finding.code, f"{nodes} would not start: {finding.found}.", do, NAMED_NODE, predicts_start=True)
     return build_note(f"{nodes} may not get timestamps: {finding.found}. {finding.do}".rstrip("."), NODE_REACH)
 
 

@@ -6,12 +6,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Literal
 
-from ...findings import NAMED_NODE, NOTE, REFUSAL, UNCHECKED, WOULD_NOT_START, Finding, build_note, build_unchecked_note
+from ...findings import (
+    NAMED_NODE,
+    NOTE,
+    REFUSAL,
+    UNCHECKED,
+    WOULD_NOT_START,
+    Finding,
+    build_accepted_risk_note,
+    build_note,
+    build_unchecked_note,
+)
 from ...refusal import Refusal
-from ...snapshot import StartTrial
+from ...snapshot import LoginTestResult, StartTrial
 from ...stores.interface import judge_denial_of_disabled_login
 from ..action_plan import RUN_ACTIONS, ActionPlan
 from ..facts import Findings, ServiceFacts
@@ -32,6 +42,11 @@ _ADDRESS_ADVICE = (
     "Correct the database's address in the node's configuration file, or make that address reachable from the node. If"
     " the route opens only later, give the reason in timelock_reach_unchecked."
 )
+_PRIMARY_ADVICE = "Check that the node's configuration names the primary."
+_HBA_ADVICE = "Allow the login from the node's address in that server's pg_hba.conf, and reload the server."
+_ACCEPT_ADVICE = "If you know that the start will work, give the reason in timelock_accept_start_risk."
+_OTHER_DATABASE = "other database"
+"""Marks the finding that the run would hand over another store than the node uses, which no reason can accept."""
 _OTHER_DATABASE_ADVICE = (
     "If the service's data is at that address, set hosts, port and database in atlasdb_kvs_overrides to it. If not,"
     " correct the address in the node's configuration file."
@@ -60,8 +75,10 @@ def _list_obstacles(service: ServiceFacts, node: Node) -> Findings:
     trials = node.facts["start_trials"]
     intended: _Files = "present" if service.request.rehearsal else "planned"
     of_store = service.store.get("start_obstacles", [])
-    # PostgreSQL was asked for the rights of the present login.
-    has_other_rights = node.config.get("way") and trials[intended]["login"] != trials["present"]["login"]
+    # PostgreSQL was asked for the rights of the present login, or of the fenced one.
+    login = trials[intended]["login"]
+    was_asked = login == trials["present"]["login"] or is_locked_out(service.store, login)
+    has_other_rights = node.config.get("way") and not was_asked
     obstacles = [
         *map(Finding.from_data, node.probe.get("start_obstacles", ())),
         *(map(Finding.as_note, of_store) if has_other_rights else of_store),
@@ -74,6 +91,7 @@ def _judge_trial(service: ServiceFacts, node: Node, files: _Files) -> Findings:
     trial, fault = node.facts["start_trials"][files], service.store.get("login_faults", {}).get((node.name, files))
     do = _OLD_LOGIN_ADVICE if is_locked_out(service.store, trial["login"]) else _LOGIN_ADVICE
     of_login = fault.copy_with(do=do) if fault else _judge_login(service, node, trial, do)
+    of_login = of_login and doubt_unless_reproduced(of_login, node)
     hidden = Finding("", "The password in the configuration is encrypted or a placeholder.", kind=UNCHECKED)
     of_login = of_login or (None if trial["shows_password"] else hidden)
     return [*map(Finding.from_data, trial["findings"]), *filter(None, [of_login])]
@@ -83,14 +101,18 @@ def _judge_login(service: ServiceFacts, node: Node, trial: StartTrial, do: str) 
     login, tried = trial["login"], trial["login_tried"]
     if tried is None:
         return None
-    if tried["sessions"]:
-        if not all(is_other_database(session, service.store.get("identity", {})) for session in tried["sessions"]):
-            return None
-        found = f"The configuration leads to another database (at {tried['sessions'][0]['at']}) than the plan has read."
-        return Finding(WOULD_NOT_START, found, _OTHER_DATABASE_ADVICE)
+    sessions = tried["sessions"]
+    if sessions and all(is_other_database(session, service.store.get("identity", {})) for session in sessions):
+        found = f"The configuration leads to another database (at {sessions[0]['at']}) than the plan has read."
+        return Finding(WOULD_NOT_START, found, _OTHER_DATABASE_ADVICE, concerns=_OTHER_DATABASE)
+    if is_admitted_where_needed(tried, node):
+        return None
     denied, reasons = tried["denied"], "; ".join((*tried["denied"], *tried["untried"]))
+    if not reasons:
+        return Finding(WOULD_NOT_START, f"The login {login} gets only read-only sessions.", _PRIMARY_ADVICE, NOTE)
     # A hook may open the route before the start.
     is_sure = set(tried["untried"]) == set(() if node.facts.get("has_stop_hook") else tried["unreached"])
+    is_sure &= all(session["is_read_only"] for session in sessions)
     if denied and is_locked_out(service.store, login):
         kinds = {REFUSAL if "pg_hba.conf" in one else judge_denial_of_disabled_login(one) for one in denied}
         if None in kinds:
@@ -100,7 +122,35 @@ def _judge_login(service: ServiceFacts, node: Node, trial: StartTrial, do: str) 
     if not (is_sure or denied or tried["unreached"]):
         return Finding("", f"The test of the login {login} had no clear result: {reasons}.", kind=UNCHECKED)
     found = f"The login {login} cannot open a new database session: {reasons}."
+    do = _HBA_ADVICE if all("pg_hba.conf" in one for one in denied) else do
     return Finding(WOULD_NOT_START, found, do if denied else _ADDRESS_ADVICE, REFUSAL if is_sure else NOTE)
+
+
+def is_admitted_where_needed(tried: LoginTestResult, node: Node) -> bool:
+    """Return whether a trial got a session that the client would use: at a primary, the node's own if any denies."""
+    admitted = {session["at"] for session in tried["sessions"] if not session.get("is_read_only")}
+    return bool(admitted & {ends["remote"] for ends in node.process.sockets} if tried["denied"] else admitted)
+
+
+def doubt_unless_reproduced(failure: Finding, node: Node) -> Finding:
+    """Return the ``failure`` of a login as a note, if the trial has not connected as the node's client would."""
+    route = node.config.get("way")
+    if not (route and route.get("unreproduced")) or failure.kind is UNCHECKED or failure.concerns == _OTHER_DATABASE:
+        return failure
+    doubt = f"The service also connects with {', '.join(route['unreproduced'])}, which this test does not reproduce."
+    return failure.copy_with(found=f"{failure.found} {doubt}", kind=NOTE)
+
+
+def lift_accepted_risks(service: ServiceFacts, findings: Iterable[Finding]) -> Findings:
+    """Make a note of each refusal that only predicts a failed start, if the operator has given a reason for that."""
+    reason = service.request.accept_start_risk
+
+    def lift(refusal: Finding) -> Finding:
+        if reason:
+            return build_accepted_risk_note(reason, refusal.found)
+        return Refusal(refusal.code, refusal.found, f"{refusal.do} {_ACCEPT_ADVICE}", refusal.concerns)
+
+    return [lift(one) if one.is_refusal and one.predicts_start else one for one in findings]
 
 
 def is_other_database(session: Mapping[str, object], identity: Mapping[str, object]) -> bool:
@@ -114,5 +164,6 @@ def _name_nodes(obstacle: Finding, nodes: str) -> Finding:
         found = f"whether {nodes} can log in to the database after a restart. {obstacle.found.rstrip('.')}"
         return build_unchecked_note(f"{found}. Test the service's login yourself before the run")
     if obstacle.is_refusal:
-        return Refusal(obstacle.code, f"{nodes} would not start again. {obstacle.found}", obstacle.do, NAMED_NODE)
+        found, is_prediction = f"{nodes} would not start again. {obstacle.found}", obstacle.concerns != _OTHER_DATABASE
+        return Refusal(obstacle.code, found, obstacle.do, NAMED_NODE, predicts_start=is_prediction)
     return build_note(f"{nodes} may not start again. {obstacle.found} {obstacle.do}".rstrip("."))

@@ -132,7 +132,7 @@ def check_replication(service: ServiceFacts, action_plan: ActionPlan) -> Finding
         concerned = takes_lock and (finding.concerns not in (WAY_BACK, BOUND_CHANGE) or procedure.changes_bound)
         deferred = of_rollback and (procedure.starts_embedded or service.record.has_unfinished_run)
         if concerned and finding.is_refusal and not deferred:
-            findings.append(Refusal(finding.code, finding.found, finding.do))
+            findings.append(Refusal(finding.code, finding.found, finding.do, predicts_start=finding.predicts_start))
         elif concerned or finding.concerns == THE_STORE:
             before = _ROLLBACK_WARNING if procedure.starts_embedded else ""
             text = printable(f"{before if of_rollback else ''}{finding.found} {finding.do}")

@@ -104,7 +104,8 @@ def check_client_server_compatible(service: ServiceFacts, action_plan: ActionPla
     intro = f"The client of {service.name} is AtlasDB {_format_version(client)}"
     if any(sure for _oldest, sure in unmet):
         found = f"{intro}, and needs endpoints that TimeLock {version} does not have."
-        return [Refusal("timelock-too-old", found, f"Upgrade TimeLock to {wanted} or later first. {_NUMBERING_HINT}.")]
+        do = f"Upgrade TimeLock to {wanted} or later first. {_NUMBERING_HINT}."
+        return [Refusal("timelock-too-old", found, do, predicts_start=True)]
     found = f"{intro}, and may use endpoints that TimeLock {version} does not have."
     return [build_note(f"{found} The run continues, but it is safer to upgrade TimeLock to {wanted} first")]
 

@@ -23,6 +23,7 @@ from ..interface import REJECTED, FateUnknown, Untried, stray_space
 from . import standbys as postgres_standbys
 from .driver import errors, psycopg
 from .parameters import build_connection_parameters, parse_kvs_hosts, pg_variable_hider
+from .trusted_path import PIN_PATH_SQL, USUAL_PATH_SQL
 from .withheld import START_TIME_SQL, SYSTEM_IDENTIFIER_SQL, TIMELINE_SQL, query_rows_if_allowed, query_value_if_allowed
 
 LOCK_TIMEOUT_SECONDS = 5
@@ -41,11 +42,13 @@ statement, and a server that stops or starts. A full disk does not pass.
 """
 
 _BEGIN = (
-    f"SET LOCAL lock_timeout = '{LOCK_TIMEOUT_SECONDS}s';"
+    f"{PIN_PATH_SQL}; SET LOCAL lock_timeout = '{LOCK_TIMEOUT_SECONDS}s';"
     # A transaction whose client has vanished would keep its locks for hours.
     " SET LOCAL idle_in_transaction_session_timeout = '60s';"
     # A row hidden by a policy must be an error: it would look like an empty table.
     " SET LOCAL row_security = off;"
+    # The planner would otherwise evaluate a table's constraints for a read.
+    " SET LOCAL constraint_exclusion = off;"
     # psycopg cannot parse times in any other style.
     " SET LOCAL datestyle = 'ISO'"
 )
@@ -177,11 +180,12 @@ class PostgresConnection:
 
         They go in one message with their own rollback, and an error undoes them too. So nothing can commit them, and
         their locks end at the server even if this process is suspended. Raises Untried, or as ``transaction`` does.
+        They must be fit for ``usual_search_path``.
         """
         rows: list[tuple] = []
         with self.transaction(read_only=False) as cursor:
             cursor.execute(
-                f"SET LOCAL lock_timeout = {TRIAL_LOCK_MILLISECONDS};"
+                f"{USUAL_PATH_SQL}; SET LOCAL lock_timeout = {TRIAL_LOCK_MILLISECONDS};"
                 f" SET LOCAL statement_timeout = {TRIAL_STATEMENT_MILLISECONDS}"
             )
             try:
@@ -213,6 +217,7 @@ class PostgresConnection:
                     raise _StandbyAway(postgres_standbys.STANDBY_UNAVAILABLE_CODE, standbys.describe_missing_standbys())
                 cursor.execute("RESET ROLE")
                 result = work(cursor)
+                cursor.execute(USUAL_PATH_SQL)  # for deferred triggers
                 self._notices.clear()
         except ConnectionLost:
             unanswered = time.monotonic() - began >= ANSWER_SECONDS

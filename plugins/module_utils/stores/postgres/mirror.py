@@ -40,7 +40,7 @@ def add(cursor: Cursor, place: Place, name: str) -> None:
         "CREATE UNIQUE INDEX IF NOT EXISTS {index} ON {table} ({live})",
         "ALTER TABLE {table} ADD CONSTRAINT {key} FOREIGN KEY ({legacy}) REFERENCES {table} ({live})"
         " ON UPDATE CASCADE NOT VALID",
-        "UPDATE {table} SET {legacy} = {live} WHERE {legacy} IS DISTINCT FROM {live}",
+        "UPDATE {table} SET {legacy} = {live} WHERE ({legacy} OPERATOR(pg_catalog.=) {live}) IS NOT TRUE",
     )  # fmt: skip
 
 

@@ -18,6 +18,7 @@ from ..interface import ANY_RUN, THE_STORE, WAY_BACK
 from . import record as postgres_record
 from .driver import Cursor
 from .table import LEGACY, LIVE
+from .trusted_path import usual_search_path
 from .withheld import query_rows_if_allowed
 
 PUBLISHED_CODE = "kvs-published"
@@ -106,7 +107,8 @@ def ensure_replica_identity(cursor: Cursor, oid: int | None) -> None:
     """Give the timestamp table a replica identity if its bound is live and a publication blocks updates without one."""
     table = _read_timestamp_table(cursor, oid)
     if table and table.column == LIVE and table.needs_replica_identity and not table.drop_column_lists_sql:
-        cursor.execute(table.replica_identity_sql)
+        with usual_search_path(cursor):
+            cursor.execute(table.replica_identity_sql)
 
 
 def plan_replica_identity(cursor: Cursor, oid: int | None) -> list[str]:

@@ -12,6 +12,7 @@ from __future__ import annotations
 import time
 
 from ..punch import encode_time_as_punch_key
+from .attached_code import require_no_code
 from .driver import Cursor, sql
 from .table import Place
 
@@ -66,5 +67,6 @@ def read_punch_rows_up_to(
 
 def _find_punch_table(cursor: Cursor, place: Place, name: str) -> sql.Identifier | None:
     schema, punch = place.schema or "", name[: -len("_timestamp")] + "_punch"
+    require_no_code(cursor, schema, punch, only_reads=True)
     cursor.execute("SELECT to_regclass(format('%%I.%%I', %s::text, %s::text)) IS NOT NULL", (schema, punch))
     return sql.Identifier(schema, punch) if cursor.fetchone() == (True,) else None

@@ -15,13 +15,16 @@ from ...gate.epochs import require_guard
 from ...proofs import Guard
 from .. import lock
 from ..record import HandoverRecord, RecordedRunState, RunLockHolder
+from .attached_code import require_no_code
+from .trusted_path import usual_search_path
 from .withheld import query_rows_if_allowed
 
 SCHEMA = "atlasdb_timelock"
 _TABLE = f"{SCHEMA}.record"
 _MAKE_TABLE = (
     f"CREATE TABLE IF NOT EXISTS {_TABLE}"
-    " (bound text PRIMARY KEY, epoch bigint NOT NULL, holder jsonb, document jsonb NOT NULL)"
+    " (bound pg_catalog.text PRIMARY KEY, epoch bigint NOT NULL, holder pg_catalog.jsonb,"
+    " document pg_catalog.jsonb NOT NULL)"
 )
 LET_ALL_READ = (f"GRANT USAGE ON SCHEMA {SCHEMA} TO PUBLIC", f"GRANT SELECT ON {_TABLE} TO PUBLIC")
 MAKE = (f"CREATE SCHEMA IF NOT EXISTS {SCHEMA}", _MAKE_TABLE, *LET_ALL_READ)
@@ -72,6 +75,14 @@ def missing_rights(cursor) -> list:
     return missing
 
 
+def _require_usable(cursor, to_write: bool) -> None:
+    """Refuse unless the login may use the table, and that runs nobody's code. The lock keeps new triggers away."""
+    lock.require_rights(missing_rights(cursor))
+    if to_write:
+        cursor.execute(f"LOCK TABLE {_TABLE} IN ROW EXCLUSIVE MODE")
+    require_no_code(cursor, SCHEMA, "record")
+
+
 def read(cursor, key: str, keep: bool = False) -> HandoverRecord | None:
     """The record of the bound ``key``; with ``keep`` nobody else changes it before this transaction ends.
 
@@ -79,7 +90,7 @@ def read(cursor, key: str, keep: bool = False) -> HandoverRecord | None:
     """
     if not oid(cursor):
         return None
-    lock.require_rights(missing_rights(cursor))
+    _require_usable(cursor, to_write=keep)
     statement = f"SELECT epoch, holder, document FROM {_TABLE} WHERE bound = %s"
     cursor.execute(statement + (" FOR UPDATE" if keep else ""), (key,))
     row = cursor.fetchone()
@@ -90,6 +101,7 @@ def of_nodes(cursor, nodes: list) -> list:
     """The key, the last run and its outcome, of every record in this database that names one of ``nodes``."""
     if not oid(cursor):
         return []
+    require_no_code(cursor, SCHEMA, "record")
     cursor.execute(
         "SELECT bound, coalesce(holder->>'run_id', document->'released'->>'run_id'), document->>'outcome'"
         f" FROM {_TABLE} WHERE document->'nodes' ?| %s::text[] ORDER BY 1",
@@ -109,10 +121,12 @@ def take_lock(
         query_rows_if_allowed(cursor, "SELECT pg_advisory_xact_lock(hashtext(%s))", (_TABLE,))
         # CREATE SCHEMA IF NOT EXISTS needs the CREATE right even if the schema exists.
         cursor.execute("SELECT to_regnamespace(%s) IS NULL", (SCHEMA,))
-        if cursor.fetchone()[0]:
-            cursor.execute(f"CREATE SCHEMA {SCHEMA}")
-        cursor.execute(_MAKE_TABLE)
-    lock.require_rights(missing_rights(cursor))
+        (lacks_schema,) = cursor.fetchone()
+        with usual_search_path(cursor):
+            if lacks_schema:
+                cursor.execute(f"CREATE SCHEMA {SCHEMA}")
+            cursor.execute(_MAKE_TABLE)
+    _require_usable(cursor, to_write=True)
     cursor.execute(
         f"INSERT INTO {_TABLE} (bound, epoch, document) VALUES (%s, 0, '{{}}') ON CONFLICT (bound) DO NOTHING", (key,)
     )

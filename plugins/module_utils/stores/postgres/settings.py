@@ -9,6 +9,7 @@ from __future__ import annotations
 from ...findings import NOTE, Finding
 from ..interface import ANY_RUN, IDLE_SESSIONS, REJECTED
 from .driver import Cursor
+from .trusted_path import usual_search_path
 from .withheld import query_rows_if_allowed
 
 _READ_ONLY_SETTING = "default_transaction_read_only"
@@ -33,11 +34,10 @@ def read_login_settings(cursor: Cursor, login: str) -> dict[str, str] | None:
 
 def read_server_setting(cursor: Cursor, name: str) -> str | None:
     """Return the server-wide value of a PostgreSQL setting; None if it is unreadable or our login overrides it."""
-    is_set_for_login = "source IN ('user', 'database user')"
-    rows = query_rows_if_allowed(
-        cursor, f"SELECT reset_val FROM pg_settings WHERE name = %s AND NOT {is_set_for_login}", (name,)
-    )
-    return rows[0][0] if rows else None
+    query = "SELECT reset_val, source FROM pg_catalog.pg_settings WHERE name OPERATOR(pg_catalog.=) %s"
+    with usual_search_path(cursor):  # The pinned path hides where the usual one comes from.
+        rows = query_rows_if_allowed(cursor, query, (name,))
+    return rows[0][0] if rows and rows[0][1] not in ("user", "database user") else None
 
 
 def check_session_settings(cursor: Cursor, login: str, client_settings: dict[str, str]) -> list[Finding]:
@@ -60,7 +60,7 @@ def check_session_settings(cursor: Cursor, login: str, client_settings: dict[str
             " would not start again."
         )
         do = "Turn that setting off. A managed database turns it on when its disk is full: free space first."
-        findings.append(Finding(REJECTED, found, do, concerns=ANY_RUN))
+        findings.append(Finding(REJECTED, found, do, concerns=ANY_RUN, predicts_start=True))
     if any(digit in idle for digit in "123456789"):
         found = (
             f"The database ends idle sessions of the login {login} after {idle}{'ms' if idle.isdecimal() else ''}"

@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from ...findings import WOULD_NOT_START, Finding
 from ...node.postgres.client import APPLICATION_NAME
+from ..interface import StartingClients
 from .driver import Cursor
 from .search_path import find_effective_role
 from .settings import read_login_settings
@@ -22,10 +23,10 @@ WITH login AS (
     SELECT r.*, least(sessions, %(clients)s) AS needed FROM pg_roles r, LATERAL (
         SELECT count(*) AS sessions FROM pg_stat_activity WHERE usesysid = r.oid AND datname = current_database()
         AND strpos(application_name, %(own)s) <> 1
-    ) counted WHERE rolname = %(login)s AND sessions > 0
+    ) counted WHERE rolname = %(login)s AND (sessions > 0 OR %(is_fenced)s)
 ), acting AS (SELECT r.oid, r.rolname FROM pg_roles r, login WHERE r.rolname = %(role)s
 ), place AS (SELECT oid, nspname FROM pg_namespace WHERE nspname = %(schema)s)
-SELECT format('ALTER ROLE %%I LOGIN', rolname) FROM login WHERE NOT rolcanlogin
+SELECT format('ALTER ROLE %%I LOGIN', rolname) FROM login WHERE NOT (rolcanlogin OR %(is_fenced)s)
 UNION ALL SELECT format('ALTER ROLE %%I CONNECTION LIMIT -1', rolname) FROM login
     WHERE rolconnlimit BETWEEN 0 AND needed - 1 AND NOT rolsuper
 UNION ALL SELECT format('ALTER DATABASE %%I CONNECTION LIMIT -1', datname) FROM login, pg_database
@@ -46,14 +47,28 @@ UNION ALL SELECT format('GRANT %%s ON %%I.%%I TO %%I', privilege, nspname, relna
 """
 """A login without a session may be only a pooler's name, and clients that outnumber their sessions share them. With a
 table prefix, _metadata may be another service's."""
+_JOIN_OWNER = """
+SELECT format('GRANT %%s TO %%I', relowner::regrole, r.rolname), pg_has_role(relowner, r.oid, 'MEMBER'),
+    format('REVOKE %%I FROM %%s', r.rolname, relowner::regrole)
+FROM pg_roles r, pg_namespace n JOIN pg_class c ON c.relnamespace = n.oid
+WHERE r.rolname = %(role)s AND nspname = %(schema)s AND relname = %(table)s
+AND NOT pg_has_role(r.oid, relowner, 'USAGE') AND relowner = (SELECT oid FROM pg_roles WHERE rolname = %(present)s)
+"""
+"""For a fenced login whose tables were given to its successor. Two roles cannot be members of each other."""
 
 
-def check_rights_for_start(cursor: Cursor, login: str, schema: str | None, table: str, clients: int) -> list[Finding]:
-    """Return a refusal if so many ``clients`` with this ``login`` could not start. Reads only the catalog."""
+def check_rights_for_start(
+    cursor: Cursor, present: str, schema: str | None, table: str, clients: StartingClients
+) -> list[Finding]:
+    """Return a refusal if the ``clients``, with their ``present`` or fenced login, could not start."""
+    login, is_fenced = clients.fenced_login or present, bool(clients.fenced_login)
     settings = read_login_settings(cursor, login)
     role = None if settings is None else find_effective_role(cursor, login, settings.get("role", "none"))
-    values = {"login": login, "role": role, "schema": schema, "table": table, "clients": clients}
-    rows = query_rows_if_allowed(cursor, _MISSING, {**values, "own": APPLICATION_NAME})
+    values = {"login": login, "role": role, "schema": schema, "table": table, "clients": clients.count}
+    rows = query_rows_if_allowed(cursor, _MISSING, {**values, "own": APPLICATION_NAME, "is_fenced": is_fenced})
+    if rows and is_fenced and (joining := cursor.execute(_JOIN_OWNER, {**values, "present": present}).fetchone()):
+        grant, is_circular, revoke = joining
+        rows = [(revoke,)] * is_circular + [(grant,)]
     found = f"The login {login} lacks database privileges that AtlasDB needs at each start."
     do = f"As a database administrator, run: {'; '.join(row[0] for row in rows or ())}."
     return [Finding(WOULD_NOT_START, found, do)] if rows else []

@@ -55,10 +55,12 @@ from . import (
     table as postgres_table,
     withheld as postgres_withheld,
 )
+from .attached_code import check_code_on_writes
 from .connection import ConnectionLost, PostgresConnection
 from .parameters import parse_kvs_hosts
 from .start_needs import check_rights_for_start
 from .table import LEGACY, LIVE, Place
+from .trusted_path import usual_search_path
 
 SESSIONS_END_SECONDS = 15
 QUIET_LOOKS = 3
@@ -158,6 +160,7 @@ class PostgresStore(Store):
         def look(cursor, place: Place) -> list[Finding]:
             return [
                 *postgres_preflight.check_triggers(cursor, place.oid),
+                *check_code_on_writes(cursor, place.schema, self._table),
                 *postgres_settings.check_session_settings(cursor, self._login, self._service_settings),
                 *postgres_replayed_locks.check_standby_lock_replay(cursor, place, self._table),
                 *postgres_record_access.check_record_access(cursor, place.oid),
@@ -167,7 +170,7 @@ class PostgresStore(Store):
 
     def check_start(self, clients: StartingClients) -> list[Finding]:
         return self._read_at_place(
-            lambda cursor, place: check_rights_for_start(cursor, self._login, place.schema, self._table, clients.count)
+            lambda cursor, place: check_rights_for_start(cursor, self._login, place.schema, self._table, clients)
         )
 
     def try_changes(self, trial: Trial) -> Obstacle | None:
@@ -215,7 +218,8 @@ class PostgresStore(Store):
                 return False
             if state.guarded:
                 postgres_mirror.remove(cursor, place, self._table)
-            postgres_table.invalidate(cursor, place, self._table, state.guarded)
+            with usual_search_path(cursor):
+                postgres_table.invalidate(cursor, place, self._table, state.guarded)
             return True
 
         return self._effect(guard, decide, lambda state: state.state == INVALIDATED and state.backup == expected_bound)
@@ -231,11 +235,14 @@ class PostgresStore(Store):
                 return False
             wanted = next_bound(state, at_least, postgres_record.read(cursor, self._record_key(place)))
             if state.state == INVALIDATED:
-                postgres_table.rename(cursor, place, self._table, LEGACY, LIVE)
+                with usual_search_path(cursor):
+                    postgres_table.rename(cursor, place, self._table, LEGACY, LIVE)
             postgres_publications.ensure_replica_identity(cursor, place.oid)
-            postgres_table.write(cursor, place, self._table, wanted, state.empty_table)
+            with usual_search_path(cursor):
+                postgres_table.write(cursor, place, self._table, wanted, state.empty_table)
             if guarded and not state.guarded:
-                postgres_table.guard(cursor, place, self._table)
+                with usual_search_path(cursor):
+                    postgres_table.guard(cursor, place, self._table)
                 postgres_mirror.add(cursor, place, self._table)
             return True
 
@@ -246,7 +253,8 @@ class PostgresStore(Store):
             require_openable(state)
             if state.guarded:
                 postgres_mirror.remove(cursor, place, self._table)
-                postgres_table.open_up(cursor, place, self._table)
+                with usual_search_path(cursor):
+                    postgres_table.open_up(cursor, place, self._table)
             return state.guarded
 
         return self._effect(guard, decide, lambda state: state.state == ACTIVE and not (state.code or state.guarded))

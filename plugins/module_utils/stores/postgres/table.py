@@ -17,6 +17,7 @@ from decimal import Decimal
 
 from ...bound import ABSENT, ACTIVE, AMBIGUOUS, INVALIDATED, MAX_LONG, StoreState, out_of_range, with_number
 from ...refusal import Refusal
+from .attached_code import require_no_code
 from .driver import sql
 from .search_path import resolve_search_path
 from .withheld import query_rows_if_allowed
@@ -76,7 +77,7 @@ def find(cursor, name: str, login: str, at_start: str | None = None) -> Place:
 def words(cursor, schema: str, name: str) -> str | None:
     """The name and state of the table ``name`` in ``schema``, as text; None if it does not exist."""
     cursor.execute(
-        "SELECT has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT')"
+        "SELECT has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT'), relkind = 'r'"
         " FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE n.nspname = %s AND c.relname = %s",
         (schema, name),
     )
@@ -85,6 +86,8 @@ def words(cursor, schema: str, name: str) -> str | None:
         return None
     if not row[0]:
         return f"{schema}.{name}, which this login may not read"
+    if not row[1]:
+        return f"{schema}.{name}, which is not a plain table"
     found = state(cursor, Place(schema), name)
     number = found.bound if found.bound is not None else found.backup
     return f"{schema}.{name} is {found.state}" + ("" if number is None else f" at {number}")
@@ -135,6 +138,7 @@ def state(cursor, place: Place, name: str) -> StoreState:
     if place.problem:
         return place.problem
     cursor.execute(sql.SQL("LOCK TABLE {} IN ACCESS SHARE MODE").format(_identifier(place, name)))
+    require_no_code(cursor, place.schema, name, only_reads=True)
     cursor.execute(sql.SQL("SELECT * FROM {} LIMIT 3").format(_identifier(place, name)))
     columns = [column.name for column in cursor.description]
     rows = cursor.fetchall()
@@ -214,6 +218,7 @@ def lock(cursor, place: Place, name: str) -> None:
 
 def touch(cursor, place: Place, name: str) -> None:
     """Write to the log without changing anything, so that the commit waits for standbys. Holds up no update."""
+    require_no_code(cursor, place.schema, name, only_reads=True)
     cursor.execute(sql.SQL("SELECT FROM {} FOR KEY SHARE").format(_identifier(place, name)))
 
 
@@ -234,7 +239,7 @@ def write(cursor, place: Place, name: str, number: int, is_empty: bool) -> None:
 
 def guard(cursor, place: Place, name: str) -> None:
     """Give the table a second column, empty, which AtlasDB's own migration refuses."""
-    statement = sql.SQL("ALTER TABLE {} ADD COLUMN {} int8").format(_identifier(place, name), sql.Identifier(LEGACY))
+    statement = sql.SQL("ALTER TABLE {} ADD COLUMN {} bigint").format(_identifier(place, name), sql.Identifier(LEGACY))
     cursor.execute(statement)
 
 
@@ -266,6 +271,7 @@ def filled_table(cursor, login: str, at_start: str | None) -> str | None:
     )
     for schema, table, readable in cursor.fetchall():
         if readable:
+            require_no_code(cursor, schema, table, only_reads=True)
             cursor.execute(sql.SQL("SELECT EXISTS (SELECT FROM {})").format(sql.Identifier(schema, table)))
         if not readable or cursor.fetchone()[0]:
             return f"{schema}.{table}"

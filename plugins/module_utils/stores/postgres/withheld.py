@@ -14,6 +14,7 @@ from typing import Any
 from ...findings import NOT_CHECKED_PREFIX, UNCHECKED, Finding
 from ..interface import ANY_RUN
 from .driver import Cursor, psycopg
+from .trusted_path import usual_search_path
 
 SYSTEM_IDENTIFIER_SQL = "SELECT system_identifier::text FROM pg_control_system()"
 TIMELINE_SQL = "SELECT ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::bigint"
@@ -85,11 +86,15 @@ def query_value_if_allowed(cursor: Cursor, statement: str) -> Any:
 
 
 def execute_if_accepted(cursor: Cursor, *statements: Any) -> bool:
-    """Run all ``statements`` or none, and return whether PostgreSQL has accepted them. The transaction goes on."""
+    """Run all ``statements`` or none, and return whether PostgreSQL has accepted them. The transaction goes on.
+
+    They must be fit for ``usual_search_path``.
+    """
     cursor.execute("SAVEPOINT attempted")
     try:
-        for statement in statements:
-            cursor.execute(statement)
+        with usual_search_path(cursor):
+            for statement in statements:
+                cursor.execute(statement)
     except psycopg.Error:
         cursor.execute("ROLLBACK TO attempted; RELEASE attempted")
         return False

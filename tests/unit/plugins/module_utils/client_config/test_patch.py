@@ -6,13 +6,16 @@
 from __future__ import annotations
 
 import functools
+import json
 import subprocess
 import tempfile
 from pathlib import Path
 
 import pytest
 import yaml
+from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.documents import parse
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.patch import FileChange, write_patch
+from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.transform import diff
 from ansible_collections.atlasdb.timelock.plugins.module_utils.masking import MASK
 from hypothesis import given, strategies as st
 
@@ -29,7 +32,9 @@ SHAPES = {
 }
 
 
-PROGRAMS = (("patch", "-p1"), ("git", "apply"))
+PROGRAMS = (("patch", "-N", "-p1"), ("git", "apply"))
+IS_GNU = b"GNU" in subprocess.run(["patch", "--version"], capture_output=True, check=False).stdout
+"""Only GNU's patch applies a hunk whose only context is masked. The tests also pass with Apple's first on the path."""
 
 
 def patch_of(tmp_path, old, new, is_secret=False):
@@ -86,8 +91,8 @@ def test_a_block_that_returns_below_a_password_never_lands_under_another_key(tmp
     old, new = f"a: 1\natlasdb:\n  timelock: {{}}\n{STORE}{rest}", f"a: 1\natlasdb:\n{STORE}{LEADER}{rest}"
     patch = patch_of(tmp_path, old, new)
     filled_in = patch.replace(MASK, "hunter22")
-    assert results(old, patch) == [new, None] and results(old, filled_in) == [new, new]
-    assert results(f"# Ours.\n{old}", patch)[0] == f"# Ours.\n{new}"
+    assert results(old, patch) == [new if IS_GNU else None, None] and results(old, filled_in) == [new, new]
+    assert results(f"# Ours.\n{old}", patch if IS_GNU else filled_in)[0] == f"# Ours.\n{new}"
     for used in (patch, filled_in):
         assert results(old.replace(STORE, f"{STORE}ours:\n  b: 1\n"), used) == results(new, used) == [None, None]
     longer = [text.replace("      dbPassword", "      ours: 1\n      dbPassword") for text in (old, new)]
@@ -103,6 +108,27 @@ def test_a_line_that_only_reads_the_same_under_another_key_does_not_take_the_cop
     below = "  a: 1\n  b: 1\n  c: 1\n  d: 1\n"
     patch = patch_of(tmp_path, f"x: 1\nleader:\n{below}z: 1\n", f"x: 1\ntimelock:\n{below}z: 1\n")
     assert results(f"x: 1\nleader:\n{below}  ours: 1\nz: 1\n", patch) == [None, None]
+
+
+NEIGHBOURS = "slackWebhook: https://hooks.test/hunter\n# was: hunter2345678901\nsentry:\n  dsn: hunter23\n"
+
+
+def test_a_neighbours_secret_is_in_no_diff_and_no_patch_whatever_its_name(tmp_path):
+    old = f"atlasdb:\n{STORE}  initializeAsync: false\n{LEADER}{NEIGHBOURS}motto: gatherer\n"
+    new = old.replace(LEADER, "") + RUNTIME
+    as_json = [json.dumps(yaml.safe_load(text)) for text in (old, new)]
+    for texts in ((old, new), (new, old), as_json):
+        shown = diff("install", *map(parse, texts))
+        assert "hunter" not in shown + patch_of(tmp_path, *texts) and "gatherer" not in shown
+
+
+def test_away_from_secrets_each_hunk_has_context_at_both_ends_as_the_patch_of_macos_needs_it(tmp_path):
+    rest = "  initializeAsync: false\n  a: 1\n"
+    old = f"server:\n  port: 1\natlasdb:\n{STORE}{rest}{LEADER}logging:\n  level: INFO\n"
+    new = old.replace(LEADER, "").replace("atlasdb:\n", "atlasdb:\n  timelock: {}\n")
+    patch = patch_of(tmp_path, old, new)
+    hunks = [hunk.splitlines()[1:] for hunk in patch.split("\n@@")[1:]]
+    assert [(lines[0][0], lines[-1][0]) for lines in hunks] == [(" ", " ")] * 2 and results(old, patch) == [new, new]
 
 
 BOTH, BEFORE, AFTER = (0, 1), (0,), (1,)

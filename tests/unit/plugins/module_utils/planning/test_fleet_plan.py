@@ -757,3 +757,13 @@ def test_sessions_of_none_of_the_nodes_are_a_note_with_where_they_come_from_and_
     service = fleets.orders(found=store)
     assert (service["todo"], len(service["notes"])) == ("migrate", 1)
     assert "10.0.0.9 port 4711 since T" in service["notes"][0] and "5001" not in service["notes"][0]
+
+
+@pytest.mark.parametrize("reason", ["", "a hook installs it"])
+def test_a_reason_lifts_a_refusal_that_only_predicts_a_failed_start_and_no_other(reason):
+    nodes = fleets.nodes("leader", "leader", "leader")
+    missing = {"code": "config-tls-missing", "found": "/trust.jks is missing.", "predicts_start": True}
+    nodes[0]["look"]["problems"] = [missing, {"code": "config-invalid", "found": "Two stores."}]
+    service = fleets.plan([{**node, "accept_start_risk": reason} for node in nodes])["services"]["orders"]
+    assert [one["code"] for one in service["refusals"]] == ["config-tls-missing", "config-invalid"][bool(reason) :]
+    assert reason in str(service["notes"]) if reason else "timelock_accept_start_risk" in service["refusals"][0]["do"]

@@ -7,10 +7,11 @@
 from __future__ import annotations
 
 import os
+import zipfile
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.filter.fleet import server_configuration
-from ansible_collections.atlasdb.timelock.plugins.module_utils.server import record
+from ansible_collections.atlasdb.timelock.plugins.module_utils.server import gates, record
 from ansible_collections.atlasdb.timelock.plugins.module_utils.server.look import look
 
 WANTED = {"state": "founding", "cluster": "c1", "members": ["a:1"], "version": "0.1.0", "fresh": None, "files": []}
@@ -135,3 +136,42 @@ def test_a_record_that_cannot_be_read_is_an_error_and_not_a_new_server(tmp_path,
     (tmp_path / "cluster.json").write_text(text)
     with pytest.raises(ValueError, match="cluster.json"):
         seen(tmp_path)
+
+
+def install_java(home, release):
+    """Java 25 was seen to reject this option of the package's launcher."""
+    rejects = 'case "$*" in *Biased*) echo "Unrecognized VM option" >&2; exit 1;; esac\n' * (release > 17)
+    (home / "bin").mkdir(parents=True)
+    (home / "bin/java").write_text(f"#!/bin/sh\n{rejects}echo 'openjdk version \"{release}.0\"' >&2\n")
+    (home / "bin/java").chmod(0o755)
+    return str(home)
+
+
+@pytest.mark.parametrize("has_unit", [True, False])
+def test_a_server_keeps_its_java_when_another_becomes_the_default(tmp_path, monkeypatch, has_unit):
+    old, new, unit = install_java(tmp_path / "17", 17), install_java(tmp_path / "25", 25), tmp_path / "a.service"
+    monkeypatch.setenv("JAVA_HOME", new)
+    unit.write_text(f'[Service]\nEnvironment="JAVA_HOME={old}"\n' * has_unit)
+    record.write(str(tmp_path), record.renewed(None, {**WANTED, "java_home": None if has_unit else old}))
+    assert [seen(tmp_path, [unit], java_home=named)["java"]["home"] for named in (None, new)] == [old, new]
+
+
+@pytest.mark.parametrize(
+    ("release", "why"), [(1.8, "its classes need Java 11 or later"), (17, None), (25, "Unrecognized VM option")]
+)
+def test_a_java_is_tried_with_the_options_and_classes_of_the_package(tmp_path, release, why):
+    install_java(tmp_path / "java", release)
+    for folder in ("bin", "lib"):
+        (tmp_path / "service" / folder).mkdir(parents=True)
+    (tmp_path / "service/bin/launcher-static.yml").write_text("jvmOpts:\n- '-XX:-UseBiasedLocking'\n")
+    with zipfile.ZipFile(tmp_path / "service/lib/timelock-server-0.905.0.jar", "w") as jar:
+        jar.writestr("com/Main.class", bytes.fromhex("cafebabe00000037"))
+    assert seen(tmp_path, package=str(tmp_path), jvm_options=[])["java_unfit"] == why
+
+
+@pytest.mark.parametrize(("version", "is_safe"), [("0.905.0", True), ("0.906.0", True), ("0.1175.0", False)])
+def test_a_server_goes_back_only_to_a_version_that_can_use_what_the_new_one_may_have_written(version, is_safe):
+    serving = {"listening": True, "changed_files": [], "version": "0.905.0"}
+    serving["record"] = {"state": "serving", "version": "0.905.0"}
+    assert gates.may_restore(serving, version) == is_safe
+    assert not gates.may_restore({**serving, "changed_files": ["timelock.yml"]}, version)

@@ -74,7 +74,7 @@ def test_the_plan_says_when_a_service_was_rehearsed_and_expects_what_was_measure
 
 @pytest.mark.parametrize("answered", [False, True])
 def test_a_rolling_rehearsal_counts_only_nodes_that_answer_for_its_quorum(answered):
-    nodes = fleets.nodes(*["leader"] * 3)
+    nodes = fleets.of_modes(*["leader"] * 3, config={"quorum": 2})
     nodes[0]["look"]["probe"].update(health=None, answered=answered)
-    refusals = plan(nodes=nodes, rehearsal="rolling")["services"]["orders"]["refusals"]
+    refusals = fleets.plan(nodes, rehearsal="rolling")["services"]["orders"]["refusals"]
     assert [refusal["code"] for refusal in refusals] == ["rehearsal-needs-outage"] * (not answered)

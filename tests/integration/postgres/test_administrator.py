@@ -1,0 +1,109 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Whoever has the service's login gains nothing when an administrator runs the collection."""
+
+import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timestamp_info import describe_store
+from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores import interface
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.postgres.record import MAKE
+
+from support.databases.stores import opened, refused
+
+__all__ = ["opened"]
+
+BOUND = 1010001
+RECORD = "atlasdb_timelock.record"
+NOTICE = "PERFORM pg_catalog.pg_advisory_lock_shared(7);"
+"""The session keeps this lock, also after a rollback."""
+
+
+def spy(signature, returns, result="NULL"):
+    body = f"BEGIN {NOTICE} RETURN {result}; END"
+    return f"CREATE FUNCTION {signature} RETURNS {returns} IMMUTABLE LANGUAGE plpgsql AS $$ {body} $$"
+
+
+@pytest.fixture
+def database(own_database):
+    own_database.run(
+        f"CREATE TABLE _timestamp (last_allocated int8 NOT NULL); INSERT INTO _timestamp VALUES ({BOUND})",
+        "CREATE TABLE _punch (row_name bytea, ts int8)", spy("spy()", "bool", "true"), spy("fire()", "trigger", "NEW"),
+    )  # fmt: skip
+    return own_database
+
+
+def as_administrator(database, opened):
+    login = {"user": "postgres", "password": database.server.settings["password"], "service_user": database.name}
+    return opened(database.kvs | login)
+
+
+def there_and_back(store, login):
+    describe_store(store), store.hindrances(), store.sessions(), store.session_view(), store.rows_at([1], 1)
+    store.check_start(interface.StartingClients(1))
+    guard = Guard("one", store.take_lock({"run_id": "one"}, "orders", None).epoch)
+    assert store.try_changes(interface.Trial((interface.INVALIDATE, interface.RESTORE), BOUND + 1)) is None
+    store.put_login(login, False, guard)
+    store.invalidate(BOUND, guard)
+    store.restore(BOUND + 1, guard, guarded=True)
+    store.open_up(guard)
+    store.put_login(login, True, guard)
+    store.note(guard, {}, True)
+
+
+def has_run_as_administrator(database):
+    held = "SELECT 1 FROM pg_locks JOIN pg_stat_activity USING (pid) WHERE objid = 7 AND usename = 'postgres'"
+    return bool(database.run_as_superuser("SET search_path = ''", f"{held} AND datname = current_database()"))
+
+
+def test_no_function_operator_or_type_of_the_service_is_used_although_its_schema_comes_first(database, opened):
+    pairs = [("name", "name"), ("text", "text"), ("int8", "int8"), ("oid", "oid")]
+    database.run(
+        spy("unnest(text[])", "text"), spy("current_database()", "name"), spy("current_setting(text)", "text"),
+        *(spy(f"equal({left}, {right})", "bool") for left, right in pairs),
+        *(f"CREATE OPERATOR = (LEFTARG = {left}, RIGHTARG = {right}, FUNCTION = equal)" for left, right in pairs),
+        *(f"CREATE DOMAIN public.{name} AS pg_catalog.{name} CHECK (spy())" for name in ("text", "jsonb", "int8")),
+        "CREATE VIEW public.pg_settings AS SELECT * FROM pg_catalog.pg_settings WHERE spy()",
+        f"ALTER DATABASE {database.name} SET search_path = public, pg_catalog",
+    )  # fmt: skip
+    there_and_back(as_administrator(database, opened), database.name)
+    assert not has_run_as_administrator(database)
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        f"CREATE TRIGGER theirs BEFORE UPDATE ON {RECORD} FOR EACH ROW EXECUTE FUNCTION fire()",
+        f"CREATE RULE theirs AS ON UPDATE TO {RECORD} DO ALSO SELECT spy()",
+        f"ALTER TABLE {RECORD} ADD theirs bool DEFAULT spy()",
+        f"ALTER TABLE {RECORD} ADD CONSTRAINT theirs CHECK (query_to_xml('SELECT public.spy()', 't', 't', '') NOTNULL)",
+        f"CREATE DOMAIN theirs AS int8 CHECK (spy()); ALTER TABLE {RECORD} ALTER epoch TYPE theirs",
+        f"CREATE INDEX theirs ON {RECORD} (epoch) WHERE spy()",
+        f"CREATE TABLE theirs (CHECK (spy())) INHERITS ({RECORD})",
+        f"ALTER TABLE {RECORD} SET SCHEMA public; CREATE VIEW {RECORD} AS SELECT * FROM public.record WHERE spy()",
+        "CREATE STATISTICS theirs ON (spy() AND last_allocated > 0) FROM _timestamp",
+        "ALTER TABLE _punch RENAME TO theirs; CREATE VIEW _punch AS SELECT * FROM theirs WHERE spy()",
+        f"CREATE TYPE theirs AS ENUM ('a'); {spy('cast_it(theirs)', 'int8')}; INSERT INTO _punch VALUES ('', 1);"
+        " CREATE CAST (theirs AS int8) WITH FUNCTION cast_it; ALTER TABLE _punch ALTER ts TYPE theirs USING 'a'",
+    ],
+)
+def test_code_on_the_record_or_in_the_way_of_a_read_is_named_and_never_runs(database, opened, change):
+    database.run(*MAKE, change)
+    refusal = refused(there_and_back, as_administrator(database, opened), database.name)
+    assert refusal.code == "kvs-rejected" and ("theirs" in refusal.found or "the view" in refusal.found)
+    assert not has_run_as_administrator(database)
+
+
+def test_an_audit_of_the_services_own_table_keeps_working_and_the_plan_names_it(database, opened):
+    database.run(
+        "CREATE TABLE audit (bound int8)",
+        f"CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN {NOTICE}"
+        " INSERT INTO audit VALUES (NEW.last_allocated); RETURN NEW; END $$",
+        "CREATE TRIGGER audited AFTER UPDATE ON _timestamp FOR EACH ROW EXECUTE FUNCTION audit()",
+    )
+    store = as_administrator(database, opened)
+    assert any("as the login postgres, through the trigger audited" in note.found for note in store.hindrances())
+    assert not any("could run code" in note.found for note in opened(database.kvs).hindrances())
+    there_and_back(store, database.name)
+    assert database.run("TABLE audit") and has_run_as_administrator(database)
