@@ -58,6 +58,13 @@ options:
   accept_unproven:
     description: The reason for accepting hosts that were not inspected. O(refuse) then does not fail for them.
     type: str
+  confirmed_hosts:
+    description: Hosts of Cassandra whose entry in O(host_looks) may have failed. You confirm that each is down, or has
+      no client of the service.
+    type: list
+    elements: str
+    default: []
+    version_added: 1.1.0
   view:
     description: The C(view) of the service in a result of M(atlasdb.timelock.fleet_plan). It says whether a pooler is
       in front of PostgreSQL. Then the pooler's clients count, and its own idle connections do not.

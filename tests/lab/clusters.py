@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The Cassandra clusters of a lab, by names that say what they are: `cassandra`, `cassandra-5.0`, `cassandra-2.2-x3`,
-`cassandra-tls`.
+`cassandra-tls`. The last node of `cassandra-x2-far` is in a second data centre.
 
 The driver takes a while to load, and so it is loaded only where there is a cluster.
 """
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from lab.cassandra.cluster import Cassandra
 
 DEFAULT = "cassandra"
-_NAME = re.compile(r"cassandra(?:-(?P<version>palantir|[0-9.]+))?(?:-x(?P<nodes>[123]))?(?P<tls>-tls)?")
+_NAME = re.compile(r"cassandra(?:-(?P<version>palantir|[0-9.]+))?(?:-x(?P<nodes>[123]))?(?P<tls>-tls)?(?P<far>-far)?")
 
 
 def shape(name: str) -> dict:
@@ -34,7 +34,8 @@ def shape(name: str) -> dict:
         known = ", ".join(f"cassandra-{version}" for version in distribution.VERSIONS)
         raise RuntimeError(f"There is no store {name}, but {POSTGRES}, cassandra, {known}, and these with -x3, -tls.")
     tls = match["tls"] is not None
-    return {"version": version, "nodes": int(match["nodes"] or 1), "tls": tls, "client_certificates": tls}
+    nodes, far = int(match["nodes"] or 1), int(bool(match["far"]))
+    return {"version": version, "nodes": nodes, "far": far, "tls": tls, "client_certificates": tls}
 
 
 def require(names: list[str]) -> None:

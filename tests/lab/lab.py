@@ -157,8 +157,9 @@ class Lab:
         service.password = cluster.create_keyspace(service.name)
         cluster.create_timestamp_table(service.name)
         return templates.cassandra_block(
-            service.name, service.password, cluster.addresses, cluster.port, cluster.thrift_port, cluster.client_stores
-        )
+            service.name, service.password, cluster.near_addresses, cluster.port, cluster.thrift_port,
+            cluster.client_stores,
+        )  # fmt: skip
 
     def _make_old_keyspace(self, service: ServiceSettings) -> str:
         """One that lets the service in as well, where it has a `runtime_store`; the lines that name that cluster."""

@@ -131,6 +131,19 @@ def test_killed_runs_are_aborted_and_resumed_behind_a_fence_and_the_namespace_is
         assert ["bills", "invoices"] in [report.namespaces for report in lab.check()]
 
 
+def test_a_fence_on_cassandra_is_put_up_and_taken_down(lab, tmp_path):
+    with real_fleet(lab, tmp_path, service("parts", 1, CASSANDRA)) as services:
+        (parts,) = services.services
+        TELL("a migration on Cassandra with a fence, and its rollback")
+        services.set(**fence_logins.for_a_fence(lab, parts))
+        services.migrate()
+        services.assert_migrated()
+        assert not fence_logins.old_may_log_in(lab, parts)
+        services.succeed("reverse.yml")
+        services.await_more_timestamps()
+        services.assert_as_before()
+
+
 def test_nodes_that_do_not_trust_timelock_are_not_said_to_serve_and_their_logs_give_the_cause(lab, tmp_path):
     settings = (
         service("dying"),

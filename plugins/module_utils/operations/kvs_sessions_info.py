@@ -20,9 +20,21 @@ from ..run.operation import Caller, Result, operation
 from ..stores.clients.messages import TABLE_LOCK_ADVICE, build_session_advice, describe_lock_holders
 from ..stores.clients.pgbouncer import read_pgbouncer_connections
 from ..stores.clients.poolers import HostSocketSnapshot
-from ..stores.clients.sessions import NODES, View, list_gaps, listed, sessions_of, strangers, with_spare_lists
+from ..stores.clients.sessions import (
+    NODES,
+    View,
+    list_gaps,
+    list_unconfirmed_gaps,
+    listed,
+    sessions_of,
+    strangers,
+    with_spare_lists,
+)
 from ..stores.opening import open_store
 from ..stores.session_names import SessionUserAndApp, describe_sessions
+
+UNSEEN_HOST = "unseen host"
+"""What the refusal concerns if no session was seen, but not every place was checked."""
 
 HOST_LOOKS = {"type": "list", "elements": "dict", "default": []}
 KNOWN_CLIENTS = {"type": "list", "elements": "str", "default": []}
@@ -45,6 +57,7 @@ ARGUMENT_SPEC = {
     "epoch": {"type": "int"},
     "refuse": {"type": "bool", "default": False},
     "accept_unproven": {"type": "str"},
+    "confirmed_hosts": {"type": "list", "elements": "str", "default": []},
     "view": {"type": "dict"},
     "in_the_way": {"type": "dict"},
 }
@@ -65,6 +78,7 @@ def kvs_sessions_info(
     epoch: int | None = None,
     refuse: bool = False,
     accept_unproven: str | None = None,
+    confirmed_hosts: Sequence[str] = (),
     view: View | None = None,
     in_the_way: Result | None = None,
 ) -> Result:
@@ -93,6 +107,7 @@ def kvs_sessions_info(
             if not (waiting or locks) or len(waiting) < len(sessions) or time.monotonic() >= deadline:
                 break
             time.sleep(0.1)
+    unseen = list_unconfirmed_gaps(view, confirmed_hosts)
     if refuse:
         if locks:
             raise Refusal(
@@ -100,8 +115,8 @@ def kvs_sessions_info(
             )
         names = planned.get("names") or [usual_session_names(kvs)]
         do = build_session_advice(sessions, names, ignore_sessions) if "server" in seen else None
-        require_nobody(sessions, view["unseen"] if earlier is None else [], accept_unproven, do)
-    complete = earlier is None and view["kind"] != NODES and not view["unseen"]
+        require_nobody(sessions, unseen if earlier is None else [], accept_unproven, do)
+    complete = earlier is None and view["kind"] != NODES and not unseen
     stamps = [taken, *(look["taken"] for look in host_looks if look["host"] in view["hosts"])]
     taken, proof = min(stamps, key=lambda stamp: stamp["boot"]), None
     if complete and not sessions and run_id:
@@ -149,4 +164,4 @@ def require_nobody(sessions: list, unseen: list, accept_unproven: str | None, do
         found = f"Other clients still have sessions at the store: {describe_sessions(sessions)}."
         raise Refusal("kvs-session-open", found, do)
     if unseen and not accept_unproven:
-        raise Refusal("proof-missing", " ".join(unseen))
+        raise Refusal("proof-missing", " ".join(unseen), "Make those hosts reachable for Ansible again.", UNSEEN_HOST)

@@ -37,12 +37,19 @@ def mark_nodes_confirmed_down(
     """
     if (client := name_client(service.store_reading)) in named:
         service = replace(service, confirmed_client=client)
+    if hosts := tuple(host for host in list_lost_store_hosts(service) if host in named):
+        service = replace(service, confirmed_hosts=hosts)
     own = [name for name in named if name in (*service.readings, *service.recorded_timestamp_sources, *left_out)]
     names = list_confirmed(service.store_reading, service.readings, own, service.request.accept_unproven)
     remaining = tuple(node for node in service.nodes if node.name not in names or _takes_part(service, node))
     if not (names and remaining) or (service.readable_nodes and not any(node.config for node in remaining)):
         return service
     return replace(service, nodes=remaining, confirmed_down=tuple(sorted({*service.confirmed_down, *names})))
+
+
+def list_lost_store_hosts(service: ServiceFacts) -> list[str]:
+    """Return the hosts of Cassandra for which the operator can vouch, in place of a look at their connections."""
+    return service.store["view"].get("lost_hosts", []) if "view" in service.store else []
 
 
 def _takes_part(service: ServiceFacts, node: Node) -> bool:
@@ -65,12 +72,15 @@ def find_nodes_confirmed_down_earlier(service: ServiceFacts) -> set[str]:
 def list_nodes_to_confirm_down(service: ServiceFacts) -> list[str]:
     """Return the nodes that a run may be unable to prove stopped, and that the operator could confirm to be down.
 
-    First come the absent ones and those that have left the inventory, then any that is down.
+    First come the store's lost hosts, the absent nodes and those that have left the inventory, then any that is down.
     """
     down = [node for node in service.nodes if not node.running]
     absent = [node.name for node in down if node.is_absent or not node.probe]
     unlisted = [name for name in service.recorded_timestamp_sources if name not in service.node_names]
-    return list(dict.fromkeys([*absent, *unlisted, *(node.name for node in down if node.config)]))
+    # A service that serves can wait until the store has all its hosts again.
+    is_urgent = service.record.has_unfinished_run or any(node.is_down for node in service.nodes)
+    hosts = list_lost_store_hosts(service) if is_urgent else []
+    return list(dict.fromkeys([*hosts, *absent, *unlisted, *(node.name for node in down if node.config)]))
 
 
 def describe_confirmed_down(confirmed: Collection[str], nodes: Collection[str]) -> str:
@@ -87,6 +97,10 @@ def describe_confirmed_client(name: str) -> str:
     return f"the operator confirms that {name}, the unknown client that has moved the bound, is down"
 
 
+def describe_confirmed_hosts(hosts: Collection[str]) -> str:
+    return f"the operator confirms that no client of the service is connected to Cassandra on {', '.join(hosts)}"
+
+
 def note_confirmed_down(service: ServiceFacts) -> list[Finding]:
     """Return the plan's note on the nodes that the operator has confirmed to be down, if there are any."""
     waiver = service.request.accept_unproven
@@ -96,4 +110,6 @@ def note_confirmed_down(service: ServiceFacts) -> list[Finding]:
     notes = [build_accepted_risk_note(reason, confirmed)] if service.confirmed_down else []
     if client := service.confirmed_client:
         notes.append(build_accepted_risk_note("timelock_confirmed_down", describe_confirmed_client(client)))
+    if hosts := service.confirmed_hosts:
+        notes.append(build_accepted_risk_note("timelock_confirmed_down", describe_confirmed_hosts(hosts)))
     return notes

@@ -143,6 +143,8 @@ class ServiceFacts:
     """The nodes that the operator has confirmed to be down, in place of a proof: see confirmation.py."""
     confirmed_client: str | None = None
     """The name of the unknown client that has moved the bound, if the operator has confirmed it to be down."""
+    confirmed_hosts: tuple[str, ...] = ()
+    """The hosts of Cassandra that cannot be checked, and for which the operator vouches."""
 
     @cached_property
     def record(self) -> StoredRunHistory:

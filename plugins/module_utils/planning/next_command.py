@@ -224,7 +224,11 @@ def _find_command_if_nodes_are_down(service: ServiceFacts, build_plan: _Planner)
         return _find_best_command(confirmed, dict.fromkeys(candidates), build_plan)
 
     # Nothing suggests that a node is down which --limit has left out.
-    known = [*service.confirmed_down, *(node.name for node in service.nodes if not node.facts)]
+    known = [
+        *service.confirmed_down,
+        *service.confirmed_hosts,
+        *(node.name for node in service.nodes if not node.facts),
+    ]
     names = [name for name in list_nodes_to_confirm_down(service) if name not in known]
     best = find_command(names) if names else _Prospect()
     # An absent node that the record accounts for still counts for a quorum, and a confirmed one does not.
@@ -372,6 +376,6 @@ def _build_rename_command(service: ServiceFacts, namespace: str | None) -> Candi
 
 def _format_command_for_service(service: ServiceFacts, playbook: str) -> str:
     confirmed = [name for name in service.confirmed_down if name not in find_nodes_confirmed_down_earlier(service)]
-    confirmed += filter(None, [service.confirmed_client])
+    confirmed += filter(None, [service.confirmed_client, *service.confirmed_hosts])
     options = format_option(CONFIRMED_DOWN_OPTION, *confirmed) + service.request.task_file_options
     return f"{playbook} {limit_to([service.request.limit])}{options}"

@@ -190,6 +190,7 @@ def _seen(service: ServiceFacts) -> ServicePlan:
         unlisted=list(timestamp_sources.find_sources_of_removed_nodes(service)),
         confirmed_down=list(service.confirmed_down),
         confirmed_client=service.confirmed_client,
+        confirmed_hosts=list(service.confirmed_hosts),
         may_be_renamed=service.may_have_used_rename_target,
         turns_around=service.request_abandons_blocked_undo,
     )

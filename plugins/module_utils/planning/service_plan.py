@@ -110,6 +110,8 @@ class ServicePlan(NamedTuple):
     """0.6.0: Further nodes that may take timestamps: they are on record, and not in the inventory."""
     confirmed_client: str | None = None
     """1.1.0: The unknown client that the operator has confirmed to be down."""
+    confirmed_hosts: Sequence[str] = ()
+    """1.1.0: The hosts of Cassandra that cannot be checked, and for which the operator vouches."""
     confirmed_down: Sequence[str] = ()
     """0.6.0: The nodes that the operator has confirmed to be down. One that was not read is not among ``nodes``."""
     may_be_renamed: bool = False
@@ -255,6 +257,11 @@ class ServicePlan(NamedTuple):
         if not self.note_kinds:
             return [classify_legacy_note_text(text) for text in self.notes]
         return [Finding.from_data({**data, "found": text}) for text, data in zip(self.notes, self.note_kinds)]
+
+    @property
+    def confirmations(self) -> list[str]:
+        """The names in timelock_confirmed_down on which this plan rests."""
+        return [*self.confirmed_down, *filter(None, [self.confirmed_client]), *self.confirmed_hosts]
 
     @property
     def broken_nodes(self) -> list[str]:

@@ -137,6 +137,7 @@ def read_store_sessions(caller: Caller, inputs: StepInput, refuse: bool) -> Resu
         known_clients=context.other_clients, wait=context.session_wait,
         seen_before=bool(context.prepared and context.prepared.all_were_seen), refuse=refuse,
         accept_unproven=context.accept_unproven, view=context.plan.view or None, **get_lock_arguments(context),
+        confirmed_hosts=[host for host in inputs.confirmed_down if host in context.plan.confirmed_hosts],
     )  # fmt: skip
 
 

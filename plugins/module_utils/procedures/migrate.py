@@ -7,11 +7,14 @@
 from __future__ import annotations
 
 from ..gate.changes import Start
+from ..operations.kvs_sessions_info import UNSEEN_HOST
 from ..operations.timelock_fast_forward import timelock_fast_forward
 from ..operations.timestamp_info import timestamp_info
 from ..operations.timestamp_invalidate import timestamp_invalidate
 from ..planning.checks.client_migration import AUTOMATED
+from ..proofs import SERVICE_KIND
 from ..readings import Observations
+from ..refusal import Refusal
 from ..run.operation import Result, went_wrong
 from ..stores.record import RecordedRunState
 from .checks import migration as checks
@@ -21,6 +24,7 @@ from .coordinator import (
     get_outage_seconds,
     prove_service_offline,
     query_timelock,
+    read_store_sessions,
     release_service_lock,
     require_no_other_sessions,
 )
@@ -140,10 +144,24 @@ def verify_store_and_timelock(
     result.fresh_timestamp, result.leader = fresh["fresh_timestamp"], fresh["leader"]
     result.idle = build_new_idle_period(fresh, result.store)
     handover = checks.prove_timestamp_handover(inputs.plan, result.store, inputs.bound.store, fresh["fresh_timestamp"])
-    sessions = require_no_other_sessions(caller, inputs)
+    sessions = _check_sessions_after_invalidation(caller, inputs)
     result.proofs = list(filter(None, [sessions["proof"]]))
     left = (inputs.bound.left or {}).get("timelock_proof")
     return handover, collect_observations(inputs, sessions, fresh["timelock_proof"], left)
+
+
+def _check_sessions_after_invalidation(caller: StepModuleCaller, inputs: StepInput) -> Result:
+    """Check the sessions again. If a host of the store is lost by now, the gate gets the invalidation's own proof.
+
+    Whoever has connected since that proof has got no block of timestamps.
+    """
+    try:
+        return require_no_other_sessions(caller, inputs)
+    except Refusal as refusal:
+        earlier = [proof for proof in inputs.invalidated.proofs if proof["kind"] == SERVICE_KIND]
+        if refusal.concerns != UNSEEN_HOST or not earlier:
+            raise
+    return {**read_store_sessions(caller, inputs, refuse=False), "proof": earlier[-1]}
 
 
 def restart_first(caller: StepModuleCaller, inputs: StepInput) -> FirstStartResult:

@@ -68,6 +68,8 @@ IDLE_SESSIONS = "idle sessions"
 """What a Finding concerns: a run that writes to the store, a way back, the store as it is, or who is seen there."""
 BOUND_CHANGE = "bound change"
 """A Finding that concerns only a run that invalidates or restores the bound, and its rehearsal."""
+FROZEN_BOUND = "frozen bound"
+"""The same, about writes that would not last. It holds up no unfinished run that is to end on TimeLock."""
 
 SHUT_OUT, INVALIDATE, RESTORE, LET_IN, OPEN = "shut out", "invalidate", "restore", "let in", "open"
 """The changes that a migration and its rollback make, in this order."""

@@ -68,6 +68,8 @@ class SessionVisibility(TypedDict, total=False):
     own: list[dict[str, str | int]]
     """The ``address`` and ``port`` of each of our own connections."""
     addresses: list[str]
+    members: list[list[str]]
+    """The same ``addresses``, by the server that has them."""
     ports: list[int]
     server: ServerEndpointsAndLocks
 

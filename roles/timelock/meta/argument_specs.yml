@@ -360,6 +360,7 @@ argument_specs:
             prove it. Each must stay down until the run is finished, and never start with an outdated file.
           - Such a node leaves the record if it cannot be read, and the report says so. All other checks still apply.
           - It also takes the name that C(second-timestamp-service) gives to an unknown client which no run can see.
+          - And it takes a host of C(cassandra_nodes) that is out of reach, and has no client of the service.
           - Give it with C(-e) for one run. In the inventory it would still apply after the node has come back.
       timelock_accept_identity:
         type: str

@@ -135,8 +135,8 @@ timelock_permit: >-
 timelock_probing_nodes: "{{ timelock_settings.nodes }}"
 timelock_store_probe:
   hosts: >-
-    {{ (timelock_settings.view.hosts | default([]))[timelock_probing_nodes.index(inventory_hostname)
-       :: timelock_probing_nodes | length] }}
+    {{ (timelock_settings.view.hosts | default([]) + timelock_settings.view.lost_hosts | default([]))[
+       timelock_probing_nodes.index(inventory_hostname) :: timelock_probing_nodes | length] }}
   ports: "{{ timelock_settings.view.ports | default([]) }}"
   addresses: "{{ timelock_settings.view.addresses | default([]) }}"
   known: "{{ timelock_settings.other_clients + timelock_serving_addresses }}"

@@ -19,6 +19,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra 
     store as cassandra,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.row import encode
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import StartingClients
 from cassandra import ConsistencyLevel, OperationTimedOut
 
 from lab import processes
@@ -350,3 +351,16 @@ def _seen(store):
     with contextlib.suppress(Refusal):
         return store.record()
     return None
+
+
+def test_a_living_node_that_lacks_a_change_of_the_schema_is_named_and_holds_up_no_handover(
+    cluster, service, opened, patient
+):
+    store, session = opened(service.kvs), cluster.connect()
+    cluster.pause(2)
+    with session.cluster:
+        host = session.cluster.metadata.get_host(cluster.addresses[0])
+        session.execute(f'CREATE TABLE "{service.keyspace}".added (id int PRIMARY KEY)', host=host)
+    (note,) = store.check_start(StartingClients(1))
+    assert not note.is_refusal and cluster.addresses[2] in note.found
+    assert store.invalidate(V, None).after.backup == V

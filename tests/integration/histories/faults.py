@@ -232,7 +232,7 @@ def _has_all_replicas(world, host, run):
     return world.is_on_cassandra and _has_all_hosts(world, host, run)
 
 
-@fault("a replica of Cassandra stops", 3, when=_has_all_replicas)
+@fault("a replica of Cassandra stops or hangs", 3, when=_has_all_replicas)
 def stop_replica(world, _host, _run):
     world.store_hosts[-1].serves = False
 

@@ -122,7 +122,10 @@ class Simulation:
             if host.is_on and not (host.is_reachable and (has_new_name or not host.client)):
                 return False
         unseen = [host for host in (*self.world.hosts, self.world.stray) if not (host.is_listed and host.is_reachable)]
-        if re.search("timelock_accept_unproven|-client-", text) and any(host.client for host in unseen):
+        names_store_host = any(host.name in named and host.serves for host in self.world.store_hosts)
+        if (names_store_host or re.search("timelock_accept_unproven|-client-", text)) and any(
+            host.client for host in unseen
+        ):
             return False
         return not ("timelock_lost" in text and self.world.has_timelock)
 
@@ -248,13 +251,14 @@ class Simulation:
         """End the faults in two stages, and raise Violation unless printed commands bring up each node that can serve.
 
         First nothing new happens, but a host that is lost or broken stays so. Then every host is back and repaired.
-        The store has all its hosts in both.
+        That holds for a replica of Cassandra too. A pooler's host is back in both.
         """
         history, world = self.history, self.world
         self.story.append("No further fault happens.")
         try:
             self.happen(Event("restore_timelock"))
-            self.happen(Event("repair_store"))
+            if not world.is_on_cassandra:
+                self.happen(Event("repair_store"))
             while world.late:
                 self.happen(Event("arrive"))
             self._bring_up()

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import contextlib
+import json
 import os
 import secrets
 import signal
@@ -61,6 +62,10 @@ class Cassandra:
         return self.settings["addresses"]
 
     @property
+    def near_addresses(self) -> list[str]:
+        return self.addresses[: len(self.addresses) - self.settings.get("far", 0)]
+
+    @property
     def port(self) -> int:
         return addresses.CQL_PORT
 
@@ -89,17 +94,17 @@ class Cassandra:
 
     def create(
         self, version: str = DEFAULT_VERSION, nodes: int = 1, auth: bool = True, tls: bool = False,
-        client_certificates: bool = False, at: Sequence[str] = (),
+        client_certificates: bool = False, at: Sequence[str] = (), far: int = 0,
     ) -> None:  # fmt: skip
         """Write the nodes' configurations. Without `auth` everybody may do everything, without a login.
 
         With `tls` clients speak nothing else, and with `client_certificates` they show one. `at`: the nodes'
-        addresses, where they are not to be loopback's.
+        addresses, where they are not to be loopback's. The last `far` nodes are in a data centre that no service uses.
         """
         self.settings.update(
             version=version, addresses=list(at) or addresses.free_block(nodes), auth=auth,
             password=secrets.token_hex(12),
-            lab_id=os.environ.get(LAB_VARIABLE) or secrets.token_hex(8), tls=tls,
+            lab_id=os.environ.get(LAB_VARIABLE) or secrets.token_hex(8), tls=tls, far=far,
         )  # fmt: skip
         encryption = None
         if tls:
@@ -109,6 +114,13 @@ class Cassandra:
             configuration.write(
                 self._home(node), self._distribution, self.addresses, node, self.folder.name, auth, encryption
             )
+        for node in range(nodes - far, nodes):
+            (self._home(node) / "conf/cassandra-rackdc.properties").write_text("dc=far\nrack=rack1\n")
+
+    def configure(self, node: int, **settings: object) -> None:
+        """Change a node's cassandra.yaml, for its next start."""
+        file = self._home(node) / "conf/cassandra.yaml"
+        file.write_text(json.dumps(json.loads(file.read_text()) | settings))
 
     def start(self) -> None:
         """Start every node that does not run, and wait until all answer and see each other.
@@ -176,7 +188,7 @@ class Cassandra:
             ConsistencyLevel.SERIAL, REQUEST_SECONDS,
         )  # fmt: skip
         defaults = {
-            "contact_points": self.addresses,
+            "contact_points": self.near_addresses,
             "port": self.port,
             "protocol_version": 4 if self._distribution.release < (4, 0) else 5,
             "connect_timeout": CONNECT_SECONDS,
@@ -219,7 +231,7 @@ class Cassandra:
 
     @property
     def _replication(self) -> str:
-        return f"{{'class': 'NetworkTopologyStrategy', '{configuration.DATACENTER}': {len(self.addresses)}}}"
+        return f"{{'class': 'NetworkTopologyStrategy', '{configuration.DATACENTER}': {len(self.near_addresses)}}}"
 
     @contextlib.contextmanager
     def _session(self, *login: str):
@@ -300,7 +312,7 @@ class Cassandra:
                 session.execute(_hand_out("roles"), host=host)
                 session.execute(_hand_out("role_permissions"), host=host)
 
-        for address in self.addresses:
+        for address in self.near_addresses:
             self._retry(lambda address=address: look(address), deadline)
 
     def _retry(self, action, deadline: float) -> None:

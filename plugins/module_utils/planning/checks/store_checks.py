@@ -10,7 +10,7 @@ from ...bound import ACTIVE
 from ...findings import NOTE, Finding, build_note
 from ...printable import printable
 from ...refusal import Refusal
-from ...stores.interface import BOUND_CHANGE, THE_STORE, WAY_BACK
+from ...stores.interface import BOUND_CHANGE, FROZEN_BOUND, THE_STORE, WAY_BACK
 from ..action_plan import ActionPlan
 from ..facts import Findings, ServiceFacts
 from ..service_state import MISPLACED_BACKUP_CODE, ServiceState
@@ -127,10 +127,13 @@ def check_replication(service: ServiceFacts, action_plan: ActionPlan) -> Finding
     """
     findings: Findings = []
     procedure, takes_lock = service.request.procedure, action_plan.changes_store or bool(action_plan.turns)
+    ends_embedded = procedure.starts_embedded if service.request.puts_back else procedure.ends_embedded
     for finding in list_replication_findings(service.store):
         of_rollback = finding.concerns == WAY_BACK
-        concerned = takes_lock and (finding.concerns not in (WAY_BACK, BOUND_CHANGE) or procedure.changes_bound)
+        of_bound = finding.concerns in (WAY_BACK, BOUND_CHANGE, FROZEN_BOUND)
+        concerned = takes_lock and (not of_bound or procedure.changes_bound)
         deferred = of_rollback and (procedure.starts_embedded or service.record.has_unfinished_run)
+        deferred |= finding.concerns == FROZEN_BOUND and service.record.has_unfinished_run and not ends_embedded
         if concerned and finding.is_refusal and not deferred:
             findings.append(Refusal(finding.code, finding.found, finding.do, predicts_start=finding.predicts_start))
         elif concerned or finding.concerns == THE_STORE:

@@ -120,7 +120,8 @@ class FailedService(NamedTuple):
         details += [DetailLine.from_text("Not serving", text) for text in others[:_MAX_REASONS]]
         details += [DetailLine(f"Log of {nodes}", f"Log of {line}") for nodes, line in logs[:1]]
         client = now.next.get("client")
-        repeated = f"{own_playbook}{format_option(CONFIRMED_DOWN_OPTION, *now.confirmed_down, *filter(None, [client]))}"
+        confirmations = now._replace(confirmed_client=client).confirmations
+        repeated = f"{own_playbook}{format_option(CONFIRMED_DOWN_OPTION, *confirmations)}"
         again = Instruction("When that is fixed" + describe_client_condition(repeated, client), repeated)
         if own_playbook and is_up and not (now.resuming or status["alarming"]):
             blocker, commands = None, [again]

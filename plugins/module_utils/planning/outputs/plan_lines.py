@@ -80,7 +80,7 @@ def format_plan_lines(
         )
     if not (is_applied or plan["refused"]) and (moving := [one for one in services.values() if one.todo == MIGRATE]):
         task_files = {service.task_file_options for service in moving}
-        options = format_option(CONFIRMED_DOWN_OPTION, *(node for service in moving for node in service.confirmed_down))
+        options = format_option(CONFIRMED_DOWN_OPTION, *(node for service in moving for node in service.confirmations))
         options += task_files.pop() if len(task_files) == 1 else ""
         purpose = "When the other clients have left" if list_services_with_other_clients(services) else "To migrate"
         lines += to_type(("repair.yml" if any(one.repairing for one in moving) else "migrate.yml") + options, purpose)

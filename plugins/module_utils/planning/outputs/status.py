@@ -229,7 +229,7 @@ def describe_client_condition(command: str | None, client: str | None) -> str:
 def instructions(service: ServicePlan, status: Mapping[str, Any], after_failure: bool) -> list[Instruction]:
     """What to type for a ``service`` with this ``status``. The first is the one to try first."""
     other, advice = status["otherwise"], _next(service)
-    otherwise = [Instruction(_purpose_of(other, advice), other)] if other else []
+    otherwise = [Instruction(_purpose_of(other, advice, service.view.get("lost_hosts", [])), other)] if other else []
     if status["start"]:
         of_workloads = {command for node, command in status["start"].items() if get_node_states(service)[node].pods}
         return [
@@ -261,7 +261,7 @@ def add_take_over(service: ServicePlan, commands: list[Instruction], codes: Sequ
     return [one if one.do in by_hand else one._replace(do=one.do + option) for one in (first, *others)]
 
 
-def _purpose_of(fallback: str, advice: NextCommandAdvice) -> str:
+def _purpose_of(fallback: str, advice: NextCommandAdvice, lost_hosts: list[str]) -> str:
     command, effect = PlaybookCommand.parse(fallback), advice.otherwise_effect
     if any(refusal.get("concerns") == UNKNOWN_CLIENT for refusal in advice.refusals):
         effect += " once that is fixed" + describe_client_condition(fallback, advice.client)
@@ -271,8 +271,11 @@ def _purpose_of(fallback: str, advice: NextCommandAdvice) -> str:
             " 'TimeLock is lost' in the runbook). Nothing can check it, and one that is too low corrupts the data."
             f" Then, to {effect}"
         )
-    if command.extra_vars.get(CONFIRMED_DOWN_OPTION, advice.client) != advice.client:
-        return _TO_CONFIRM.format(command.extra_vars[CONFIRMED_DOWN_OPTION], effect)
+    named = [name for name in command.extra_vars.get(CONFIRMED_DOWN_OPTION, "").split(",") if name]
+    if hosts := ", ".join(name for name in named if name in lost_hosts):
+        effect += f", without a check of {hosts} (be sure that it is down, or has no client of the service)"
+    if set(named) - {advice.client, *lost_hosts}:
+        return _TO_CONFIRM.format(",".join(name for name in named if name not in lost_hosts), effect)
     return f"Or, to {effect}"
 
 

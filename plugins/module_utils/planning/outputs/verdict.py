@@ -25,7 +25,7 @@ from ..action_plan import (
     RUN_ACTIONS,
     describe_outcome,
 )
-from ..confirmation import describe_confirmed_client, describe_confirmed_down
+from ..confirmation import describe_confirmed_client, describe_confirmed_down, describe_confirmed_hosts
 from ..next_command import MIGRATE_FLEET_COMMAND
 from ..node_state import UNKNOWN, describe_availability, get_node_states
 from ..procedure import CHECK_MODE_OUTCOMES, OUTCOMES
@@ -394,6 +394,8 @@ def _accepted(service: ServicePlan, voice: dict) -> str | None:
         reasons.append(describe_confirmed_down(service.confirmed_down, service.nodes))
     if service.confirmed_client and (voice.get("timelock_lock") or {}).get("epoch"):
         reasons.append(describe_confirmed_client(service.confirmed_client))
+    if service.confirmed_hosts and (voice.get("timelock_lock") or {}).get("epoch"):
+        reasons.append(describe_confirmed_hosts(service.confirmed_hosts))
     named = service.highest_issued is not None and not service.highest_proved
     if named and restored and not restored.get("failed"):
         reasons.append(f"timelock_lost: TimeLock never issued a timestamp above {service.highest_issued}")

@@ -16,7 +16,7 @@ from ...addresses import AddressSet, Endpoints, split
 from ...findings import Finding, build_note, build_unchecked_note
 from ...refusal import Refusal
 from ...stores.clients.poolers import POOLER_GROUP, collect_pooler_ports, exclude_unused_poolers, is_loopback
-from ...stores.clients.sessions import HOSTS, NODES, STORE, View, strangers
+from ...stores.clients.sessions import HOSTS, NODES, STORE, View, list_unconfirmed_gaps, strangers
 from ...stores.interface import IDLE_SESSIONS
 from ...stores.session_names import StoreSession, describe_sessions
 from ..action_plan import RUN_ACTIONS, ActionPlan
@@ -184,8 +184,7 @@ def _check_can_prove_no_client_left(service: ServiceFacts, action_plan: ActionPl
     pooled = "pooler" in service.store["view"]
     if not action_plan.stop or (service.store["view"]["kind"] == STORE and not pooled):
         return refusals
-    unseen = service.store["view"]["unseen"]
-    if unseen:
+    if unseen := list_unconfirmed_gaps(service.store["view"], service.confirmed_hosts):
         refusals.append(Refusal("proof-missing", " ".join(unseen), _advise_on_uninspected_hosts(service)))
     doubtful = [
         f"{name}: {reason}"
@@ -207,7 +206,8 @@ def _check_can_prove_no_client_left(service: ServiceFacts, action_plan: ActionPl
 def _advise_on_uninspected_hosts(service: ServiceFacts) -> str:
     pooler, unanswered = service.store["view"].get("pooler"), service.store.get("unanswered")
     if pooler is None:
-        return _LIST_CLUSTER_HOSTS_ADVICE
+        lost = ", ".join(service.store["view"].get("lost_hosts", ()))
+        return _LOST_HOSTS_ADVICE.format(lost) if lost else _LIST_CLUSTER_HOSTS_ADVICE
     if unanswered:
         do = unanswered.do if unanswered.code == "kvs-denied" else _SPARE_POOLER_ADVICE
         return f"{do} {_OR_FENCE_HINT}" if service.request.procedure.may_fence_old_login else do
@@ -300,7 +300,9 @@ def list_nodes_without_session(service: ServiceFacts) -> list[str]:
         shown = [] if check_node_sessions_not_ignored(service) else service.store.get("shown", [])
         hidden = find_nodes_not_seen_in_sessions(list_database_sessions(service), nodes, service.store)
         return [node.name for node in hidden if node.name not in shown]
-    seen = set(map(get_endpoint, service.store["sessions"]))
+    seen, view = set(map(get_endpoint, service.store["sessions"])), service.store["view"]
+    if view.get("lost_hosts"):  # These have a refusal of their own.
+        endpoints = Endpoints([one for one in view["addresses"] if one not in view["unchecked"]], view["ports"])
     return [
         node.name
         for node in nodes
@@ -423,8 +425,13 @@ _IDENTIFY_SERVICE_ADVICE = (
     "node addresses of {0} in timelock_kvs_known_clients, or set timelock_accept_unproven to a sentence that says so."
 )
 _LIST_CLUSTER_HOSTS_ADVICE = (
-    "Put every host of the cluster into cassandra_nodes, and make it reachable for Ansible. If you cannot, "
+    "Put every host of the cluster into cassandra_nodes, and make it reachable for Ansible. If nodetool status lacks "
+    "that node, its row in system.peers is stale: remove it with nodetool assassinate ADDRESS. If you cannot, "
     f"{_ACCEPT_UNPROVEN_HINT}"
+)
+_LOST_HOSTS_ADVICE = (
+    "Make {} reachable for Ansible again. Or, if it is down or has no client of the service, name it in "
+    "timelock_confirmed_down. The run then cannot see a client there."
 )
 _OWN_ADDRESS_ADVICE = (
     "Give the nodes addresses of their own, stop the other process, or take their addresses out of "

@@ -8,39 +8,51 @@ from __future__ import annotations
 
 import json
 from collections import Counter
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from ...identity import Identity
 from ...refusal import Refusal
 from .connection import CassandraConnection, NotUnderstood
 
+_WILDCARDS = ("0.0.0.0", "::")
+_OF_A_MEMBER = "host_id, rpc_address, data_center, rack, schema_version"
+
 
 @dataclass(frozen=True)
 class Member:
-    """A node of the cluster, as the node that answers knows it. ``address`` is where clients reach it."""
+    """A node of the cluster, as the node that answers knows it. Clients and peers reach it at its ``addresses``."""
 
     host_id: str
-    address: str
+    addresses: tuple[str, ...]
+    datacentre: str
+    schema_version: str | None
 
 
-def members(connection: CassandraConnection) -> list:
-    """Every node of the cluster (Member), those that are down included, by address.
+def members(connection: CassandraConnection) -> list[Member]:
+    """Every node of the cluster, those that are down included, by address.
 
-    A node lists itself and its peers separately, so both queries must go to the same node.
+    A node lists itself and its peers separately, so both queries must go to the same node. The rows are read as the
+    driver reads them: an incomplete one is left over from a former node, and a wildcard is no address.
     """
-    own, others = connection.look_at_one(
-        [f"SELECT host_id, rpc_address FROM system.{table}" for table in ("local", "peers")]
-    )
-    return sorted(
-        (Member(str(row["host_id"]), str(row["rpc_address"])) for row in own + others if row["host_id"]),
-        key=lambda member: member.address,
-    )
+    own, others = connection.look_at_one([
+        f"SELECT {_OF_A_MEMBER}, broadcast_address AS peer FROM system.local",
+        f"SELECT {_OF_A_MEMBER}, peer, tokens FROM system.peers",
+    ])  # fmt: skip
+    reached = {str(host.host_id): host.address for host in connection.hosts()}
+    found: dict[str, Member] = {}
+    for row in own + [row for row in others if all(row[key] for key in ("host_id", "data_center", "rack", "tokens"))]:
+        host_id, version = str(row["host_id"]), row["schema_version"] and str(row["schema_version"])
+        for_clients = reached.get(host_id) if row["rpc_address"] in _WILDCARDS else row["rpc_address"]
+        # A node that has changed its address may have a row for each.
+        known = found.get(host_id, Member(host_id, (), row["data_center"], version))
+        addresses = dict.fromkeys(filter(None, (*known.addresses, for_clients, row["peer"])))
+        found[host_id] = replace(known, addresses=tuple(addresses))
+    return sorted(found.values(), key=lambda member: member.addresses)
 
 
 def nodes_by_datacentre(connection: CassandraConnection) -> dict:
     """How many nodes the cluster has in each data centre, those that are down included."""
-    own, others = connection.look_at_one([f"SELECT data_center FROM system.{table}" for table in ("local", "peers")])
-    return dict(Counter(row["data_center"] for row in own + others if row["data_center"]))
+    return dict(Counter(member.datacentre for member in members(connection)))
 
 
 def cluster(connection: CassandraConnection) -> Identity:
@@ -65,6 +77,25 @@ def table_id(connection: CassandraConnection, keyspace: str, table: str) -> str 
             (keyspace, table),
         )
     return str(rows[0]["id"]) if rows else None
+
+
+def default_ttl(connection: CassandraConnection, keyspace: str, table: str) -> int:
+    """After how many seconds a write to a table expires; 0 for never, and where there is no such table."""
+    query = "SELECT default_time_to_live FROM {} WHERE keyspace_name = %s AND {}_name = %s"
+    try:
+        rows = connection.look(query.format("system_schema.tables", "table"), (keyspace, table))
+    except NotUnderstood:  # before 3.0
+        rows = connection.look(query.format("system.schema_columnfamilies", "columnfamily"), (keyspace, table))
+    return rows[0]["default_time_to_live"] if rows else 0
+
+
+def skips_commit_log(connection: CassandraConnection, keyspace: str) -> bool:
+    query = "SELECT durable_writes FROM {} WHERE keyspace_name = %s"
+    try:
+        rows = connection.look(query.format("system_schema.keyspaces"), (keyspace,))
+    except NotUnderstood:  # before 3.0
+        rows = connection.look(query.format("system.schema_keyspaces"), (keyspace,))
+    return any(not row["durable_writes"] for row in rows)
 
 
 def tables(connection: CassandraConnection, keyspace: str) -> list:

@@ -40,7 +40,7 @@ try:
     from cassandra.cluster import EXEC_PROFILE_DEFAULT, Cluster, ExecutionProfile, NoHostAvailable
     from cassandra.connection import DRIVER_NAME, ConnectionException, DefaultEndPoint, DefaultEndPointFactory
     from cassandra.policies import DCAwareRoundRobinPolicy, FallthroughRetryPolicy
-    from cassandra.protocol import ErrorMessage, ProtocolException, RequestValidationException
+    from cassandra.protocol import ErrorMessage, ProtocolException, RequestValidationException, ServerError
     from cassandra.query import SimpleStatement, dict_factory
 except ImportError:
     Cluster = None
@@ -119,6 +119,11 @@ _OTHER_NAME = "certificate is not valid for"
 _UNKNOWN_ISSUER = re.compile("issuer certificate|self.signed certificate")
 _NOT_YET_KNOWN = re.compile("(?i)unconfigured|(keyspace|table) \\S+ does(n't| not) exist|non existing keyspace")
 """What a node says of a keyspace or table that another node has just made."""
+_NO_REPLICA = re.compile("Cannot achieve consistency level|Operation timed out - received only")
+_KEYSPACE = re.compile(r'\b(?:FROM|INTO|UPDATE) "?(\w+)')
+
+TOO_FEW_REPLICAS = "too few replicas"
+"""What a refusal concerns if a node has answered, and the keyspace's replicas have not."""
 
 
 class Unsettled(Refusal):
@@ -268,7 +273,7 @@ class CassandraConnection:
             except InvalidRequest as error:
                 raise self._not_understood(error) from None
             except _ERRORS as error:
-                refusal = self._refusal(error)
+                refusal = self._refusal(error, statement)
                 if host or refusal.code != "kvs-unreachable" or time.monotonic() > deadline:
                     raise refusal from None
             time.sleep(_PAUSE_SECONDS)
@@ -302,7 +307,7 @@ class CassandraConnection:
                     return
                 pages.fetch_next_page()
         except _ERRORS as error:
-            raise self._refusal(error) from None
+            raise self._refusal(error, statement) from None
 
     def compare_and_set(self, statement: str, parameters: tuple = ()) -> bool:
         """Whether a conditional ``statement`` was applied.
@@ -313,7 +318,7 @@ class CassandraConnection:
         try:
             rows = self._execute(statement, parameters, ConsistencyLevel.QUORUM, None)
         except _ERRORS as error:
-            refusal = self._refusal(error)
+            refusal = self._refusal(error, statement)
             # Unavailable at QUORUM may come from the commit of a write that was already accepted.
             missing = isinstance(error, Unavailable) and error.consistency == ConsistencyLevel.SERIAL
             if missing or isinstance(error, _REFUSED):
@@ -322,7 +327,7 @@ class CassandraConnection:
         return bool(rows[0]["[applied]"])
 
     def define(self, statement: str) -> None:
-        """Run a schema or permission statement, and wait until the nodes that are up agree on the schema.
+        """Run a statement without a condition, and wait until the nodes that are up agree on the schema.
 
         Raises Refusal: ``kvs-unreachable``, ``kvs-denied``, and NotUnderstood.
         """
@@ -331,7 +336,7 @@ class CassandraConnection:
         except InvalidRequest as error:
             raise self._not_understood(error) from None
         except _ERRORS as error:
-            raise self._refusal(error) from None
+            raise self._refusal(error, statement) from None
 
     def _execute(self, statement: str, parameters: tuple, level, host) -> list:
         query = SimpleStatement(statement, consistency_level=level)
@@ -346,15 +351,24 @@ class CassandraConnection:
         refusal = self._refusal(error)
         return NotUnderstood(refusal.code, refusal.found, refusal.do)
 
-    def _refusal(self, error) -> Refusal:
+    def _refuse_for_logins(self, reason: str) -> Refusal:
+        found = f"Cassandra at {self.where} cannot check logins: the keyspace system_auth lacks replicas ({reason})."
+        do = "Start the nodes that are down. Then give system_auth a replica on more nodes, and repair it."
+        return Refusal("kvs-unreachable", found, do)
+
+    def _refusal(self, error, statement: str = "") -> Refusal:
         reason = self._words(error)
+        if _lacks_logins(error):
+            return self._refuse_for_logins(reason)
         if isinstance(error, (Unauthorized, AuthenticationFailed)):
             return Refusal("kvs-denied", f"{self.where} denied {self.user or 'an unnamed user'} a request: {reason}.")
         if isinstance(error, _LASTING) and not _NOT_YET_KNOWN.search(reason):
             return Refusal(REJECTED, f"{self.where} answers with an error: {reason}.")
-        do = None
+        do, concerns = None, ""
         if isinstance(error, (Unavailable, Timeout)):
-            do = "Start or repair the Cassandra nodes that do not answer."
+            down = ", ".join(host.address for host in self.hosts() if host.is_up is False)
+            do = f"Start or repair the Cassandra nodes that do not answer{down and ', such as '}{down}."
+            concerns = TOO_FEW_REPLICAS
         if isinstance(error, Unavailable):
             found = (
                 f"{_level(error)} needs {error.required_replicas} replicas, but only {error.alive_replicas} are alive"
@@ -368,11 +382,14 @@ class CassandraConnection:
             found = f"the connection was lost: {reason}"
         else:
             found = reason
-        return Refusal("kvs-unreachable", f"A request to Cassandra at {self.where} failed: {found}.", do)
+        where = f"{self.where} for the keyspace {named[1]}" if (named := _KEYSPACE.search(statement)) else self.where
+        return Refusal("kvs-unreachable", f"A request to Cassandra at {where} failed: {found}.", do, concerns)
 
     def _cannot_connect(self, error) -> Refusal:
         causes = _causes(error)
         reason = "; ".join(dict.fromkeys(self._words(cause) for cause in causes)) or self._words(error)
+        if any(map(_lacks_logins, causes)):
+            return self._refuse_for_logins(reason)
         if any(isinstance(cause, (AuthenticationFailed, Unauthorized)) for cause in causes):
             found = f"{self.where} rejected the login of {self.user or 'an unnamed user'}: {reason}."
             stray = stray_space(self._kvs.get("password"))
@@ -393,11 +410,12 @@ class CassandraConnection:
                 " it from the service's trust store: keytool -exportcert -rfc -alias ALIAS -keystore FILE."
             )
         thrift_port = self._kvs.get("thrift_port") or THRIFT_PORT
-        if self.port != CQL_PORT or thrift_port == THRIFT_PORT:
+        if "refused" not in reason and (self.port != CQL_PORT or thrift_port == THRIFT_PORT):
             return None
         return (
-            f"Check that Cassandra is up. The service uses Thrift on {thrift_port}, but the run needs CQL. If the"
-            f" CQL port is not {CQL_PORT}, set port in atlasdb_kvs_overrides."
+            f"Check that Cassandra is up. The service uses Thrift on {thrift_port}, but the run needs CQL. If"
+            " start_native_transport is false, run nodetool enablebinary on each node. If the"
+            f" CQL port is not {self.port}, set port in atlasdb_kvs_overrides."
         )
 
     def _words(self, error) -> str:
@@ -410,6 +428,11 @@ def _causes(error: Exception) -> list:
     """What went wrong with each host. If the first connection was made and no other, the driver only lists hosts."""
     errors = error.errors if isinstance(error, NoHostAvailable) else None
     return list(errors.values()) if isinstance(errors, dict) else [error]
+
+
+def _lacks_logins(error: Exception) -> bool:
+    """Whether a node could not read system_auth. It reports that as a denial or a fault of its own, with no code."""
+    return isinstance(error, (AuthenticationFailed, Unauthorized, ServerError)) and bool(_NO_REPLICA.search(str(error)))
 
 
 def _was_slow(error: Exception) -> bool:

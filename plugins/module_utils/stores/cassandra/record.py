@@ -17,14 +17,17 @@ import json
 import time
 import uuid
 
+from ...findings import NOTE, Finding
 from ...gate.epochs import require_guard
 from ...proofs import Guard
 from ...refusal import Refusal
 from .. import lock
+from ..interface import ANY_RUN, REJECTED
 from ..record import HandoverRecord, RecordedRunState, RunLockHolder
 from . import cluster as cassandra_cluster
-from .connection import CassandraConnection
-from .replication import format_replication, is_at_least_as_durable, merge_replications
+from .connection import TOO_FEW_REPLICAS, CassandraConnection
+from .durability import FUTURE_WRITE_ADVICE
+from .replication import format_replication, is_at_least_as_durable, list_foreign_datacentres, merge_replications
 from .rights import RECORD_KEYSPACE, missing_rights
 from .row import TABLE
 
@@ -65,6 +68,30 @@ class CassandraRecord:
             f"{format_replication(merge_replications([there, own], nodes))}; "
             f"then, on each Cassandra node, since the new replicas are empty: nodetool repair --full {RECORD_KEYSPACE}",
         )
+
+    def check_datacentres(self) -> list[Finding]:
+        """Return a note if the record needs a data centre that the service does not."""
+        dependence = self._describe_dependence()
+        return [dependence.copy_with(kind=NOTE, concerns=ANY_RUN)] if dependence else []
+
+    def _describe_dependence(self) -> Finding | None:
+        """Every release must find the lock in one keyspace, which therefore has the data centres of all services."""
+        own = cassandra_cluster.replication(self._connection, self._keyspace)
+        nodes = cassandra_cluster.nodes_by_datacentre(self._connection)
+        there = cassandra_cluster.replication(self._connection, RECORD_KEYSPACE)
+        if own is None or (there is None and len(nodes) == 1):
+            return None
+        foreign = list_foreign_datacentres(there or self._merge_all(own), own, nodes)
+        if not foreign:
+            return None
+        names = ", ".join(name + ("" if name in nodes else " (which has no node)") for name in foreign)
+        found = f"The keyspace {RECORD_KEYSPACE} has no quorum without {names}, although {self._keyspace} has."
+        do = (
+            "If that data centre is down or gone, no run can start a node. Then, while no run is active on this cluster"
+            f", run: ALTER KEYSPACE {RECORD_KEYSPACE} WITH replication = {format_replication(own)}; then, on each node"
+            f" that is up: nodetool repair --full {RECORD_KEYSPACE}. Start no node by hand."
+        )
+        return Finding("kvs-unreachable", found, do)
 
     def read(self) -> HandoverRecord | None:
         """See Store.record."""
@@ -139,16 +166,17 @@ class CassandraRecord:
         )
 
     def _create_keyspace(self, replication: dict) -> None:
-        """Create the records' keyspace with enough replicas for every service of the cluster, since all share it."""
+        enough = format_replication(self._merge_all(replication))
+        self._connection.define(f"CREATE KEYSPACE IF NOT EXISTS {RECORD_KEYSPACE} WITH replication = {enough}")
+
+    def _merge_all(self, replication: dict) -> dict:
+        """Enough replicas for every service of the cluster, since all share the records' keyspace."""
         others = [
             cassandra_cluster.replication(self._connection, keyspace) or replication
             for keyspace in cassandra_cluster.keyspaces(self._connection)
             if cassandra_cluster.table_id(self._connection, keyspace, TABLE)
         ]
-        enough = merge_replications([replication, *others], cassandra_cluster.nodes_by_datacentre(self._connection))
-        self._connection.define(
-            f"CREATE KEYSPACE IF NOT EXISTS {RECORD_KEYSPACE} WITH replication = {format_replication(enough)}"
-        )
+        return merge_replications([replication, *others], cassandra_cluster.nodes_by_datacentre(self._connection))
 
     def _find(self) -> HandoverRecord | None:
         """The record. If a quorum has none, a read at ALL fills any empty replicas.
@@ -162,9 +190,14 @@ class CassandraRecord:
         return record
 
     def _read(self) -> HandoverRecord | None:
-        rows = self._connection.look(
-            f"SELECT epoch, holder, document FROM {self._table} WHERE bound = %s", (self._key,), serial=True
-        )
+        try:
+            rows = self._connection.look(
+                f"SELECT epoch, holder, document FROM {self._table} WHERE bound = %s", (self._key,), serial=True
+            )
+        except Refusal as refusal:
+            if refusal.concerns == TOO_FEW_REPLICAS and (dependence := self._describe_dependence()):
+                raise Refusal(refusal.code, f"{dependence.found} {refusal.found}", dependence.do) from None
+            raise
         if not rows:
             return None
         row = rows[0]
@@ -173,8 +206,21 @@ class CassandraRecord:
         )
 
     def _replace(self, before: HandoverRecord | None, after: HandoverRecord) -> bool:
-        """Replace ``before`` with ``after`` by compare-and-set, and return whether that was applied."""
-        written = (after.epoch, _text(after.holder), _text(after.document))
+        """Replace ``before`` with ``after`` by compare-and-set, and return whether that was applied.
+
+        Raises Refusal ``kvs-rejected`` if a read shows that a column has ignored it.
+        """
+        if not self._compare_and_set(before, after):
+            return False
+        now = self._read()
+        columns = zip(*map(_columns, (before, after, now)))
+        if not (now and now.epoch > after.epoch) and any(old == read != new for old, new, read in columns):
+            found = f'Cassandra has answered a change of {self._table} with "applied", but the row has ignored it.'
+            raise Refusal(REJECTED, found, FUTURE_WRITE_ADVICE)
+        return True
+
+    def _compare_and_set(self, before: HandoverRecord | None, after: HandoverRecord) -> bool:
+        written = _columns(after)
         if before is None:
             return self._connection.compare_and_set(
                 f"INSERT INTO {self._table} (bound, epoch, holder, document) VALUES (%s, %s, %s, %s) IF NOT EXISTS",
@@ -183,7 +229,7 @@ class CassandraRecord:
         return self._connection.compare_and_set(
             f"UPDATE {self._table} SET epoch = %s, holder = %s, document = %s WHERE bound = %s"
             " IF epoch = %s AND holder = %s AND document = %s",
-            (*written, self._key, before.epoch, _text(before.holder), _text(before.document)),
+            (*written, self._key, *_columns(before)),
         )
 
     def _settled(self, attempt) -> HandoverRecord:
@@ -202,10 +248,14 @@ class CassandraRecord:
             except Refusal as refusal:
                 if refusal.code != "kvs-unreachable":
                     raise
-                problem = Refusal(refusal.code, refusal.found, "Wait until the store answers.")
+                problem = Refusal(refusal.code, refusal.found, refusal.do)
             if time.monotonic() > deadline:
                 raise problem
             time.sleep(_PAUSE_SECONDS)
+
+
+def _columns(record: HandoverRecord | None) -> tuple:
+    return (record.epoch, _text(record.holder), _text(record.document)) if record else (None, None, None)
 
 
 def _text(value: RunLockHolder | RecordedRunState | None) -> str | None:

@@ -37,6 +37,15 @@ def merge_replications(replications: list[Replication], nodes: dict[str, int]) -
     }
 
 
+def list_foreign_datacentres(replication: Replication, other: Replication, nodes: dict[str, int]) -> list[str]:
+    """Return the data centres that ``other`` does not use, if ``replication`` has no quorum without them."""
+    if _is_simple_strategy(replication):
+        return []
+    factors = {name: _parse_replication_factor(factor) for name, factor in replication.items() if name != "class"}
+    foreign = {name: count for name, count in factors.items() if count and not _count_replicas(other, nodes).get(name)}
+    return sorted(foreign) if 2 * sum(foreign.values()) >= sum(factors.values()) else []
+
+
 def _is_simple_strategy(replication: Replication) -> bool:
     return str(replication.get("class")).endswith(SIMPLE_STRATEGY)
 

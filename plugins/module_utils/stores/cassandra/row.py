@@ -38,6 +38,8 @@ class Cell:
     column2: int
     value: bytes | None
     ttl: int | None = None
+    written: int = 0
+    """The write time in microseconds. Of two writes the later one counts, in whatever order they were made."""
 
 
 @dataclass(frozen=True)
@@ -88,6 +90,10 @@ def classify(table: str, rows: list) -> StoreState:
         )
         return StoreState(AMBIGUOUS, code="bound-length", reason=reason)
     live, backup = decode(cells.live), decode(cells.backup)
+    written = {cell.column: cell.written for cell in counted}
+    if live is not None and live == backup and written[LIVE] > written[BACKUP] and not out_of_range(live):
+        # An invalidation has taken effect only on the backup. To AtlasDB that is a closed store.
+        return StoreState(ACTIVE, bound=live, guarded=True)
     if backup is not None and (live is not None or cells.live is None):
         return _both(table, live, backup)
     if live is not None:
@@ -159,6 +165,28 @@ def invalidating(keyspace: str, cells: Cells) -> str:
     return batch(keyspace, [(LIVE, cells.live, INVALID), (BACKUP, cells.backup, cells.live)])
 
 
+def outdating(keyspace: str, live: Cell) -> str:
+    """The plain write that completes an applied invalidation which the cell ``live`` has ignored for its write time.
+
+    It is dated just after that cell, so it cannot undo a later write, however late it arrives.
+    """
+    return (
+        f"UPDATE {table_name(keyspace)} USING TIMESTAMP {live.written + 1} SET value={_hex(INVALID)}"
+        f" WHERE key={_hex(PARTITION)} AND column1={_hex(LIVE)} AND column2={_COLUMN2};"
+    )
+
+
+def undoing(keyspace: str, before: Cells, now: Cells) -> str | None:
+    """The batch that brings the number back, if half of a batch has overwritten the only cell that had it."""
+    if now.live != INVALID:
+        return None
+    if decode(before.live) is not None and now.backup == before.backup != before.live:
+        return batch(keyspace, [(LIVE, INVALID, before.live)])
+    if before.live == INVALID and now.backup == EMPTY and decode(before.backup) is not None:
+        return batch(keyspace, [(BACKUP, EMPTY, before.backup)])
+    return None
+
+
 def restoring(keyspace: str, cells: Cells, number: int, guarded: bool = False) -> str:
     """The batch that makes ``number`` the live bound and empties a valid backup, as AtlasDB's own restore does.
 
@@ -207,7 +235,8 @@ def _statement(keyspace: str, column: bytes, expected: bytes | None, new: bytes)
 
 def selection(keyspace: str) -> str:
     """The statement that reads the partition."""
-    return f"SELECT column1, column2, value, ttl(value) FROM {table_name(keyspace)} WHERE key={_hex(PARTITION)};"
+    columns = "column1, column2, value, ttl(value), writetime(value) AS written"
+    return f"SELECT {columns} FROM {table_name(keyspace)} WHERE key={_hex(PARTITION)};"
 
 
 def writing(keyspace: str) -> str:

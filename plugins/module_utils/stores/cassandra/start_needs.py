@@ -9,22 +9,22 @@ from __future__ import annotations
 from collections.abc import Collection
 
 from ...findings import NOTE, REFUSAL, WOULD_NOT_START, Finding
-from .cluster import replication
+from .cluster import members, replication
 from .connection import CassandraConnection
 
 
 def check_keyspace_for_start(connection: CassandraConnection, keyspace: str, factors: Collection[int]) -> list[Finding]:
     """Return findings if the nodes disagree on the schema, or the keyspace has other replication ``factors``."""
-    own, others = connection.look_at_one(
-        [f"SELECT data_center, schema_version FROM system.{table}" for table in ("local", "peers")]
-    )
+    nodes = members(connection)
     findings, settings = [], replication(connection, keyspace) or {}
     # The tables do not say which nodes are down, and AtlasDB does not count those.
-    if len({row["schema_version"] for row in own + others} - {None}) > 1:
-        found = "The Cassandra nodes have different schema versions, and a starting AtlasDB waits until they agree."
+    versions = {node.schema_version: node.addresses[0] for node in nodes if node.schema_version}
+    if len(versions) > 1:
+        found = f"The Cassandra nodes {' and '.join(versions.values())} have different schema versions"
+        found += ", and a starting AtlasDB waits until they agree."
         do = "Before a run, check with nodetool describecluster that all reachable nodes have one schema version."
         findings.append(Finding(WOULD_NOT_START, found, do, NOTE))
-    copies = {name: str(settings[name]) for row in own + others if (name := row["data_center"]) in settings}
+    copies = {name: str(settings[name]) for node in nodes if (name := node.datacentre) in settings}
     for factor in sorted(factor for factor in factors if {*copies.values()} - {str(factor)}):
         listed = ", ".join(f"{number} in {name}" for name, number in sorted(copies.items()))
         found = f"The configuration has replicationFactor {factor}, but the keyspace {keyspace} has {listed}."

@@ -29,6 +29,7 @@ from ..interface import (
     MANUAL_BACKUP,
     OPEN,
     PUNCH_TABLE,
+    REJECTED,
     RESTORE,
     STORE_AWAY,
     Change,
@@ -46,6 +47,7 @@ from ..record import HandoverRecord, RecordedRunState, RunLockHolder
 from ..session_names import SessionVisibility, StoreSession
 from . import cluster as cassandra_cluster, punch as cassandra_punch, row as cassandra_row, thrift as cassandra_thrift
 from .connection import THRIFT_PORT, CassandraConnection, NotUnderstood, Unsettled
+from .durability import FUTURE_WRITE_ADVICE, check_writes_last
 from .login import CassandraLogins
 from .record import CassandraRecord
 from .rights import missing_use
@@ -114,6 +116,10 @@ class CassandraStore(Store):
             return []
         return cassandra_thrift.check_same_cluster(self._connection, self._hosts, self._thrift_port)
 
+    def hindrances(self) -> list[Finding]:
+        cells = [] if self.read().code else self._read_cells()
+        return check_writes_last(self._connection, self._keyspace, cells) + self._record.check_datacentres()
+
     def check_start(self, clients: StartingClients) -> list[Finding]:
         return check_keyspace_for_start(self._connection, self._keyspace, clients.replication_factors)
 
@@ -144,10 +150,12 @@ class CassandraStore(Store):
         return list_other_sessions(self._connection)
 
     def session_view(self) -> SessionVisibility:
+        members = [list(member.addresses) for member in cassandra_cluster.members(self._connection)]
         return {
             "complete": False,
             "own": [{"address": address, "port": port} for address, port in self._connection.own_addresses()],
-            "addresses": [member.address for member in cassandra_cluster.members(self._connection)],
+            "addresses": [address for member in members for address in member],
+            "members": members,
             "ports": [self._connection.port, self._thrift_port],
         }
 
@@ -157,7 +165,7 @@ class CassandraStore(Store):
             _require_number(state, expected_bound)
             return None if state.state == INVALIDATED else cassandra_row.invalidating(self._keyspace, cells)
 
-        return self._effect(guard, decide)
+        return self._effect(guard, decide, invalidates=True)
 
     def repair(self, expected_bound: int, guard: Guard | None) -> Change:
         def decide(state: StoreState, cells: Cells) -> str | None:
@@ -185,17 +193,23 @@ class CassandraStore(Store):
 
         return self._effect(guard, decide)
 
-    def _effect(self, guard: Guard | None, decide) -> Change:
+    def _effect(self, guard: Guard | None, decide, invalidates: bool = False) -> Change:
         """Send the statement from ``decide(state, cells)`` until that returns None, when a read shows the change.
 
         A conditional batch is safe to resend: if the lost one was applied, the new one fails its condition.
         """
         deadline = time.monotonic() + SETTLE_SECONDS
         before, changed, sent, problem = None, False, None, None
+        was_applied = False
         while True:
             try:
                 state, cells = self._look()
                 before = before or state
+                if was_applied and (ignored := self._mend_ignored_write(sent, cells, invalidates)):
+                    state, cells = self._look()
+                    if not (invalidates and state.state == INVALIDATED and cells.backup == sent.live):
+                        sent = None
+                        raise ignored
                 if sent and sent != cells:
                     sent, problem = None, None  # the condition of the sent batch no longer holds
                 statement = decide(state, cells)
@@ -208,8 +222,9 @@ class CassandraStore(Store):
                 problem = problem or Refusal("bound-moved", f"The bound keeps changing. {describe_state(state)}")
                 raise unseen(problem) if sent else problem
             try:
+                was_applied = False
                 if self._connection.compare_and_set(statement):
-                    changed, sent = True, cells
+                    changed, sent, was_applied = True, cells, True
             except Unsettled as error:
                 changed, sent, problem = True, cells, error
                 time.sleep(_PAUSE_SECONDS)
@@ -219,6 +234,28 @@ class CassandraStore(Store):
                 problem = refusal
                 time.sleep(_PAUSE_SECONDS)
 
+    def _mend_ignored_write(self, before: Cells, now: Cells, invalidates: bool) -> Refusal | None:
+        """If a cell has ignored an applied batch, keep the number, and return why. An invalidation is completed.
+
+        No bound is made live by force: AtlasDB's own writes to it would be ignored too.
+        """
+        undoing = cassandra_row.undoing(self._keyspace, before, now)
+        if not (undoing or now == before):
+            return None
+        live = next((cell for cell in self._read_cells() if cell.column == cassandra_row.LIVE), None)
+        if undoing:
+            self._connection.compare_and_set(undoing)
+        elif invalidates and live and live.value == now.live == now.backup:
+            self._connection.define(cassandra_row.outdating(self._keyspace, live))
+        found = f'Cassandra has answered a change of {self._keyspace}.{TABLE} with "applied", but a row has ignored it.'
+        return Refusal(REJECTED, f"{found} No number is lost.", FUTURE_WRITE_ADVICE)
+
+    def _read_cells(self) -> list[Cell]:
+        rows = self._connection.look(cassandra_row.selection(self._keyspace), serial=True)
+        return [
+            Cell(row["column1"], row["column2"], row["value"], row["ttl(value)"], row["written"] or 0) for row in rows
+        ]
+
     def _look(self) -> tuple:
         """The state of the bound and its cells, read at SERIAL, which completes any half-finished write."""
         table = f"{self._keyspace}.{TABLE}"
@@ -226,11 +263,10 @@ class CassandraStore(Store):
         if self._table_id() is None:
             return StoreState(ABSENT, code="bound-absent", reason=f"There is no table {table}."), nothing
         try:
-            rows = self._connection.look(cassandra_row.selection(self._keyspace), serial=True)
+            cells = self._read_cells()
         except NotUnderstood as refusal:
             reason = f"{table} does not have AtlasDB's columns. {refusal.found}"
             return StoreState(AMBIGUOUS, code="bound-ambiguous", reason=reason), nothing
-        cells = [Cell(row["column1"], row["column2"], row["value"], row["ttl(value)"]) for row in rows]
         return cassandra_row.classify(table, cells), cassandra_row.cells_of(cells)
 
     def _table_id(self) -> str | None:
@@ -263,7 +299,8 @@ class CassandraStore(Store):
         if enabled:
             require_openable(self.read())
             self._logins.let_in(login, guard)
-        else:
+        elif before or self.read().state != INVALIDATED:
+            # This needs every node. An invalidated store has passed it, and one may be down by now.
             self._logins.shut_out(login, guard)
         return LoginChange(before, self.require_told(login, enabled), [])
 

@@ -46,7 +46,10 @@ class CassandraTrial:
     def visit(self) -> None:
         """Raise Refusal ``kvs-unreachable`` unless every node answers."""
         for host in self._connection.hosts():
-            self._connection.look("SELECT key FROM system.local", host=host)
+            try:
+                self._connection.look("SELECT key FROM system.local", host=host)
+            except Refusal as refusal:
+                raise Refusal(refusal.code, f"A fence needs the node {host.address}. {refusal.found}") from None
 
     def require_refused(self) -> None:
         """Wait until every node refuses everything. Raises Refusal ``fence-open``."""
@@ -62,8 +65,9 @@ class CassandraTrial:
             time.sleep(PAUSE_SECONDS)
 
     def is_served(self) -> bool:
-        """Whether every node lets the login read the timestamp table."""
-        return all(self._answer(host, self._reading) == "" for host in self._connection.hosts())
+        """Whether the login may read the timestamp table at every node that answers."""
+        answers = [self._answer(host, self._reading) for host in self._connection.hosts()]
+        return "" in answers and None not in answers
 
     def _let(self) -> str | None:
         """A sentence about the first statement that a node does not refuse, or None."""

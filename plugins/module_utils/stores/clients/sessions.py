@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from typing import TYPE_CHECKING, TypedDict
 
 from ...addresses import AddressSet, leads_to_server, spelled, split
@@ -38,6 +38,10 @@ class View(TypedDict, total=False):
     """Those whose probe counts. Since 0.1.0."""
     unseen: list[str]
     """Sentences on what was not inspected. Since 0.1.0."""
+    unchecked: list[str]
+    """The addresses of the Cassandra nodes whose sockets were not read. Since 1.1.0."""
+    lost_hosts: list[str]
+    """The hosts of Cassandra that have not answered, if others have, and only these are missing. Since 1.1.0."""
     names: list[SessionUserAndApp]
     """On PostgreSQL, the login of the nodes' sessions, and how their application name begins. Since 0.3.0."""
     pooler: Pooler
@@ -79,7 +83,8 @@ def sessions_of(
     shown = {(*_key(one), one["at"]): one for look in counting for one in _sessions(look, place)}
     seen["sessions"] += [one for one in shown.values() if _key(one) not in known]
     hosts = sorted(look["host"] for look in counting)
-    return {**seen, "view": {"kind": HOSTS, **place, "hosts": hosts, "unseen": _unseen(looks, place)}}
+    members = [list(map(spelled, member)) for member in view.get("members", ())] or [[one] for one in addresses]
+    return {**seen, "view": {"kind": HOSTS, **place, "hosts": hosts, **_unseen(looks, place, members)}}
 
 
 def _sorted_out(told: list, ignore: list) -> SeenSessions:
@@ -171,10 +176,22 @@ def _sessions(look: HostSocketSnapshot, place: View) -> list:
     return found
 
 
-def _unseen(looks: Sequence[HostSocketSnapshot], place: View) -> list:
+def _unseen(looks: Sequence[HostSocketSnapshot], place: View, members: list[list[str]]) -> View:
+    """What the ``looks`` have not shown of the cluster's ``members``. A host may have any one address of its member."""
     covered = set().union(*(_covered(look, place) for look in looks))
-    missing = [address for address in place["addresses"] if address not in covered]
+    missing = [member for member in members if covered.isdisjoint(member)]
     if not missing:
-        return []
-    found = [f"The run has not checked the connections to the Cassandra node {', '.join(missing)}."]
-    return found + [f"The run could not check {look['host']}: {look['failed']}." for look in looks if look["failed"]]
+        return {"unseen": []}
+    names, failed = ", ".join(" or ".join(member) for member in missing), [look for look in looks if look["failed"]]
+    found = [f"The run has not checked the connections to the Cassandra node {names}."]
+    return {
+        "unseen": found + [f"The run could not check {look['host']}: {look['failed']}." for look in failed],
+        "unchecked": [address for member in missing for address in member],
+        "lost_hosts": sorted(look["host"] for look in failed) if covered and len(missing) <= len(failed) else [],
+    }
+
+
+def list_unconfirmed_gaps(view: View, confirmed_hosts: Collection[str]) -> list[str]:
+    """Return the sentences on what is unseen, unless the operator vouches for each host that is lost."""
+    lost = view.get("lost_hosts")
+    return [] if lost and set(lost) <= set(confirmed_hosts) else view["unseen"]

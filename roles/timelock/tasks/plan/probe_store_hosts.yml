@@ -18,3 +18,5 @@
   register: timelock_host_looks
   ignore_unreachable: true
   ignore_errors: true
+  # If one host fails, Ansible would print every socket of the others.
+  no_log: true

@@ -26,13 +26,15 @@ _INSERT = re.compile(r"VALUES \(\w+, 0x(?P<column>\w+), -1, 0x(?P<new>\w*)\) IF 
 _TABLE, _PUNCHES = re.compile(r"(?<= FROM )\S+|^LIST \w+"), re.compile(r"(?:0x(\w+)\))? LIMIT (\d+)")
 _NODE = {
     "cluster_name": "fake", "partitioner": "ByteOrderedPartitioner", "release_version": "3.11.19",
-    "data_center": "dc1", "schema_version": "one",
+    "data_center": "dc1", "schema_version": "one", "rack": "rack1", "tokens": {"0"}, "now": 0,
 }  # fmt: skip
-_NODES = [{**_NODE, "host_id": address, "rpc_address": address} for address in REPLICAS]
+_NODES = [{**_NODE, "host_id": address, "rpc_address": address, "peer": address} for address in REPLICAS]
 _CONSTANT_ROWS = {
     "system.local": _NODES[:1],
     "system.peers": _NODES[1:],
-    "system_schema.keyspaces": [{"replication": {"class": "NetworkTopologyStrategy", "dc1": "3"}}],
+    "system_schema.keyspaces": [
+        {"replication": {"class": "NetworkTopologyStrategy", "dc1": "3"}, "durable_writes": True}
+    ],
     "LIST ROLES": [{"role": "dba", "super": True}],
     "LIST ALL": [],
 }
@@ -65,7 +67,7 @@ class FakeCassandra:
         pass
 
     def hosts(self) -> list:
-        return [SimpleNamespace(address=address) for address in REPLICAS]
+        return [SimpleNamespace(address=address, host_id=address) for address in REPLICAS]
 
     def own_addresses(self) -> list:
         return []
@@ -84,7 +86,7 @@ class FakeCassandra:
             return _CONSTANT_ROWS[table]
         if table == "system_schema.tables":
             exists = parameters[0] == "orders" or self.has_record_table
-            return [{"id": self.table_id, "table_name": "_timestamp"}] * exists
+            return [{"id": self.table_id, "table_name": "_timestamp", "default_time_to_live": 0}] * exists
         if table == "system_auth.roles":
             return [{"can_login": self.may_log_in, "is_superuser": False, "member_of": None}]
         if table == "system_auth.role_permissions":
