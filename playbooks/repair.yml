@@ -4,6 +4,7 @@
 ---
 # Repairs partial or complete manual migrations, and moves their services to TimeLock with the safeguards of
 # migrate.yml. Services that need no repair are left alone. Run it again after any failure.
+# With timelock_repair_action it does that repair instead, as after a restored backup.
 # With timelock_release_lock it only releases the locks of that run.
 # It also removes the finalizers that a run has left on the pods of a workload which was deleted since.
 - name: Choose what to repair
@@ -56,7 +57,8 @@
         name: atlasdb.timelock.timelock
         tasks_from: >-
           {{ 'no_plan' if hostvars['localhost'].timelock_plan is not defined
-             else 'side_by_side' if hostvars['localhost'].timelock_at_once > 1 else 'migrate' }}.yml
+             else 'side_by_side' if hostvars['localhost'].timelock_at_once > 1
+             else 'handover' if timelock_repair_action | default('') else 'migrate' }}.yml
         rolespec_validate: false
       when: not ansible_check_mode
 

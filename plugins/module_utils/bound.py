@@ -16,6 +16,15 @@ MAX_LONG = 2**63 - 1
 BUFFER = 1_000_000
 """AtlasDB moves the bound this far above what it issues; TimeLock loses up to this much at each change of leader."""
 
+INITIAL_BOUND = 10_000
+"""An embedded service issues its first timestamp above this."""
+
+LEAP = 1000 * BUFFER
+"""How far a rename or a repair goes beyond the highest timestamp that it knows of.
+
+That outlasts a thousand changes of leader, or a quarter of an hour without a punch at a million timestamps a second.
+"""
+
 _SECONDS_OF_A_THOUSAND_YEARS = 1000 * 31_557_600
 LARGEST_BOUND = MAX_LONG - BUFFER - _SECONDS_OF_A_THOUSAND_YEARS * 1_000_000
 """The largest bound that leaves headroom for a thousand years at a million timestamps a second."""

@@ -38,6 +38,8 @@ def require_reason(variable: str, said: str | None) -> None:
         raise Refusal("reason-missing", f"{variable} is {said.strip()}, but must be a reason in words.")
 
 
+LOCK = "lock"
+"""The kind of a proof that only names the run's lock."""
 NODE_KINDS = ("hold", "process")
 SERVICE_KIND = "sessions"
 UNCONNECTED = "kvs_sockets"

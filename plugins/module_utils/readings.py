@@ -124,6 +124,15 @@ class StoreReading(NamedTuple):
         """Return whether a block was taken since the bound was ``number``. A run adds 1 to cancel an invalidation."""
         return self.number > number + 1
 
+    def count_lost_runs(self, nodes: Readings) -> int:
+        """Return how many runs the ``nodes`` have obeyed that the record lacks, as it does in a restored backup."""
+        return max([0, *(node.obeyed_epoch - self.record.get("epoch", 0) for node in nodes.values())])
+
+    @property
+    def is_as_repaired(self) -> bool:
+        """Whether the store has the very number that a repair has given it."""
+        return 0 < self.get_recorded("repair") == self.number - 1
+
     @property
     def is_live(self) -> bool:
         return self.state == ACTIVE or self.is_closed
@@ -161,6 +170,8 @@ class Observations(NamedTuple):
     accept_unproven: str | None = None
     max_proof_age: float = 0.0
     servers: Sequence[str] = ()
+    repairs: bool = False
+    """Whether the operator has asked for a repair."""
 
     @classmethod
     def from_data(cls, data: Mapping[str, Any]) -> Observations:

@@ -352,6 +352,7 @@ CODES = {
     "rehearsal-needs-outage": (
         "Rehearse without timelock_rehearse_rolling, at a time when an outage of this service is acceptable."
     ),
+    "repair-unsuitable": "Check that --limit names the right service. Then do what its status says.",
     "reverse-not-migrated": "There is nothing to roll back, so no action is needed.",
     "reverse-timelock-lost": "Restore TimeLock first. If it is gone for good, see 'TimeLock is lost' in the runbook.",
     "rename-unclear": "Name one service with --limit, and its new namespace with timelock_rename_to.",

@@ -202,6 +202,8 @@ class LastConfigSwitch(RunIdAndLockEpoch, total=False):
     held_ticks: int  # Since when the hold had lain there untouched. [0.4.0]
     log_marks: Any  # The log positions of node/failed_start/logs.py, as a list. It stays on the node. [0.4.0]
     change: RecordedConfigChange | None  # None if no switch has changed a file. It stays on the node. [0.6.0]
+    was_migration: bool
+    """Whether it has replaced an embedded file with one for TimeLock. It is computed, and not stored. Since 1.1.0."""
 
 
 class FileWritability(TypedDict, total=False):

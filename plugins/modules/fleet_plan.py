@@ -63,6 +63,17 @@ options:
     description: Whether to plan only the repair of manual migrations. See RV(services).
     type: bool
     default: false
+  repair_action:
+    description: With O(repair), plans this repair instead. It takes fresh timestamps, also in check mode, and goes
+      above O(highest_issued).
+    type: str
+    choices: [invalidate, raise, fast-forward, open, accept]
+    version_added: 1.1.0
+  closes_store:
+    description: Whether the O(rehearsal) is to leave the store closed.
+    type: bool
+    default: false
+    version_added: 1.1.0
   fresh_timestamps:
     description:
       - Whether to take a fresh timestamp from each namespace that already exists on TimeLock and belongs to a service.

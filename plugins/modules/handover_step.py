@@ -59,6 +59,11 @@ options:
       as_before: Checks in a rehearsal that no held node could start, and that the store is unchanged. Returns
         RV(nodes).
       rehearsal_report: Checks that every node serves, records the times, and releases the lock. Returns RV(epoch).
+      repair_raise: Proves that nobody uses the store, and raises the bound. Returns RV(bound).
+      repair_forward: Fast-forwards TimeLock above the repair's number. Returns RV(timelock_proof).
+      repair_invalidate: Invalidates a restored store again.
+      repair_open: Opens a closed store, unless a client waits to migrate it.
+      repair_report: Records the end of a repair, and releases the lock. Returns RV(epoch).
       check_restorable: Checks that a service which is aborted can be restored. Returns RV(nodes).
       abort_report: Checks that every node is restored, records that, and releases the lock. Returns RV(epoch).
       decide: Decides whether a service is restored, rolled back or stays held after a failed step. Returns RV(way),

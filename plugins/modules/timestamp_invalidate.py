@@ -31,6 +31,12 @@ options:
       - O(expected_bound) must be the number in that column. The usual proofs are required.
     type: bool
     default: false
+  again:
+    description: For C(repair.yml). Invalidates a restored store without a stop, if the run has every node on record in
+      the namespace of O(timelock_proof).
+    type: bool
+    default: false
+    version_added: 1.1.0
   fresh_timestamp:
     description:
       - A timestamp that TimeLock has just issued in the service's namespace, in decimal digits. Use it only if all

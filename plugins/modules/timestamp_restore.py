@@ -33,7 +33,7 @@ options:
     description:
       - Whether to refuse an invalidated bound with C(bound-moved), instead of making it live again. Use this to raise a
         live bound, so that an invalidation still in flight can never apply.
-      - A closed store stays closed.
+      - A closed store stays closed. With O(guarded), an open one is closed, which needs no O(node_proofs).
     type: bool
     default: false
   guarded:

@@ -40,7 +40,9 @@ def test_services_are_migrated_rolled_back_and_migrated_again(lab, tmp_path, pai
     with real_fleet(lab, tmp_path, *PAIRS[pair]) as services:
         services.set(timelock_waves=[2])
         elected, single = services.services
-        TELL(f"the migration of {pair}")
+        TELL(f"a rehearsal that closes the stores, and the migration of {pair}")
+        services.succeed("rehearse.yml", "-e", "timelock_rehearse_closes_store=true")
+        services.await_more_timestamps()
         services.migrate()
         services.assert_migrated()
         for_timelock = elected.nodes[-1].config_path.read_text()

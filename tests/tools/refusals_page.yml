@@ -448,7 +448,9 @@ The client's own migration, rehearsal, rollback and rename:
     already above the bound. The other nodes stay held.
   rehearsal-needs-outage: |
     `timelock_rehearse_rolling` restarts one node at a time, which needs a leader block whose `quorumSize` is below the
-    number of nodes.
+    number of nodes. Closing the store needs all nodes down.
+  repair-unsuitable: |
+    `timelock_repair_action` names [a repair](runbook.md#repairs) that does not fit the service's files and store.
   reverse-not-migrated: |
     *Plan of `reverse.yml`.* The store is active, and no node is on TimeLock. If a dead migration still holds the nodes,
     `abort.yml` restores them. Any restore is refused with this code if a node may have been on TimeLock.

@@ -17,7 +17,7 @@ from ..sources import EMBEDDED, Sources, format_timelock_source, list_namespaces
 from . import second_service, starts
 from .changes import after_stop, list_proved_stopped
 from .epochs import Record
-from .proof_rules import Proofs, guard_of, require_offline, require_timelock
+from .proof_rules import Proofs, guard_of, require_offline, require_timelock, require_unconnected
 from .starts import require_one_source
 
 
@@ -49,7 +49,7 @@ def require_openable(state: StoreState) -> None:
 def require_restorable(state: StoreState, raise_only: bool = False, guarded: bool = False) -> None:
     """Refuse with the state's own code, unless the table is merely empty.
 
-    With ``guarded`` a live bound is accepted only if it is guarded: an unguarded one belongs to embedded nodes. With
+    With only ``guarded``, a live bound must be guarded already: an unguarded one belongs to embedded nodes. With
     ``raise_only`` a bound that is not live is refused as ``bound-moved``: an invalidation in flight was applied, and a
     write that undoes it could also arrive late, after a later run has gone forward.
     """
@@ -57,7 +57,7 @@ def require_restorable(state: StoreState, raise_only: bool = False, guarded: boo
         return
     if not state.empty_table:
         require_usable(state)
-    if guarded and state.state == ACTIVE:
+    if guarded and state.state == ACTIVE and not raise_only:
         raise Refusal(
             "bound-moved", f"The store is already active, with the bound {state.bound}: embedded nodes may use it."
         )
@@ -103,6 +103,20 @@ def require_handover_of_bound(store: StoreReading, proofs: Proofs) -> Guard | No
         second_service.require_no_hidden_service(sources, store, proofs)
     elif (recorded := Sources.on_record(store)) and recorded.is_foreign and not proofs.find(SERVICE_KIND):
         second_service.require_no_hidden_service(recorded, store, proofs)
+    return guard
+
+
+def require_all_on_timelock(store: StoreReading, proofs: Proofs) -> Guard | None:
+    """Refuse to invalidate a store without a stop, unless every node is on a namespace that is above all on record.
+
+    Any such node would invalidate an open store at its start. A closed one keeps it out, so nobody may have a session.
+    """
+    proof = require_timelock(proofs, store.identity, store._replace(witnesses=()).highest + 1)
+    guard, source = guard_of([proof, *proofs.offline]), format_timelock_source(proof["namespace"])
+    if not (sources := Sources.of_run(store, guard)) or set(sources.nodes.values()) != {source}:
+        raise Refusal("config-mixed-active", "Not every node is on record as using TimeLock, and no other source.")
+    if store.is_closed:
+        require_unconnected(proofs, store.identity)
     return guard
 
 

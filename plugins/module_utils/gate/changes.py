@@ -41,6 +41,9 @@ class Grant(NamedTuple):
 def begin(store: StoreReading, seen: Observations, is_same_cluster: bool) -> Sources:
     """Return the sources with which a run takes the lock. No permit of an earlier run is among them."""
     confirmed = list_confirmed(store, seen.nodes, seen.confirmed_down, seen.accept_unproven)
+    if seen.repairs and store.count_lost_runs(seen.nodes):
+        # A restored record says only which nodes there were. The repair goes above every source that they have used.
+        store = store._replace(record={"sides": {"nodes": store.entry.get("nodes", {})}})
     sources = read_sources(store, seen.nodes, confirmed, is_same_cluster)
     if not store.is_live or second_service.may_nodes_serve(sources, seen.nodes):
         return sources._replace(bound=store.number, own_bound=store.number if store.is_live else 0)

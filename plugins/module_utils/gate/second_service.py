@@ -58,7 +58,8 @@ def find_own_bound(before: Sources, after: Sources, store: StoreReading, seen: O
 
 
 def has_foreign_block(sources: Sources, store: StoreReading) -> bool:
-    return store.is_live and (sources.is_foreign or store.has_moved_from(sources.own_bound or store.number))
+    has_moved = store.has_moved_from(sources.own_bound or store.number) and not store.is_as_repaired
+    return store.is_live and (sources.is_foreign or has_moved)
 
 
 def has_unexplained_block(sources: Sources, store: StoreReading, nodes: Readings) -> bool:

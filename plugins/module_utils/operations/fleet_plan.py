@@ -18,7 +18,7 @@ from ..addresses import split
 from ..arguments import KVS, LOGIN, TIMELOCK
 from ..findings import CLUSTER_ROUTE
 from ..planning import internal_errors
-from ..planning.action_plan import MIGRATE, NEW_SERVER_LIST, RENAME, ROLL_BACK, ROLLING, WHOLE
+from ..planning.action_plan import MIGRATE, NEW_SERVER_LIST, RENAME, REPAIRS, ROLL_BACK, ROLLING, WHOLE
 from ..planning.checks.fence import old_login
 from ..planning.checks.timelock_checks import find_namespaces_of_services
 from ..planning.fleet import Settings, choice_of, plan_fleet
@@ -114,6 +114,8 @@ ARGUMENT_SPEC = {
     "skip_refused": {"type": "bool", "default": False},
     "server_version": {"type": "str"},
     "repair": {"type": "bool", "default": False},
+    "repair_action": {"type": "str", "choices": list(REPAIRS)},
+    "closes_store": {"type": "bool", "default": False},
     "fresh_timestamps": {"type": "bool", "default": False},
     "direction": {"type": "str", "choices": [MIGRATE, ROLL_BACK, RENAME, NEW_SERVER_LIST], "default": MIGRATE},
     "rename_to": {"type": "str"},
@@ -139,7 +141,8 @@ def fleet_plan(caller: Caller, **params: Any) -> Result:
         views = pool.map(lambda store: _await_store(store, params, timelock["ahead"], fleet), named)
         stores = {store["service"]: view for store, view in zip(named, views)}
     fresh = {}
-    if (params["fresh_timestamps"] or _is_lost(params)) and not caller.check_mode:
+    # Without TimeLock's counter, check mode could not tell what a repair would do.
+    if params["repair_action"] or ((params["fresh_timestamps"] or _is_lost(params)) and not caller.check_mode):
         try_records = partial(_try_records, params)
         params["nodes"], stores = internal_errors.isolate_failing_services(params["nodes"], stores, try_records)
         fresh = _fresh_timestamps(params, stores, _listed(params, timelock))

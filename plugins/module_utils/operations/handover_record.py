@@ -81,7 +81,7 @@ def handover_record(
             holder = {**(holder or {}), "run_id": run_id}
             reading = read_for_gate(store) if seen else None
             sides = _read_sides(reading, seen) if seen else sides
-            claim = Claim(sides, planned_sides) if sides else None
+            claim = Claim(sides, planned_sides, changes if seen else None) if sides else None
             if not caller.check_mode:
                 after = store.take_lock(holder, service, take_over, obeyed_epoch, planned_epoch, claim)
                 return {**_result(before, after), **({"bound_read": reading.bound_reading._asdict()} if seen else {})}

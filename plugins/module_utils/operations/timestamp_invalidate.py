@@ -8,10 +8,18 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from contextlib import closing
+from dataclasses import replace
 
 from ..arguments import KVS, PROOFS
 from ..bound import ACTIVE, INVALIDATED, StoreState, parse_number
-from ..gate.bound_rules import another_number, require_above_record, require_handover_of_bound, require_usable
+from ..gate.bound_rules import (
+    another_number,
+    require_above_record,
+    require_all_on_timelock,
+    require_handover_of_bound,
+    require_restorable,
+    require_usable,
+)
 from ..gate.epochs import require_guard
 from ..gate.proof_rules import Proofs
 from ..identity import later_identity
@@ -28,6 +36,7 @@ ARGUMENT_SPEC = {
     "kvs": KVS,
     "expected_bound": {"type": "str", "required": True},
     "repair": {"type": "bool", "default": False},
+    "again": {"type": "bool", "default": False},
     "fresh_timestamp": {"type": "str"},
     "elapsed": {"type": "float", "default": 0.0},
     "limit": {"type": "float", "default": 0.0},
@@ -43,6 +52,7 @@ def timestamp_invalidate(
     kvs: Result,
     expected_bound: str,
     repair: bool = False,
+    again: bool = False,
     fresh_timestamp: str | None = None,
     elapsed: float = 0.0,
     limit: float = 0.0,
@@ -62,6 +72,8 @@ def timestamp_invalidate(
     proofs = Proofs(nodes, offline_proofs, timelock_proof, accept_unproven, max_proof_age, stamp_now())
     with closing(open_store(kvs)) as store:
         before = store.read()
+        if again:
+            return change_result(_invalidate_again(store, before, expected, proofs, caller.check_mode), proofs)
         misplaced = repair and before.code == "bound-manual-backup"
         if not misplaced:
             require_usable(before)
@@ -88,6 +100,23 @@ def timestamp_invalidate(
             require_standbys(store)
             return change_result(Change(True, before, StoreState(INVALIDATED, backup=expected)), proofs)
         return change_result((store.repair if misplaced else store.invalidate)(expected, guard), proofs)
+
+
+def _invalidate_again(store: Store, before: StoreState, expected: int, proofs: Proofs, check_mode: bool) -> Change:
+    """Invalidate a restored store. If it has no number, or one below the final bound, it first gets a higher one."""
+    require_restorable(before)
+    reading = read_for_gate(store, before)
+    is_too_low = reading.number < reading.get_recorded("bound")
+    if before.state == INVALIDATED and not is_too_low:
+        return already_made(store, before, check_mode)
+    if reading.number != expected and not reading.is_as_repaired:
+        raise another_number(reading.number, expected)
+    guard = require_all_on_timelock(reading, proofs)
+    if check_mode:
+        require_guard(store.record(), guard)
+        return Change(True, before, StoreState(INVALIDATED, backup=expected))
+    live = store.restore(expected + 1, guard).after if is_too_low or before.empty_table else before
+    return replace(store.invalidate(live.bound, guard), before=before)
 
 
 def _given_out(

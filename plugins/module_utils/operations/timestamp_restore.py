@@ -24,9 +24,11 @@ from ..gate.bound_rules import (
 )
 from ..gate.epochs import require_guard
 from ..gate.proof_rules import Proofs, guard_of, require_each
-from ..proofs import CONFIGURED, NAME_NODES, ONE_RUN, SERVING, Guard, has_each, stamp_now
+from ..gate.second_service import require_no_hidden_service
+from ..proofs import CONFIGURED, LOCK, NAME_NODES, ONE_RUN, SERVING, Guard, has_each, stamp_now
 from ..refusal import Refusal
 from ..run.operation import Caller, Result, operation
+from ..sources import Sources
 from ..stores.bound_changes import already_made, change_result, read_for_gate, require_standbys
 from ..stores.interface import Change
 from ..stores.opening import open_store
@@ -88,13 +90,15 @@ def timestamp_restore(
         require_restorable(before, raise_only, guarded)
         if is_restored(before, minimum, guarded):
             return change_result(already_made(store, before, caller.check_mode), proofs)
-        if guarded:
+        if guarded and not raise_only:
             # When the store becomes live, no node may have a file for TimeLock, not even a kept one.
             require_each(proofs._replace(offline=node_proofs), CONFIGURED)
         reading = read_for_gate(store, before)
         if before.state == ACTIVE:
             # Outside a rollback nobody has used TimeLock while the store is active, so a raise asks nothing of that.
-            guard = require_proofs(reading, proofs, 0 if guarded and not timelock_lost else None)
+            guard = require_proofs(reading, proofs, 0 if guarded and not (timelock_lost or raise_only) else None)
+            if (sources := Sources.of_run(reading, guard)) and minimum == reading.get_recorded("repair"):
+                require_no_hidden_service(sources, reading, proofs)  # The new bound would hide its block.
         else:
             guard = require_reactivation(reading, proofs, minimum, timelock_lost)
         if guarded and guard_of(node_proofs) not in (None, guard):
@@ -119,6 +123,8 @@ def _require_serving(before: StoreState, at_least: int, proofs: Proofs) -> Guard
     """Refuse to open a guarded store unless every node is proved to serve on it; return the lock of those proofs."""
     if before.bound < at_least:
         raise Refusal("bound-moved", f"The store's bound is {before.bound}, below the required minimum {at_least}.")
+    if proofs.find(LOCK):  # A repair has its record of the nodes, and counts the clients that write.
+        return guard_of(proofs.offline)
     if not proofs.nodes and not proofs.accept_unproven:
         raise Refusal("proof-missing", "The option nodes is empty, so no node is known to serve.", NAME_NODES)
     require_each(proofs, SERVING)

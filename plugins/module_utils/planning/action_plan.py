@@ -22,8 +22,20 @@ RESTORE_NODES = "put back"
 """The action that ends an unfinished run before its point of no return: the held nodes start as they were."""
 START = "start"
 """The action that starts a migrated service's nodes that are down, by the procedure of NEW_SERVER_LIST."""
-RUN_ACTIONS = (MIGRATE, ROLL_BACK, RENAME, NEW_SERVER_LIST, REHEARSE, RESTORE_NODES, START)
+RAISE_BOUND, REPAIR_ONLINE = "raise the bound", "repair"
+"""The actions of the repair that stops the nodes, and of those that stop none."""
+RUN_ACTIONS = (MIGRATE, ROLL_BACK, RENAME, NEW_SERVER_LIST, REHEARSE, RESTORE_NODES, START, RAISE_BOUND, REPAIR_ONLINE)
 """All actions that a run can take on a service."""
+
+INVALIDATE, RAISE, FAST_FORWARD, OPEN, ACCEPT = "invalidate", "raise", "fast-forward", "open", "accept"
+REPAIRS = {
+    INVALIDATE: "invalidate the store again",
+    RAISE: "raise the bound",
+    FAST_FORWARD: "fast-forward the namespace",
+    OPEN: "open the store",
+    ACCEPT: "record that the service is on TimeLock",
+}
+"""The values of timelock_repair_action, each with words that follow "to"."""
 
 WHOLE, ROLLING = "whole", "rolling"
 """The kinds of a rehearsal: all nodes together, or one at a time."""

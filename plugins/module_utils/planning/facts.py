@@ -104,6 +104,10 @@ class OperatorRequest:
     """Whether the unfinished run in this ``direction`` is to be undone by restoring the nodes."""
     starts_only: bool = False
     """Whether NEW_SERVER_LIST is only to start the nodes that are down."""
+    repair_action: str | None = None
+    """The one of REPAIRS that is asked for."""
+    closes_store: bool = False
+    """Whether the rehearsal is to leave the store closed."""
     limit: str = ""
     """The pattern for --limit that selects the service's nodes."""
     task_file_options: str = ""
@@ -195,7 +199,7 @@ class ServiceFacts:
     @cached_property
     def sources(self) -> Sources:
         """The record of the nodes with which the gate would let a run begin now."""
-        seen = Observations(self.readings, confirmed_down=self.confirmed_down)
+        seen = Observations(self.readings, confirmed_down=self.confirmed_down, repairs=bool(self.request.repair_action))
         return begin(
             self.store_reading, seen, not self.record.document.get("servers") or self.uses_recorded_timelock_cluster
         )
@@ -350,7 +354,7 @@ class ServiceFacts:
 
         Health proves nothing, so only a migration that has not begun asks for it.
         """
-        return not (self.request.procedure.leaves_namespace or self.is_in_between)
+        return not (self.request.procedure.leaves_namespace or self.is_in_between or self.request.repair_action)
 
     @property
     def broken_node_names(self) -> list[str]:

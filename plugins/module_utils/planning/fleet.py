@@ -28,11 +28,13 @@ from .outputs.status import no_command, status_of, trouble
 from .outputs.table import format_diff_lines, format_plan_table, format_rehearsal_lines
 from .plan_file import SavedPlan, get_saved_service_plan
 from .procedures.rename import wrong_request
+from .procedures.repair import UNSUITABLE
 from .procedures.rollback import without_timelock
 from .resume_abort import Choice, choose, note_on_choice
 from .service import plan_service
 from .service_plan import FleetPlan, ServicePlan
 from .service_record import StoredRunHistory
+from .service_state import ServiceState
 from .sessions.pods import attach_pod_sockets
 from .sessions.visibility import (
     collect_store_clients,
@@ -56,6 +58,8 @@ class Settings(TypedDict, total=False):
     take_over: str | None
     direction: str
     repair: bool
+    repair_action: str | None
+    closes_store: bool
     rehearsal: str | None
     rename_to: str | None
     highest_issued: str | None
@@ -101,6 +105,9 @@ def _plan_services(nodes: list[FleetNode], stores: StoreSnapshots, timelock: dic
     if settings["direction"] == RENAME and (unclear := wrong_request(settings["rename_to"], playing)):
         fleet.append(unclear)
         settings = {**settings, "rename_to": None}
+    if settings.get("repair_action") and settings["highest_issued"] and len(playing) > 1:
+        found = f"timelock_highest_issued is for one service, but the run has {', '.join(playing)}."
+        fleet.append(Refusal(UNSUITABLE, found, "Select one service with --limit."))
     identified = _identified(services, stores)
     bounds = {name: bound for name, (_namespace, bound) in identified.items()}
     edges = depends(services, settings["servers"], settings["resolve"])
@@ -126,7 +133,9 @@ def _plan_services(nodes: list[FleetNode], stores: StoreSnapshots, timelock: dic
         if "refusal" in store and store["refusal"].code == internal_errors.INTERNAL_ERROR:
             return internal_errors.build_refused_plan(members, store["refusal"])
         found = [refusals[name] for refusals in (disputed[choice.procedure], *between) if name in refusals]
-        found += depending[choice.procedure.starts_embedded and not choice.puts_back].get(name, [])
+        found += depending[choice.procedure.starts_embedded and not (choice.puts_back or choice.repair_action)].get(
+            name, []
+        )
         found += inventory.disagreeing_variables(members)
         astray = inventory.disagreeing_servers(name, members, settings["servers"])
         found += astray
@@ -223,8 +232,10 @@ def choice_of(name: str, settings: Settings) -> Choice:
     """What is asked for the service ``name``. A way out reads one for which it has no choice as status.yml does."""
     if settings.get("way_out"):
         return Choice(**(settings["choices"].get(name) or {}))
-    options = ("direction", "repair", "rehearsal", "rename_to", "highest_issued")
-    return Choice(**{option: settings.get(option) for option in options})
+    options = ("direction", "repair", "rehearsal", "rename_to", "highest_issued", "repair_action")
+    return Choice(
+        **{option: settings.get(option) for option in options}, closes_store=bool(settings.get("closes_store"))
+    )
 
 
 def _as_way_out(service: ServiceFacts, plan: ServicePlan, settings: Settings) -> ServicePlan:
@@ -235,7 +246,8 @@ def _as_way_out(service: ServiceFacts, plan: ServicePlan, settings: Settings) ->
     way_out, choice = settings["way_out"], choose(settings["way_out"], service, settings["highest_issued"])
     plan = plan._replace(choice=choice and choice._asdict())
     is_at_rest = service.store_state and not (service.is_locked_by_live_run or status_of(plan)["alarming"])
-    if choice is None and (service.record.has_unfinished_run or not is_at_rest):
+    is_down_for_store = service.is_down and service.state is ServiceState.UNCLEAR and plan.refusals
+    if choice is None and (service.record.has_unfinished_run or is_down_for_store or not is_at_rest):
         found = f"The store of {service.name} was invalidated, but not by its unfinished run."
         do = "Start no node by hand. Check that nobody else is migrating the service, and do what the status says."
         refusals = plan.refusals or plan.drifted or [Refusal("plan-stale", found, do).result()]

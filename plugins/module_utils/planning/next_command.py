@@ -20,7 +20,7 @@ from ..playbook_command import format_option
 from ..printable import limit_to
 from ..refusal import Refusal
 from ..sources import list_namespaces
-from .action_plan import NEW_SERVER_LIST, RENAME, ROLL_BACK, ROLLING, RUN_ACTIONS
+from .action_plan import ACCEPT, NEW_SERVER_LIST, RAISE, RENAME, ROLL_BACK, ROLLING, RUN_ACTIONS
 from .checks.node_checks import UNHEALTHY_CODE
 from .checks.record_checks import refuse_locked_service
 from .checks.second_service import find_second_timestamp_service, suppose_client_stopped
@@ -28,6 +28,8 @@ from .confirmation import find_nodes_confirmed_down_earlier, list_nodes_to_confi
 from .facts import ServiceFacts
 from .nodes import EMBEDDED_MODES, HELD, Node
 from .outputs.stops import describe_effect
+from .procedures import repair
+from .restored_backup import choose_repair
 from .resume_abort import ABORT, RESUME, Choice, asking, choose, number_to_vouch_for
 from .service import plan_service
 from .service_plan import ServicePlan
@@ -39,7 +41,7 @@ MIGRATE_FLEET_COMMAND = "migrate.yml"
 
 NUMBER_PLACEHOLDER = "NUMBER"
 """The placeholder, in a printed command, for a lost TimeLock's highest timestamp. Only the operator can name it."""
-CONFIRMED_DOWN_OPTION = "timelock_confirmed_down"
+CONFIRMED_DOWN_OPTION, REPAIR_OPTION = "timelock_confirmed_down", "timelock_repair_action"
 _SINGLE_NODE_CODES = ("node-unreachable", "config-not-writable", "proof-missing", "inventory-changed", UNHEALTHY_CODE)
 """The refusal codes that concern a single node, and say nothing against the store or the other nodes."""
 
@@ -65,6 +67,8 @@ class NextCommandAdvice(NamedTuple):
     """The run whose lock each command must take over, if the operator finds that it has died."""
     client: str | None = None
     """The unknown client that a command must confirm to be down, unless it locks that client out."""
+    repair: str | None = None
+    """The repair that the service needs. Unless it only accepts what has happened, it is also ``do``."""
 
 
 class CandidateCommand(NamedTuple):
@@ -106,6 +110,33 @@ def _name_unseen_client(service: ServiceFacts) -> str | None:
 
 
 def _advise(service: ServiceFacts, plan: ServicePlan, findings: Sequence[Finding]) -> NextCommandAdvice:
+    advice, action = _advise_on_runs(service, plan, findings), choose_repair(asking(service, Choice()))
+    has_way_on = advice.do and not advice.refusals and (service.record.has_unfinished_run or action == RAISE)
+    if action is None or has_way_on:
+        return advice
+    command, refusals = _plan_repair_command(service, action, findings)
+    if action == ACCEPT or any(refusal["code"] == repair.UNSUITABLE for refusal in refusals):
+        return advice._replace(repair=None if refusals else command)
+    return advice._replace(do=command, repair=command, refusals=refusals, again=None, start=(), stay_held=())
+
+
+def _plan_repair_command(
+    service: ServiceFacts, action: str, findings: Sequence[Finding]
+) -> tuple[str, Sequence[Mapping[str, Any]]]:
+    """Return the command for a repair, with the number and the confirmations that it needs; and what refuses it."""
+    choice, options = Choice(repair=True, repair_action=action), format_option(REPAIR_OPTION, action)
+    if repair.needs_number(asking(service, choice)):
+        choice = choice._replace(highest_issued=str(service.store_reading.highest + 1))
+        options += format_option("timelock_highest_issued", NUMBER_PLACEHOLDER)
+    down = list_nodes_to_confirm_down(service)
+    unread = [name for name in down if name not in [node.name for node in service.readable_nodes]]
+    variants = [mark_nodes_confirmed_down(service, names) for names in ([], unread, down)]
+    planned = [(plan_service(asking(variant, choice), findings).refusals, variant) for variant in variants]
+    refusals, variant = min(planned, key=lambda one: len(one[0]))
+    return _format_command_for_service(variant, "repair.yml") + options, refusals
+
+
+def _advise_on_runs(service: ServiceFacts, plan: ServicePlan, findings: Sequence[Finding]) -> NextCommandAdvice:
     def build_plan(variant: ServiceFacts, choice: Choice) -> ServicePlan:
         asked = asking(variant, choice)
         return plan if variant is service and asked.request == service.request else plan_service(asked, findings)

@@ -200,6 +200,26 @@ RESTORATION = Procedure(
 Its request has the direction of the run that it undoes.
 """
 
+ONLINE_REPAIR = Procedure(
+    name=action_plan.REPAIR_ONLINE,
+    direction=action_plan.MIGRATE,
+    playbook="repair.yml",
+    task_file="repair",
+    starts_on=None,
+    ends_on=None,
+    outcome="repaired",
+    check_mode_outcome="would be repaired",
+    participle="repaired",
+)
+"""The repair of the store, its record or the namespace, for which no node stops."""
+BOUND_RAISE = replace(
+    ONLINE_REPAIR,
+    name=action_plan.RAISE_BOUND,
+    task_file="raise_bound",
+    starts_on=TimestampSource.EMBEDDED,
+    ends_on=TimestampSource.EMBEDDED,
+)
+
 NO_PROCEDURE = replace(
     MIGRATION, name="", direction="", starts_on=None, ends_on=None, partial_result=None, undone_by=None
 )
@@ -207,7 +227,7 @@ NO_PROCEDURE = replace(
 
 PROCEDURES = (
     MIGRATION, CLIENT_MIGRATION, ROLLBACK, AUTOMATIC_ROLLBACK, NAMESPACE_RENAME, RENAME_BACK, SERVER_LIST_CHANGE,
-    REHEARSAL, ROLLING_REHEARSAL, RESTORATION,
+    REHEARSAL, ROLLING_REHEARSAL, RESTORATION, ONLINE_REPAIR, BOUND_RAISE,
 )  # fmt: skip
 """The procedures that have a task file of their own."""
 

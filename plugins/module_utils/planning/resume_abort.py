@@ -37,6 +37,8 @@ class Choice(NamedTuple):
     highest_issued: str | None = None
     puts_back: bool = False
     starts_only: bool = False
+    repair_action: str | None = None
+    closes_store: bool = False
 
     @property
     def procedure(self) -> Procedure:

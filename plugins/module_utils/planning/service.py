@@ -31,6 +31,7 @@ from .action_plan import (
     ActionPlan,
 )
 from .checks import first_start, node_checks, store_checks, timelock_checks, wall_clock_checks
+from .checks.closed_store import may_be_closed_on_request
 from .checks.configuration_checks import is_on_another_timelock, list_used_and_wanted_servers
 from .checks.election_checks import find_split_election
 from .checks.manual_migration import get_requested_repair
@@ -46,7 +47,8 @@ from .confirmation import note_confirmed_down
 from .facts import Findings, OperatorRequest, ServiceFacts
 from .node_state import NodeState
 from .nodes import HELD
-from .procedures import migrate, new_service, rehearsal, rename, restore, rollback as reverse, server_list
+from .procedures import migrate, new_service, rehearsal, rename, repair, restore, rollback as reverse, server_list
+from .restored_backup import refuse_start_on_older_store
 from .service_plan import ServicePlan
 from .sessions import foreign_sessions as other_sessions, visibility as session_visibility
 from .siblings import check_shared_config_mounts, map_workloads_sharing_config, plan_actions_for_shared_configs
@@ -66,11 +68,13 @@ def procedure_for(request: OperatorRequest) -> ModuleType:
 
 def plan_service(service: ServiceFacts, inventory_refusals: Iterable[Finding]) -> ServicePlan:
     """``inventory_refusals`` come from the inventory's checks."""
+    if service.request.repair_action:
+        return _plan_repair(service, inventory_refusals)
     procedure = procedure_for(service.request)
     present, course = plan_actions_for_shared_configs(service, procedure.plan_actions)
     checks = (check_workloads, check_shared_config_mounts, check_pods_match_templates, *procedure.CHECKS)
     findings = [finding for check in checks for finding in check(present, course)]
-    findings += check_nodes_would_start(present, course)
+    findings += [*check_nodes_would_start(present, course), *refuse_start_on_older_store(service)]
     findings += _shown_by_absent(service, present, procedure, findings)
     by_inventory = list(inventory_refusals)
     unsound = any(isinstance(one, Refusal) and one.code.startswith(_UNSOUND) for one in [*by_inventory, *findings])
@@ -103,6 +107,17 @@ def plan_service(service: ServiceFacts, inventory_refusals: Iterable[Finding]) -
         refusals=[refusal.result() for refusal in refusals], drifted=[one.result() for one in drifted]
     ).copy_with_notes(notes)
     return _with_procedure(_with_run(plan, present, course, todo), service, present)
+
+
+def _plan_repair(service: ServiceFacts, inventory_refusals: Iterable[Finding]) -> ServicePlan:
+    """A repair needs every node, and none of the checks for a start with another file."""
+    course = repair.plan_actions(service)
+    findings = [*inventory_refusals, *node_checks.check_nodes_ready(service, course, False)]
+    checks = (*repair.CHECKS, *((check_workloads, check_shared_config_mounts) if course.stop else ()))
+    findings += [finding for check in checks for finding in check(service, course)]
+    refusals, notes = _once(findings), [one for one in findings if not one.is_refusal] + note_confirmed_down(service)
+    plan = _seen(service)._replace(refusals=[refusal.result() for refusal in refusals]).copy_with_notes(notes)
+    return repair.complete_plan(_with_run(plan, service, course, REFUSED if refusals else course.todo), service)
 
 
 def _shown_by_absent(
@@ -228,6 +243,7 @@ def _with_run(plan: ServicePlan, service: ServiceFacts, course: ActionPlan, todo
         sessions_seen=sorted({*plan.sessions_seen, *session_visibility.list_nodes_seen_with_session(service)}),
         nodes_left_out={name: why.result() for name, why in course.left_out.items()},
         only_back=course.only_back,
+        closes_store=service.request.closes_store or may_be_closed_on_request(service),
         has_left_source=bool(way_back and way_back.concerns == LEFT_SOURCE),
         quorum=timestamp_sources.get_quorum_to_continue(service),
     )

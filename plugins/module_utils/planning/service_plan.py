@@ -17,7 +17,7 @@ from ..identity import Identity
 from ..run.journal_line import IssuedTimestampEvidence
 from ..snapshot import ConfigSharingWorkload
 from ..stores.clients.sessions import View
-from ..stores.record import FenceOldAndNewLogins, FlatHandoverRecord, RehearsalTimings, TaskFiles
+from ..stores.record import FenceOldAndNewLogins, FlatHandoverRecord, RecordedRunState, RehearsalTimings, TaskFiles
 from ..stores.session_names import StoreSession, TableLockHolder
 from .action_plan import REFUSED
 from .old_texts import classify_legacy_note_text
@@ -225,6 +225,12 @@ class ServicePlan(NamedTuple):
     """0.5.0: How many nodes it takes for the run to go on."""
     has_left_source: bool = False
     """1.0.0: Whether an unfinished run has gone so far that a failure of this one is not to restore the nodes."""
+    repair_action: str | None = None
+    """1.1.0: The repair that timelock_repair_action asks for."""
+    repair_intent: RecordedRunState = EMPTY_DICT
+    """1.1.0: What that repair records with its lock."""
+    closes_store: bool = False
+    """1.1.0: Whether this rehearsal closes the store, or an earlier one may have."""
 
     @classmethod
     def from_result(cls, plan: Mapping[str, Any] | None) -> ServicePlan:

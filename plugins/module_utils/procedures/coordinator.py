@@ -17,7 +17,7 @@ from ..operations.handover_record import handover_record
 from ..operations.kvs_sessions_info import kvs_sessions_info
 from ..operations.timelock_info import timelock_info
 from ..operations.timestamp_info import timestamp_info
-from ..proofs import stamp_now
+from ..proofs import LOCK, stamp_now
 from ..run.journal import EFFECTS
 from ..run.operation import Call, Caller, Result, went_wrong
 from ..stores.interface import STORE_AWAY
@@ -118,7 +118,11 @@ def prove_service_offline(caller: Caller, inputs: StepInput) -> list[Result]:
     One of them names the run's lock, so that no effect is without it whatever the operator has waived.
     """
     stops, sessions = prove_nodes_stopped(inputs), require_no_other_sessions(caller, inputs)["proof"]
-    return [*stops, sessions or {"kind": "lock", **get_lock_arguments(inputs.context), "taken": stamp_now()}]
+    return [*stops, sessions or build_lock_proof(inputs.context)]
+
+
+def build_lock_proof(context: ServiceContext) -> Result:
+    return {"kind": LOCK, **get_lock_arguments(context), "taken": stamp_now()}
 
 
 def require_no_other_sessions(caller: Caller, inputs: StepInput) -> Result:

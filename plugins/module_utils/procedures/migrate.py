@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from ..bound import LEAP
 from ..gate.changes import Start
 from ..operations.kvs_sessions_info import UNSEEN_HOST
 from ..operations.timelock_fast_forward import timelock_fast_forward
@@ -70,9 +71,11 @@ def read(caller: StepModuleCaller, inputs: StepInput) -> HandoverBound:
 def fast_forward(caller: StepModuleCaller, inputs: StepInput) -> FastForwardResult:
     """Advance TimeLock above the handover bound (TS), and check its fresh timestamp against all known ones."""
     context, bound = inputs.context, inputs.bound
+    # Nothing can invalidate the old namespace. Far behind, it fails a starting client's check of _punch.
+    leaps = inputs.plan.procedure.enters_new_namespace and not inputs.plan.is_open
     answer = timelock_fast_forward(
-        caller, namespace=context.namespace, timestamp=bound.ts, kvs_identity=bound.store["identity"],
-        **get_lock_arguments(context), **context.timelock,
+        caller, namespace=context.namespace, timestamp=str(int(bound.ts) + LEAP * leaps),
+        kvs_identity=bound.store["identity"], **get_lock_arguments(context), **context.timelock,
     )  # fmt: skip
     forwarded = caller.track_result(FastForwardResult.from_registered(answer))
     # A rename's TS does not come from the store, which may never have held a number.

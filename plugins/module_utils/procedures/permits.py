@@ -63,6 +63,7 @@ def collect_observations(
         accept_unproven=context.accept_unproven,
         max_proof_age=context.max_proof_age,
         servers=context.timelock["servers"],
+        repairs=bool(inputs.plan.repair_intent),
     )
 
 
@@ -75,7 +76,9 @@ def _build_sessions_reading(inputs: StepInput, sessions: Result, own_addresses: 
 
 def _list_bounds(inputs: StepInput, store: Result) -> list[BoundReading]:
     of_steps = [BoundReading(**one) for one in (inputs.lock.bound_read, inputs.decision.bound_read) if one]
-    of_stores = (StoreReading.from_result(one).bound_reading for one in (inputs.bound.store, store))
+    of_stores = (
+        StoreReading.from_result(one).bound_reading for one in (inputs.bound.store, inputs.raised.store, store)
+    )
     return [*of_steps, *filter(None, of_stores)]
 
 

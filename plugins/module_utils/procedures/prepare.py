@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import time
 
+from ..bound import INITIAL_BOUND
 from ..operations.kvs_sessions_info import kvs_sessions_info
 from ..operations.timestamp_info import timestamp_info
 from ..operations.timestamp_trial import timestamp_trial
@@ -37,8 +38,8 @@ def lock(caller: StepModuleCaller, inputs: StepInput) -> LockResult:
     require_plan_not_refused(inputs.plan)
     _require_no_blocking_sessions(caller, context)
     taken = record_nodes(
-        caller, inputs, {}, "taken", take_over=context.take_over, obeyed_epoch=context.obeyed_epoch,
-        planned_epoch=record.get("epoch", 0), planned_sides=record.get("sides"),
+        caller, inputs, inputs.plan.repair_intent, "taken", take_over=context.take_over,
+        obeyed_epoch=context.obeyed_epoch, planned_epoch=record.get("epoch", 0), planned_sides=record.get("sides"),
     )  # fmt: skip
     return LockResult.from_registered(taken)
 
@@ -59,9 +60,12 @@ def _require_no_blocking_sessions(caller: StepModuleCaller, context: ServiceCont
 def prepare(caller: StepModuleCaller, inputs: StepInput) -> PrepareResult:
     """Record what the run intends, run the preflight checks on the store and TimeLock, and give each node its work."""
     context, intent = inputs.context, caller.track_result(PrepareResult())
-    if not inputs.plan.turns_around:
+    if not (inputs.plan.turns_around or inputs.plan.repair_action):
         require_same_procedure(inputs.lock.document, context.direction)
-    if inputs.plan.todo == RESTORE_NODES:
+    if inputs.plan.repair_action:
+        of_stop: RecordedRunState = {"task_files": inputs.plan.task_files, "pooler": inputs.plan.view.get("pooler")}
+        intent.document = record_nodes(caller, inputs, of_stop if inputs.plan.nodes_to_stop else {})["document"]
+    elif inputs.plan.todo == RESTORE_NODES:
         _prepare_abort(caller, inputs, intent)
     else:
         (prepare_server_list_change if context.procedure.keeps_namespace else _prepare_outage)(caller, inputs, intent)
@@ -141,6 +145,8 @@ def _build_run_intent_to_store(context: ServiceContext) -> RecordedRunState:
     plan = context.plan
     claimed: RecordedRunState = {"namespace": context.left_namespace, "servers": context.timelock["servers"]}
     skipped = StoredRunHistory(plan.record or {}).skipped_ranges
+    if plan.closes_store and not skipped:  # A node that waits on the closed store counts in a new namespace.
+        skipped = [["0", str(INITIAL_BOUND)]]
     return {
         "unfinished": True,
         "aborted": False,
@@ -157,6 +163,7 @@ def _build_run_intent_to_store(context: ServiceContext) -> RecordedRunState:
         "task_files": plan.task_files,
         "repair": plan.repair,
         "rehearsal": plan.rehearsal,
+        "closed": plan.closes_store,
         "rename_to": context.namespace if context.procedure.enters_new_namespace else None,
         "renamed_from": plan.renamed_from,
         "renames_back": bool(plan.renames_back),
@@ -185,7 +192,7 @@ def _build_node_assignment(node: str, context: ServiceContext) -> NodeWorkAssign
         run=context.run, stops=node in plan.nodes_to_stop, stages=node in _list_nodes_to_stage(plan),
         is_accounted_for=node in plan.accounted_for, anew=node in plan.corrected,
         new_list=_needs_new_server_list(node, context), has_stop_hook=context.has_stop_hook,
-        fenced=goes_on and context.fenced,
+        fenced=goes_on and context.fenced and not plan.repair_action,
         watches_store=goes_on and (context.fenced or context.view["kind"] == HOSTS),
         siblings=plan.siblings.get(node, []),
     )  # fmt: skip

@@ -9,13 +9,14 @@ from __future__ import annotations
 import time
 from collections.abc import Sequence
 
+from ..operations.timestamp_restore import timestamp_restore
 from ..planning.action_plan import REHEARSED, ROLLING
 from ..refusal import Refusal
 from ..run.operation import Result
 from ..stores.record import RecordedRunState
 from .arguments import get_seconds_served_after_stop
 from .checks.migration import require_node_success_proofs
-from .coordinator import StepModuleCaller, get_outage_seconds, release_service_lock
+from .coordinator import StepModuleCaller, get_outage_seconds, prove_service_offline, release_service_lock
 from .failure.decision import RESTORE
 from .failure.recover import permit_restore
 from .results import LockReleaseResult, RecoveryDecision
@@ -24,10 +25,16 @@ from .step_input import StepInput
 
 
 def as_before(caller: StepModuleCaller, inputs: StepInput) -> RecoveryDecision:
-    """Verify in a rehearsal that no held node could start; return the nodes that the gate permits to restart."""
+    """Verify that no held node could start, and close the store if asked; return the nodes that may restart."""
     nodes = list(inputs.context.nodes)
     with caller.attribute_to_step("try_hold"):
         require_node_success_proofs(nodes, inputs.tried)
+    if inputs.plan.closes_store and not inputs.bound.store["guarded"]:
+        timestamp_restore(
+            caller, kvs=inputs.context.kvs, at_least=inputs.bound.ts_above, raise_only=True, guarded=True, nodes=nodes,
+            offline_proofs=prove_service_offline(caller, inputs), accept_unproven=inputs.context.accept_unproven,
+            max_proof_age=inputs.context.max_proof_age,
+        )  # fmt: skip
     return permit_restore(caller, inputs, RecoveryDecision(nodes, way=RESTORE))
 
 

@@ -31,6 +31,7 @@ from . import (
     prepare,
     rehearsal,
     rename,
+    repair,
     rollback,
     rolling,
 )
@@ -124,10 +125,17 @@ STEPS = {
     )),
     "list_report": StepSpec("Report", (StepTask(rolling.list_report, _RECORD),)),
     "try_hold": StepSpec("Test the hold"),
-    "start_as_before": StepSpec("Restore", (StepTask(rehearsal.as_before, _RECORD, _STORE),)),
+    "start_as_before": StepSpec("Restore", (StepTask(rehearsal.as_before, _RESTORE, _STORE),)),
     "rehearsal_report": StepSpec("Report", (StepTask(rehearsal.rehearsal_report, _RECORD),)),
     "go_back": StepSpec("Restore", (StepTask(abort.check_restorable, _RECORD),)),
     "back_report": StepSpec("Report", (StepTask(abort.abort_report, _RECORD),)),
+
+    "raise_bound": StepSpec("Raise the bound", (StepTask(repair.repair_raise, _RESTORE),)),
+    "repair": StepSpec("Repair", (
+        StepTask(repair.repair_forward, _FORWARD), StepTask(repair.repair_invalidate, _INVALIDATE),
+        StepTask(repair.repair_open, _RESTORE, _OPEN),
+    )),
+    "repair_report": StepSpec("Report", (StepTask(repair.repair_report, _RECORD),)),
 
     "give_up": StepSpec("End attempt", (
         StepTask(recover.invalidate_instead, _INVALIDATE), StepTask(recover.unlock, _RECORD),

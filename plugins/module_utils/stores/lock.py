@@ -54,6 +54,8 @@ class Claim(NamedTuple):
 
     sides: NodeTimestampSources
     planned: NodeTimestampSources | None
+    changes: RecordedRunState | None = None
+    """What must be on record as soon as the new epoch hides that the record was older than the nodes."""
 
 
 def taken(record: HandoverRecord | None, holder: RunLockHolder, above: int, claim: Claim | None) -> HandoverRecord:
@@ -69,7 +71,8 @@ def taken(record: HandoverRecord | None, holder: RunLockHolder, above: int, clai
         raise Refusal("plan-stale", found, "Check that no other run is active. The next run makes a new plan.")
     sides: NodeTimestampSources = {**claim.sides, "epoch": epoch}
     require_transition(claim.planned or {}, sides)
-    return HandoverRecord(epoch, holder, {**document, "sides": sides})
+    locked = HandoverRecord(epoch, holder, {**document, "sides": sides})
+    return noted(locked, None, claim.changes, False) if claim.changes else locked
 
 
 def released_by(guard: Guard) -> PastLockHolder:

@@ -77,6 +77,8 @@ class HighestSeenTimestamps(TypedDict, total=False):
     """
     fresh: str
     """The highest timestamp that TimeLock was seen to issue. Since 0.1.0."""
+    repair: str
+    """The number above which the last repair has set out to bring the bound or the namespace. Since 1.1.0."""
 
 
 class FenceOldAndNewLogins(TypedDict):
@@ -222,6 +224,8 @@ class RecordedRunState(TypedDict, total=False):
     """The paths of the run's hook and clean-up task files. Since 0.6.0."""
     skipped: list[list[str]]
     """The ranges that earlier rollbacks have skipped: TimeLock's last timestamp, and the new bound. Since 1.0.0."""
+    closed: bool
+    """Whether a run other than a rollback answers for a closed store. Since 1.1.0."""
     aborted: bool
     """Whether abort.yml has begun to undo the unfinished run. Since 0.5.0."""
 

@@ -50,6 +50,7 @@ OF_THE_PLAN = (
     "timelock_timeout", "timelock_validate_certs", "timelock_ca_path", "timelock_client_cert", "timelock_client_key",
     "timelock_rename_to", "timelock_server_version", "timelock_take_over_run", "timelock_waves",
     "timelock_side_by_side", "timelock_protocol", "timelock_rehearse_rolling", "timelock_via_kubernetes", *_WRITTEN,
+    "timelock_repair_action", "timelock_rehearse_closes_store",
 )  # fmt: skip
 """The options that the plan of the whole fleet uses itself."""
 

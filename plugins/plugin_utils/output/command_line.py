@@ -32,6 +32,7 @@ COLLECTION_NAME = "atlasdb.timelock"
 _PER_PLAYBOOK_VARIABLES = (
     "timelock_rename_to", "timelock_lost", "timelock_highest_issued", "timelock_rehearse_rolling", "timelock_repair",
     "timelock_release_lock", "timelock_status_file", "timelock_fresh", "timelock_confirmed_down",
+    "timelock_repair_action",
 )  # fmt: skip
 """The extra variables that belong to one playbook, and are not copied into a suggested command.
 

@@ -10,12 +10,13 @@ from typing import NamedTuple
 
 from ...module_utils.findings import ACCEPTED
 from ...module_utils.identity import Identity
-from ...module_utils.planning.action_plan import RENAME, ROLL_BACK, RUN_ACTIONS
+from ...module_utils.planning.action_plan import RENAME, REPAIRS, ROLL_BACK, RUN_ACTIONS
 from ...module_utils.planning.nodes import HELD
 from ...module_utils.planning.outputs import verdict
 from ...module_utils.planning.outputs.status import describe_state
 from ...module_utils.planning.outputs.table import count_modes
 from ...module_utils.planning.procedure import (
+    BOUND_RAISE,
     MIGRATION,
     NAMESPACE_RENAME,
     NODE_START,
@@ -128,6 +129,9 @@ def _proved(end: dict, kind: str) -> set:
 
 def _of_numbers(service: Reported) -> list:
     end, said = service.end, []
+    if action := service.plan.repair_action:
+        bound = [f"The new bound is {grouped(end['restored_to'])}."] if end["restored_to"] else []
+        return [f"The repair was to {REPAIRS[action]}.", *bound]
     if service.plan.procedure.keeps_namespace or service.plan.procedure is RESTORATION:
         return []
     if service.plan.procedure.reactivates_bound:
@@ -158,6 +162,7 @@ def _of_the_end(service: Reported) -> list:
         SERVER_LIST_CHANGE.outcome: "on TimeLock with the inventory's list of servers",
         REHEARSAL.outcome: "as before",
         RESTORATION.outcome: "as before",
+        BOUND_RAISE.outcome: "as before",
         NODE_START.outcome: "on TimeLock",
     }
     if end.get("turned_back"):
@@ -201,7 +206,7 @@ def accepted(service: Reported) -> list:
     """What was accepted without a proof, and why."""
     reason = service.end["accepted_unproven"]
     at_the_plan = [note.found for note in service.plan.notes_as_findings if note.kind is ACCEPTED]
-    where = _ACCEPTED_AT.get(service.plan.todo, "invalidation")
+    where = "repair" if service.plan.repair_action else _ACCEPTED_AT.get(service.plan.todo, "invalidation")
     return [*at_the_plan, *([f"At the {where}: {reason}"] if reason else [])]
 
 
@@ -303,7 +308,7 @@ def _proof(service: Reported, proof: dict) -> dict:
 
 def _how(procedure: Procedure, proof: dict) -> tuple:
     kind = proof["kind"]
-    if kind == "serving" and (proof["step"] == RECOVERY_STEP or procedure in (REHEARSAL, RESTORATION)):
+    if kind == "serving" and (proof["step"] == RECOVERY_STEP or procedure in (REHEARSAL, RESTORATION, BOUND_RAISE)):
         return _HOW_PUT_BACK
     if procedure.enters_new_namespace and kind == "timelock" and not _forwarded(proof):
         return _HOW_LEFT

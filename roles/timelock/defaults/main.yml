@@ -31,6 +31,7 @@ timelock_reverse_on_failure: true
 timelock_reverse_opens_store: false
 timelock_start_together: false
 timelock_rehearse_rolling: false
+timelock_rehearse_closes_store: false
 timelock_steady_seconds: 30
 timelock_store_timeout: 60
 timelock_session_wait: 15
@@ -50,6 +51,7 @@ timelock_accept_start_risk: ""
 timelock_adopt_namespace: false
 timelock_take_over_run: ""
 timelock_release_lock: ""
+timelock_repair_action: ""
 timelock_cleanup_tasks: ""
 timelock_skip_refused: false
 timelock_plan_file: ""

@@ -51,6 +51,12 @@ argument_specs:
             one node.
           - Requests stall for an election when the leader stops, so the leader stops last.
           - Such a rehearsal does not check the store's sessions with all nodes down, and does not read the final bound.
+      timelock_rehearse_closes_store:
+        type: bool
+        default: false
+        version_added: 1.1.0
+        description: Whether C(rehearse.yml) leaves the store closed, as a rollback does. A node that gets its file for
+          TimeLock too early then does not serve. A rolling rehearsal cannot do this.
 
   status:
     short_description: Show the state of each service
@@ -86,7 +92,8 @@ argument_specs:
         type: str
         default: ""
         description: With O(timelock_lost), a number at least as high as every timestamp that TimeLock ever issued to
-          the service. You do not need it if the run can prove that no node ever was on TimeLock.
+          the service. You do not need it if the run can prove that no node ever was on TimeLock. A repair goes above
+          this number too.
 
   rename:
     short_description: Move a service to another namespace on TimeLock
@@ -116,6 +123,13 @@ argument_specs:
     short_description: Release the locks of a dead run
     description: Run the playbook C(atlasdb.timelock.repair) with the variable below.
     options: &release_lock
+      timelock_repair_action:
+        type: str
+        default: ""
+        choices: ["", invalidate, raise, fast-forward, open, accept]
+        version_added: 1.1.0
+        description: The repair that C(repair.yml) does, in place of finishing a migration by hand. C(status.yml) prints
+          the one that a service needs, and the runbook explains each.
       timelock_release_lock:
         type: str
         default: ""

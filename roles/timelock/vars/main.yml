@@ -48,8 +48,12 @@ timelock_called: >-
   {{ timelock_playbook ~ (' -e ' ~ ('timelock_rename_to=' ~ timelock_rename_to) | quote
        if timelock_direction == 'rename'
      else ' -e timelock_rehearse_rolling=true' if timelock_rehearsal == 'rolling' and not timelock_resume_or_abort
-     else ' -e timelock_lost=true' ~ (' -e timelock_highest_issued=' ~ timelock_highest_issued | quote
-          if timelock_highest_issued else '') if timelock_is_lost else '') }}
+     else (' -e timelock_lost=true' if timelock_is_lost
+           else ' -e timelock_repair_action=' ~ timelock_asked_repair | quote)
+          ~ (' -e timelock_highest_issued=' ~ timelock_highest_issued | quote if timelock_highest_issued else '')
+       if timelock_is_lost or timelock_asked_repair else '') }}
+timelock_asked_repair: >-
+  {{ timelock_repair_action if timelock_repair | bool and timelock_direction == 'migrate' else '' }}
 timelock_is_lost: "{{ timelock_lost | bool and timelock_direction in ['reverse', 'resume', 'abort'] }}"
 
 # TimeLock, as the controller and the nodes reach it.

@@ -801,3 +801,10 @@ def test_the_hostile_search_of_ci_finds_a_planted_bug(name):
     migrated = {}
     with edited(PLANTED[name]):
         assert any(Draw(seed, migrated, True).judge() for seed in range(500))
+
+
+def test_a_node_with_a_full_disk_that_serves_on_timelock_is_no_stranger_to_cassandra():
+    assert (
+        len(serving(after(killed("migrate.yml", "restart_others"), Event("fill_disk", ONE), RESUME, setup=CASSANDRA)))
+        == 3
+    )

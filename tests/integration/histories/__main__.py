@@ -14,15 +14,16 @@ import os
 import sys
 import time
 
+from .backups import BackupDraw
 from .controller import simulating
 from .search import Draw, shrink
 
 _MIGRATED = {}
 
 
-def judge(is_hostile, seed):
+def judge(planner, seed):
     """Return the seed, the counts of its history's runs, and its Finding or None."""
-    draw = Draw(seed, _MIGRATED, is_hostile)
+    draw = (BackupDraw if planner == "backups" else Draw)(seed, _MIGRATED, planner == "hostile")
     finding = draw.judge()
     world, counts = draw.simulation.world, draw.simulation.counts
     counts.update({"on Cassandra": world.is_on_cassandra, "excused": world.has_met_stray})
@@ -34,19 +35,20 @@ def main():
     parser.add_argument("--count", type=int, default=500, help="how many histories")
     parser.add_argument("--from", dest="first", type=int, default=0, help="the first seed")
     parser.add_argument("--jobs", type=int, default=os.cpu_count(), help="how many processes")
-    parser.add_argument("--planner", choices=("honest", "hostile"), default="honest")
+    parser.add_argument("--planner", choices=("honest", "hostile", "backups"), default="honest")
     options = parser.parse_args()
     seeds = range(options.first, options.first + options.count)
     began, runs, found = time.monotonic(), collections.Counter(), collections.defaultdict(dict)
     gc.freeze()
     gc.set_threshold(100_000)
     with simulating(), multiprocessing.get_context("fork").Pool(options.jobs) as pool:
-        for seed, its_runs, finding in pool.imap(functools.partial(judge, options.planner == "hostile"), seeds, 10):
+        for seed, its_runs, finding in pool.imap(functools.partial(judge, options.planner), seeds, 10):
             runs += its_runs
             if finding:
                 found[finding.kind][seed] = finding
         shortest = [min(by_seed.values(), key=lambda finding: len(finding.story)) for by_seed in found.values()]
-        for by_seed, finding in zip(found.values(), pool.imap(shrink, shortest), strict=True):
+        told = shortest if options.planner == "backups" else pool.imap(shrink, shortest)
+        for by_seed, finding in zip(found.values(), told, strict=True):
             print(f"{len(by_seed)} histories, such as those of the seeds {list(by_seed)[:8]}:\n{finding.story}")
             print(f"To repeat one: make histories PLANNER={options.planner} COUNT=1 FROM={next(iter(by_seed))}\n")
     failed = sum(map(len, found.values()))

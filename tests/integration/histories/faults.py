@@ -98,7 +98,8 @@ def start_from_outside(world, host, run, is_idle=False):
     others = [other for other in world.listed if (own := parse(other.content)) and not own.namespace]
     voters = [host, *others] if host.is_confirmed_down else [host]
     is_further_leader = configuration and not namespace and not all(_fits_election(world, one) for one in voters)
-    if not (is_further_leader and _is_unknown(host) and world.store != INVALIDATED):
+    may_be_live = world.store != INVALIDATED or (world.late and "embedded" in world.sides.get("permitted", {}).values())
+    if not (is_further_leader and _is_unknown(host) and may_be_live):
         world.start(host, is_idle)
 
 

@@ -126,15 +126,16 @@ def check_words(screen, world, was_touched):
         r"nothing was touched": not was_touched,
         r"failed in the same way": len({cause for _host, cause in world.failed_starts}) < len(world.failed_starts),
         r"A second timestamp service is live": world.stray.files or has_unknown_client,
+    }
+    of_lost_data = {
         r"timelock-behind": is_behind,
         r"reverse-timelock-lost": is_behind or not world.has_timelock,
         r"kvs-identity": world.timeline > 1,
         # A node that waits on a closed store writes TimeLock's timestamps into it.
         r"bound-contradicted": world.store == CLOSED and any(punch > world.bound for _at, punch in world.punches),
-        # Neither store nor TimeLock ever loses anything here.
         r"bound-below|timestamps-went-back": False,
     }
-    for pattern, is_true in claims.items():
+    for pattern, is_true in (claims if world.was_restored else claims | of_lost_data).items():
         if not is_true and (found := re.search(pattern, screen.text, re.MULTILINE)):
             raise Violation(f"the screen says what is not so: {found[0]}")
     for line in re.findall(

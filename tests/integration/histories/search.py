@@ -159,12 +159,13 @@ class Draw:
             for event in self._event():
                 self.simulation.happen(event)
 
-    def _inside(self):
+    def _inside(self, steps_of_run=9):
         """Return what gives the events of a run. Each is due at a call of its so-many-th step, or as soon after."""
         chance, steps = self._random, {}
         calls = (0, 0, 0, 0, 1, 1, 2, 2, 3, 4, 5, 6, 8)
         due = sorted(
-            (chance.randrange(9), chance.choice(calls)) for _fault in range(chance.choice((0, 1, 1, 1, 2, 2, 3)))
+            (chance.randrange(steps_of_run), chance.choice(calls))
+            for _fault in range(chance.choice((0, 1, 1, 1, 2, 2, 3)))
         )
 
         def events_at(run, call):

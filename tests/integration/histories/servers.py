@@ -165,6 +165,10 @@ class Cassandra(FakeCassandra):
         world.cassandra = world.cassandra or cls(world)
         return world.cassandra
 
+    def moved_to(self, world):
+        self._world = world
+        return self
+
     def _reach(self, *arguments, **named):
         world = self._world
         self.away = [host.address for host in world.store_hosts if not host.serves] if world.store_answers else REPLICAS

@@ -159,7 +159,7 @@ class Simulation:
         only_looks = self.screen.refused or text.startswith((*_READ_ONLY, "rehearse.yml"))
         if only_looks and set(world.namespaces) != namespaces and not self.history.entries[-1].events:
             raise Violation("a run that only looks at TimeLock has made a namespace")
-        if self.screen.text and text != "status.yml":
+        if self.screen.text and not text.startswith("status.yml"):
             self.story.append(f"  It says: {' '.join(self.screen.text.splitlines()[0].split())}")
         check_words(self.screen, world, was_touched=before != self._snapshot())
         if self.screen.refused and any(offer.command == text and not offer.needs_a_fix for offer in shown.offers):

@@ -224,7 +224,7 @@ class World:
         self.now, self.size, self.runs, self.pids = 1_800_000_000.0, nodes, 0, 100
         self.store, self.bound, self.record, self.punches = OPEN, 10_000, None, []
         self.store_answers = self.timelock_answers = self.old_login_works = True
-        self.timeline, self.has_timelock, self.last_to_lock = 1, True, None
+        self.timeline, self.has_timelock, self.last_to_lock, self.locked_at = 1, True, None, 0.0
         self.namespaces, self.timelock_leader, self.servers = {}, 0, SERVERS
         self.highest, self.issuer, self.source, self.last_for_timelock = 0, "nobody", None, None
         self.options, self.late, self.destroyed = list(options), [], []
@@ -233,7 +233,7 @@ class World:
         """The number of the host and the cause, for each start that has failed since the last run began."""
         self.has_true_record = True
         """False once a hostile run may have put nonsense on record, such as another namespace. Runs may then crash."""
-        self.last_namespace = SERVICE
+        self.last_namespace, self.was_restored = SERVICE, False
         self.is_rolled_back = False
         """Whether a run has said that it has rolled back and closed the store, and none has begun to migrate it."""
         self.chart = {}
@@ -311,9 +311,13 @@ class World:
         """The one rule: a stray timestamp service counts if a run could know of it when it gave its first permit.
 
         A run can if the stray has a session where the run can look, or came while the nodes were on record as held.
+        The second needs a live bound, which it moves. Without one it must have had that session when the run began.
         """
         hidden = [host.endpoint for host in self.store_hosts if self.setup == BLIND or not host.has_ssh]
-        return self.stray_came_in_hold or any(end not in hidden for end in self.endpoints_of(self.stray))
+        is_seen = any(end not in hidden for end in self.endpoints_of(self.stray))
+        if self.store == INVALIDATED and self.stray.client.last_of_block is None:
+            return is_seen and self.stray.client.started <= self.locked_at
+        return self.stray_came_in_hold or is_seen
 
     def change_record(self, record):
         """Let a run write the ``record``. Raises Violation if it takes the lock, and says of a node what is not so."""
@@ -323,7 +327,7 @@ class World:
             self.stray_counts |= self.has_second_service and not self.has_met_stray and self._can_run_know_of_stray()
         self.record = record
         if takes_lock:
-            self.last_to_lock, self.record_of_standby = record.holder["run_id"], None
+            self.last_to_lock, self.locked_at, self.record_of_standby = record.holder["run_id"], self.now, None
         for host in (host for host in self.hosts if takes_lock and host.client):
             source = sides["nodes"].get(host.name, "")
             if source == "held" and host.client.is_of_run:
@@ -342,7 +346,9 @@ class World:
         )
         if state == INVALIDATED != self.store and counter <= number:
             self.report_danger("the store is invalidated, and TimeLock is not above it")
-        if state != INVALIDATED == self.store and number <= max(self.bound, self.highest):
+        # A repair renews the backup of a restored store that way, while no node has an embedded file.
+        is_renewed = self.was_restored and all((own := parse(host.content)) and own.namespace for host in self.hosts)
+        if state != INVALIDATED == self.store and not is_renewed and number <= max(self.bound, self.highest):
             self.report_danger("a bound is made live that is not above all that was issued")
         self.store, self.bound, self.record_of_standby = state, number, None
         self.is_rolled_back &= state != INVALIDATED

@@ -6,22 +6,17 @@
 from __future__ import annotations
 
 import json
-import os
 import re
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-import yaml
-from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config.reading import read_config
 
-from lab import by_hand, playbooks
+from lab import by_hand
 from lab.layout import POSTGRES, NodeSettings, ServiceSettings
-from lab.service import Service
-from support.databases.documented_tasks import read_runbook_tasks
 from support.faults.kills import kill_at
 from support.faults.mistakes import replica
-from support.fleets.fleet import CASSANDRA, Fleet, Run, dump, fleet, lab, wait_for
+from support.fleets.fleet import CASSANDRA, Fleet, dump, fleet, lab, wait_for
 
 __all__ = ["lab"]
 
@@ -60,9 +55,7 @@ def test_a_standby_that_had_everything_and_was_promoted_is_refused_until_its_ope
 
 
 @pytest.mark.refuses("bound-below-record")
-def test_a_bound_that_went_down_is_raised_by_hand_once_the_lock_of_the_dead_run_was_released_as_the_runbook_says(
-    lab, unfinished, tmp_path
-):
+def test_a_bound_that_went_down_is_raised_once_the_lock_of_the_dead_run_was_released(lab, unfinished):
     services, (service,) = unfinished, unfinished.services
     store = by_hand.store(lab, service.name)
     store.write_bound(store.bound() - 1)
@@ -71,27 +64,25 @@ def test_a_bound_that_went_down_is_raised_by_hand_once_the_lock_of_the_dead_run_
         elsewhere = json.dumps({"host": "ops-9", "boot_id": "that of ops-9"})
         moved = "UPDATE atlasdb_timelock.record SET holder = holder || %s::jsonb RETURNING holder"
         ((holder,),) = session.execute(moved, [elsewhere]).fetchall()
-    (raise_it,) = read_runbook_tasks("Raise the bound")
-    locked = _by_hand(services, service, tmp_path, [raise_it])
-    assert (locked.ok, locked.codes) == (False, ["operator-locked"]), locked.tail
+    locked = services.repair("raise")
+    assert any("operator-locked" in reason for reason in locked.reasons), locked.tail
 
     freed = services.play("repair.yml", "--limit", service.name, "-e", f"timelock_release_lock={holder['run_id']}")
     assert freed.ok, freed.tail
-    raised = _by_hand(services, service, tmp_path, [raise_it])
-    assert raised.ok, raised.tail
-    assert services.store(service)[1] >= int(raise_it["atlasdb.timelock.timestamp_restore"]["at_least"])
+    raised = services.repair("raise", timelock_highest_issued=987654321)
+    assert raised.ok and services.store(service)[1] > 987654321, raised.tail
     services.migrate()
     services.assert_migrated()
 
 
 @pytest.mark.refuses("invalidated-after-rollback")
-def test_the_runbook_opens_a_closed_store_and_ends_the_alarm_at_its_clients_own_migration(lab, tmp_path):
+def test_a_repair_opens_a_closed_store_and_ends_the_alarm_at_its_clients_own_migration(lab, tmp_path):
     with fleet(lab, tmp_path, 1) as services:
         (service,), (node,) = services.services, services.nodes
         services.set(timelock_quiet_seconds=1)
         services.migrate()
         assert services.play("reverse.yml").ok
-        opened = _by_hand(services, service, tmp_path, read_runbook_tasks("A closed store"))
+        opened = services.repair("open")
         assert opened.ok, opened.tail
         node.stop()
         by_hand.switch_to_timelock(lab, node)
@@ -101,9 +92,7 @@ def test_the_runbook_opens_a_closed_store_and_ends_the_alarm_at_its_clients_own_
         status = services.play("status.yml")
         assert not status.ok and "see invalidated-after-rollback" in status.output, status.tail
         assert services.look_at(service) == before
-        recorded = _by_hand(
-            services, service, tmp_path, read_runbook_tasks("The store was invalidated after a rollback")
-        )
+        recorded = services.repair("accept")
         assert recorded.ok, recorded.tail
         status = services.play("status.yml")
         assert status.ok, status.tail
@@ -112,9 +101,8 @@ def test_the_runbook_opens_a_closed_store_and_ends_the_alarm_at_its_clients_own_
 
 @pytest.mark.refuses("kvs-client-waiting")
 @pytest.mark.parametrize("store", [POSTGRES, pytest.param(CASSANDRA, marks=pytest.mark.long("cassandra"))])
-def test_the_runbook_opens_no_store_until_the_node_that_waits_to_migrate_it_is_restarted(lab, tmp_path, store):
+def test_a_repair_opens_no_store_until_the_node_that_waits_to_migrate_it_is_restarted(lab, tmp_path, store):
     """That node has its embedded file back, so only its process is wrong."""
-    task = read_runbook_tasks("A closed store")
     with fleet(lab, tmp_path, 3, stores=(store,)) as services:
         (service,), node = services.services, services.nodes[-1]
         services.set(timelock_quiet_seconds=1)
@@ -127,14 +115,13 @@ def test_the_runbook_opens_no_store_until_the_node_that_waits_to_migrate_it_is_r
         node.start()
         wait_for(lambda: "Failed to initialize" in node.log_path.read_text(), "the node to wait")
         node.config_path.write_text(embedded)
-        before = services.look_at(service)["database"]
-        refused = _by_hand(services, service, tmp_path, task)
-        assert (refused.ok, refused.codes) == (False, ["kvs-client-waiting"]), refused.tail
-        assert services.look_at(service)["database"] == before
+        refused = services.repair("open")
+        assert not refused.ok and "kvs-client-waiting" in refused.codes, refused.tail
+        assert "has closed the store" in services.play("status.yml").output
         node.stop()
         node.start()
         node.wait_healthy()
-        opened = _by_hand(services, service, tmp_path, task)
+        opened = services.repair("open")
         assert opened.ok and any(opened.changed.values()), opened.tail
         services.assert_as_before()
 
@@ -171,9 +158,7 @@ def test_staging_is_refreshed_from_production_before_and_after_its_own_migration
                     session.execute(statement)
 
         refresh(500_000_000)
-        (raise_it,) = read_runbook_tasks("Raise the bound")
-        del raise_it["atlasdb.timelock.timestamp_restore"]["raise_only"]  # The copy is not active.
-        raised = _by_hand(copy, staging, tmp_path, [raise_it, raise_it])
+        raised = copy.repair("raise", timelock_confirmed_down=staging.nodes[0].name, timelock_highest_issued=987654321)
         assert raised.ok, raised.tail
         staging.start()
         staging.wait_healthy()
@@ -187,19 +172,6 @@ def test_staging_is_refreshed_from_production_before_and_after_its_own_migration
         status = copy.play("status.yml", "-e", "timelock_fresh=true")
         assert status.ok, status.tail
         services.assert_migrated()
-
-
-def _by_hand(services: Fleet, service: Service, folder: Path, tasks: list[dict]) -> Run:
-    """A playbook of one's own with these tasks, which name the service's store."""
-    config = service.nodes[0].config_path
-    kept = min(config.parent.glob(".install.yml.timelock-kept-*"), key=os.path.getsize, default=config)
-    kvs = read_config(kept.read_text(), None, version=service.settings.version).kvs
-    for task in tasks:
-        (options,) = (task[key] for key in task if key.startswith("atlasdb.timelock."))
-        options["kvs"] = kvs
-    playbook = folder / "by_hand.yml"
-    playbook.write_text(yaml.safe_dump([{"hosts": "localhost", "gather_facts": False, "tasks": tasks}]))
-    return services.play(os.path.relpath(playbook, playbooks.ROOT / "playbooks"))
 
 
 @pytest.mark.refuses("config-drifted")

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The tasks of the runbook, and of that of 1.0.0, do their job, and nothing against what the store shows."""
+"""The tasks of the runbook of 1.0.0 do their job, and nothing against what the store shows."""
 
 from __future__ import annotations
 
@@ -21,16 +21,13 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.
     encode,
 )
 
-from support.databases.documented_tasks import read_runbook_tasks
 from support.databases.store_contract import V
 from support.fleets.steps_here import BLOCK, Run, begun, world
 
 __all__ = ["world"]
 
 OF_1_0 = yaml.safe_load(Path(__file__).with_name("runbook-1.0.0.yml").read_text())
-OF_TODAY = {heading: read_runbook_tasks(heading) for heading in OF_1_0}
 OPEN, RAISE, INVALIDATE, SAFE = "A closed store", "Raise the bound", "Invalidate the store again", 987654321
-each_runbook = pytest.mark.parametrize("runbook", [OF_1_0, OF_TODAY], ids=["1.0.0", "today"])
 each_store = pytest.mark.parametrize("world", ["in memory", "real"], indirect=True)
 
 
@@ -88,19 +85,18 @@ def test_a_safe_number_reactivates_the_bound_only_once_no_client_writes(world, c
     assert paste(world, OF_1_0[RAISE])["bound"] == SAFE
 
 
-@each_runbook
 @pytest.mark.parametrize("cells", [{LIVE: encode(V)}, {LIVE: INVALID, BACKUP: encode(V)}], ids=["active", "older"])
-def test_a_restored_store_is_invalidated_again_under_nodes_on_timelock_and_only_once(world, clock, runbook, cells):
+def test_a_restored_store_is_invalidated_again_under_nodes_on_timelock_and_only_once(world, clock, cells):
     world.take_block()
     Run(world, "migrate").until()
     world.rows.cells = dict(cells)
     world.connect()
     clock.sleep = lambda _seconds: world.punch(world.take_timestamp("orders"))
     clock.sleep(60)
-    assert paste(world, runbook[INVALIDATE])["state"] == "invalidated"
+    assert paste(world, OF_1_0[INVALIDATE])["state"] == "invalidated"
     after = state_of(world)
     assert after[1] > V + BLOCK
-    assert not paste(world, runbook[INVALIDATE])["changed"] and state_of(world) == after
+    assert not paste(world, OF_1_0[INVALIDATE])["changed"] and state_of(world) == after
 
 
 def test_a_bound_below_its_record_is_not_invalidated_on_a_waiver_alone(world):
@@ -111,23 +107,21 @@ def test_a_bound_below_its_record_is_not_invalidated_on_a_waiver_alone(world):
 
 
 @each_store
-@each_runbook
-def test_a_closed_store_is_raised_and_opened_and_a_repeated_task_changes_nothing(world, runbook):
+def test_a_closed_store_is_raised_and_opened_and_a_repeated_task_changes_nothing(world):
     begun(world, "reverse", "lock").until()
-    as_its_text_says = {"raise_only": True} if runbook is OF_1_0 else {}
-    assert [paste(world, runbook[RAISE], **as_its_text_says)["changed"] for _each in range(2)] == [True, False]
+    as_its_text_says = {"raise_only": True}
+    assert [paste(world, OF_1_0[RAISE], **as_its_text_says)["changed"] for _each in range(2)] == [True, False]
     assert state_of(world) == ("active", SAFE, True)
-    assert [paste(world, runbook[OPEN])["changed"] for _each in range(2)] == [True, False]
+    assert [paste(world, OF_1_0[OPEN])["changed"] for _each in range(2)] == [True, False]
     assert state_of(world) == ("active", SAFE, False)
 
 
-@each_runbook
-def test_a_misplaced_backup_is_moved_a_namespace_is_advanced_and_a_migration_is_recorded(world, runbook):
+def test_a_misplaced_backup_is_moved_a_namespace_is_advanced_and_a_migration_is_recorded(world):
     world.rows.cells = {LIVE: INVALID, MANUAL: encode(V)}
-    assert [paste(world, runbook["bound-manual-backup"])["changed"] for _each in range(2)] == [True, False]
+    assert [paste(world, OF_1_0["bound-manual-backup"])["changed"] for _each in range(2)] == [True, False]
     assert state_of(world) == ("invalidated", V, False)
-    assert [paste(world, runbook["Fast-forward a namespace"])["changed"] for _each in range(2)] == [True, False]
+    assert [paste(world, OF_1_0["Fast-forward a namespace"])["changed"] for _each in range(2)] == [True, False]
     assert world.take_timestamp("orders") > SAFE
     for _each in range(2):
-        recorded = paste(world, runbook["The store was invalidated after a rollback"])
+        recorded = paste(world, OF_1_0["The store was invalidated after a rollback"])
         assert (recorded["holder"], recorded["document"]["outcome"]) == (None, "migrated")

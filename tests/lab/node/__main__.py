@@ -22,7 +22,7 @@ from lab.node.embedded import EmbeddedTimestamps
 from lab.node.failures import AtlasFailure, ClocksWentBackwards, ConfigurationRefused
 from lab.node.leader import LeaderTimestamps
 from lab.node.log import log, log_failed_start, log_start
-from lab.node.punch import WHEN_IDLE_SINCE, punch_every_minute
+from lab.node.punch import CHECKED_SINCE, WHEN_IDLE_SINCE, punch_every_minute, require_above_punch
 from lab.node.server import serve
 from lab.node.service_http import Server
 from lab.node.store import BoundStore, bound_store, no_invalidator
@@ -106,7 +106,11 @@ def _create(read: configuration.Configuration, options: argparse.Namespace, stor
     def timelock() -> TimeLockTimestamps:
         migrates = read.store.invalidates
         invalidate = store.backup_and_invalidate if migrates else lambda: no_invalidator(read.store.kind)
-        return TimeLockTimestamps(_connect_to_timelock(read, options), invalidate)
+        client = _connect_to_timelock(read, options)
+        timestamps = TimeLockTimestamps(client, invalidate)
+        if configuration.parse_version(options.atlasdb_version) >= CHECKED_SINCE:
+            require_above_punch(client.fresh, store)
+        return timestamps
 
     if read.mode == "leader":
         others = [url for url in read.leaders if url != read.local_server]

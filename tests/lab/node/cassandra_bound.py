@@ -108,6 +108,10 @@ class CassandraBoundStore:
     def create_punch_table(self) -> None:
         self._create_table(punch.TABLE)
 
+    def read_punch(self, seconds: float) -> int:
+        rows = self._sessions.attempt(lambda session: list(session.execute('SELECT key, column2 FROM "_punch"')))
+        return ~min((tuple(row) for row in rows if row[0] >= punch.row_name(seconds)), default=(b"", 0))[1]
+
     def punch(self, seconds: float, timestamp: int) -> None:
         """The timestamp is also the time at which Cassandra takes the row to be written, as of all of AtlasDB's."""
         row = (punch.row_name(seconds), punch.COLUMN, ~timestamp, punch.encode(timestamp))

@@ -22,7 +22,7 @@ from lab.node.store import BoundStore
 
 TABLE = "_punch"
 COLUMN = b"t"
-WHEN_IDLE_SINCE = (0, 158, 6)
+WHEN_IDLE_SINCE, CHECKED_SINCE = (0, 158, 6), (0, 80, 0)
 
 
 def row_name(seconds: float) -> bytes:
@@ -35,6 +35,15 @@ def encode(number: int) -> bytes:
     size = max(1, -(-number.bit_length() // 7))
     ones = (1 << (size - 1)) - 1
     return (ones << (7 * size + 1) | number).to_bytes(size, "big")
+
+
+def require_above_punch(take: Callable[[int], tuple[int, int]], store: BoundStore) -> None:
+    """TimestampCorroborationConsistencyCheck: a client of TimeLock does not start below the latest entry."""
+    lower_bound = store.read_punch(time.time())
+    if (fresh := take(1)[0]) <= lower_bound:
+        log("ERROR", "com.palantir.atlasdb.transaction.impl.consistency.TimestampCorroborationConsistencyCheck",
+            f"Your AtlasDB client believes that a strict lower bound for the timestamp was {lower_bound}")  # fmt: skip
+        raise AtlasFailure(f"Expected timestamp to be greater than {lower_bound}, but a fresh timestamp was {fresh}!")
 
 
 def punch_every_minute(take: Callable[[int], tuple[int, int]], clock: Callable[[], float], store: BoundStore) -> None:

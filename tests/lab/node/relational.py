@@ -120,6 +120,14 @@ class RelationalBoundStore:
     def create_punch_table(self) -> None:
         self._create_table(PUNCH_TABLE.format(self._punch_table))
 
+    def read_punch(self, seconds: float) -> int:
+        latest = f"SELECT ts FROM {self._punch_table} WHERE row_name >= %s ORDER BY row_name LIMIT 1"
+        try:
+            with self._sessions.session() as session:
+                return (session.execute(latest, [punch.row_name(seconds)]).fetchone() or [-1])[0]
+        except psycopg.Error as error:
+            raise StoreFailure(f"ERROR: {str(error).strip()}") from error
+
     def punch(self, seconds: float, timestamp: int) -> None:
         try:
             with self._sessions.session() as session:

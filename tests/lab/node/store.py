@@ -47,6 +47,9 @@ class BoundStore(Protocol):
     def create_punch_table(self) -> None:
         """The table of timestamps by wall clock (punch.py), where it is missing. Raises StoreFailure."""
 
+    def read_punch(self, seconds: float) -> int:
+        """The latest entry up to that time, or -1. Raises StoreFailure."""
+
     def punch(self, seconds: float, timestamp: int) -> None:
         """Write down there that the timestamp was a new one at that time. Raises StoreFailure."""
 

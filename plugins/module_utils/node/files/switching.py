@@ -33,7 +33,12 @@ def read_record(beside: Beside) -> LastConfigSwitch | None:
 
 def public(record: LastConfigSwitch | None) -> LastConfigSwitch | None:
     """The record without what stays on the node."""
-    return record and {key: value for key, value in record.items() if key not in ("log_marks", "heritage", "change")}
+    if not record:
+        return None
+    shown = {key: value for key, value in record.items() if key not in ("log_marks", "heritage", "change")}
+    change, embedded = record.get("change"), record.get("embedded")
+    has_replaced_embedded = bool(change and embedded) and change["before"]["install"] == embedded["install"]
+    return {**shown, "was_migration": record["how"] == SWITCHED and has_replaced_embedded}
 
 
 def note(beside: Beside, more: LastConfigSwitch) -> None:

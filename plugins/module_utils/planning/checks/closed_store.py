@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Checks of a store that a rollback has closed, so that an AtlasDB client cannot migrate it to TimeLock by itself.
+"""Checks of a store that a rollback or a rehearsal has closed, so that no AtlasDB client can migrate it by itself.
 
 Sources of the client's messages: AtlasDB InvalidationRunner.java and CassandraTimestampBackupRunner.java.
 """
@@ -23,7 +23,7 @@ _POSTGRES_START_ERROR = "last_allocated column still exists"
 _CASSANDRA_START_ERROR = "both backup and active timestamp bounds readable"
 _REMOVE_BACKUP_ADVICE = (
     "The store was restored without its handover record, or the service was rolled back by hand. It can keep running "
-    "embedded. To migrate it, first remove the backup: see 'Repair the bound by hand' in the runbook."
+    "embedded. To migrate it, first open the store: see 'Repair the bound by hand' in the runbook."
 )
 
 
@@ -45,12 +45,23 @@ def _was_rolled_back(service: ServiceFacts) -> bool:
     return is_embedded and (outcome == ROLLED_BACK or "fresh" in record.recorded_timestamps)
 
 
+def may_be_closed_on_request(service: ServiceFacts) -> bool:
+    """Return whether a rehearsal has closed the store, or its write may still do so."""
+    record, is_closed = service.record, bool(service.store.get("guarded"))
+    is_current = service.state is ServiceState.MIGRATING or (is_closed and record.last_run_ended_embedded)
+    return bool(record.document.get("closed")) and is_current
+
+
+def _is_closed_by_run(service: ServiceFacts) -> bool:
+    return bool(service.store.get("guarded")) and (_was_rolled_back(service) or may_be_closed_on_request(service))
+
+
 def check_closure_is_from_rollback(service: ServiceFacts) -> Refusal | None:
     """Refuse a store that has both a live timestamp bound and a backup of one, unless a recorded rollback left it so.
 
     Its bound may be below TimeLock's timestamps.
     """
-    if not service.store.get("guarded") or is_closed_mid_rollback(service) or _was_rolled_back(service):
+    if not service.store.get("guarded") or is_closed_mid_rollback(service) or _is_closed_by_run(service):
         return None
     found = (
         f"The store has the live bound {service.store['bound']}, and also a backup of a bound (or the column for one). "
@@ -65,7 +76,7 @@ def check_closure_is_from_rollback(service: ServiceFacts) -> Refusal | None:
 
 def _is_closed_after_rollback(service: ServiceFacts) -> bool:
     is_at_rest = bool(service.readable_nodes) and not service.record.has_unfinished_run
-    return bool(service.store.get("guarded")) and is_at_rest and _was_rolled_back(service)
+    return is_at_rest and _is_closed_by_run(service)
 
 
 def is_closed_to_timelock_starts(service: ServiceFacts) -> bool:
@@ -90,23 +101,22 @@ def was_timelock_blocked_since_rollback(service: ServiceFacts) -> bool:
     if not sources:
         return is_closed_to_timelock_starts(service)
     was_switched = any(node.switched.get("how") == SWITCHED for node in service.readable_nodes)
-    is_closed = (
-        bool(service.store.get("guarded")) and _was_rolled_back(service) and _all_clients_notice_closed_store(service)
-    )
+    is_closed = _is_closed_by_run(service) and _all_clients_notice_closed_store(service)
     return is_closed and not was_switched and set(sources.values()) <= {HELD, EMBEDDED}
 
 
 def note_closed_store(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
     """Return a note on what a node's start on TimeLock would do, for a store that a rollback closed to migration."""
+    who = "run" if may_be_closed_on_request(service) else "rollback"
     if is_closed_to_timelock_starts(service):
         error = _CASSANDRA_START_ERROR if service.config["shared"]["store"] == "cassandra" else _POSTGRES_START_ERROR
         found = (
-            "a rollback has closed the store. Until you migrate again, a node that starts with a file for TimeLock "
+            f"a {who} has closed the store. Until you migrate, a node that starts with a file for TimeLock "
             f"logs '{error}', and exits (with initializeAsync, it waits). Keep the nodes' embedded files"
         )
     elif _is_closed_after_rollback(service):
         found = (
-            "never start a node with a file for TimeLock by hand: it corrupts data. A rollback has closed the store, "
+            f"never start a node with a file for TimeLock by hand: it corrupts data. A {who} has closed the store, "
             "but AtlasDB before 0.253.2 ignores that"
         )
     else:

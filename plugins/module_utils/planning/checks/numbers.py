@@ -125,8 +125,11 @@ def behind(
                 where, known = _SOURCE_WORDS.get(source["source"], source["source"]), source["number"]
                 found = f"The {where} has the timestamp {known}, but TimeLock's fresh timestamp is only {fresh}."
                 return Refusal("timelock-behind-backup", found)
-    before = int(((record or {}).get("numbers") or {}).get("fresh", 0))
+    numbers = (record or {}).get("numbers") or {}
+    before = int(numbers.get("fresh", 0))
     if reached <= before and state["state"] != ACTIVE:
         found = f"TimeLock's fresh timestamp is {fresh}, but it gave an earlier run the timestamp {before}."
         return Refusal("timelock-behind-backup", found)
+    if reached <= (wanted := int(numbers.get("repair", 0))) and state["state"] != ACTIVE:
+        return Refusal("timelock-behind-backup", f"TimeLock is at {fresh}, but a repair was to go above {wanted}.")
     return None

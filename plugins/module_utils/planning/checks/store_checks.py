@@ -133,6 +133,7 @@ def check_replication(service: ServiceFacts, action_plan: ActionPlan) -> Finding
         of_bound = finding.concerns in (WAY_BACK, BOUND_CHANGE, FROZEN_BOUND)
         concerned = takes_lock and (not of_bound or procedure.changes_bound)
         deferred = of_rollback and (procedure.starts_embedded or service.record.has_unfinished_run)
+        deferred &= not service.request.closes_store
         deferred |= finding.concerns == FROZEN_BOUND and service.record.has_unfinished_run and not ends_embedded
         if concerned and finding.is_refusal and not deferred:
             findings.append(Refusal(finding.code, finding.found, finding.do, predicts_start=finding.predicts_start))

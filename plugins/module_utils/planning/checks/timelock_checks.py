@@ -54,7 +54,7 @@ def _find_namespaces_of_service(
 ) -> set[str | None]:
     read = [node for node in nodes if node.config]
     used = {node.namespace for node in read}
-    is_claimed = adopted or any(node.mode == TIMELOCK for node in read)
+    is_claimed = adopted or any(node.mode == TIMELOCK or node.was_switched_back for node in read)
     if record.document.get("namespace"):
         is_this_cluster = is_claimed or in_common(record.document.get("servers") or [], servers)
         later = {node.namespace for node in read if has_config_from_unrecorded_run(node, record)}

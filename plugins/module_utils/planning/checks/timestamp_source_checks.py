@@ -243,7 +243,7 @@ def _advise_on_repeated_timestamps(service: ServiceFacts) -> str | None:
 
 
 _CLOSED_STORE_ADVICE = (
-    "A rollback has closed the store, so a node that starts with this file does not serve. Processes that started "
+    "A run has closed the store, so a node that starts with this file does not serve. Processes that started "
     "earlier can keep running. Give these nodes their embedded file again, also in whatever deploys it. Then restart "
     "each node that does not serve: with initializeAsync it stays up, and waits to migrate the store."
 )
@@ -346,10 +346,10 @@ def _refuse_reverted_nodes(nodes: Iterable[Node], do: str | None = None) -> list
 
 
 def _refuse_embedded_on_restored_store(service: ServiceFacts) -> list[Refusal]:
-    """Refuse migrated nodes that use embedded timestamps again, on a store restored from a pre-migration backup."""
+    """Refuse migrated nodes that have an embedded file again, on a store restored from a pre-migration backup."""
     if service.is_locked_by_live_run or not check_no_node_epoch_above_record(service):
         return []
-    return _refuse_reverted_nodes([node for node in service.readable_nodes if node.runs_old], _RESTORED_BACKUP_ADVICE)
+    return _refuse_reverted_nodes(service.readable_nodes, _RESTORED_BACKUP_ADVICE)
 
 
 _REVERTED_ADVICE = (
@@ -357,8 +357,8 @@ _REVERTED_ADVICE = (
     "service again: that run gives the node its file for TimeLock, and starts it."
 )
 _RESTORED_BACKUP_ADVICE = (
-    "Stop it now: the store is an older copy, and its bound may be below TimeLock's timestamps. See 'Somebody restored "
-    "a backup' in the runbook."
+    "Stop it now if it runs, and do not start it: the store is an older copy, and its bound may be below TimeLock's "
+    "timestamps. See 'Somebody restored a backup' in the runbook."
 )
 
 

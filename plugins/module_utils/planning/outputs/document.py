@@ -32,7 +32,7 @@ SERVICE = (
     "modes", "store", "bound", "backup", "corroboration", "identity", "trust", "use_unseen", "timelock",
     "fresh_timestamp", "up", "proofs", "sessions_seen", "view", "addresses", "nodes_to_stop", "digests", "todo",
     "version", "migration", "own_begun", "repair", "repairing", "fence", "resuming", "record", "refusals", "drifted",
-    "notes", "diffs", "shares_with", "own_digests", "down", "rehearsed",
+    "notes", "diffs", "shares_with", "own_digests", "down", "rehearsed", "repair_action",
 )  # fmt: skip
 """A service's keys in a document, taken from the result of fleet_plan."""
 

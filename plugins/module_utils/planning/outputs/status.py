@@ -14,11 +14,11 @@ from ...gate.second_service import UNKNOWN_CLIENT
 from ...playbook_command import PlaybookCommand, format_option
 from ...printable import printable
 from ...stores.record import FlatHandoverRecord
-from ..action_plan import NEW, describe_outcome
+from ..action_plan import ACCEPT, NEW, RAISE, REPAIRS, describe_outcome
 from ..checks.node_checks import UNHEALTHY_CODE
 from ..grouping import abbreviate_names, group_by_text
 from ..internal_errors import INTERNAL_ERROR
-from ..next_command import CONFIRMED_DOWN_OPTION, NUMBER_PLACEHOLDER, NextCommandAdvice
+from ..next_command import CONFIRMED_DOWN_OPTION, NUMBER_PLACEHOLDER, REPAIR_OPTION, NextCommandAdvice
 from ..node_state import (
     DOWN as IS_DOWN,
     NOT_SERVING,
@@ -195,7 +195,7 @@ def trouble(service: ServicePlan, now: dict, command_for: CommandFor) -> list:
         return [f"{advice} {when}, type: {command_for(do) or do}"]
     if now["do"] == WAIT:
         return [f"{describe_service_nodes(service)}.", *conditions]
-    if not (is_amiss or now["again"]):
+    if not (is_amiss or now["again"] or _next(service).repair):
         return conditions
     lines = (
         [f"{describe_service_nodes(service)}.", *conditions, *format_log_causes(states).values()]
@@ -230,6 +230,11 @@ def instructions(service: ServicePlan, status: Mapping[str, Any], after_failure:
     """What to type for a ``service`` with this ``status``. The first is the one to try first."""
     other, advice = status["otherwise"], _next(service)
     otherwise = [Instruction(_purpose_of(other, advice, service.view.get("lost_hosts", [])), other)] if other else []
+    if advice.repair:
+        repair = Instruction(_purpose_of_repair(advice), advice.repair)
+        if advice.do in (None, advice.repair):
+            return [repair, *otherwise]
+        otherwise.append(repair)
     if status["start"]:
         of_workloads = {command for node, command in status["start"].items() if get_node_states(service)[node].pods}
         return [
@@ -259,6 +264,21 @@ def add_take_over(service: ServicePlan, commands: list[Instruction], codes: Sequ
     others = [one._replace(purpose=f"{one.purpose}, if that run has died") for one in steps[1:]]
     option = format_option("timelock_take_over_run", advice.take_over)
     return [one if one.do in by_hand else one._replace(do=one.do + option) for one in (first, *others)]
+
+
+def _purpose_of_repair(advice: NextCommandAdvice) -> str:
+    options = PlaybookCommand.parse(advice.repair).extra_vars
+    action, first = options[REPAIR_OPTION], []
+    if action == ACCEPT:
+        first.append("check that no embedded node has served beside one on TimeLock")
+    if named := options.get(CONFIRMED_DOWN_OPTION):
+        first.append(f"make sure that {named} is stopped")
+    if "timelock_highest_issued" in options:
+        first.append(f"find a {NUMBER_PLACEHOLDER} above every timestamp (see 'A safe number' in the runbook)")
+    goal = (
+        REPAIRS[action] + " (this stops every node)" * (action == RAISE) + " once that is fixed" * bool(advice.refusals)
+    )
+    return f"First {', and '.join(first)}. Nothing can check that. Then, to {goal}" if first else f"To {goal}"
 
 
 def _purpose_of(fallback: str, advice: NextCommandAdvice, lost_hosts: list[str]) -> str:
@@ -369,7 +389,7 @@ def _way_out(service: ServicePlan, wrong: list) -> dict:
     # What follows such a state depends on how it is fixed.
     foreseen = [one for one in step.refusals if one.get("concerns") == UNKNOWN_CLIENT]
     unforeseen = [alarm for alarm in alarms if not (foreseen and alarm.get("concerns") == UNKNOWN_CLIENT)]
-    is_open = bool(unforeseen and step.refusals)
+    is_open = bool(unforeseen and step.refusals and not step.repair)
     # The way back from a TimeLock that has lost its data is the rollback without it. The other alarm is of the past.
     has_other_way = all(alarm["code"] in (BEHIND, "invalidated-after-rollback") for alarm in unforeseen)
     return {

@@ -20,6 +20,8 @@ from ..action_plan import (
     NEW,
     NOTHING,
     REFUSED,
+    REHEARSED,
+    REPAIR_ONLINE,
     RESTORE_NODES,
     ROLLED_BACK,
     RUN_ACTIONS,
@@ -192,7 +194,9 @@ def _confirmed(service: ServicePlan, voice: dict, end: dict, now: ServicePlan | 
     if now is None:
         wrong: Refusal | None = Refusal("node-lost", "The final check has failed.", "Fix Ansible's error above.")
     else:
-        wrong = _elsewhere(service, now, was_moved) or check_stayed_up(now, voice)
+        # A repair starts only the nodes that it has stopped.
+        is_to_serve = not service.repair_action or (service.nodes_to_stop and all(service.up.values()))
+        wrong = _elsewhere(service, now, was_moved) or (check_stayed_up(now, voice) if is_to_serve else None)
     if was_moved and wrong:
         return {"outcome": FAILED, "failure": {"step": "verdict", **_told(wrong.result())}}
     if was_moved and now:
@@ -215,7 +219,7 @@ def _elsewhere(service: ServicePlan, now: ServicePlan, was_moved: bool) -> Refus
         is_there = now.migrated and now.namespace == _namespace(service)
     else:
         is_there = now.state in (ServiceState.EMBEDDED, ServiceState.LEFT_HELD)
-    if is_there or not was_moved or None in now.modes.values():
+    if is_there or not was_moved or service.todo == REPAIR_ONLINE or None in now.modes.values():
         return None
     found = f"The store is {now.store}, and the nodes' configurations are: {count_modes(now.modes)}."
     do = "Somebody has changed the service since the run's last step. Find out who, and do what its status says."
@@ -258,6 +262,7 @@ def _told(failure: Mapping) -> dict:
 
 _NOT_FOR_THIS_SERVICE = (
     "reverse-not-migrated", "rename-not-migrated", "rename-unfinished", "reverse-multi-node", "rehearsal-needs-outage",
+    "repair-unsuitable",
 )  # fmt: skip
 """The codes with which a playbook refuses a service however often it is run."""
 
@@ -407,8 +412,8 @@ def as_text(number: int | None) -> str | None:
 
 
 def _describe_closed(end: dict, now: ServicePlan | None) -> list[str]:
-    """Return the sentences on a store that a rollback has left closed."""
-    notes = now.notes_as_findings if now and (end["outcome"] == ROLLED_BACK or end["turned_back"]) else ()
+    """Return the sentences on a store that a rollback or a rehearsal has left closed."""
+    notes = now.notes_as_findings if now and (end["outcome"] in (ROLLED_BACK, REHEARSED) or end["turned_back"]) else ()
     lines = [f"{note.found}." for note in notes if note.concerns == CLOSED_STORE]
     return [*lines, _NOT_OPENED] if lines and end["already"] else lines
 

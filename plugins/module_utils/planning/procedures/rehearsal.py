@@ -109,6 +109,15 @@ def check_saved_configs_are_embedded(service: ServiceFacts, action_plan: ActionP
     return [Refusal("config-nodes-disagree", found.format(name), COPY_PEER_CONFIG_ADVICE) for name in switched]
 
 
+def check_closing(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
+    """Return a note that the rehearsal closes the store. That changes the bound, so all nodes must be down."""
+    if not service.request.closes_store or action_plan.todo != MIGRATE or service.store.get("guarded"):
+        return []
+    if action_plan.turns:
+        return [Refusal("rehearsal-needs-outage", f"The store of {service.name} cannot be closed while nodes serve.")]
+    return [build_note("the rehearsal closes the store to nodes with a file for TimeLock")]
+
+
 def run_migration_checks(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
     """Return the findings of a real migration's checks, without TimeLock's checks if a run is unfinished.
 
@@ -118,4 +127,7 @@ def run_migration_checks(service: ServiceFacts, action_plan: ActionPlan) -> Find
     return [finding for check in checks for finding in check(service, action_plan)]
 
 
-CHECKS = (run_migration_checks, note_skipped_service, check_quorum_survives_restart, check_saved_configs_are_embedded)
+CHECKS = (
+    run_migration_checks, note_skipped_service, check_quorum_survives_restart, check_saved_configs_are_embedded,
+    check_closing,
+)  # fmt: skip

@@ -17,7 +17,7 @@ from ...gate.second_service import UNKNOWN_CLIENT
 from ...gate.starts import ELSEWHERE, LEFT_SOURCE
 from ...operations.timestamp_info import timestamp_info
 from ...operations.timestamp_restore import timestamp_restore
-from ...planning.action_plan import WAS_LEFT_HELD, WAS_RESTORED
+from ...planning.action_plan import REPAIR_ONLINE, WAS_LEFT_HELD, WAS_RESTORED
 from ...planning.checks.election_checks import refuse_start_outside_election
 from ...planning.nodes import HELD
 from ...proofs import stamp_now
@@ -53,6 +53,8 @@ def decide(caller: StepModuleCaller, inputs: StepInput) -> RecoveryDecision:
     If an invalidation's outcome is unknown and the store is still active, the bound is raised first.
     """
     context, lock, decision = inputs.context, inputs.lock, RecoveryDecision(way=RESTORE)
+    if inputs.plan.todo == REPAIR_ONLINE:
+        return RecoveryDecision(way=UNTOUCHED)
     # The nodes that an unfinished run of another procedure holds are not those of a rolling restart to start.
     if not lock.succeeded or (context.procedure.keeps_namespace and lock.document.get("unfinished")):
         return RecoveryDecision(way=UNTOUCHED)
@@ -142,7 +144,10 @@ def record_recovery(caller: StepModuleCaller, inputs: StepInput) -> RecoveryOutc
     outcome = messages.describe_left(state, context.nodes, inputs.offline, list_restore_results(inputs))
     outcome.turns_back, outcome.nodes_down = decision.turns_back, _describe_down_nodes(inputs, state)
     try:
-        if context.procedure.keeps_namespace:
+        if inputs.plan.todo == REPAIR_ONLINE and inputs.lock.succeeded:
+            outcome.words = "no node was stopped or started"
+            release_service_lock(caller, context, {})
+        elif context.procedure.keeps_namespace:
             if inputs.plan.absent and state == RESTORE:
                 outcome.words = f"no node that served was stopped, since {', '.join(inputs.plan.absent)} is missing"
                 outcome.words_if_serving = None

@@ -18,7 +18,9 @@
     way_out: "{{ timelock_resume_or_abort if timelock_by_record else omit }}"
     choices: "{{ timelock_choices if timelock_by_record else omit }}"
     repair: "{{ false if timelock_is_rolling_back else timelock_repair }}"
+    repair_action: "{{ timelock_asked_repair or omit }}"
     rehearsal: "{{ timelock_rehearsal or omit }}"
+    closes_store: "{{ timelock_rehearsal is truthy and timelock_rehearse_closes_store | bool }}"
     fresh_timestamps: "{{ timelock_plan_takes_timestamps | default(timelock_by_record or not timelock_rehearsal) }}"
     server_version: "{{ timelock_server_version | string or omit }}"
     direction: >-
@@ -27,7 +29,8 @@
     automatic: "{{ timelock_is_rolling_back }}"
     history_hours: "{{ timelock_plan_history | default(0) }}"
     highest_issued: >-
-      {{ timelock_highest_issued | string if timelock_is_lost and not timelock_is_rolling_back else omit }}
+      {{ timelock_highest_issued | string if timelock_is_lost and not timelock_is_rolling_back
+         else (timelock_highest_issued | string or omit) if timelock_asked_repair else omit }}
     servers: "{{ timelock_connection.servers }}"
     ca_path: "{{ timelock_connection.ca_path }}"
     client_cert: "{{ timelock_connection.client_cert }}"

@@ -18,4 +18,4 @@
 - name: Check the store's hosts
   ansible.builtin.import_tasks: plan/probe_store_hosts.yml
   vars: {timelock_store_wait: "{{ timelock_context.session_wait }}"}
-  when: timelock_of_coordinator.timelock_gone is succeeded
+  when: timelock_of_coordinator.timelock_gone | default(dict(failed=true)) is succeeded

@@ -363,6 +363,10 @@ class Fleet:
         finally:
             run.kill()
 
+    def repair(self, action: str, *options: str, **variables: object) -> Run:
+        given = {"timelock_repair_action": action, **variables}
+        return self.play("repair.yml", *options, *(f"-e{name}={value}" for name, value in given.items()))
+
     def migrate(self, *arguments: str) -> Run:
         """migrate.yml, which must succeed."""
         run = self.play("migrate.yml", *arguments)

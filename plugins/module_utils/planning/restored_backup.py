@@ -1,0 +1,117 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Finds out what a restored backup of the store, of TimeLock or of the nodes' files has undone, and which repair helps.
+
+A repair leaves the nodes' files as they are, and brings the source that they name above every earlier timestamp.
+"""
+
+from __future__ import annotations
+
+from ..bound import LEAP
+from ..refusal import Refusal
+from ..sources import list_namespaces
+from .action_plan import ACCEPT, FAST_FORWARD, INVALIDATE, RAISE
+from .checks.closed_store import find_unrecorded_invalidation
+from .facts import ServiceFacts
+from .nodes import HELD
+
+
+def count_lost_runs(service: ServiceFacts) -> int:
+    return service.store_reading.count_lost_runs(service.readings)
+
+
+def has_run_to_finish(service: ServiceFacts) -> bool:
+    """Return whether a run is unfinished. A backup from the middle of a run only says so."""
+    is_held = any(node.mode == HELD for node in service.nodes)
+    return service.record.has_unfinished_run and (is_held or not count_lost_runs(service))
+
+
+def has_number_of_repair(service: ServiceFacts) -> bool:
+    """Return whether a repair has recorded its number, and no timestamp is known to have passed it."""
+    store = service.store_reading
+    return 0 < store.get_recorded("repair") == store.highest and not count_lost_runs(service)
+
+
+def is_embedded(service: ServiceFacts) -> bool:
+    return len(service.embedded_node_names) == len(service.readable_nodes)
+
+
+def is_timelock_behind(service: ServiceFacts, number: int = 0) -> bool:
+    """Return whether the namespace is seen not to be above this ``number``, and all that the store shows."""
+    if service.timelock.refusals or service.namespace not in service.timelock.namespaces:
+        return not service.timelock.refusals
+    used = service.record.namespaces if service.unfinished_rename_target else {service.namespace}
+    fresh = max(service.timelock.get_fresh_timestamp(name) or 0 for name in used)
+    return 0 < fresh <= max(number, service.store_reading.highest)
+
+
+def is_bound_too_low(service: ServiceFacts) -> bool:
+    """Return whether the store's number may be below a timestamp that embedded nodes or TimeLock have issued."""
+    store, record = service.store_reading, service.record
+    if count_lost_runs(service) or not service.is_bound_live:
+        return bool(count_lost_runs(service)) or has_number_of_repair(service)
+    was_left_on_timelock = record.outcome and not (record.last_run_ended_embedded or record.has_unfinished_run)
+    return store.number < max(store.highest, (service.fresh_timestamp or 0) if was_left_on_timelock else 0)
+
+
+def lacks_invalidation(service: ServiceFacts) -> bool:
+    """Return whether the store or its record is not as the service's migration has left it."""
+    store = service.store_reading
+    is_older = count_lost_runs(service) or store.number < store.get_recorded("bound")
+    return bool(is_older) or not service.is_bound_invalidated
+
+
+def can_read_highest(service: ServiceFacts) -> bool:
+    """Return whether the store or TimeLock shows how far the service has counted, but for its last minutes."""
+    is_in_namespace = not (service.timelock.refusals or is_timelock_behind(service))
+    if not count_lost_runs(service):
+        is_in_store = service.store_reading.witnesses or has_number_of_repair(service)
+        return bool(is_in_store) or (is_in_namespace and not is_embedded(service))
+    # Only the nodes know where the lost runs have left the service.
+    return is_in_namespace and all(
+        node.probe.get("as_switched") or node.switched.get("was_migration") or (node.runs_on_timelock and node.serves)
+        for node in service.readable_nodes
+        if node.obeyed_epoch > service.record.epoch
+    )
+
+
+def find_safe_number(service: ServiceFacts, named: int) -> int:
+    """Return a number that no timestamp exceeds. Each lost run may have been a rename or a repair, which leap too."""
+    highest = max(service.store_reading.highest, service.fresh_timestamp or 0, named)
+    return highest + LEAP * (1 + count_lost_runs(service))
+
+
+def choose_repair(service: ServiceFacts) -> str | None:
+    """Return the repair that the service needs; None if it needs none, or if only a person can tell."""
+    if service.store_state is None or not service.readable_nodes or service.is_locked_by_live_run:
+        return None
+    is_restored = bool(count_lost_runs(service)) or has_number_of_repair(service)
+    may_use_bound = count_lost_runs(service) or not list_namespaces(service.sources.used)
+    if is_embedded(service) and is_bound_too_low(service) and may_use_bound:
+        return RAISE
+    # Somebody may have dropped the record of a migrated service on purpose.
+    is_as_left = service.is_bound_invalidated and not service.record.document
+    if service.all_configs_use_timelock and lacks_invalidation(service) and not is_as_left:
+        was_there = is_restored or not service.no_run_left_it_on_timelock
+        serves = any(node.serves and not node.reading.may_use_former_file for node in service.nodes)
+        if (was_there or (serves and service.is_bound_live)) and not has_run_to_finish(service):
+            return INVALIDATE
+    if service.is_bound_invalidated and is_timelock_behind(service) and not service.required_repair_kind:
+        return FAST_FORWARD
+    return ACCEPT if service.all_configs_use_timelock and find_unrecorded_invalidation(service) else None
+
+
+def refuse_start_on_older_store(service: ServiceFacts) -> list[Refusal]:
+    """Return a refusal if the nodes are down, and nothing shows that a start is above what the store has lost."""
+    if not (count_lost_runs(service) and service.is_down) or service.request.accept_identity:
+        return []
+    repair = choose_repair(service)
+    if repair != RAISE and (repair != INVALIDATE or can_read_highest(service)):
+        return []
+    found = (
+        f"The store of {service.name} is an older copy: it lacks the last {count_lost_runs(service)} run(s) that its"
+        " nodes have seen. A node that starts now may repeat timestamps."
+    )
+    return [Refusal("bound-below-record", found)]

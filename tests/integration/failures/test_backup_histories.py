@@ -1,0 +1,159 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Restored backups and their repairs, in the simulator."""
+
+import pytest
+
+from histories.backups import (
+    CLOSING,
+    FILES,
+    STATUS,
+    STORE,
+    TABLE,
+    TIMELOCK,
+    BackupDraw,
+    back_up,
+    follow_status,
+    restore,
+)
+from histories.controller import simulating
+from histories.history import Command, Event, History
+from histories.known import RENAME, Edit, killed
+from histories.mutants import edited
+from histories.simulation import Simulation
+from histories.world import (
+    BLIND,
+    CASSANDRA,
+    CLOSED,
+    CONFIG,
+    INVALIDATED,
+    OPEN,
+    OPENS_STORE,
+    OWN_MIGRATION,
+    POSTGRES,
+    Violation,
+)
+
+MIGRATE, REVERSE, REPAIR = "migrate.yml", "reverse.yml", "repair.yml -e timelock_repair_action="
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _in_the_simulator():
+    with simulating():
+        yield
+
+
+def after(*commands, **shape):
+    simulation = Simulation(History((), **shape))
+    for command in commands:
+        simulation.type(command)
+    return simulation
+
+
+def restored(before, later, parts, **shape):
+    simulation = after(*before, **shape)
+    backup = back_up(simulation.world)
+    for command in later:
+        simulation.type(command)
+    back_up(simulation.world)
+    restore(simulation, dict.fromkeys(parts, backup))
+    return simulation
+
+
+RESTORES = {
+    "store and files from before the migration": ((), [MIGRATE], [STORE, FILES], "raise", False),
+    "all three from before the migration": ((), [MIGRATE], [STORE, FILES, TIMELOCK], "raise", True),
+    "the store from before the migration": ((), [MIGRATE], [STORE], "invalidate", False),
+    "the store from before the rollback": ([MIGRATE], [REVERSE], [STORE], "raise", True),
+    "store and files from before the rollback": ([MIGRATE], [REVERSE], [STORE, FILES], "invalidate", True),
+    "the table of an embedded service": ((), (), [TABLE], "raise", False),
+    "TimeLock": ([MIGRATE], (), [TIMELOCK], "fast-forward", False),
+}
+
+
+@pytest.mark.parametrize("setup", [POSTGRES, CASSANDRA])
+@pytest.mark.parametrize("name", RESTORES)
+def test_the_status_fails_before_any_start_and_prints_a_repair_that_is_needed_once(name, setup):
+    *story, action, needs_number = RESTORES[name]
+    simulation = restored(*story, setup=setup)
+    world, record = simulation.world, simulation.world.record
+    simulation.type("repair.yml" if action != "raise" or world.store != INVALIDATED else STATUS)
+    assert world.record == record
+    simulation.type(STATUS)
+    assert "wrong, down" in simulation.screen.text
+    command = follow_status(simulation)[0]
+    assert f"timelock_repair_action={action}" in command and ("highest_issued" in command) == needs_number
+    record = world.record
+    simulation.type(command)
+    assert simulation.screen.text.startswith("orders: left alone") and world.record == record
+
+
+@pytest.mark.parametrize("then", ["resume.yml", "abort.yml"])
+def test_a_repair_that_dies_after_its_lock_has_not_wiped_out_the_evidence(then):
+    def tell():
+        simulation = restored([MIGRATE], [REVERSE], [STORE, FILES])
+        simulation.replay([killed(f"{REPAIR}invalidate -e timelock_highest_issued=90000000", "repair")])
+        simulation.type(then)
+        follow_status(simulation)
+
+    tell()
+    with edited([Edit("stores/lock.py", "if claim.changes else", "if False else")]), pytest.raises(Violation):
+        tell()
+
+
+@pytest.mark.parametrize("number", ["", "1", "many", "9" * 19])
+def test_a_repair_that_needs_a_number_takes_none_that_cannot_be_right(number):
+    simulation = restored([MIGRATE], [RENAME], [STORE, FILES])
+    simulation.type(f"{REPAIR}invalidate -e timelock_highest_issued={number}")
+    assert simulation.screen.refused and "timelock_highest_issued" in simulation.screen.text
+
+
+@pytest.mark.parametrize("action", ["invalidate", "raise", "fast-forward", "open", "accept"])
+@pytest.mark.parametrize("commands", [(), (MIGRATE,)], ids=["embedded", "migrated"])
+def test_no_repair_touches_a_sound_service(commands, action):
+    assert after(*commands, REPAIR + action).counts["acted"] == len(commands)
+
+
+@pytest.mark.parametrize("setup", [POSTGRES, BLIND])
+def test_a_raise_restarts_serving_nodes_but_not_beside_a_job_that_has_taken_a_block(setup):
+    command = f"{REPAIR}raise -e timelock_highest_issued=90000000"
+    world = after(command, setup=setup).world
+    assert all(map(world.serves, world.hosts)) and world.highest > 90000000
+    simulation = after(setup=setup)
+    simulation.replay([Command(command, (Event("start_stray", None, "raise_bound", 3),))])
+    assert not any(host.client for host in simulation.world.hosts)
+
+
+@pytest.mark.parametrize("options", [(), (OWN_MIGRATION,)])
+@pytest.mark.parametrize("setup", [POSTGRES, CASSANDRA])
+def test_a_store_is_closed_before_the_night_opened_again_and_migrated(setup, options):
+    simulation = after(CLOSING + " -e timelock_rehearse_rolling=true", setup=setup, options=options, waits=True)
+    assert simulation.screen.refused == ("rehearsal-needs-outage",)
+    world, early = simulation.world, simulation.world.hosts[-1]
+    for command, state in ((CLOSING, CLOSED), (REPAIR + "open", OPEN), ("rehearse.yml", OPEN), (CLOSING, CLOSED)):
+        simulation.type(command)
+        assert world.store == state, simulation.screen.text
+    for content, serves in ((world.chart["orders"], False), (early.content, True)):
+        world.write(early, CONFIG, content)
+        early.client = None
+        world.start(early)
+        world.pass_time(600)
+        assert world.serves(early) == serves and world.serves(world.hosts[0])
+    simulation.type("migrate.yml -e timelock_adopt_namespace=true")
+    assert world.store == INVALIDATED, simulation.screen.text
+
+
+def test_the_alarm_at_a_clients_own_migration_ends_with_the_printed_command():
+    simulation = after(MIGRATE, REVERSE, nodes=1, options=(OPENS_STORE,))
+    world = simulation.world
+    world.write(world.hosts[0], CONFIG, world.chart["orders"])
+    world.hosts[0].client = None
+    world.start(world.hosts[0])
+    assert follow_status(simulation) == ["repair.yml --limit orders -e timelock_repair_action=accept"]
+
+
+@pytest.mark.parametrize("seeds", [range(40), pytest.param(range(40, 400), marks=pytest.mark.long("draws"))], ids=str)
+def test_drawn_restores_end_with_a_serving_service_and_no_timestamp_back(seeds):
+    assert [finding.story for seed in seeds if (finding := BackupDraw(seed, {}).judge())] == []

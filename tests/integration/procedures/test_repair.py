@@ -1,0 +1,100 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The days before and after a migration, on real stores: an early deployment, and restored backups."""
+
+import pytest
+
+from lab import by_hand
+from lab.layout import POSTGRES
+from support.fleets.fleet import CASSANDRA, fleet, lab, wait_for
+
+__all__ = ["lab"]
+
+FRESH = ("-e", "timelock_fresh=true")
+STORES = [POSTGRES, pytest.param(CASSANDRA, marks=pytest.mark.long("cassandra"))]
+
+
+def _wait_until_turned_away(node, words):
+    node.start()
+    wait_for(lambda: words in node.log_path.read_text() and not node.process(), "the node to exit")
+
+
+@pytest.mark.refuses("repair-unsuitable")
+@pytest.mark.parametrize("store", STORES)
+def test_a_restored_table_is_invalidated_under_the_node_and_raised_once_the_old_file_is_back_too(lab, tmp_path, store):
+    with fleet(lab, tmp_path, 1, stores=(store,)) as services:
+        (service,), (node,) = services.services, services.nodes
+        embedded, table = node.config_path.read_bytes(), by_hand.store(lab, service.name)
+        services.migrate()
+        old, process = services.store(service)[1] - 1, node.process()
+        table.put_back()
+        table.write_bound(old)
+        before = services.look_at(service)
+        assert any("repair-unsuitable" in reason for reason in services.repair("raise").reasons)
+        checked = services.repair("invalidate", "--check")
+        assert "would be repaired" in checked.output and services.look_at(service) == before, checked.tail
+        repaired = services.repair("invalidate")
+        assert repaired.ok and node.process() == process, repaired.tail
+        services.assert_migrated()
+
+        service.stop()
+        table.put_back()
+        table.write_bound(old)
+        node.config_path.write_bytes(embedded)
+        raised = services.repair("raise", timelock_confirmed_down=node.name, timelock_highest_issued=99_000_000)
+        assert raised.ok and not node.process(), raised.tail
+        service.start()
+        service.wait_healthy()
+        services.await_more_timestamps()
+        services.assert_as_before()
+
+
+@pytest.mark.long("faults")
+@pytest.mark.parametrize("store", STORES)
+def test_a_store_that_a_rehearsal_has_closed_turns_an_early_node_away_and_is_migrated(lab, tmp_path, store):
+    with fleet(lab, tmp_path, 3, stores=(store,)) as services:
+        node = services.nodes[-1]
+        embedded = node.config_path.read_bytes()
+        closed = services.play("rehearse.yml", "-e", "timelock_rehearse_closes_store=true")
+        assert closed.ok and "has closed the store" in closed.output, closed.tail
+        node.stop()
+        by_hand.switch_to_timelock(lab, node)
+        _wait_until_turned_away(node, "poisoned" if store == POSTGRES else "both backup and active")
+        node.config_path.write_bytes(embedded)
+        node.start()
+        node.wait_healthy()
+        services.set(timelock_migration="automated", timelock_adopt_namespace=True)
+        services.migrate()
+        services.assert_migrated()
+
+
+@pytest.mark.long("faults")
+def test_a_node_that_starts_with_its_old_namespace_after_a_rename_is_turned_away(lab, tmp_path):
+    with fleet(lab, tmp_path, 1) as services:
+        (service,), (node,) = services.services, services.nodes
+        services.set(timelock_quiet_seconds=1)
+        services.migrate()
+        old = node.config_path.read_bytes()
+        assert services.play("rename_namespace.yml", "-e", f"timelock_rename_to={service.name}_2").ok
+        by_hand.store(lab, service.name).punch(node.fresh())
+        node.stop()
+        by_hand.fast_forward(lab, service.name, by_hand.fresh_timestamp(lab, service.name) + 50_000_000)
+        node.config_path.write_bytes(old)
+        _wait_until_turned_away(node, "a strict lower bound for the timestamp")
+
+
+@pytest.mark.long("cassandra")
+def test_resume_names_the_repair_of_an_emptied_table_and_starts_the_service_after_it(lab, tmp_path):
+    with fleet(lab, tmp_path, 1, stores=(CASSANDRA,)) as services:
+        (service,) = services.services
+        services.migrate()
+        service.stop()
+        by_hand.store(lab, service.name).truncate()
+        refused = services.play("resume.yml")
+        assert not refused.ok and "Cause (bound-absent)" in refused.output, refused.tail
+        assert "timelock_repair_action=invalidate" in refused.output, refused.tail
+        for run in (services.repair("invalidate"), services.play("resume.yml"), services.play("status.yml", *FRESH)):
+            assert run.ok, run.tail
+        services.assert_migrated()
