@@ -20,7 +20,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [faults, draws, kills, cassandra, hosts, kubernetes, lab, pairs, slow]
+        part: [faults, draws, kills, cassandra, hosts, kubernetes, lab, pairs, slow, oldest]
     uses: ./.github/workflows/make.yml
     with:
       arguments: test-long PART=${{ matrix.part }}

@@ -10,7 +10,7 @@ from textwrap import indent
 _KVS = r"""
   kvs:
     description:
-      - The store (C(keyValueService)), as M(atlasdb.timelock.client_config_info) reads it from a node's configuration.
+      - The store (C(keyValueService)), as in RV(atlasdb.timelock.client_config_info#module:kvs).
     type: dict
     required: true
     suboptions:

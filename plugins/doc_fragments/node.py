@@ -121,8 +121,8 @@ notes:
 options:
   epoch:
     description:
-      - The epoch of the operator's lock under which this run acts. If the node has already accepted a higher epoch, it
-        refuses with C(operator-lock-lost).
+      - The RV(atlasdb.timelock.handover_record#module:epoch) of the run's lock. If the node has already accepted a
+        higher epoch, it refuses with C(operator-lock-lost).
     type: int
     required: true
   run_id:

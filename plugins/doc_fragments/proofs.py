@@ -25,9 +25,9 @@ options:
     default: []
   offline_proofs:
     description:
-      - The proofs that the nodes are offline. They come from M(atlasdb.timelock.node_offline) for each node, and then
-        from M(atlasdb.timelock.kvs_sessions_info) for the service. The run that has the service's lock must have taken
-        all of them.
+      - The proofs that the nodes are offline. They are RV(atlasdb.timelock.node_offline#module:proofs) of each node,
+        and then RV(atlasdb.timelock.kvs_sessions_info#module:proof). The run that has the service's lock must have
+        taken all of them.
       - The sessions must have been checked after the last node was held. A C(kvs_sockets) proof for each node can
         replace that check. M(atlasdb.timelock.node_offline) returns this proof for a store that does not list its
         clients.
@@ -35,7 +35,7 @@ options:
     elements: dict
     default: []
   timelock_proof:
-    description: The proof from M(atlasdb.timelock.timelock_fast_forward) that TimeLock is above the bound.
+    description: The RV(atlasdb.timelock.timelock_fast_forward#module:timelock_proof) that TimeLock is above the bound.
     type: dict
   accept_unproven:
     description:

@@ -55,7 +55,7 @@ options:
     description: The run that takes the proof.
     type: str
   epoch:
-    description: The epoch of the run's lock.
+    description: The RV(atlasdb.timelock.handover_record#module:epoch) of the run's lock.
     type: int
   kvs_identity:
     description: The C(identity) of the service's store, as M(atlasdb.timelock.timestamp_info) returns it.

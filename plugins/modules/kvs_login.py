@@ -33,7 +33,7 @@ options:
     type: str
     required: true
   epoch:
-    description: The epoch with which the run took the lock.
+    description: The RV(atlasdb.timelock.handover_record#module:epoch) with which the run took the lock.
     type: int
     required: true
   nodes:
@@ -42,7 +42,7 @@ options:
     elements: str
     default: []
   node_proofs:
-    description: The proofs that M(atlasdb.timelock.node_offline) returned for each of O(nodes), in this run.
+    description: The RV(atlasdb.timelock.node_offline#module:proofs) of each of O(nodes), in this run.
     type: list
     elements: dict
     default: []

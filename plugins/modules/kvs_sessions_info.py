@@ -49,7 +49,7 @@ options:
     description: The ID of the run, for the proof. If omitted, no proof is returned.
     type: str
   epoch:
-    description: The epoch of the run's lock, for the proof.
+    description: The RV(atlasdb.timelock.handover_record#module:epoch) of the run's lock, for the proof.
     type: int
   refuse:
     description: Whether to fail if a session is open, or a host of the store was not inspected.

@@ -36,8 +36,9 @@ options:
     required: true
   handover:
     description:
-      - The result of the handover's read-back, with the C(epoch) and C(run_id) of this run. Any other value is refused
-        with C(proof-missing).
+      - A dictionary with the C(epoch) and C(run_id) of this run. Any other value is refused with C(proof-missing). Give
+        RV(atlasdb.timelock.timelock_fast_forward#module:timelock_proof), and only after
+        M(atlasdb.timelock.timestamp_invalidate) has succeeded.
       - The roles give a permit, whose C(files) has the SHA-256 of each file that the node may get and start with. That
         is checked in every O(state).
     type: dict
@@ -119,7 +120,7 @@ EXAMPLES = r"""
     run_id: 20260301-1
     operator: alice@ops-1
     state: timelock
-    handover: "{{ handover }}"
+    handover: "{{ forwarded.timelock_proof }}"
     timelock_endpoints: [tl-1:8421, tl-2:8421, tl-3:8421]
 
 - name: Restore the node

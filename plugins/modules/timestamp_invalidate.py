@@ -20,7 +20,7 @@ description:
   - If the database's answer is lost, the module reads the store again before it reports a result.
 options:
   expected_bound:
-    description: The expected bound, in decimal digits.
+    description: The RV(atlasdb.timelock.timestamp_info#module:bound) from after the stop, in decimal digits.
     type: str
     required: true
   repair:

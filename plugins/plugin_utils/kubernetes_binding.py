@@ -14,9 +14,11 @@ import hashlib
 import json
 import os
 import re
+import tempfile
 from collections.abc import Mapping
 from contextlib import suppress
 from functools import cache
+from multiprocessing.util import Finalize
 from typing import Any, NamedTuple
 
 from ..module_utils.kubernetes.kubectl import CommandRunner
@@ -91,7 +93,7 @@ def build_kubeconfig_option(context: KubeContext, runner: CommandRunner) -> list
         or _read_kube_context(context.name, files, runner).cluster == context.cluster
     ):
         return []
-    return [f"--kubeconfig=/proc/{os.getpid()}/fd/{_write_memory_file(context.kubeconfig)}"]
+    return [f"--kubeconfig={_write_private_file(context.kubeconfig)}"]
 
 
 def pin_workload_uid(key: str, uid: str) -> None:
@@ -152,10 +154,16 @@ def _stat_kubeconfig_files() -> str:
 
 
 @cache
-def _write_memory_file(text: str) -> int:
-    descriptor = open_memory_file()
+def _write_private_file(text: str) -> str:
+    """Return the path of a file with this ``text``, which ends with this process. With /proc, it is only in memory."""
+    if os.path.isdir(descriptors := f"/proc/{os.getpid()}/fd"):
+        descriptor = open_memory_file()
+        path = f"{descriptors}/{descriptor}"
+    else:
+        descriptor, path = tempfile.mkstemp()
+        Finalize(None, os.unlink, (path,), exitpriority=0)  # Ansible's workers do not run atexit.
     os.write(descriptor, text.encode())
-    return descriptor
+    return path
 
 
 def _read_log_of_pinned_values() -> tuple[str, list[list[Any]]]:

@@ -14,14 +14,11 @@ MIN_CORE_VERSION = "2.19"
 
 
 def require_supported_ansible_core() -> None:
-    """Raise AnsibleError if ansible-core is too old.
-
-    The actions' base modules call this on import, since the next import would fail on an older ansible-core. Every
-    playbook loads one of them before it changes anything.
-    """
+    """Raise AnsibleError if ansible-core is too old. Before 2.19, it would evaluate ``{{`` in a node's quoted log."""
     if not is_ansible_core_at_least(MIN_CORE_VERSION):
         raise AnsibleError(
-            f"The collection atlasdb.timelock needs ansible-core {MIN_CORE_VERSION} or later, not {__version__}."
+            f"The collection atlasdb.timelock needs ansible-core {MIN_CORE_VERSION} or later, not {__version__}: in a"
+            f" virtual environment, run pip install --upgrade 'ansible-core>={MIN_CORE_VERSION}'"
         )
 
 

@@ -35,7 +35,7 @@ wait before they start, as long as the first column says, as a JVM does. Medians
 |---|---|---|---|---|---|
 {rows}
 
-A rollback takes about 15 s longer, or 70 s if the store may hide a client. TimeLock does not say who uses a
+A rollback includes a wait of 15 s, or 70 s if the store may hide a client. TimeLock does not say who uses a
 namespace, so `reverse.yml` [watches it](procedures.md#the-rollback) after the last node has stopped. Meanwhile
 it proves that all sessions are gone, and writes the nodes' configuration. The bound and the starts come after it.
 

@@ -123,7 +123,7 @@ stops all nodes, starts one, and then the others. Both are watched from outside 
 - *window*: from the first node told to stop to the last node that serves again;
 - *overhead*: the window without the slowest stop, the first start, and the slowest of the other starts.
 {{remarks}}
-Medians, with times in seconds:
+Times are in seconds. A row is a single measurement, or the median if it has several rounds:
 
 | case | rounds | | outage | window | overhead | whole run | processor | memory, MiB | the lab's share, % |
 |---|---|---|---|---|---|---|---|---|---|

@@ -33,6 +33,7 @@ from lab.layout import DEFAULT_VERSION, MANAGERS, POSTGRES
 
 LOAD_SECONDS = 3
 CALLBACK = {"ANSIBLE_STDOUT_CALLBACK": "atlasdb.timelock.progress"}
+SETTINGS = {"ANSIBLE_HOME": "home", "ANSIBLE_REMOTE_TMP": "remote_tmp", "ANSIBLE_COLLECTIONS_PATH": "collections_path"}
 # With the service in front, a line says that the step has ended, and not that it is waited for.
 POINT_OF_NO_RETURN = r"users  \d+/\d+ Invalidate "
 FIRST_STEP = r" 1/\d+ Prepare "
@@ -100,6 +101,9 @@ def _on_kubernetes(folder: Path) -> None:
 
 
 def _tell_the_story(lab: Lab) -> None:
+    # In the environment, these would stand before each printed command.
+    lines = [f"{key} = {os.environ[name]}" for name, key in SETTINGS.items()]
+    (lab.layout.folder / "ansible.cfg").write_text("\n".join(["[defaults]", *lines, ""]), encoding="utf-8")
     lab.load_on()
     time.sleep(LOAD_SECONDS)
     _say(f"\n$ cd {os.path.relpath(lab.layout.folder)}")
@@ -128,6 +132,7 @@ def _play(lab: Lab, playbook: str, *options: str, kill_at: str | None = None) ->
     _say(f"$ {shlex.join(words)}")
     # The lab ends whatever has its id, and so the workers of a killed run.
     settings = playbooks.environment(**CALLBACK, **{processes.LAB_VARIABLE: lab.settings.lab_id})
+    settings = {name: value for name, value in settings.items() if name not in (*SETTINGS, "ANSIBLE_CONFIG")}
     with subprocess.Popen(
         words, cwd=lab.layout.folder, env=settings, text=True,
         stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,

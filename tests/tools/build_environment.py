@@ -8,6 +8,7 @@ usage: python build_environment.py demo|test|all
 
 The environment's name is a hash of the requirements, the Python and the checkout's place, so that a change of any of
 them makes a new one. Exits with 75 where this Python cannot make environments.
+With OLDEST=1 the collection's libraries have the lower bounds of requirements.txt.
 """
 
 from __future__ import annotations
@@ -34,6 +35,7 @@ STAGES = {
 
 OF_PIP = {"index-url": "UV_INDEX_URL", "extra-index-url": "UV_EXTRA_INDEX_URL", "cert": "SSL_CERT_FILE"}
 
+OLDEST = os.environ.get("OLDEST", "")
 UNFINISHED = "unfinished-"
 CANNOT = 75
 
@@ -43,7 +45,7 @@ def say(text: str) -> None:
 
 
 def environment_key() -> str:
-    digest = hashlib.sha256(f"{ROOT}\0{sys.version}\0{sys.base_prefix}\0".encode())
+    digest = hashlib.sha256(f"{ROOT}\0{sys.version}\0{sys.base_prefix}\0{OLDEST}".encode())
     for name in [CONSTRAINTS, *sum(STAGES.values(), [])]:
         digest.update((ROOT / name).read_bytes())
     return digest.hexdigest()[:12]
@@ -88,7 +90,11 @@ def install(stage: str, environment: Path, log: Path, lock: int) -> None:
         commands.append([python, "-m", "pip", "install", "--no-input", f"--constraint={LAB}", "uv"])
     # The checks change installed files, so these must be no links into uv's cache.
     commands.append([python, "-m", "uv", "pip", "install", "--python", python, "--link-mode=copy"])
-    commands[-1] += [f"--constraint={CONSTRAINTS}", *(f"--requirement={name}" for name in STAGES[stage])]
+    constraints = ROOT / CONSTRAINTS
+    if OLDEST:
+        constraints = environment / "oldest.txt"
+        constraints.write_text((ROOT / "requirements.txt").read_text().replace(">=", "=="))
+    commands[-1] += [f"--constraint={constraints}", *(f"--requirement={name}" for name in STAGES[stage])]
     if not all(run(command, log, lock) for command in commands):
         say("".join(log.read_text(errors="replace").splitlines(keepends=True)[-20:]))
         sys.exit(f"The installation has failed; its whole output is in {log}")

@@ -130,7 +130,8 @@ def holder_gone(holder: RunLockHolder) -> bool:
     def shares(*places: Literal["user", "boot_id", "host", "pid_namespace"]) -> bool:
         return all(holder.get(place) and holder[place] == here[place] for place in places)
 
-    if not shares("user", "boot_id"):
+    # A system without /proc, such as macOS, has no boot id. There the life sign alone decides.
+    if not shares("user", "boot_id" if here["boot_id"] or holder.get("boot_id") else "host"):
         return False
     if not shares("host", "pid_namespace") or not holder.get("start"):
         return is_lock_released(holder.get("life_sign"))

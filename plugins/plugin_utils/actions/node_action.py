@@ -26,10 +26,7 @@ from ..kubernetes_binding import (
     pin_kubectl_context,
     pin_workload_uid,
 )
-from ..supported_core import require_supported_ansible_core
 from .reconnecting import ReconnectingAction
-
-require_supported_ansible_core()
 
 COLLECTION = "atlasdb.timelock"
 _NO_ROOM_FOR_MODULE = re.compile(r"No space left on device|Disk quota exceeded|No usable temporary directory")

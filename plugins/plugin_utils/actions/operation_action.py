@@ -18,7 +18,6 @@ from ...module_utils.refusal import Refusal
 from ...module_utils.route import VIA_KUBERNETES_VARIABLE, KubernetesDnsViewpoint, NetworkRoute, use_route
 from ...module_utils.run.operation import Call, Caller, Result, attempt
 from ..output.call_secrets import mask_secrets_in_result
-from ..supported_core import require_supported_ansible_core
 from .journalled import TaskJournal
 from .node_action import COLLECTION
 from .reconnecting import ReconnectingAction
@@ -27,8 +26,6 @@ from .task_caller import JournalingOperationCaller
 
 if TYPE_CHECKING:
     from .kubernetes_route import KubernetesRoute
-
-require_supported_ansible_core()
 
 
 class OperationAction(ReconnectingAction):

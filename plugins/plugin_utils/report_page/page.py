@@ -16,9 +16,10 @@ from markupsafe import Markup
 from ...module_utils.planning.action_plan import describe_outcome
 from ...module_utils.planning.outputs import verdict
 from ...module_utils.planning.outputs.downtime import format_duration
+from ...module_utils.planning.outputs.status import describe_unverified
 from ...module_utils.planning.outputs.table import group_nodes_by_diff
 from ...module_utils.planning.outputs.time_estimates import get_elapsed_seconds
-from ...module_utils.planning.procedure import MIGRATION, OUTCOMES, PROCEDURES, ROLLBACK
+from ...module_utils.planning.procedure import MIGRATION, ONLINE_REPAIR, OUTCOMES, PROCEDURES, REPAIR, ROLLBACK
 from ...module_utils.planning.service_plan import ServicePlan
 from ...module_utils.procedures import table as steps
 from ...module_utils.report.outage import JournaledServiceRun
@@ -27,7 +28,7 @@ from . import words
 from .charts import SERIES, charts, find_zero_step
 from .words import Reported
 
-_OUTCOME_BY_PLAYBOOK = {procedure.playbook: procedure.outcome for procedure in PROCEDURES}
+_OUTCOME_BY_PLAYBOOK = {procedure.playbook: procedure.outcome for procedure in (*PROCEDURES, REPAIR)}
 _WAYS_OUT = ("resume.yml", "abort.yml")
 _TONES = {**dict.fromkeys(OUTCOMES, "good"), verdict.FAILED: "bad", "refused": "bad"}
 
@@ -71,7 +72,7 @@ def _took(taken: list, expected: dict | None) -> str | None:
 
 def _headline(ends: list, playbook: str) -> str:
     counts = Counter("done in part" if end.get("in_part") else describe_outcome(end["outcome"]) for end in ends)
-    if playbook in _WAYS_OUT:
+    if playbook in _WAYS_OUT or ONLINE_REPAIR.outcome in counts:
         return ", ".join(f"{count} {what}" for what, count in counts.items())
     what = describe_outcome(_OUTCOME_BY_PLAYBOOK.get(playbook, MIGRATION.outcome))
     in_part, noun = counts["done in part"], "service" if len(ends) == 1 else "services"
@@ -90,6 +91,11 @@ def _service(name: str, service: Reported, anchor: str, way_back: bool) -> dict:
         "end": end,
         "tone": _TONES.get(end["outcome"], "still"),
         "words": words.in_short(service),
+        "unverified": words.list_unverified(end),
+        "warnings": [
+            *describe_unverified({name: {"unverified": words.list_unverified(end)}}),
+            *end.get("warnings", ()),
+        ],
         "refusals": service.plan.refusals,
         "accepted": words.accepted(service),
         "noted": words.noted(service),

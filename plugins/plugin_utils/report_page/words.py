@@ -176,8 +176,14 @@ def _of_the_end(service: Reported) -> list:
         return [f"The service is not {service.plan.procedure.participle}."]
     started = sorted(_proved(end, "serving") - _found_serving(end))
     served = sorted(_found_serving(end))
-    said = [f"Only then did {', '.join(started)} start, and serve {where[end['outcome']]}."] if started else []
+    verb = "run" if list_unverified(end) else "serve"
+    said = [f"Only then did {', '.join(started)} start, and {verb} {where[end['outcome']]}."] if started else []
     return [*said, *([f"{', '.join(served)} served {where[end['outcome']]} already."] if served else [])]
+
+
+def list_unverified(end: dict) -> list[str]:
+    """The nodes that gave no answer, by the status that the last screen and the JSON have too."""
+    return (end.get("now") or {}).get("unverified", [])
 
 
 def _found_serving(end: dict) -> set:
@@ -297,6 +303,7 @@ _STEPS_BEFORE = {
 def _proof(service: Reported, proof: dict) -> dict:
     kind = proof["kind"]
     claim, how = _how(service.plan.procedure, proof)
+    claim += " (unverified)" * (kind == "serving" and proof["node"] in list_unverified(service.end))
     before, after = {
         "sessions": lambda: (_seen(service), "only the run's own sessions, and the ignored ones"),
         "timelock": lambda: _timelock(service.end, proof),

@@ -4,6 +4,8 @@
 
 """Restored backups and their repairs, in the simulator."""
 
+import re
+
 import pytest
 
 from histories.backups import (
@@ -86,7 +88,7 @@ def test_the_status_fails_before_any_start_and_prints_a_repair_that_is_needed_on
     command = follow_status(simulation)[0]
     assert f"timelock_repair_action={action}" in command and ("highest_issued" in command) == needs_number
     record = world.record
-    simulation.type(command)
+    simulation.type(re.sub(r" -e timelock_confirmed_down=\S+", "", command))
     assert simulation.screen.text.startswith("orders: left alone") and world.record == record
 
 

@@ -104,7 +104,7 @@ def test_a_repair_opens_a_closed_store_and_ends_the_alarm_at_its_clients_own_mig
 def test_a_repair_opens_no_store_until_the_node_that_waits_to_migrate_it_is_restarted(lab, tmp_path, store):
     """That node has its embedded file back, so only its process is wrong."""
     with fleet(lab, tmp_path, 3, stores=(store,)) as services:
-        (service,), node = services.services, services.nodes[-1]
+        node = services.nodes[-1]
         services.set(timelock_quiet_seconds=1)
         services.migrate()
         for_timelock = node.config_path.read_text().replace("initializeAsync: false", "initializeAsync: true")

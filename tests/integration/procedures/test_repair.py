@@ -91,7 +91,8 @@ def test_resume_names_the_repair_of_an_emptied_table_and_starts_the_service_afte
         (service,) = services.services
         services.migrate()
         service.stop()
-        by_hand.store(lab, service.name).truncate()
+        store = by_hand.store(lab, service.name)
+        store.run(f"TRUNCATE {store.table}")
         refused = services.play("resume.yml")
         assert not refused.ok and "Cause (bound-absent)" in refused.output, refused.tail
         assert "timelock_repair_action=invalidate" in refused.output, refused.tail

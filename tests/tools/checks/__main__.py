@@ -87,6 +87,7 @@ FLEETS = [
     # It begins at once, and outlasts the other lanes, which use one core each and leave it idle at times.
     then("integration", suites.integration),
     *(long(part) for part in PARTS if part not in WAITING),
+    Check("long-oldest", suites.oldest, frozenset({"long-oldest", "long"})),
     Check("real", suites.real, frozenset({"real"})),
 ]
 LANES = (FILES, SANITY, STORES, FLEETS)

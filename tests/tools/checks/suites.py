@@ -48,6 +48,16 @@ CONTROLS = "test_checker_catches_wrong_migrations"
 `make test-all`.
 """
 
+OF_LIBRARIES = (
+    f"{INTEGRATION}/procedures/test_stories.py",
+    f"{INTEGRATION}/postgres/test_postgres_store.py",
+    f"{INTEGRATION}/postgres/test_postgres_connection.py",
+    f"{INTEGRATION}/cassandra_store/test_cassandra_store.py",
+    "tests/unit/plugins/module_utils/timelock",
+    "tests/unit/plugins/plugin_utils/actions",
+    "tests/unit/plugins/plugin_utils/report_page",
+)
+
 FEW = "--hypothesis-profile=few"
 TELL = ("-o", "log_cli=true", "--log-cli-level=INFO")
 TOLD = re.compile(r"^INFO +story:\S+ (.*)")
@@ -105,6 +115,17 @@ def long(part: str, log: Log) -> None:
     """The integration tests that are marked as of this part, which all other checks leave out."""
     singly = ["--dist=worksteal"] if part in DEALT_SINGLY else []
     _pytest(log, f"long-{part}", [INTEGRATION], 4, f"--long={part}", *singly)
+
+
+def oldest(log: Log) -> None:
+    """What uses each library, with the lower bounds of requirements.txt."""
+    script = (
+        'source tests/tools/environment.sh test && PYTHONPATH=$ANSIBLE_COLLECTIONS_PATH:tests python -m pytest "$@"'
+    )
+    with fleets.only_run("long-oldest") as env:
+        log.run(
+            "bash", "-c", script, "bash", "-q", "-n2", "--dist=loadfile", FEW, *OF_LIBRARIES, env={**env, "OLDEST": "1"}
+        )
 
 
 def real(log: Log) -> None:

@@ -74,11 +74,13 @@ class PodTlsStoreFiles(TlsStoreFiles):
 
     @contextlib.contextmanager
     def provide_real_path(self, path: str) -> Iterator[str]:
-        """Yield the path of a temporary copy of the file. The copy has no name, so a killed run leaves none."""
-        with tempfile.TemporaryFile() as copy:
+        """Yield the path of a temporary copy of the file. With /proc it has no name, so a kill leaves none."""
+        descriptors = f"/proc/{os.getpid()}/fd"
+        has_proc = os.path.isdir(descriptors)
+        with tempfile.TemporaryFile() if has_proc else tempfile.NamedTemporaryFile() as copy:
             copy.write(self._get_entry(path).content)
             copy.flush()
-            yield f"/proc/{os.getpid()}/fd/{copy.fileno()}"
+            yield f"{descriptors}/{copy.fileno()}" if has_proc else str(copy.name)
 
 
 def find_mounts_at_or_below(container: ApiObject, path: str) -> list[ApiObject]:

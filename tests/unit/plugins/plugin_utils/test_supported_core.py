@@ -12,15 +12,14 @@ from pathlib import Path
 import pytest
 import yaml
 from ansible.errors import AnsibleError
+from ansible_collections.atlasdb.timelock.plugins import plugin_utils
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils import supported_core
-from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions import node_action, operation_action
 
 
-@pytest.mark.parametrize("base", [node_action, operation_action])
-def test_the_first_action_of_a_playbook_says_in_one_sentence_that_ansible_core_is_too_old(monkeypatch, base):
+def test_the_first_action_of_a_playbook_says_in_one_sentence_that_ansible_core_is_too_old(monkeypatch):
     monkeypatch.setattr(supported_core, "__version__", "2.18.19")
-    with pytest.raises(AnsibleError, match=r"needs ansible-core 2\.19 or later, not 2\.18\.19\.$"):
-        importlib.reload(base)
+    with pytest.raises(AnsibleError, match=r"needs ansible-core 2\.19 or later, not 2\.18\.19: .* pip install"):
+        importlib.reload(plugin_utils)
 
 
 @pytest.mark.parametrize("version", ["2.19.0", "2.22.0rc1", "3.0.0.dev0"])
