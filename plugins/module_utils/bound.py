@@ -12,6 +12,8 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
+from .refusal import CODES, Refusal
+
 MAX_LONG = 2**63 - 1
 BUFFER = 1_000_000
 """AtlasDB moves the bound this far above what it issues; TimeLock loses up to this much at each change of leader."""
@@ -62,6 +64,18 @@ def with_number(state: str, number: int) -> StoreState:
     code = "bound-out-of-range" if problem else None
     kept = {"bound": number} if state == ACTIVE else {"backup": number}
     return StoreState(state, code=code, reason=problem and f"The store's bound {problem}", **kept)
+
+
+def another_number(number: int, expected: int) -> Refusal:
+    """The refusal for a bound that has changed since it was read. Clients only ever raise it."""
+    do = CODES["bound-below-record"] if number < expected else None
+    return Refusal("bound-moved", f"The store's bound is {number}, but it was {expected} when the run read it.", do)
+
+
+def is_restored(state: StoreState, at_least: int, guarded: bool) -> bool:
+    """Whether the bound is live at ``at_least`` or higher, and guarded where that is wanted."""
+    live = state.guarded if guarded else state.state == ACTIVE
+    return live and state.bound is not None and state.bound >= at_least
 
 
 def parse_number(text: str, name: str) -> int:

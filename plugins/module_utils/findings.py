@@ -167,7 +167,7 @@ class Finding:
         That list is a store's ``replication``. A missing code or advice is null.
         """
         data = {**self.as_data(), "concerns": self.concerns, "do": self.do, "code": self.code or None}
-        return {**data, "kind": self.kind.value} if self.kind is UNCHECKED else data
+        return {**data, "kind": self.kind.value} if self.kind is not Finding.from_data(data).kind else data
 
 
 def build_note(found: str, concerns: str = "") -> Finding:

@@ -12,7 +12,7 @@ from __future__ import annotations
 from ..bound import ACTIVE, INVALIDATED, StoreState, out_of_range
 from ..proofs import SERVICE_KIND, Guard
 from ..readings import StoreReading
-from ..refusal import CODES, Refusal
+from ..refusal import Refusal
 from ..sources import EMBEDDED, Sources, format_timelock_source, list_namespaces
 from . import second_service, starts
 from .changes import after_stop, list_proved_stopped
@@ -25,18 +25,6 @@ def require_usable(state: StoreState) -> None:
     """Refuse with the state's own code where there is one."""
     if state.code:
         raise Refusal(state.code, str(state.reason))
-
-
-def another_number(number: int, expected: int) -> Refusal:
-    """The refusal for a bound that has changed since it was read. Clients only ever raise it."""
-    do = CODES["bound-below-record"] if number < expected else None
-    return Refusal("bound-moved", f"The store's bound is {number}, but it was {expected} when the run read it.", do)
-
-
-def is_restored(state: StoreState, at_least: int, guarded: bool) -> bool:
-    """Whether the bound is live at ``at_least`` or higher, and guarded where that is wanted."""
-    live = state.guarded if guarded else state.state == ACTIVE
-    return live and state.bound is not None and state.bound >= at_least
 
 
 def require_openable(state: StoreState) -> None:

@@ -11,9 +11,8 @@ from contextlib import closing
 from dataclasses import replace
 
 from ..arguments import KVS, PROOFS
-from ..bound import ACTIVE, INVALIDATED, StoreState, parse_number
+from ..bound import ACTIVE, INVALIDATED, StoreState, another_number, parse_number
 from ..gate.bound_rules import (
-    another_number,
     require_above_record,
     require_all_on_timelock,
     require_handover_of_bound,

@@ -10,8 +10,8 @@ from collections.abc import Sequence
 from contextlib import closing
 
 from ..arguments import KVS, PROOFS
-from ..bound import parse_number
-from ..gate.bound_rules import another_number, require_handover_of_bound, require_usable
+from ..bound import another_number, parse_number
+from ..gate.bound_rules import require_handover_of_bound, require_usable
 from ..gate.proof_rules import Proofs
 from ..proofs import SERVICE_KIND, has_each, stamp_now
 from ..run.operation import Caller, Result, operation

@@ -10,11 +10,10 @@ from collections.abc import Sequence
 from contextlib import closing
 
 from ..arguments import KVS, PROOFS
-from ..bound import ACTIVE, StoreState, out_of_range, parse_number
+from ..bound import ACTIVE, StoreState, is_restored, out_of_range, parse_number
 from ..gate.bound_rules import (
     has_moved_to_timelock,
     is_renewal,
-    is_restored,
     next_bound,
     require_above_issued,
     require_embedded_service,

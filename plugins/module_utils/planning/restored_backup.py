@@ -105,7 +105,8 @@ def choose_repair(service: ServiceFacts) -> str | None:
 
 def refuse_start_on_older_store(service: ServiceFacts) -> list[Refusal]:
     """Return a refusal if the nodes are down, and nothing shows that a start is above what the store has lost."""
-    if not (count_lost_runs(service) and service.is_down) or service.request.accept_identity:
+    may_start = service.is_down and any(node.mode != HELD for node in service.nodes)
+    if not (count_lost_runs(service) and may_start) or service.request.accept_identity:
         return []
     repair = choose_repair(service)
     if repair != RAISE and (repair != INVALIDATE or can_read_highest(service)):

@@ -6,8 +6,7 @@
 
 from __future__ import annotations
 
-from ..bound import ACTIVE
-from ..gate.bound_rules import another_number
+from ..bound import ACTIVE, another_number
 from ..operations.timestamp_info import timestamp_info
 from ..operations.timestamp_open import timestamp_open
 from .checks.migration import get_bound_or_backup, require_outage_within_limit

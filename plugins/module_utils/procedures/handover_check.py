@@ -8,8 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ..bound import ACTIVE
-from ..gate.bound_rules import another_number
+from ..bound import ACTIVE, another_number
 from ..gate.proof_rules import Proofs, guard_of, require_offline
 from ..gate.starts import check_start, require_above
 from ..planning.checks.client_migration import require_done, require_told, said_since

@@ -15,8 +15,7 @@ from ..operations.timestamp_invalidate import timestamp_invalidate
 from ..planning.checks.client_migration import AUTOMATED
 from ..proofs import SERVICE_KIND
 from ..readings import Observations
-from ..refusal import Refusal
-from ..run.operation import Result, went_wrong
+from ..run.operation import Failed, Result, went_wrong
 from ..stores.record import RecordedRunState
 from .checks import migration as checks
 from .coordinator import (
@@ -160,9 +159,9 @@ def _check_sessions_after_invalidation(caller: StepModuleCaller, inputs: StepInp
     """
     try:
         return require_no_other_sessions(caller, inputs)
-    except Refusal as refusal:
+    except Failed as failed:
         earlier = [proof for proof in inputs.invalidated.proofs if proof["kind"] == SERVICE_KIND]
-        if refusal.concerns != UNSEEN_HOST or not earlier:
+        if failed.result.get("concerns") != UNSEEN_HOST or not earlier:
             raise
     return {**read_store_sessions(caller, inputs, refuse=False), "proof": earlier[-1]}
 

@@ -111,7 +111,7 @@ class Store(interface.Store):
 
     def invalidate(self, expected_bound, guard):
         if self._world.bound != expected_bound:
-            raise bound_rules.another_number(self._world.bound, expected_bound)
+            raise bound.another_number(self._world.bound, expected_bound)
         return self._change(guard, INVALIDATED, expected_bound)
 
     def restore(self, at_least, guard, raise_only=False, guarded=False):

@@ -335,9 +335,9 @@ def test_the_nodes_are_told_if_a_fence_or_a_check_on_the_stores_hosts_follows_th
 
 
 def test_the_sessions_are_checked_where_the_plan_has_seen_them(world):
-    run = begun(world, "migrate", "read_back")
+    run = begun(world, "migrate", "invalidate")
     run.plan["view"] = {"kind": "hosts", "pooler": {"ports": {"pooler-1": [6432]}, "idle": []}}
-    assert "pooler-1" in assert_refuses(run, "read_back", "proof-missing")["found"]
+    assert "pooler-1" in assert_refuses(run, "invalidate", "proof-missing")["found"]
 
 
 def test_a_reason_that_is_given_for_missing_proofs_excuses_no_timestamp_above_ts(world):

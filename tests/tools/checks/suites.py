@@ -122,10 +122,15 @@ def oldest(log: Log) -> None:
     script = (
         'source tests/tools/environment.sh test && PYTHONPATH=$ANSIBLE_COLLECTIONS_PATH:tests python -m pytest "$@"'
     )
+    route = (
+        f"{INTEGRATION}/kubernetes/test_kubernetes_route.py",
+        "--long=kubernetes",
+        "-k",
+        "each_name or target_port",
+    )
     with fleets.only_run("long-oldest") as env:
-        log.run(
-            "bash", "-c", script, "bash", "-q", "-n2", "--dist=loadfile", FEW, *OF_LIBRARIES, env={**env, "OLDEST": "1"}
-        )
+        for tests in (("-n2", "--dist=loadfile", FEW, *OF_LIBRARIES), route):
+            log.run("bash", "-c", script, "bash", "-q", *tests, env={**env, "OLDEST": "1"})
 
 
 def real(log: Log) -> None:

@@ -9,16 +9,9 @@ from __future__ import annotations
 import re
 import time
 
-from ...bound import ABSENT, ACTIVE, AMBIGUOUS, INVALIDATED, StoreState
+from ...bound import ABSENT, ACTIVE, AMBIGUOUS, INVALIDATED, StoreState, another_number, is_restored
 from ...findings import Finding
-from ...gate.bound_rules import (
-    another_number,
-    is_restored,
-    next_bound,
-    require_openable,
-    require_restorable,
-    require_usable,
-)
+from ...gate.bound_rules import next_bound, require_openable, require_restorable, require_usable
 from ...gate.epochs import require_guard
 from ...identity import Identity
 from ...proofs import Guard

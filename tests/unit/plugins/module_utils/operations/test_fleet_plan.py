@@ -97,6 +97,7 @@ def asked(monkeypatch, quorum=True, refusal=None, check_mode=False, **more):
     monkeypatch.setattr(fleet_plan, "inspect_cluster", look)
     nodes = fleets.three("timelock")
     settings = {**fleets.settings(), "direction": "reverse", "fresh_timestamps": False, "rename_to": None}
+    settings["repair_action"] = None
     settings.update(rehearsal=None, automatic=False, own_run=None, way_out=None, choices={})
     params = {**settings, **more, "nodes": nodes, "stores": [], "host_looks": []}
     return fleet_plan.fleet_plan.__wrapped__(Caller(check_mode), **params)["services"]["orders"]["fresh_timestamp"]

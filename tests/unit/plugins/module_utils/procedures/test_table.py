@@ -77,6 +77,8 @@ SAFE_ORDER = {
     "new list": "prepare node_by_node list_report",
     "rehearse": "prepare stop read try_hold start_as_before rehearsal_report",
     "rolling": "prepare node_by_node rehearsal_report",
+    "repair": "prepare repair repair_report",
+    "raise the bound": "prepare quiet_stop raise_bound go_back back_report",
     RESTORATION.name: "prepare quiet_stop go_back back_report",
 }
 

@@ -164,7 +164,7 @@ def _switched(running=True):
 def test_nodes_that_serve_again_on_a_copy_of_before_their_migration_must_not_be():
     told = fleets.status(_switched(), fleets.store(bound=1_500_000), LISTED)
     assert told["alarming"] == ["orders"] and any("Stop it now" in line for line in told["lines"])
-    assert fleets.status(_switched(running=False), fleets.store(bound=1_500_000), LISTED)["alarming"] == []
+    assert fleets.status(_switched(running=False), fleets.store(bound=1_500_000), LISTED)["alarming"] == ["orders"]
 
 
 GIVEN_UP = [{"direction": way, "outcome": "put back: the service runs as before"} for way in ("reverse", "rename")]
@@ -191,7 +191,7 @@ def test_a_lock_of_which_nobody_can_say_whether_its_run_lives_silences_an_alarm_
 def test_an_older_copy_of_an_invalidated_store_under_nodes_on_timelock_is_noted():
     finished = fleets.finished(numbers={"bound": "2500000", "fresh": "2500001"})
     status, told = now(fleets.invalidated(record=finished), LISTED, ON)
-    assert (status["state"], status["do"], told["alarming"]) == ("migrated", "nothing", [])
+    assert (status["state"], told["alarming"]) == ("migrated", []) and status["do"].endswith("action=invalidate")
     assert any(line.startswith("orders: note: ") and "2500000" in line for line in told["lines"])
     status, told = now(fleets.invalidated(record=finished), LISTED, ("timelock", "leader", "timelock"))
     assert "bound-below-record" in status["codes"] and told["alarming"] == ["orders"]
@@ -209,7 +209,7 @@ def test_an_older_copy_of_an_invalidated_store_under_nodes_on_timelock_is_noted(
 def test_a_timelock_that_is_not_above_all_that_is_known_must_not_be(backup, more, number):
     status, told = now({**fleets.invalidated(**more), "backup": backup}, {**LISTED, "fresh": {"orders": 1_000}}, ON)
     assert (status["state"], status["agree"], status["codes"]) == ("wrong", "no", ["timelock-behind-backup"])
-    assert told["alarming"] == ["orders"] and number in told["lines"][-1]
+    assert told["alarming"] == ["orders"] and number in told["lines"][2] and "fast-forward" in status["then"]
 
 
 @pytest.mark.parametrize(("given_out", "do"), [("1900000", "migrate.yml"), ("2000001", "see bound-below-record")])

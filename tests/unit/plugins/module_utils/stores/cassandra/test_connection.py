@@ -72,5 +72,5 @@ def test_only_a_connection_that_may_have_been_slow_is_tried_again_and_only_once(
 )
 def test_only_what_may_pass_by_itself_counts_as_a_store_that_is_away(error, code):
     connection = cassandra_connection.CassandraConnection.__new__(cassandra_connection.CassandraConnection)
-    connection.where, connection._kvs = "db", {}
+    connection.where, connection._kvs, connection.hosts = "db", {}, list
     assert connection._refusal(error).code == code

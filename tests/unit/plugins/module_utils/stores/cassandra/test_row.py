@@ -92,7 +92,8 @@ def test_a_backup_below_the_live_bound_guards_it_and_the_same_number_does_not():
 
 def test_the_statements_are_atlasdbs_own_but_for_the_keyspace():
     assert selection("Orders") == (
-        'SELECT column1, column2, value, ttl(value) FROM "Orders"."_timestamp" WHERE key=0x7473;'
+        'SELECT column1, column2, value, ttl(value), writetime(value) AS written'
+        ' FROM "Orders"."_timestamp" WHERE key=0x7473;'
     )
     assert invalidating("orders", Cells(encode(V), None, None)).replace('"orders".', "") == (
         "BEGIN UNLOGGED BATCH\n"
