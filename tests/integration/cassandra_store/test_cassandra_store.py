@@ -888,7 +888,7 @@ def test_where_cql_is_not_found_on_its_usual_port_its_own_is_asked_for():
     options = {"type": "cassandra", "hosts": ["127.90.42.1"], "keyspace": KEYSPACE}
     socket.create_server(("127.90.42.1", 9042)).close()
     assert "Thrift on 9161" in unreachable({**options, "thrift_port": 9161}).do
-    assert "Thrift" not in unreachable({**options, "thrift_port": 9160}).do
+    assert "enablebinary" in unreachable({**options, "thrift_port": 9160}).do
 
 
 @every_version

@@ -19,7 +19,8 @@ from lab.service import Service
 from support.fleets.fleet import requests_of, wait_for
 from support.machine import cassandra_here
 
-VERSIONS = {POSTGRES: "0.252.0", clusters.DEFAULT: "0.31.0"}
+VERSIONS = {POSTGRES: "0.79.0", clusters.DEFAULT: "0.31.0"}
+"""These clients neither migrate their store, nor check their first timestamp against _punch."""
 FAST = {"rate": 400, "span": 10_000}
 WELL_ABOVE = 500_000
 

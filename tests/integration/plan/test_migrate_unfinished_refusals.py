@@ -104,7 +104,7 @@ def test_a_repair_opens_a_closed_store_and_ends_the_alarm_at_its_clients_own_mig
 def test_a_repair_opens_no_store_until_the_node_that_waits_to_migrate_it_is_restarted(lab, tmp_path, store):
     """That node has its embedded file back, so only its process is wrong."""
     with fleet(lab, tmp_path, 3, stores=(store,)) as services:
-        node = services.nodes[-1]
+        (service,), node = services.services, services.nodes[-1]
         services.set(timelock_quiet_seconds=1)
         services.migrate()
         for_timelock = node.config_path.read_text().replace("initializeAsync: false", "initializeAsync: true")
@@ -115,8 +115,10 @@ def test_a_repair_opens_no_store_until_the_node_that_waits_to_migrate_it_is_rest
         node.start()
         wait_for(lambda: "Failed to initialize" in node.log_path.read_text(), "the node to wait")
         node.config_path.write_text(embedded)
+        before = services.look_at(service)
         refused = services.repair("open")
         assert not refused.ok and "kvs-client-waiting" in refused.codes, refused.tail
+        assert services.look_at(service) == before
         assert "has closed the store" in services.play("status.yml").output
         node.stop()
         node.start()
@@ -194,9 +196,9 @@ def test_an_old_configuration_that_comes_back_after_the_migration_is_named_by_st
 @pytest.mark.refuses("timestamps-went-back")
 def test_a_service_that_was_moved_by_another_table_than_its_own_is_an_alarm_that_names_both(lab, tmp_path, request):
     """Version 0.1.0 could do that, and an inventory that names the old table's schema does it now. The client has no
-    migration of its own, which would repair it.
+    migration of its own, which would repair it, and no check of _punch, which would stop it.
     """
-    lab.add([ServiceSettings("astray", "sls", "0.250.0", False, [NodeSettings("astray-1", 0)])])
+    lab.add([ServiceSettings("astray", "sls", "0.79.0", False, [NodeSettings("astray-1", 0)])])
     service = lab.services["astray"]
     request.addfinalizer(service.stop)
     services = Fleet(lab, tmp_path, [service])

@@ -110,7 +110,8 @@ class CassandraBoundStore:
 
     def read_punch(self, seconds: float) -> int:
         rows = self._sessions.attempt(lambda session: list(session.execute('SELECT key, column2 FROM "_punch"')))
-        return ~min((tuple(row) for row in rows if row[0] >= punch.row_name(seconds)), default=(b"", 0))[1]
+        earlier = [(row["key"], ~row["column2"]) for row in rows if row["key"] >= punch.row_name(seconds)]
+        return min(earlier)[1] if earlier else -1
 
     def punch(self, seconds: float, timestamp: int) -> None:
         """The timestamp is also the time at which Cassandra takes the row to be written, as of all of AtlasDB's."""

@@ -66,9 +66,13 @@ def unbuildable(installed: Path) -> list[str]:
 
 
 def unknown_commands(installed: Path, playbooks: list[str]) -> list[str]:
-    """Playbooks that a page says to type, and that whoever has installed the collection does not have."""
+    """Playbooks that a page says to type, and that whoever has installed the collection does not have.
+
+    The README also shows the call by file, for a clone.
+    """
     pages = sorted(installed.rglob("*.md"))
     named = [(page, name) for page in pages for name in COMMAND.findall(page.read_text(encoding="utf-8"))]
+    named = [(page, name) for page, name in named if not (page.name == "README.md" and (installed / name).is_file())]
     return [f"{name} in {page.relative_to(installed)}" for page, name in named if name not in playbooks]
 
 

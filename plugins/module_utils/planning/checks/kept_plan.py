@@ -6,11 +6,14 @@
 
 from __future__ import annotations
 
+import glob
 from collections.abc import Sequence
+from fnmatch import fnmatchcase
 from typing import Any
 
 from ...bound import MAX_LONG, parse_number
 from ...identity import later_identity
+from ...masking import MASK
 from ...refusal import Refusal
 from ..action_plan import MIGRATE, NEW, NOTHING, REFUSED, REHEARSE, RUN_ACTIONS
 from ..plan_file import SavedPlan, get_saved_service_plan
@@ -132,7 +135,16 @@ def _rewritten(before: ServicePlan, now: ServicePlan) -> list:
     digests = before.digests if isinstance(before.digests, dict) else {}
     diffs = before.diffs if isinstance(before.diffs, dict) else {}
     same = [node for node, digest in now.digests.items() if digest == digests.get(node)]
-    return [node for node in same if diffs.get(node) != now.diffs.get(node)]
+    return [node for node in same if not _is_same_diff(diffs.get(node), now.diffs.get(node), now.from_template)]
+
+
+def _is_same_diff(saved: object, now: str | None, with_context: bool) -> bool:
+    """Up to 1.0.0, a saved diff showed the unchanged values that are masked now. Only a template can move a change."""
+    if not (isinstance(saved, str) and now):
+        return saved == now
+    lines, current = ([line for line in diff.splitlines() if with_context or line[:1] in "+-"] for diff in (saved, now))
+    patterns = ["*".join(map(glob.escape, line.split(MASK))) for line in current]
+    return len(lines) == len(patterns) and all(map(fnmatchcase, lines, patterns))
 
 
 def _number(value: int | str) -> int:

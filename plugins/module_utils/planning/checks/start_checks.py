@@ -148,7 +148,9 @@ def lift_accepted_risks(service: ServiceFacts, findings: Iterable[Finding]) -> F
     def lift(refusal: Finding) -> Finding:
         if reason:
             return build_accepted_risk_note(reason, refusal.found)
-        return Refusal(refusal.code, refusal.found, f"{refusal.do} {_ACCEPT_ADVICE}", refusal.concerns)
+        # Advice without a full stop ends with a command to copy.
+        do = f"{refusal.do} {_ACCEPT_ADVICE}" if str(refusal.do).endswith(".") else f"{_ACCEPT_ADVICE} {refusal.do}"
+        return Refusal(refusal.code, refusal.found, do, refusal.concerns)
 
     return [lift(one) if one.is_refusal and one.predicts_start else one for one in findings]
 
