@@ -19,7 +19,7 @@
     - name: Choose
       ansible.builtin.import_role:
         name: atlasdb.timelock.timelock
-        tasks_from: plan/choose.yml
+        tasks_from: choose.yml
         rolespec_validate: false
 
 - name: Plan

@@ -13,6 +13,7 @@ from ..operations.timestamp_restore import timestamp_restore
 from ..planning.action_plan import ACCEPT, INVALIDATE, OPEN, RENAME
 from ..planning.service_record import StoredRunHistory
 from ..stores.record import RecordedRunState
+from ..stores.waiting_clients import IDLE_SECONDS
 from .coordinator import (
     StepModuleCaller,
     build_lock_proof,
@@ -78,11 +79,14 @@ def repair_invalidate(caller: StepModuleCaller, inputs: StepInput) -> Invalidati
 
 
 def repair_open(caller: StepModuleCaller, inputs: StepInput) -> MigrationGuardRemovalResult:
-    """Open the store, once every running node is seen to write embedded timestamps into it."""
+    """Open the store, once every running node is seen to write embedded timestamps into it.
+
+    That watch is the only proof, so no setting shortens it.
+    """
     context, running = inputs.context, [name for name, node in inputs.readings.items() if not node["is_down"]]
     opened = timestamp_restore(
         caller, kvs=context.kvs, at_least="0", nodes=running, node_proofs=[build_lock_proof(context)],
-        idle_seconds=context.idle_seconds,
+        idle_seconds=max(context.idle_seconds, IDLE_SECONDS),
     )  # fmt: skip
     return MigrationGuardRemovalResult.from_registered(opened)
 

@@ -70,7 +70,9 @@ def test_a_store_that_is_active_again_under_nodes_on_timelock_is_invalidated_aga
         other.start()
         other.wait_healthy()
         for service in services.services:
-            assert _says(services, service, "migrated", f"invalidated {bounds[service]}", "nothing")
+            assert _says(
+                services, service, "migrated", f"invalidated {bounds[service]}", "timelock_repair_action=invalidate"
+            )
         assert services.migrate().changed == {}
         services.assert_migrated()
 

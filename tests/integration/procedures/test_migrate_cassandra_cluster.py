@@ -146,7 +146,7 @@ def test_the_loss_of_another_services_data_centre_is_warned_of_and_the_printed_r
         as_superuser(lab, service, f"CREATE KEYSPACE wide WITH replication = {both}")
         lab.cassandra[service.settings.store].create_timestamp_table("wide")
         assert "atlasdb_timelock has no quorum without far" in str(services.play("plan.yml").said())
-        with LastHost(services).fails(DIES, "stop") as run:
+        with LastHost(services, timelock_store_timeout=10).fails(DIES, "stop") as run:
             statement = re.search(r"ALTER KEYSPACE atlasdb_timelock [^;]*", " ".join(run.below_recap.split()))
             assert statement, run.tail
             as_superuser(lab, service, statement[0])

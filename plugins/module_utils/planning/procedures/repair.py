@@ -96,7 +96,7 @@ def _explain_why_unsuitable(service: ServiceFacts) -> str | None:
         return "a run is unfinished"
     if action == INVALIDATE != due and service.store_reading.is_closed:
         return "a run has closed its store, and only a migration takes it to TimeLock"
-    if due not in (None, ACCEPT, action):
+    if due not in (None, ACCEPT, action) and action != RAISE:
         return f"the repair that it needs is to {REPAIRS[str(due)]}"
     is_mixed = backup.count_lost_runs(service) and action == FAST_FORWARD and not service.all_configs_use_timelock
     return "its store is an older copy, and not every node has a file for TimeLock" if is_mixed else None
