@@ -144,7 +144,9 @@ def _advise_on_runs(service: ServiceFacts, plan: ServicePlan, findings: Sequence
     if service.store_state is None:
         is_held = any(node.mode == HELD for node in service.nodes)
         resume = _format_command_for_service(service, f"{RESUME}.yml")
-        return NextCommandAdvice(resume if is_held else None, plan.refusals)
+        # No confirmation of a lost host helps while the store itself does not answer.
+        refusals_in_order = sorted(plan.refusals, key=lambda refusal: refusal["code"] == "proof-missing")
+        return NextCommandAdvice(resume if is_held else None, refusals_in_order)
     preferred = _choose_preferred_command(service)
     if preferred is None:
         return NextCommandAdvice(again=_find_best_command(service, _list_retry_commands(service), build_plan).do)

@@ -12,6 +12,7 @@ import pytest
 from lab import playbooks
 
 INVENTORY = "[atlasdb_services]\norders-1\n[timelock_servers]\ntl-1\n[all:vars]\nansible_connection=local\n"
+INVENTORY += "timelock_plan_file=plan.json\ntimelock_workflow_job_template=migrate\n"
 
 
 @pytest.mark.long("lab")
