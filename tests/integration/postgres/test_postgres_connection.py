@@ -55,7 +55,9 @@ def test_of_several_hosts_the_primary_is_taken(database, opened, standby):
     assert refusal.code == "kvs-identity" and "None of" in refusal.found
     refusal = refused(opened, {**kvs, "hosts": ["127.0.0.1:1", "127.0.0.1:2"]})
     assert refusal.code == "kvs-unreachable"
-    assert "port 1 failed: Connection refused" in refusal.found and "port 2 failed" in refusal.found
+    assert "127.0.0.1:1, 127.0.0.1:2" in refusal.found and "Connection refused" in refusal.found
+    if not psycopg.__version__.startswith("3.1."):  # That tells only of its last attempt.
+        assert "port 1 failed: Connection refused" in refusal.found and "port 2 failed" in refusal.found
 
 
 def test_a_connection_that_is_slow_once_is_tried_again(database, opened, monkeypatch):
