@@ -109,13 +109,15 @@ def _tell_the_story(lab: Lab) -> None:
     _say(f"\n$ cd {os.path.relpath(lab.layout.folder)}")
     for name, value in CALLBACK.items():
         _say(f"$ export {name}={value}")
-    _play(lab, "plan")
+    # With --limit, only a plan of all services tells whose the other connections to a shared Cassandra are.
+    saved = ["-e", "timelock_plan_file=plan.json"] if lab.cassandra else []
+    _play(lab, "plan", *saved)
     _say("")
-    _play(lab, "migrate", "--limit", "orders")
+    _play(lab, "migrate", "--limit", "orders", *saved)
     _say("")
-    _play(lab, "migrate", "--limit", "users", kill_at=POINT_OF_NO_RETURN)
+    _play(lab, "migrate", "--limit", "users", *saved, kill_at=POINT_OF_NO_RETURN)
     _say("Killed by the demo (kill -9), past the point of no return. users is down.\n")
-    _play(lab, "resume", "--limit", "users")
+    _play(lab, "resume", "--limit", "users", *saved)
     lab.load_off()
     _say("\nThe checker reads every timestamp that a node took:")
     _judge(lab)
