@@ -68,6 +68,13 @@ def test_a_page_says_why_it_was_safe_and_has_the_diff_of_nodes_that_change_alike
     assert text.count("+ timelock: {}") == 1
 
 
+def test_a_page_does_not_say_that_a_node_serves_which_the_screen_calls_unverified(tmp_path):
+    document = report(tmp_path)
+    document["services"]["orders"]["end"]["now"] = {"unverified": ["orders-1"]}
+    text = Page(page(document)).text
+    assert "It is unverified that these running nodes serve: orders-1." in text and "and serve on" not in text
+
+
 def _plan_of(todo, **more):
     plan = runs.plan()
     plan["services"]["orders"].update(todo=todo, **more)
