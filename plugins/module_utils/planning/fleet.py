@@ -133,9 +133,8 @@ def _plan_services(nodes: list[FleetNode], stores: StoreSnapshots, timelock: dic
         if "refusal" in store and store["refusal"].code == internal_errors.INTERNAL_ERROR:
             return internal_errors.build_refused_plan(members, store["refusal"])
         found = [refusals[name] for refusals in (disputed[choice.procedure], *between) if name in refusals]
-        found += depending[choice.procedure.starts_embedded and not (choice.puts_back or choice.repair_action)].get(
-            name, []
-        )
+        goes_forward = choice.procedure.starts_embedded and not (choice.puts_back or choice.repair_action)
+        found += depending[goes_forward].get(name, [])
         found += inventory.disagreeing_variables(members)
         astray = inventory.disagreeing_servers(name, members, settings["servers"])
         found += astray

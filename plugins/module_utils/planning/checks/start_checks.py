@@ -148,8 +148,8 @@ def lift_accepted_risks(service: ServiceFacts, findings: Iterable[Finding]) -> F
     def lift(refusal: Finding) -> Finding:
         if reason:
             return build_accepted_risk_note(reason, refusal.found)
-        # Advice without a full stop ends with a command to copy.
-        do = f"{refusal.do} {_ACCEPT_ADVICE}" if str(refusal.do).endswith(".") else f"{_ACCEPT_ADVICE} {refusal.do}"
+        may_end_with_command = refusal.code in ("config-tls-missing", "timelock-tls")
+        do = f"{_ACCEPT_ADVICE} Otherwise: {refusal.do}" if may_end_with_command else f"{refusal.do} {_ACCEPT_ADVICE}"
         return Refusal(refusal.code, refusal.found, do, refusal.concerns)
 
     return [lift(one) if one.is_refusal and one.predicts_start else one for one in findings]
