@@ -13,6 +13,7 @@ bugfixes:
   - The loss of one host of Cassandra after the invalidation no longer leaves the service down.
   - The plan warns if the keyspace ``atlasdb_timelock`` needs a data centre that the service does not.
   - Cassandra's members are read as its driver reads them, and refusals name the keyspace, node or setting at fault.
+  - status - it fails for a stopped embedded service whose timestamp table was emptied.
   - resume - it fails, with the cause, for a service that is down and whose timestamp table is empty.
   - An older ansible-core gets a clear error, and a controller without ``/proc`` knows that its killed run is dead.
   - The HTML report marks the nodes that the last screen calls unverified.

@@ -41,6 +41,9 @@ class StoreByHand(Protocol):
     def forget(self) -> None:
         """As it was before the first start of the service: without a table."""
 
+    def empty(self) -> None:
+        """The timestamp table loses its rows."""
+
     def put_back(self) -> None:
         """The very bound that was invalidated is the live one again."""
 
@@ -74,6 +77,10 @@ class PostgresByHand:
     def forget(self) -> None:
         with tables(self._lab, self._service) as session:
             session.execute("DROP TABLE _timestamp, _punch")
+
+    def empty(self) -> None:
+        with tables(self._lab, self._service) as session:
+            session.execute("TRUNCATE _timestamp")
 
     def put_back(self) -> None:
         rename_column(self._lab, self._service, BACKUP, LIVE)

@@ -80,6 +80,9 @@ class CassandraByHand:
         self.run(f"DROP TABLE {self.table}")
         self.run(f'DROP TABLE "{self.keyspace}"."_punch"')
 
+    def empty(self) -> None:
+        self.run(f"TRUNCATE {self.table}")
+
     def put_back(self) -> None:
         self.set(TS, self.cells()[OLD_TS])
         self.delete(OLD_TS)

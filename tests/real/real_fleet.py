@@ -58,20 +58,6 @@ class RealFleet(Fleet):
         run = self.play("status.yml", "--limit", service.name, "-e", f"timelock_status_file={file}", *arguments)
         return run, json.loads(file.read_text())["services"][service.name]["status"]
 
-    def open_store(self, service: Service) -> Run:
-        """Run the runbook's task that opens a closed store."""
-        kvs = {"user": service.name, "password": service.settings.password}
-        if service.settings.store == POSTGRES:
-            server = self.lab.postgres
-            kvs |= {"type": "postgres", "hosts": [server.host], "port": server.port, "database": service.name}
-        else:
-            kvs |= {"type": "cassandra", "hosts": self.lab.cassandra[CASSANDRA].addresses, "keyspace": service.name}
-        options = {"kvs": kvs, "at_least": "0", "accept_unproven": "nothing deploys a file for TimeLock"}
-        play = {"hosts": "localhost", "gather_facts": False, "tasks": [{"atlasdb.timelock.timestamp_restore": options}]}
-        playbook = self.inventory.with_name("open.yml")
-        playbook.write_text(json.dumps([play]))
-        return self.play(str(playbook))
-
 
 def service(
     name: str, nodes: int = 1, store: str = POSTGRES, leader: bool = False, initialize_async: bool = False

@@ -11,7 +11,7 @@ import re
 import pytest
 from real_fleet import CASSANDRA, real_fleet, service
 
-from lab import ports
+from lab import by_hand, ports
 from lab.journal import read_file
 from lab.layout import POSTGRES, write_whole
 from lab.timelock import certificates
@@ -40,10 +40,12 @@ def test_services_are_migrated_rolled_back_and_migrated_again(lab, tmp_path, pai
     with real_fleet(lab, tmp_path, *PAIRS[pair]) as services:
         services.set(timelock_waves=[2])
         elected, single = services.services
-        TELL(f"a rehearsal that closes the stores, and the migration of {pair}")
+        TELL(f"a rehearsal closes the stores of {pair}")
         services.succeed("rehearse.yml", "-e", "timelock_rehearse_closes_store=true")
-        services.await_more_timestamps()
-        services.migrate()
+        _deploy_too_early(services, elected)
+
+        TELL("the clients' own migration, from the closed stores")
+        services.migrate("-e", "timelock_migration=automated", "-e", "timelock_adopt_namespace=true")
         services.assert_migrated()
         for_timelock = elected.nodes[-1].config_path.read_text()
 
@@ -57,9 +59,27 @@ def test_services_are_migrated_rolled_back_and_migrated_again(lab, tmp_path, pai
 
         _let_a_node_wait_on_the_closed_store(services, elected, for_timelock)
 
-        TELL("the migration from the closed stores")
+        TELL("a repair opens one store, and both are migrated")
+        services.succeed("repair.yml", "--limit", elected.name, "-e", "timelock_repair_action=open")
         services.migrate()
         services.assert_migrated()
+
+
+def _deploy_too_early(services, elected):
+    TELL("a node gets its file for TimeLock too early: it is turned away, and the others serve on")
+    node = elected.nodes[-1]
+    embedded = node.config_path.read_text()
+    node.stop()
+    by_hand.switch_to_timelock(services.lab, node)
+    early = re.sub(r"( *)trustStorePath: .*\n", r"\g<0>\1trustStoreType: PEM\n", node.config_path.read_text())
+    write_whole(node.config_path, early, 0o600)
+    node.start()
+    wait_for(lambda: re.search("has been poisoned|both backup and active", node.log()), f"{node.name} is let in")
+    node.kill()
+    write_whole(node.config_path, embedded, 0o600)
+    node.start()
+    services.await_more_timestamps()
+    services.assert_as_before()
 
 
 def _let_a_node_wait_on_the_closed_store(services, elected, for_timelock):
@@ -70,7 +90,7 @@ def _let_a_node_wait_on_the_closed_store(services, elected, for_timelock):
     write_whole(node.config_path, for_timelock.replace("Async: false", "Async: true"), 0o600)
     node.start()
     wait_for(lambda: "Failed to initialize TimeLockMigrator" in node.log(), f"{node.name} does not wait")
-    opening = services.open_store(elected)
+    opening = services.repair("open", "--limit", elected.name)
     assert not opening.ok and "kvs-client-waiting" in opening.codes, opening.tail
 
     TELL("the status says that it waits, and takes its rows in _punch for no regression")

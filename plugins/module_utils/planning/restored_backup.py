@@ -9,13 +9,16 @@ A repair leaves the nodes' files as they are, and brings the source that they na
 
 from __future__ import annotations
 
-from ..bound import LEAP
+from ..bound import ABSENT, LEAP
 from ..refusal import Refusal
 from ..sources import list_namespaces
 from .action_plan import ACCEPT, FAST_FORWARD, INVALIDATE, RAISE
 from .checks.closed_store import find_unrecorded_invalidation
 from .facts import ServiceFacts
 from .nodes import HELD
+
+_MILLISECONDS_OF_A_LEAP = LEAP // 1000
+"""How long a service takes for a leap's timestamps at a million a second, which none exceeds."""
 
 
 def count_lost_runs(service: ServiceFacts) -> int:
@@ -50,6 +53,8 @@ def is_timelock_behind(service: ServiceFacts, number: int = 0) -> bool:
 def is_bound_too_low(service: ServiceFacts) -> bool:
     """Return whether the store's number may be below a timestamp that embedded nodes or TimeLock have issued."""
     store, record = service.store_reading, service.record
+    if service.store_state == ABSENT and service.store["empty_table"] and store.highest:
+        return True
     if count_lost_runs(service) or not service.is_bound_live:
         return bool(count_lost_runs(service)) or has_number_of_repair(service)
     was_left_on_timelock = record.outcome and not (record.last_run_ended_embedded or record.has_unfinished_run)
@@ -64,7 +69,7 @@ def lacks_invalidation(service: ServiceFacts) -> bool:
 
 
 def can_read_highest(service: ServiceFacts) -> bool:
-    """Return whether the store or TimeLock shows how far the service has counted, but for its last minutes."""
+    """Return whether the store or TimeLock shows how far the service had counted at the store's last punch."""
     is_in_namespace = not (service.timelock.refusals or is_timelock_behind(service))
     if not count_lost_runs(service):
         is_in_store = service.store_reading.witnesses or has_number_of_repair(service)
@@ -78,9 +83,14 @@ def can_read_highest(service: ServiceFacts) -> bool:
 
 
 def find_safe_number(service: ServiceFacts, named: int) -> int:
-    """Return a number that no timestamp exceeds. Each lost run may have been a rename or a repair, which leap too."""
+    """Return a number that no timestamp exceeds. Each lost run may have been a rename or a repair, which leap too.
+
+    All that can be read may come from backups, and the service may have counted on since the store's last punch.
+    """
     highest = max(service.store_reading.highest, service.fresh_timestamp or 0, named)
-    return highest + LEAP * (1 + count_lost_runs(service))
+    history = service.store.get("punches", {})
+    age = min((max(history["now"] - punch["at"], 0) for punch in history.get("punches", ())), default=0)
+    return highest + LEAP * (1 + count_lost_runs(service) + age // _MILLISECONDS_OF_A_LEAP)
 
 
 def choose_repair(service: ServiceFacts) -> str | None:
@@ -104,12 +114,15 @@ def choose_repair(service: ServiceFacts) -> str | None:
 
 
 def refuse_start_on_older_store(service: ServiceFacts) -> list[Refusal]:
-    """Return a refusal if the nodes are down, and nothing shows that a start is above what the store has lost."""
-    may_start = service.is_down and any(node.mode != HELD for node in service.nodes)
-    if not (count_lost_runs(service) and may_start) or service.request.accept_identity:
+    """Return a refusal if a node is down, and nothing shows that its start is above what the store has lost.
+
+    Somebody may have dropped the record of an embedded service, which then serves on, or has the operator's word.
+    """
+    if not (count_lost_runs(service) and any(node.is_down and node.mode != HELD for node in service.readable_nodes)):
         return []
     repair = choose_repair(service)
-    if repair != RAISE and (repair != INVALIDATE or can_read_highest(service)):
+    may_lack_only_record = service.request.accept_identity or not all(node.is_down for node in service.readable_nodes)
+    if not ((repair == RAISE and not may_lack_only_record) or (repair == INVALIDATE and not can_read_highest(service))):
         return []
     found = (
         f"The store of {service.name} is an older copy: it lacks the last {count_lost_runs(service)} run(s) that its"

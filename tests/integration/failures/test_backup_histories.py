@@ -19,10 +19,11 @@ from histories.backups import (
     back_up,
     follow_status,
     restore,
+    work_for_a_month,
 )
 from histories.controller import simulating
 from histories.history import Command, Event, History
-from histories.known import RENAME, Edit, killed
+from histories.known import ONE, RENAME, THREE, Edit, killed
 from histories.mutants import edited
 from histories.simulation import Simulation
 from histories.world import (
@@ -90,6 +91,36 @@ def test_the_status_fails_before_any_start_and_prints_a_repair_that_is_needed_on
     record = world.record
     simulation.type(re.sub(r" -e timelock_confirmed_down=\S+", "", command))
     assert simulation.screen.text.startswith("orders: left alone") and world.record == record
+
+
+@pytest.mark.parametrize(
+    ("events", "options"),
+    [([Event("die", THREE)], ""), ([Event("lose_ssh", THREE)], ""), ([], " -e timelock_accept_identity=failover")],
+    ids=["dead host", "no SSH", "waiver"],
+)
+def test_neither_a_lost_host_nor_a_waiver_hides_that_the_store_is_an_older_copy(events, options):
+    simulation = restored([MIGRATE], [REVERSE], [STORE, FILES])
+    simulation.replay([*events, Command(STATUS + options)])
+    assert re.search("(?m)^orders +wrong", simulation.screen.text)
+    simulation.type("resume.yml" + options)
+    assert not any(host.client for host in simulation.world.hosts)
+
+
+def test_the_status_still_fails_once_somebody_has_started_one_node_on_the_older_copy():
+    simulation = restored([MIGRATE], [REVERSE], [STORE, FILES])
+    simulation.world.highest = 0
+    simulation.replay([Event("start", ONE), Command(STATUS)])
+    assert re.search("(?m)^orders +wrong", simulation.screen.text)
+
+
+def test_a_repair_allows_for_all_the_time_since_the_backups_of_store_and_timelock():
+    simulation = after()
+    embedded = back_up(simulation.world)
+    simulation.type(MIGRATE)
+    migrated = back_up(simulation.world)
+    work_for_a_month(simulation.world)
+    restore(simulation, {STORE: embedded, TIMELOCK: migrated})
+    assert "highest_issued" not in follow_status(simulation)[0]
 
 
 @pytest.mark.parametrize("then", ["resume.yml", "abort.yml"])

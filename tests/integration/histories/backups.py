@@ -22,6 +22,7 @@ _OF_EMBEDDED = [*["migrate.yml"] * 5, "rehearse.yml", CLOSING, "repair.yml -e ti
 _OF_MIGRATED = ["reverse.yml", "reverse.yml", STATUS]
 _FAULTS_OF_REPAIR = ("kill", "kill_in_flight", "lose_answer", "time_out", "lose_store", "lose_timelock")
 _MOST_COMMANDS = 7
+_MONTH_SECONDS = 30 * 86_400
 
 
 def back_up(world):
@@ -31,6 +32,20 @@ def back_up(world):
         faults.use_up_block(world, None, None)
         world.pass_time(61)
     return backup
+
+
+def work_for_a_month(world):
+    """Let the service issue a thousand timestamps a second."""
+    issued = 1000 * _MONTH_SECONDS
+    if world.store == INVALIDATED:
+        world.namespaces[world.namespace] += issued
+    else:
+        for host in world.hosts:
+            host.client = None
+        world.bound += issued
+        for host in world.hosts:
+            world.start(host)
+    world.pass_time(_MONTH_SECONDS)
 
 
 def restore(simulation, backups):
@@ -136,8 +151,10 @@ class BackupDraw(Draw):
             backups.append(back_up(world))
         kinds = [chance.choice((STORE, STORE, STORE, TABLE)), TIMELOCK, chance.choice((FILES, FILES, FILES, HOSTS))]
         same = chance.choice(backups) if chance.random() < 0.7 else None
-        restore(
-            simulation, {part: same or chance.choice(backups) for part in chance.sample(kinds, chance.randint(1, 3))}
-        )
+        restored = {part: same or chance.choice(backups) for part in chance.sample(kinds, chance.randint(1, 3))}
+        if chance.random() < 0.3:
+            simulation.story.append("The service works for a month.")
+            work_for_a_month(world)
+        restore(simulation, restored)
         self._faults = list(_FAULTS_OF_REPAIR)
         follow_status(simulation, self._inside(steps_of_run=4))

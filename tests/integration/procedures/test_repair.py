@@ -4,6 +4,8 @@
 
 """The days before and after a migration, on real stores: an early deployment, and restored backups."""
 
+import re
+
 import pytest
 
 from lab import by_hand
@@ -91,11 +93,30 @@ def test_resume_names_the_repair_of_an_emptied_table_and_starts_the_service_afte
         (service,) = services.services
         services.migrate()
         service.stop()
-        store = by_hand.store(lab, service.name)
-        store.run(f"TRUNCATE {store.table}")
+        by_hand.store(lab, service.name).empty()
         refused = services.play("resume.yml")
         assert not refused.ok and "Cause (bound-absent)" in refused.output, refused.tail
         assert "timelock_repair_action=invalidate" in refused.output, refused.tail
         for run in (services.repair("invalidate"), services.play("resume.yml"), services.play("status.yml", *FRESH)):
             assert run.ok, run.tail
         services.assert_migrated()
+
+
+@pytest.mark.long("faults")
+@pytest.mark.parametrize("store", STORES)
+def test_the_status_fails_for_an_embedded_service_with_an_emptied_table_until_its_command_has_run(lab, tmp_path, store):
+    with fleet(lab, tmp_path, 1, stores=(store,)) as services:
+        (service,), table = services.services, by_hand.store(lab, services.services[0].name)
+        table.punch(service.nodes[0].fresh())
+        service.stop()
+        table.empty()
+        status, before = services.play("status.yml", *FRESH), services.look_at(service)
+        assert not status.ok, status.tail
+        (command,) = re.findall(r"type: (.*timelock_repair_action=raise.*)", "\n".join(status.said()))
+        checked = services.type(f"{command} --check")
+        assert "would be repaired" in checked.output and services.look_at(service) == before, checked.tail
+        for run in (services.type(command), services.play("status.yml", *FRESH)):
+            assert run.ok, run.tail
+        service.start()
+        services.await_more_timestamps()
+        services.assert_as_before()

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from typing import Any, Callable, Mapping, NamedTuple, Optional, Sequence
 
-from ...bound import ACTIVE, INVALIDATED
+from ...bound import ABSENT, ACTIVE, INVALIDATED
 from ...gate.second_service import UNKNOWN_CLIENT
 from ...playbook_command import PlaybookCommand, format_option
 from ...printable import printable
@@ -63,8 +63,8 @@ DIFFERENT = "config-nodes-disagree"
 """This code means that only the store named by one of the nodes was inspected."""
 
 VANISHED = ("bound-absent", "bound-ambiguous")
-"""These codes are an alarm if a node still serves: at its next start it would treat an empty store as new, or read an
-old number.
+"""These codes are an alarm if an embedded node still serves, or the store is empty and has been used. At its next start
+a node would treat an empty store as new, or read an old number.
 """
 
 YES, NO, BETWEEN, UNKNOWN = "yes", "no", "in between", "?"
@@ -339,7 +339,8 @@ def status_of(service: ServicePlan) -> dict:
 def _must_not_be(code: str, service: ServicePlan) -> bool:
     if code in VANISHED:
         serving = any(service.up[node] and mode in EMBEDDED_MODES for node, mode in service.modes.items())
-        return serving and not service.live
+        was_used = service.store == ABSENT and service.embedded and service.corroboration
+        return bool(serving or was_used) and not service.live
     if code == ELSEWHERE:
         return service.on_another_timelock
     if code == BEHIND:

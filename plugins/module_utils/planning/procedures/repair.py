@@ -72,12 +72,18 @@ def plan_actions(service: ServiceFacts) -> ActionPlan:
 
 def needs_number(service: ServiceFacts) -> bool:
     """Return whether the repair rests on the operator's number, since nothing that can be read gives one."""
-    return service.request.repair_action in (RAISE, INVALIDATE, FAST_FORWARD) and not backup.can_read_highest(service)
+    is_undated = service.store.get("punches", {}).get("unread") and not _has_node_on_timelock(service)
+    is_unknown = bool(is_undated) or not backup.can_read_highest(service)
+    return service.request.repair_action in (RAISE, INVALIDATE, FAST_FORWARD) and is_unknown
+
+
+def _has_node_on_timelock(service: ServiceFacts) -> bool:
+    return any(node.runs_on_timelock for node in service.nodes)
 
 
 def _choose_number(service: ServiceFacts) -> int:
     """Return the number to go above. A namespace on which nodes serve is above all, and stays where it is."""
-    if service.request.repair_action == ACCEPT or any(node.runs_on_timelock for node in service.nodes):
+    if service.request.repair_action == ACCEPT or _has_node_on_timelock(service):
         return service.store_reading.highest + 1
     return backup.find_safe_number(service, _get_named_number(service))
 
