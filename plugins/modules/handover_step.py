@@ -278,6 +278,11 @@ proofs:
   returned: where there are any
   type: list
   elements: dict
+unchecked:
+  description: A sentence for each check that could not be repeated after the invalidation.
+  returned: where there are any
+  type: list
+  elements: str
 fresh_timestamp:
   description: A timestamp that TimeLock has just issued.
   returned: where it was requested

@@ -146,13 +146,15 @@ def verify_store_and_timelock(
     result.fresh_timestamp, result.leader = fresh["fresh_timestamp"], fresh["leader"]
     result.idle = build_new_idle_period(fresh, result.store)
     handover = checks.prove_timestamp_handover(inputs.plan, result.store, inputs.bound.store, fresh["fresh_timestamp"])
-    sessions = _check_sessions_after_invalidation(caller, inputs)
+    sessions = _check_sessions_after_invalidation(caller, inputs, result)
     result.proofs = list(filter(None, [sessions["proof"]]))
     left = (inputs.bound.left or {}).get("timelock_proof")
     return handover, collect_observations(inputs, sessions, fresh["timelock_proof"], left)
 
 
-def _check_sessions_after_invalidation(caller: StepModuleCaller, inputs: StepInput) -> Result:
+def _check_sessions_after_invalidation(
+    caller: StepModuleCaller, inputs: StepInput, result: StateBeforeFirstStart
+) -> Result:
     """Check the sessions again. If a host of the store is lost by now, the gate gets the invalidation's own proof.
 
     Whoever has connected since that proof has got no block of timestamps.
@@ -163,6 +165,8 @@ def _check_sessions_after_invalidation(caller: StepModuleCaller, inputs: StepInp
         earlier = [proof for proof in inputs.invalidated.proofs if proof["kind"] == SERVICE_KIND]
         if failed.result.get("concerns") != UNSEEN_HOST or not earlier:
             raise
+        lost = failed.result["found"]
+    result.unchecked = [f"{inputs.plan.service}: the last full check of sessions was before the invalidation. {lost}"]
     return {**read_store_sessions(caller, inputs, refuse=False), "proof": earlier[-1]}
 
 

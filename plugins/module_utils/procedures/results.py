@@ -128,6 +128,8 @@ class StateBeforeFirstStart(PermittedNodes):
     proofs: list[Result] = field(default_factory=list)
     timelock_proof: Result | None = None
     accepted_unproven: str | None = None
+    unchecked: list[str] = field(default_factory=list)
+    """A sentence for each check that could not be repeated."""
 
 
 @dataclass

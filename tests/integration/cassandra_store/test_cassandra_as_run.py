@@ -116,6 +116,14 @@ def test_a_rollback_that_the_bound_ignores_keeps_the_backup(keyspace, guarded):
     assert keyspace.store.read().backup == BOUND
 
 
+def test_a_record_from_the_future_is_refused_with_its_time(keyspace):
+    keyspace.lock()
+    row = f"SET epoch = 1 WHERE bound = '{keyspace.name}._timestamp'"
+    keyspace.run(f"UPDATE atlasdb_timelock.{keyspace.name} USING TIMESTAMP {AHEAD} {row}")
+    (refusal,) = keyspace.store.hindrances()
+    assert refusal.is_refusal and f"atlasdb_timelock.{keyspace.name} has the write time 2100-01-01" in refusal.found
+
+
 def test_a_record_that_ignores_a_write_gives_no_lock(keyspace):
     keyspace.store.note(keyspace.lock(), {}, True)
     row = f"WHERE bound = '{keyspace.name}._timestamp'"
@@ -124,12 +132,14 @@ def test_a_record_that_ignores_a_write_gives_no_lock(keyspace):
 
 
 def test_settings_by_which_a_write_would_vanish_are_found_and_the_statements_mend_them(keyspace):
-    keyspace.lock()
+    guard = keyspace.lock()
     for table in (keyspace.table, f"atlasdb_timelock.{keyspace.name}"):
         keyspace.run(f"ALTER TABLE {table} WITH default_time_to_live = 86400")
     keyspace.run(f"ALTER KEYSPACE {keyspace.name} WITH durable_writes = false")
     findings = keyspace.store.hindrances()
     assert [finding.is_refusal for finding in findings] == [True, False, True]
+    keyspace.store.note(guard, {"unfinished": True}, True)
+    assert not keyspace.store.hindrances()[-1].is_refusal
     for finding in findings:
         keyspace.follow(finding)
     assert keyspace.store.hindrances() == []

@@ -18,6 +18,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra 
     record as cassandra_record,
     store as cassandra,
 )
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.cluster import table_id
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.row import encode
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.interface import StartingClients
 from cassandra import ConsistencyLevel, OperationTimedOut
@@ -353,14 +354,17 @@ def _seen(store):
     return None
 
 
-def test_a_living_node_that_lacks_a_change_of_the_schema_is_named_and_holds_up_no_handover(
-    cluster, service, opened, patient
-):
-    store, session = opened(service.kvs), cluster.connect()
+def test_a_living_node_that_lacks_the_records_table_is_named_and_holds_nothing_up(cluster, service, opened, patient):
+    """A node that was away learns of the table a minute after it is back."""
+    log = cluster.log(0)
+    seen = len(log.read_text())
     cluster.pause(2)
-    with session.cluster:
-        host = session.cluster.metadata.get_host(cluster.addresses[0])
-        session.execute(f'CREATE TABLE "{service.keyspace}".added (id int PRIMARY KEY)', host=host)
+    wait_for(lambda: f"{cluster.addresses[2]} is now DOWN" in log.read_text()[seen:], "the others notice")
+    guard = Guard("r1", opened(service.kvs).take_lock(holder("r1"), "orders", None).epoch)
+    cluster.resume(2)
+    store = opened(service.kvs)
+    late = host_of(store, cluster.addresses[2])
+    assert table_id(store._connection, "atlasdb_timelock", service.keyspace, late) is None
     (note,) = store.check_start(StartingClients(1))
     assert not note.is_refusal and cluster.addresses[2] in note.found
-    assert store.invalidate(V, None).after.backup == V
+    assert all(store.record() for _turn in range(6)) and store.invalidate(V, guard).after.backup == V

@@ -148,3 +148,10 @@ def test_a_fence_is_open_while_a_node_remembers_the_rights(place, logins, monkey
     monkeypatch.setattr(cassandra_trial, "FORGET_SECONDS", -1)
     place.remembers = True
     assert refused(logins.shut_out, "orders", ONE).code == "fence-open"
+
+
+@pytest.mark.parametrize("fates", [[unanswered], [unanswered, lost], [lambda write: write(), lost, unanswered]])
+def test_a_backup_that_ignores_the_invalidation_loses_no_number_whichever_answers_are_lost(place, opened, fates):
+    place.frozen, waiting = {BACKUP}, list(fates)
+    place.sending = lambda write: waiting.pop(0)(write) if waiting else write()
+    assert refused(opened(place.kvs).invalidate, V, None).code == "kvs-rejected" and place.cells == {LIVE: encode(V)}

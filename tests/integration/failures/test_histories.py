@@ -811,5 +811,6 @@ def test_a_node_with_a_full_disk_that_serves_on_timelock_is_no_stranger_to_cassa
 
 
 @pytest.mark.parametrize("fault", ["lose_replica", "lose_store_ssh"])
-def test_a_host_of_cassandra_that_is_lost_after_the_invalidation_needs_no_second_run(fault):
-    assert len(serving(after(Command("migrate.yml", (Event(fault, None, "read_back"),)), setup=CASSANDRA))) == 3
+def test_a_host_of_cassandra_that_is_lost_after_the_invalidation_is_named_and_needs_no_second_run(fault):
+    simulation = after(Command("migrate.yml", (Event(fault, None, "read_back"),)), setup=CASSANDRA)
+    assert len(serving(simulation)) == 3 and "could not check store-3" in simulation.screen.text

@@ -18,7 +18,7 @@ import pytest
 import yaml
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.fleet_plan import fence_look
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import facts
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.fence import against_shutting_out
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks import fence
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.nodes import Node
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import (
     connection as cassandra_connection,
@@ -174,7 +174,19 @@ def against(seen: dict) -> list:
     node = Node.of({"name": "orders-1", "look": {"config": config}})
     timelock = facts.TimelockSnapshot(refusals=(), namespaces=(), fresh={})
     asked = facts.OperatorRequest(**dict.fromkeys(facts.OperatorRequest.__annotations__) | {"direction": "migrate"})
-    return against_shutting_out(facts.ServiceFacts("orders", (node,), {"identity": identity}, timelock, asked), seen)
+    service = facts.ServiceFacts("orders", (node,), {"identity": identity}, timelock, asked)
+    return fence.against_shutting_out(service, seen)
+
+
+def follow_remedies(service: Fenced, check) -> None:
+    """Run the statements of each refusal that ``check`` finds, until there is none."""
+    followed = []
+    while refusals := check():
+        assert refusals[0].do not in followed
+        followed.append(refusals[0].do)
+        service.cql(*re.findall(r"GRANT [^;]*? TO \S*[\w\"']", refusals[0].do))
+        service.await_forgotten()
+    assert followed
 
 
 def gets_in(service: Fenced) -> bool:
@@ -209,10 +221,21 @@ def test_the_rights_as_listed_are_enough(fenced, opened):
 
 @one_version
 @pytest.mark.parametrize("number", range(len(STATEMENTS)), ids=STATEMENTS)
-def test_without_any_one_of_them_the_plan_sees_it(fenced, opened, number):
+def test_without_any_one_of_them_the_plan_sees_it_and_its_remedy_is_enough(fenced, opened, number):
     fenced.cql(re.sub("GRANT (.*) TO (.*?);", r"REVOKE \1 FROM \2;", STATEMENTS[number]))
     fenced.await_forgotten()
-    assert against(look(fenced, opened)) != []
+    follow_remedies(fenced, lambda: against(look(fenced, opened)))
+
+
+@one_version
+def test_the_remedies_of_a_rollback_are_enough_after_an_administrator_has_tidied_up(locked, opened):
+    before = locked.rights()
+    change(locked, "disabled")
+    locked.cql("REVOKE ALTER ON ROLE orders FROM dba", "REVOKE AUTHORIZE ON ALL KEYSPACES FROM dba")
+    locked.cql("REVOKE DROP ON KEYSPACE orders FROM dba", "REVOKE AUTHORIZE ON KEYSPACE orders FROM dba")
+    locked.await_forgotten()
+    follow_remedies(locked, lambda: fence._against_letting_in(None, look(locked, opened), {"new": "orders_2"}))
+    assert change(locked, "enabled")["changed"] and locked.rights() == before
 
 
 def test_sessions_that_the_old_login_has_can_neither_read_nor_compare_and_set_and_come_back_with_it(locked):

@@ -244,7 +244,7 @@ class Cassandra:
     def _home(self, node: int) -> Path:
         return self.folder / f"node{node + 1}"
 
-    def _log(self, node: int) -> Path:
+    def log(self, node: int) -> Path:
         return self._home(node) / "cassandra.log"
 
     def _process(self, node: int) -> Process | None:
@@ -260,7 +260,7 @@ class Cassandra:
             distribution.java(),
             *configuration.java_options(home, self._distribution, distribution.jars(self.version)),
         ]
-        with open(self._log(node), "ab") as log:
+        with open(self.log(node), "ab") as log:
             server = subprocess.Popen(
                 command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, cwd=home, start_new_session=True,
                 env={**os.environ, LAB_VARIABLE: self.settings["lab_id"], "MALLOC_ARENA_MAX": "4"},
@@ -278,7 +278,7 @@ class Cassandra:
             time.sleep(0.05)
 
     def _end_of_log(self, node: int) -> str:
-        return self._log(node).read_text(errors="replace")[-3000:]
+        return self.log(node).read_text(errors="replace")[-3000:]
 
     def _replicate_logins(self, deadline: float) -> None:
         """A superuser that is read at LOCAL_ONE (`cassandra` takes a QUORUM), and logins on all nodes that will be."""

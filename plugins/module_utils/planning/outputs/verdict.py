@@ -354,7 +354,7 @@ def _end(service: ServicePlan, voice: dict, times: dict) -> dict:
         "window_seconds": times.get("window_seconds"),
         "down_since": times.get("down_since"),
         "node_times": times.get("node_times", {}),
-        "warnings": times.get("warnings", []),
+        "warnings": [*times.get("warnings", ()), *(voice.get("timelock_read_back") or {}).get("unchecked", ())],
         "failure": failure and {"step": failure["step"], **_told(failure)},
         "left": describe_outcome(left.get("words") or "") or lost,
         "watched_seconds": None,

@@ -428,7 +428,7 @@ _IDENTIFY_SERVICE_ADVICE = (
 )
 _LIST_CLUSTER_HOSTS_ADVICE = (
     "Put every host of the cluster into cassandra_nodes, and make it reachable for Ansible. If nodetool status lacks "
-    "that node, its row in system.peers is stale: remove it with nodetool assassinate ADDRESS. If you cannot, "
+    "that node, its row is stale: on each node, DELETE FROM system.peers WHERE peer = its last address. If you cannot, "
     f"{_ACCEPT_UNPROVEN_HINT}"
 )
 _LOST_HOSTS_ADVICE = (

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 from collections import Counter
 from dataclasses import dataclass, replace
@@ -65,18 +66,27 @@ def cluster(connection: CassandraConnection) -> Identity:
     }
 
 
-def table_id(connection: CassandraConnection, keyspace: str, table: str) -> str | None:
-    """The id of a table, or None where there is none."""
+def table_id(connection: CassandraConnection, keyspace: str, table: str, host=None) -> str | None:
+    """The id of a table, or None where there is none, as any node or this ``host`` knows it."""
+    query = "SELECT {} FROM {} WHERE keyspace_name = %s AND {}_name = %s"
     try:
-        rows = connection.look(
-            "SELECT id FROM system_schema.tables WHERE keyspace_name = %s AND table_name = %s", (keyspace, table)
-        )
+        rows = connection.look(query.format("id", "system_schema.tables", "table"), (keyspace, table), host=host)
     except NotUnderstood:  # before 3.0
-        rows = connection.look(
-            "SELECT cf_id AS id FROM system.schema_columnfamilies WHERE keyspace_name = %s AND columnfamily_name = %s",
-            (keyspace, table),
-        )
+        query = query.format("cf_id AS id", "system.schema_columnfamilies", "columnfamily")
+        rows = connection.look(query, (keyspace, table), host=host)
     return str(rows[0]["id"]) if rows else None
+
+
+def has_table(connection: CassandraConnection, keyspace: str, table: str) -> bool:
+    """Whether any node that answers knows a table. One that was away when it was made learns of it a minute later."""
+    if table_id(connection, keyspace, table):
+        return True
+    versions = {member.schema_version for member in members(connection)} - {None}
+    for host in connection.hosts() if len(versions) > 1 else ():
+        with contextlib.suppress(Refusal):
+            if host.is_up and table_id(connection, keyspace, table, host):
+                return True
+    return False
 
 
 def default_ttl(connection: CassandraConnection, keyspace: str, table: str) -> int:

@@ -353,7 +353,10 @@ class CassandraConnection:
 
     def _refuse_for_logins(self, reason: str) -> Refusal:
         found = f"Cassandra at {self.where} cannot check logins: the keyspace system_auth lacks replicas ({reason})."
-        do = "Start the nodes that are down. Then give system_auth a replica on more nodes, and repair it."
+        do = (
+            "Start the nodes that are down. Then give system_auth a replica on more nodes, and repair it. If all are"
+            " up, it names a data centre that is gone: alter it on a node with AllowAllAuthenticator."
+        )
         return Refusal("kvs-unreachable", found, do)
 
     def _refusal(self, error, statement: str = "") -> Refusal:
@@ -394,7 +397,8 @@ class CassandraConnection:
             found = f"{self.where} rejected the login of {self.user or 'an unnamed user'}: {reason}."
             stray = stray_space(self._kvs.get("password"))
             return Refusal("kvs-denied", f"{found} {stray[0]}", stray[1]) if stray else Refusal("kvs-denied", found)
-        lost = Refusal("kvs-unreachable", f"No connection to {self.where}: {reason}.", self._way_out(reason))
+        found = f"No connection to {self.where} for CQL, which a run needs: {reason}."
+        lost = Refusal("kvs-unreachable", found, self._way_out(reason))
         return add_route_diagnosis(lost, [(host, self.port) for host in self._kvs["hosts"]])
 
     def _way_out(self, reason: str) -> str | None:

@@ -13,6 +13,7 @@ lost answer the record is read again, and the change is repeated if it was not a
 
 from __future__ import annotations
 
+import contextlib
 import json
 import time
 import uuid
@@ -25,9 +26,18 @@ from .. import lock
 from ..interface import ANY_RUN, REJECTED
 from ..record import HandoverRecord, RecordedRunState, RunLockHolder
 from . import cluster as cassandra_cluster
-from .connection import TOO_FEW_REPLICAS, CassandraConnection
-from .durability import FUTURE_WRITE_ADVICE
-from .replication import format_replication, is_at_least_as_durable, list_foreign_datacentres, merge_replications
+from .connection import TOO_FEW_REPLICAS, CassandraConnection, NotUnderstood
+from .durability import FUTURE_WRITE_ADVICE, check_record_lasts
+from .replication import (
+    count_spare_replicas,
+    format_replication,
+    is_at_least_as_durable,
+    list_nodes_in_use,
+    list_other_datacentres,
+    may_lack_writes,
+    merge_replications,
+    narrow_replication,
+)
 from .rights import RECORD_KEYSPACE, missing_rights
 from .row import TABLE
 
@@ -69,10 +79,15 @@ class CassandraRecord:
             f"then, on each Cassandra node, since the new replicas are empty: nodetool repair --full {RECORD_KEYSPACE}",
         )
 
-    def check_datacentres(self) -> list[Finding]:
-        """Return a note if the record needs a data centre that the service does not."""
-        dependence = self._describe_dependence()
-        return [dependence.copy_with(kind=NOTE, concerns=ANY_RUN)] if dependence else []
+    def hindrances(self) -> list[Finding]:
+        """Return what would make a write to the record fail, or not last, while the service works."""
+        record, written = self.read(), 0
+        if record:
+            [row] = self._select("writetime(epoch) AS a, writetime(holder) AS b, writetime(document) AS c")
+            written = max(at or 0 for at in row.values())
+        is_unfinished, dependence = bool(record and record.document.get("unfinished")), self._describe_dependence()
+        notes = [dependence.copy_with(kind=NOTE, concerns=ANY_RUN)] if dependence else []
+        return check_record_lasts(self._connection, self._keyspace, written, is_unfinished) + notes
 
     def _describe_dependence(self) -> Finding | None:
         """Every release must find the lock in one keyspace, which therefore has the data centres of all services."""
@@ -81,16 +96,21 @@ class CassandraRecord:
         there = cassandra_cluster.replication(self._connection, RECORD_KEYSPACE)
         if own is None or (there is None and len(nodes) == 1):
             return None
-        foreign = list_foreign_datacentres(there or self._merge_all(own), own, nodes)
-        if not foreign:
+        there, near = there or self._merge_all(own), list_nodes_in_use(own, nodes)
+        if (spare := count_spare_replicas(there, near)) >= count_spare_replicas(own, near):
             return None
-        names = ", ".join(name + ("" if name in nodes else " (which has no node)") for name in foreign)
-        found = f"The keyspace {RECORD_KEYSPACE} has no quorum without {names}, although {self._keyspace} has."
+        far = list_other_datacentres(there, near)
+        names = [name + ("" if name in nodes else " (which has no node)") for name in far]
+        lacking = [*names, *([f"{spare + 1} more of its replicas"] if spare >= 0 else [])]
+        without = f"without {' and '.join(lacking)}" if lacking else f"on {sum(near.values())} node(s)"
+        found = f"The keyspace {RECORD_KEYSPACE} has no quorum {without}, although {self._keyspace} has."
+        kept = format_replication(narrow_replication(there, own, near))
         do = (
-            "If that data centre is down or gone, no run can start a node. Then, while no run is active on this cluster"
-            f", run: ALTER KEYSPACE {RECORD_KEYSPACE} WITH replication = {format_replication(own)}; then, on each node"
-            f" that is up: nodetool repair --full {RECORD_KEYSPACE}. Start no node by hand."
+            "If those replicas are down or gone, no run can start a node. Then, while no run is active on this cluster"
+            f", run: ALTER KEYSPACE {RECORD_KEYSPACE} WITH replication = {kept}; then, on each node that is up:"
+            f" nodetool repair --full {RECORD_KEYSPACE}. Start no node by hand."
         )
+        do += " The records may then lack their last changes, or be empty." if may_lack_writes(there, near) else ""
         return Finding("kvs-unreachable", found, do)
 
     def read(self) -> HandoverRecord | None:
@@ -143,7 +163,7 @@ class CassandraRecord:
             time.sleep(_PAUSE_SECONDS)
 
     def _exists(self) -> bool:
-        return cassandra_cluster.table_id(self._connection, RECORD_KEYSPACE, self._keyspace) is not None
+        return cassandra_cluster.has_table(self._connection, RECORD_KEYSPACE, self._keyspace)
 
     def _create(self) -> None:
         """Raises Refusal ``kvs-denied``, ``bound-absent``, and ``kvs-record-at-risk``."""
@@ -189,11 +209,17 @@ class CassandraRecord:
             record = self._read()
         return record
 
+    def _select(self, columns: str) -> list:
+        """Read the row at SERIAL. The driver asks the nodes in turn, and one may not know the table yet."""
+        statement = f"SELECT {columns} FROM {self._table} WHERE bound = %s"
+        for _host in self._connection.hosts()[1:]:
+            with contextlib.suppress(NotUnderstood):
+                return self._connection.look(statement, (self._key,), serial=True)
+        return self._connection.look(statement, (self._key,), serial=True)
+
     def _read(self) -> HandoverRecord | None:
         try:
-            rows = self._connection.look(
-                f"SELECT epoch, holder, document FROM {self._table} WHERE bound = %s", (self._key,), serial=True
-            )
+            rows = self._select("epoch, holder, document")
         except Refusal as refusal:
             if refusal.concerns == TOO_FEW_REPLICAS and (dependence := self._describe_dependence()):
                 raise Refusal(refusal.code, f"{dependence.found} {refusal.found}", dependence.do) from None

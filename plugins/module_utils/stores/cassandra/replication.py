@@ -37,13 +37,38 @@ def merge_replications(replications: list[Replication], nodes: dict[str, int]) -
     }
 
 
-def list_foreign_datacentres(replication: Replication, other: Replication, nodes: dict[str, int]) -> list[str]:
-    """Return the data centres that ``other`` does not use, if ``replication`` has no quorum without them."""
+def list_nodes_in_use(replication: Replication, nodes: dict[str, int]) -> dict[str, int]:
+    """Return the ``nodes`` of the data centres in which a keyspace has replicas."""
+    return {name: nodes[name] for name, count in _count_replicas(replication, nodes).items() if count}
+
+
+def list_other_datacentres(replication: Replication, nodes: dict[str, int]) -> list[str]:
+    """Return the data centres that ``replication`` names, besides those of the ``nodes``."""
+    named = [] if _is_simple_strategy(replication) else [name for name, one in _get_factors(replication).items() if one]
+    return sorted(set(named) - set(nodes))
+
+
+def count_spare_replicas(replication: Replication, nodes: dict[str, int]) -> int:
+    """Return how many replicas on these ``nodes`` may fail without the others; below 0 if they are no quorum."""
+    total = sum(_get_factors(replication).values())
+    return min(sum(_count_replicas(replication, nodes).values()), total) - (total // 2 + 1)
+
+
+def may_lack_writes(replication: Replication, nodes: dict[str, int]) -> bool:
+    """Return whether a write may have had its quorum without any of these ``nodes``."""
+    total = sum(_get_factors(replication).values())
+    return 2 * sum(_count_replicas(replication, nodes).values()) < total
+
+
+def narrow_replication(replication: Replication, other: Replication, nodes: dict[str, int]) -> Replication:
+    """Return a setting for these ``nodes`` alone, which keeps every replica on them and is as durable as ``other``."""
     if _is_simple_strategy(replication):
-        return []
-    factors = {name: _parse_replication_factor(factor) for name, factor in replication.items() if name != "class"}
-    foreign = {name: count for name, count in factors.items() if count and not _count_replicas(other, nodes).get(name)}
-    return sorted(foreign) if 2 * sum(foreign.values()) >= sum(factors.values()) else []
+        return {**replication, "replication_factor": str(sum(_count_replicas(replication, nodes).values()))}
+    return merge_replications([replication, other], nodes)
+
+
+def _get_factors(replication: Replication) -> dict[str, int]:
+    return {name: _parse_replication_factor(factor) for name, factor in replication.items() if name != "class"}
 
 
 def _is_simple_strategy(replication: Replication) -> bool:

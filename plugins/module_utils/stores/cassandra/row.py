@@ -178,7 +178,7 @@ def outdating(keyspace: str, live: Cell) -> str:
 
 def undoing(keyspace: str, before: Cells, now: Cells) -> str | None:
     """The batch that brings the number back, if half of a batch has overwritten the only cell that had it."""
-    if now.live != INVALID:
+    if now.live != INVALID or now.manual != before.manual:
         return None
     if decode(before.live) is not None and now.backup == before.backup != before.live:
         return batch(keyspace, [(LIVE, INVALID, before.live)])

@@ -40,7 +40,7 @@ from ..record import HandoverRecord, RecordedRunState, RunLockHolder
 from ..session_names import SessionVisibility, StoreSession
 from . import cluster as cassandra_cluster, punch as cassandra_punch, row as cassandra_row, thrift as cassandra_thrift
 from .connection import THRIFT_PORT, CassandraConnection, NotUnderstood, Unsettled
-from .durability import FUTURE_WRITE_ADVICE, check_writes_last
+from .durability import FUTURE_WRITE_ADVICE, check_bound_lasts
 from .login import CassandraLogins
 from .record import CassandraRecord
 from .rights import missing_use
@@ -111,7 +111,7 @@ class CassandraStore(Store):
 
     def hindrances(self) -> list[Finding]:
         cells = [] if self.read().code else self._read_cells()
-        return check_writes_last(self._connection, self._keyspace, cells) + self._record.check_datacentres()
+        return check_bound_lasts(self._connection, self._keyspace, cells) + self._record.hindrances()
 
     def check_start(self, clients: StartingClients) -> list[Finding]:
         return check_keyspace_for_start(self._connection, self._keyspace, clients.replication_factors)
@@ -198,11 +198,12 @@ class CassandraStore(Store):
             try:
                 state, cells = self._look()
                 before = before or state
-                if was_applied and (ignored := self._mend_ignored_write(sent, cells, invalidates)):
-                    state, cells = self._look()
+                if sent and (cassandra_row.undoing(self._keyspace, sent, cells) or (was_applied and cells == sent)):
+                    state, cells = self._mend_ignored_write(sent, cells, invalidates)
                     if not (invalidates and state.state == INVALIDATED and cells.backup == sent.live):
                         sent = None
-                        raise ignored
+                        found = f'{self._keyspace}.{TABLE} has ignored a change that Cassandra calls "applied".'
+                        raise Refusal(REJECTED, f"A row of {found} No number is lost.", FUTURE_WRITE_ADVICE)
                 if sent and sent != cells:
                     sent, problem = None, None  # the condition of the sent batch no longer holds
                 statement = decide(state, cells)
@@ -227,21 +228,25 @@ class CassandraStore(Store):
                 problem = refusal
                 time.sleep(_PAUSE_SECONDS)
 
-    def _mend_ignored_write(self, before: Cells, now: Cells, invalidates: bool) -> Refusal | None:
-        """If a cell has ignored an applied batch, keep the number, and return why. An invalidation is completed.
+    def _mend_ignored_write(self, before: Cells, now: Cells, invalidates: bool) -> tuple[StoreState, Cells]:
+        """Keep the number after a cell has ignored an applied batch, and read again. An invalidation is completed.
 
         No bound is made live by force: AtlasDB's own writes to it would be ignored too.
         """
-        undoing = cassandra_row.undoing(self._keyspace, before, now)
-        if not (undoing or now == before):
-            return None
         live = next((cell for cell in self._read_cells() if cell.column == cassandra_row.LIVE), None)
-        if undoing:
-            self._connection.compare_and_set(undoing)
-        elif invalidates and live and live.value == now.live == now.backup:
+        if invalidates and live and live.value == now.live == now.backup:
             self._connection.define(cassandra_row.outdating(self._keyspace, live))
-        found = f'Cassandra has answered a change of {self._keyspace}.{TABLE} with "applied", but a row has ignored it.'
-        return Refusal(REJECTED, f"{found} No number is lost.", FUTURE_WRITE_ADVICE)
+        deadline, (state, now) = time.monotonic() + SETTLE_SECONDS, self._look()
+        while undoing := cassandra_row.undoing(self._keyspace, before, now):
+            if time.monotonic() > deadline:
+                found = f"Half of a change has overwritten the number in {self._keyspace}.{TABLE}."
+                raise Refusal("bound-unreadable", found, f"To bring it back, run: {' '.join(undoing.split())}")
+            try:
+                self._connection.compare_and_set(undoing)
+            except Refusal:  # The next read decides.
+                time.sleep(_PAUSE_SECONDS)
+            state, now = self._look()
+        return state, now
 
     def _read_cells(self) -> list[Cell]:
         rows = self._connection.look(cassandra_row.selection(self._keyspace), serial=True)

@@ -41,7 +41,7 @@ class View(TypedDict, total=False):
     unchecked: list[str]
     """The addresses of the Cassandra nodes whose sockets were not read. Since 1.1.0."""
     lost_hosts: list[str]
-    """The hosts of Cassandra that have not answered, if others have, and only these are missing. Since 1.1.0."""
+    """Those nodes, by the name of their host or else their address, if as many hosts have not answered. Since 1.1.0."""
     names: list[SessionUserAndApp]
     """On PostgreSQL, the login of the nodes' sessions, and how their application name begins. Since 0.3.0."""
     pooler: Pooler
@@ -184,10 +184,13 @@ def _unseen(looks: Sequence[HostSocketSnapshot], place: View, members: list[list
         return {"unseen": []}
     names, failed = ", ".join(" or ".join(member) for member in missing), [look for look in looks if look["failed"]]
     found = [f"The run has not checked the connections to the Cassandra node {names}."]
+    # A host that has not answered may be a former one, and then says nothing of a node that the inventory lacks.
+    hosts = {look["address"]: look["host"] for look in failed}
+    lost = [next(filter(None, map(hosts.get, member)), member[0]) for member in missing]
     return {
         "unseen": found + [f"The run could not check {look['host']}: {look['failed']}." for look in failed],
         "unchecked": [address for member in missing for address in member],
-        "lost_hosts": sorted(look["host"] for look in failed) if covered and len(missing) <= len(failed) else [],
+        "lost_hosts": sorted(lost) if covered and len(missing) <= len(failed) else [],
     }
 
 

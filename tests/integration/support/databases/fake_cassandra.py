@@ -48,8 +48,8 @@ def _deliver(write: Callable[[], bool]) -> bool:
 class FakeCassandra:
     """The keyspace orders, and every connection to it. ``sending`` stands between a conditional write and the rows.
 
-    Only a read at SERIAL completes the cells that are ``half_made``. ``punches`` are times and timestamps, the latest
-    first. The replicas that are ``away`` answer nothing.
+    Only a read at SERIAL completes the cells that are ``half_made``, and the ``frozen`` ones ignore every write.
+    ``punches`` are times and timestamps, the latest first. The replicas that are ``away`` answer nothing.
     """
 
     user, port = "dba", 9042
@@ -57,7 +57,7 @@ class FakeCassandra:
 
     def __init__(self, bound: int):
         self.cells, self.half_made, self.record, self.punches = {LIVE: encode(bound)}, {}, None, []
-        self.rights, self.may_log_in, self.remembers = {"SELECT", "MODIFY"}, True, False
+        self.rights, self.may_log_in, self.remembers, self.frozen = {"SELECT", "MODIFY"}, True, False, ()
         self.table_id, self.has_record_table, self.away, self.sending = "one", False, (), _deliver
 
     def everything(self) -> tuple:
@@ -91,6 +91,8 @@ class FakeCassandra:
             return [{"can_login": self.may_log_in, "is_superuser": False, "member_of": None}]
         if table == "system_auth.role_permissions":
             return [{"resource": "data/orders", "permissions": self.rights}]
+        if statement.startswith("SELECT writetime(epoch)"):
+            return [{"a": None}]
         if table == 'atlasdb_timelock."orders"':
             return [dict(zip(("epoch", "holder", "document"), self.record, strict=True))] if self.record else []
         if table != '"orders"."_timestamp"':
@@ -126,7 +128,8 @@ class FakeCassandra:
         found = [match.groupdict() for pattern in (_UPDATE, _INSERT) for match in pattern.finditer(statement)]
         changes = [{name: bytes.fromhex(value) for name, value in one.items()} for one in found]
         applies = all(self.cells.get(one["column"]) == one.get("old") for one in changes)
-        self.cells.update({one["column"]: one["new"] for one in changes if applies})
+        taken = [one for one in changes if applies and one["column"] not in self.frozen]
+        self.cells.update({one["column"]: one["new"] for one in taken})
         return applies
 
     def define(self, statement: str) -> None:

@@ -44,7 +44,7 @@ class Cluster:
         self.partitioner = partitioner
         self.read = 0
 
-    def look(self, statement, _parameters=()):
+    def look(self, statement, _parameters=(), host=None):
         return [{"partitioner": self.partitioner}] if "system.local" in statement else [{"id": "1"}]
 
     def scan(self, statement, _seconds, _quorum):

@@ -6,8 +6,11 @@ from __future__ import annotations
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra.replication import (
+    count_spare_replicas,
     is_at_least_as_durable,
+    may_lack_writes,
     merge_replications,
+    narrow_replication,
 )
 
 LOCATOR = "org.apache.cassandra.locator."
@@ -56,3 +59,21 @@ def test_services_that_are_kept_alike_have_their_records_kept_in_the_same_words(
     assert merge_replications([EAST, EAST], TWO) == EAST
     merged = merge_replications([by_datacentre(east=3, west=1), by_datacentre(west=2)], TWO)
     assert merged == by_datacentre(east=3, west=2)
+
+
+@pytest.mark.parametrize(
+    ("record", "nodes", "spare", "narrowed", "may_lack"),
+    [
+        (BOTH, ONE, -1, EAST, False),
+        (by_datacentre(east=3, gone=2), ONE, 0, EAST, False),
+        (by_datacentre(east=3, west=6), ONE, -2, EAST, True),
+        (by_datacentre(gone=3), ONE, -2, by_datacentre(east=1), True),
+        (EAST, {"east": 1}, -1, by_datacentre(east=1), True),
+        (anywhere(3), {"east": 2}, 0, anywhere(2), False),
+    ],
+)
+def test_a_record_that_needs_more_than_the_services_nodes_keeps_every_replica_that_it_has_there(
+    record, nodes, spare, narrowed, may_lack
+):
+    assert count_spare_replicas(record, nodes) == spare and may_lack_writes(record, nodes) == may_lack
+    assert narrow_replication(record, by_datacentre(east=1), nodes) == narrowed

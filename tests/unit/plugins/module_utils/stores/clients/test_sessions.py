@@ -10,7 +10,10 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import kvs_sessions_info as operation
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import later_stamp, stamp_now
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import Caller
-from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.sessions import sessions_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.clients.sessions import (
+    list_unconfirmed_gaps,
+    sessions_of,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.session_names import describe_sessions
 
 CQL = {"user": "orders", "application": "DataStax", "address": "10.0.0.1", "port": 5001}
@@ -164,3 +167,10 @@ def test_a_known_client_is_no_reason_against_a_proof_and_an_unknown_one_is(monke
 def test_what_was_not_looked_at_is_not_proved(monkeypatch, looks):
     result = proof_of(monkeypatch, [], *looks)
     assert (result["proof"], result["complete"], result["sessions"]) == (None, False, [])
+
+
+@pytest.mark.parametrize(("address", "name"), [("10.0.1.2", "cas-9"), ("10.9.9.9", "10.0.1.2")])
+def test_the_word_for_a_lost_host_covers_only_the_node_that_has_its_address(address, name):
+    view = sessions_of(Cluster(), [], [look(1), look(9, address=address, failed="no route")])["view"]
+    assert view["lost_hosts"] == [name] and list_unconfirmed_gaps(view, [name]) == []
+    assert list_unconfirmed_gaps(view, {"cas-9", "10.0.1.2"} - {name})
