@@ -72,9 +72,8 @@ def _is_first_look(task_vars: dict) -> bool:
 
 
 def _find_change(params: dict, look: NodeSnapshot, probe: NodeInfo, rendered: str | None) -> dict | None:
-    """Return the files that a run would give a workload that serves; None if it gives none, or is refused anyway."""
-    is_refused = look["problems"] or any(Finding.from_data(objection).is_refusal for objection in probe["objections"])
-    if is_refused or not probe["workload"]["ready"]:
+    """Return the files that a run would give a workload that serves; None if it gives none."""
+    if not probe["workload"]["ready"]:
         return None
     from_timelock = look["config"]["shared"]["mode"] == TIMELOCK
     new_list = bool(params["new_list"] and from_timelock)
@@ -132,6 +131,13 @@ class ActionModule(Rendering, NodeAction):
             hook_warnings.append(f"{describe_missing_private_apis(moved)}, so its failure could end the run. {do}")
         return {**look, "hook_warnings": hook_warnings, "has_stop_hook": hooked}
 
+    def _is_refused(self, findings: list, task_vars: dict) -> bool:
+        """Whether further trials are idle. A refusal that the operator has lifted spares none."""
+        refusals = [one for one in map(Finding.from_data, findings) if one.is_refusal]
+        if refusals and all(one.predicts_start for one in refusals):
+            return not self._templar.template(task_vars.get("timelock_accept_start_risk", ""))
+        return bool(refusals)
+
     def _is_resume_or_abort(self, task_vars: dict) -> bool:
         return self._templar.template(task_vars.get("timelock_direction")) in ("resume", "abort")
 
@@ -173,7 +179,9 @@ class ActionModule(Rendering, NodeAction):
             asked = self.on_node("node_info", {**target, "local_server": local_server}, task_vars)
             look["probe"]["leads"] = bool(asked.get("leads"))
         config = {key: params[key] for key in CONFIG}
-        if is_workload(params) and (change := _find_change(params, look, probe, rendered)):
+        is_refused = self._is_refused(look["problems"], task_vars)
+        tries_change = is_workload(params) and not (is_refused or self._is_refused(probe["objections"], task_vars))
+        if tries_change and (change := _find_change(params, look, probe, rendered)):
             look["probe"]["objections"] = [*probe["objections"], *self._ask_cluster(params, change)]
         login = None if leaving else params["new_login"]
 
@@ -190,7 +198,7 @@ class ActionModule(Rendering, NodeAction):
             answers.append((paths, self.on_node("node_info", {**target, "required_files": paths}, task_vars)))
             return answers[-1][1]
 
-        is_sound = not (look["problems"] or probe["hold"])
+        is_sound = not (is_refused or probe["hold"])
         if params["reach"] and is_sound and _is_first_look(task_vars) and self._would_stop(look, task_vars):
             node, calls = NodeConfig(probe, config, rendered), NodeCalls(try_login, find_files)
             look["start_trials"], look["content"]["logins"] = try_starts(look, node, params, calls)
@@ -199,9 +207,9 @@ class ActionModule(Rendering, NodeAction):
             "ports": [int(port) for port in check_type_list(params["service"].get("ports") or [])],
             "unit": params["service"].get("unit") or "",
             "servers": params["timelock"]["servers"] if params["timelock"] else [],
-            "reach": get_or_retest_reachability(
+            "reach": None if is_refused else get_or_retest_reachability(
                 params, config, look, rendered, lambda question: look_at_node(question).get("reach")
             ),
             "login_tried": check_login_from_node(look, login, try_login),
             **look,
-        }
+        }  # fmt: skip

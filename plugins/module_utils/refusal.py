@@ -154,8 +154,8 @@ CODES = {
         "Start nothing. Find the number in a backup of the database, and see 'Repair the bound by hand' in the runbook."
     ),
     "bound-manual-backup": (
-        "Start nothing. The backup of the bound is in the wrong column: see 'A service was migrated by hand' in the"
-        " runbook."
+        "Start nothing. The backup of the bound is in the wrong column. The playbook repair moves it, and tells you"
+        " what to confirm."
     ),
     "bound-renamed": (
         "Start nothing. Find out who renamed the column, and see 'Repair the bound by hand' in the runbook."

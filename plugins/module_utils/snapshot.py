@@ -440,6 +440,7 @@ class ServicePostgresSettings(TypedDict):
     sslmode: str | None  # As its driver has it.
     ca_path: str | None  # The authority that it trusts.
     shows_certificate: bool  # Whether it has a client certificate.
+    takes_first_server: bool  # Whether it uses the first server that admits it, even a standby. [1.1.0]
     unreproduced: list[str]  # Its other settings that may bear on a connection. [1.1.0]
 
 

@@ -21,10 +21,9 @@ from .hunks import ADDED, KEPT, REMOVED, Row, build_diffs, indent_of
 from .redaction import mask, mask_change
 
 _WITHOUT_FREE_TEXT = re.compile(r"\s*(#.*|---|type: \w+|[\w.-]+:( +(true|false|\d{1,5}|\{\}))?)?\s*")
-_PLAIN_WORDS = re.compile(
-    r"(?:(?:[A-Z]?[a-z]{1,12}|[A-Z]{1,8}|\d{1,5}[a-zA-Z]{0,3})(?![^\W_])|[-./_ ]|\$\{\w+\}){0,30}"
-)
-"""A value of words, small numbers and paths. A masked line matches nothing, so a patch may show such a neighbour."""
+_WORD = r"(?:(?:[A-Z]?[a-z]{1,12}|[A-Z]{1,8}|\d{1,5}[a-zA-Z]{0,3})(?![^\W_])|\$\{\w+\})"
+_PLAIN_WORDS = re.compile(rf"(?:{_WORD}[-_ ]?){{0,2}}|(?=.*[./])(?:{_WORD}|[-./_]){{1,30}}")
+"""Two words or small numbers, a path or a host. A masked line matches nothing, so a patch may show such a neighbour."""
 _VALUE = re.compile(r"(\s*(?:[\w.-]+: +)?)[^\r\n]*")
 
 

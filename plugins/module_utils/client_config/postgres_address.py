@@ -138,14 +138,19 @@ def _is_on(ssl: str) -> bool:
     return ssl.lower() in ("", "true")
 
 
+def seeks_primary(settings: DriverSettings, version: str | None) -> bool:
+    """Whether the driver passes over a standby. A newer AtlasDB makes it do that, unless the URL says otherwise."""
+    target = settings.parameters.get("targetServerType")
+    of_atlasdb = target is None or target.key.startswith(f"{CONNECTION_KEY_PREFIX}connectionParameters")
+    is_forced = of_atlasdb and (not version or parse_version(version) >= PRIMARY_SINCE)
+    return is_forced or settings.get("targetServerType") in ("primary", "master")
+
+
 def _judged(
     connection: Mapping, settings: DriverSettings, mode: object, overrides: dict, version: str | None
 ) -> Iterator[ConfigKeyFinding]:
     """Objections to keys whose values the collection cannot follow."""
     is_strict = mode in MODES[3:] and not {"sslmode", "validate_certs"} & set(given_of(overrides))
-    target = settings.parameters.get("targetServerType")
-    of_atlasdb = target is not None and target.key.startswith(f"{CONNECTION_KEY_PREFIX}connectionParameters")
-    is_forced = of_atlasdb and (not version or parse_version(version) >= PRIMARY_SINCE)
     judgements: dict[str, tuple[Callable[[str], bool], UnsupportedKey]] = {
         "driverClass": (
             lambda name: name != DRIVER,
@@ -157,7 +162,7 @@ def _judged(
         ),
         "options": (options_decide, UnsupportedKey("may change the schema of the service's tables", ("search_path",))),
         "targetServerType": (
-            lambda kind: len(settings.hosts) > 1 and not is_forced and kind not in ("primary", "master"),
+            lambda _kind: len(settings.hosts) > 1 and not seeks_primary(settings, version),
             UnsupportedKey("may select a host that is not the primary", ("hosts",)),
         ),
         "sslfactory": (

@@ -17,6 +17,9 @@ _MARKS_OF_A_BLOCK = ("keyValueService", "timelockRuntime")
 _OWN_KEYS = (*_MARKS_OF_A_BLOCK, "initializeAsync", "leader", "namespace", "timelock")
 """The keys of AtlasDB's blocks that bear on a run. All other values are the service's, and any may be a secret."""
 _COMMENT = re.compile(r"(?<!\S)#.*")
+_SETTING = re.compile(r"(#[# ]*(?:- )?[\w.-]+: +)\S.*?(?=\s*$)")
+"""A comment that was a setting, up to its value."""
+_NO_WORD = re.compile(r"""(?<!\S)(?![#("']*(?:[^\W\d_]{0,20}|\d{1,5})(?:[-'./][^\W\d_]{1,20})?[)"'.,:;!?]*(?!\S))\S+""")
 _TOKEN = re.compile(r"(?<![^\W_])(?=[^\W_]*\d)(?=\d*[^\W\d_])[^\W_]{12,}")
 
 
@@ -26,10 +29,18 @@ def mask_change(
     """The texts of a file before and after a change, without secrets and without the service's unchanged values."""
     old, new = _find_foreign_values(before), _find_foreign_values(after)
     hidden = {value for value in {one.value for one in old} & {one.value for one in new} if not is_harmless(value)}
+    comments = set(_COMMENT.findall(before.text)) & set(_COMMENT.findall(after.text))
+
+    def show_comment(comment: re.Match[str]) -> str:
+        text, setting = comment[0], _SETTING.match(comment[0])
+        if text not in comments:
+            return _TOKEN.sub(MASK, text)
+        if setting and not is_harmless(setting[0][setting.end(1) :]):
+            return setting[1] + MASK + text[setting.end() :]
+        return _NO_WORD.sub(lambda word: word[0] if is_harmless(word[0]) or not word[0].strip("#-=*") else MASK, text)
 
     def show(document: Document, values: list[Scalar]) -> str:
-        text = masked(document, [one for one in values if one.value in hidden])
-        return _COMMENT.sub(lambda comment: _TOKEN.sub(MASK, comment[0]), text)
+        return _COMMENT.sub(show_comment, masked(document, [one for one in values if one.value in hidden]))
 
     return show(before, old), show(after, new)
 
@@ -40,7 +51,10 @@ def _find_foreign_values(document: Document) -> list[Scalar]:
         node = waiting.pop()
         if isinstance(node, Mapping):
             own = list(map(node.entry, _OWN_KEYS)) if any(map(node.entry, _MARKS_OF_A_BLOCK)) else []
-            waiting += [entry.value for entry in node.entries if entry not in own]
+            foreign = [entry for entry in node.entries if entry not in own]
+            waiting += [entry.value for entry in foreign]
+            keys = [entry.key for entry in foreign if isinstance(entry.key, Scalar)]
+            values += [key for key in keys if _TOKEN.match(key.value)]
         elif isinstance(node, Sequence):
             waiting += node.items
         elif isinstance(node, Scalar):

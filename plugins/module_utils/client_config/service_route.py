@@ -11,7 +11,7 @@ from ..snapshot import ServicePostgresSettings
 from .documents import Mapping, Scalar, resolved
 from .driver_settings import DriverSettings, read_driver_settings
 from .known_keys import NEUTRAL_PARAMETERS
-from .postgres_address import DRIVER
+from .postgres_address import DRIVER, seeks_primary
 from .store_settings import get_resolved_text, wrong_port
 from .values import mapping_of, text_of
 
@@ -20,6 +20,7 @@ DEFAULT_APPLICATION_NAME = "PostgreSQL JDBC Driver"
 
 _APPLICATION_NAME_KEY = "ApplicationName"
 _MAX_NAME_LENGTH = 63
+_CHOOSE_SERVER = ("loadBalanceHosts", "targetServerType")
 _REPRODUCED_PARAMETERS = ("currentSchema", "password", "ssl", "sslmode", "sslrootcert", "targetServerType", "user")
 """The parameters that the trial of a start follows as the driver does."""
 
@@ -50,6 +51,7 @@ def read_service_postgres_settings(
         sslmode=mode and mode.lower(),
         ca_path=get_resolved_text(settings.get("sslrootcert")),
         shows_certificate=settings.get("sslcert") is not None,
+        takes_first_server=not (seeks_primary(settings, version) or {*_CHOOSE_SERVER} & {*settings.names}),
         unreproduced=list_unreproduced_settings(connection, settings),
     )
 

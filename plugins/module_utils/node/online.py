@@ -458,6 +458,8 @@ class Starting:
         proof.update(health=answer, answered=evidence.answered)
         if evidence.obstacle:
             return proof, _stuck(evidence.obstacle)
+        if evidence.is_early and not is_last:
+            return proof, _stuck("its application does not answer yet")
         if answer is not None and not answer["ok"]:
             kind = kinds.classify_health_failure(answer).kind
             return proof, _stuck(answer["detail"], kind=kind, may_hang=kind != kinds.HEALTH_LOGIN_REFUSED)

@@ -25,6 +25,7 @@ from .failed_start.log_analysis import INITIALIZER_STEP, find_unfinished_initial
 from .failed_start.logs import TIME_SLACK_SECONDS, NodeLogs
 from .files import disk
 from .node import LocalNode
+from .processes.java import list_agent_ports
 from .processes.probe import Look
 
 WAITING = "its AtlasDB client waits for the store or TimeLock (initializeAsync)"
@@ -48,6 +49,8 @@ class Evidence(NamedTuple):
     obstacle: str | None = None
     is_conclusive: bool = False
     """Whether the answer is the application's. Another port, such as that of JMX, answers from the first moment."""
+    is_early: bool = False
+    """Whether it may still be loading, with ports that no run has seen before. A start waits, but does not fail."""
 
 
 def weigh_evidence(
@@ -74,10 +77,11 @@ def _read_configured_ports(node: LocalNode) -> set[int]:
 
 
 def _ask(node: LocalNode, look: Look, configured: set[int]) -> dict[int, bool]:
-    """Ask the service's own ports that its file names, or else those of the inventory, or else all fixed ones."""
+    """Ask the service's own ports that its file names, or else those of the inventory, or else all but the agents'."""
     listeners = node.probe.listeners(look)
     own, known = {one.port for one in listeners}, set(node.before.get("answering_ports", ()))
-    ports = own & configured or own & set(node.service.ports) or set(node.probe.fixed_ports(look))
+    ports = own & configured or own & set(node.service.ports)
+    ports = ports or set(node.probe.fixed_ports(look)) - list_agent_ports(node.processes, look.pids)
     return node.probe.ask(look, [one for one in listeners if one.port in (ports & known or ports)])
 
 
@@ -95,6 +99,10 @@ def _weigh_ports(node: LocalNode, look: Look) -> Evidence:
     awaited = configured if may_be_first_start and not own else configured & set(known or ())
     if is_young and awaited and not own & configured:
         return Evidence(obstacle=f"it does not listen on port {_join(awaited)}, which its configuration names")
+    if may_be_first_start and not answering & configured:
+        lacks_port = configured or (not answering and own & list_agent_ports(node.processes, look.pids))
+        if silent or (lacks_port and not node.usual_ports):
+            return Evidence(is_early=True)
     return Evidence(bool(answering), is_conclusive=bool(answering & configured))
 
 

@@ -62,7 +62,7 @@ def get_or_retest_reachability(
     ``rendered`` are as in NodeConfig. ``ask_node`` sends another request to the node.
     """
     answer, config = facts["probe"].get("reach"), facts["config"]
-    if answer is None or config is None or facts["problems"]:
+    if answer is None or config is None:
         return None
     node = NodeConfig(info_of(facts), options)
     is_corrected = bool(facts["anew"] and facts["anew"]["changed"])

@@ -112,13 +112,13 @@ def _require_nodes_serving(probed: Mapping[str, Result]) -> None:
 
 
 def _require_nodes_answering(inputs: StepInput, probed: Mapping[str, Result]) -> None:
-    """Refuse if a node that the plan has counted for its answer now shows only a process, or an open port."""
+    """Refuse if a node that the plan has counted for its answer now shows only a process, or an open port.
+
+    One that was down counts if the others answer.
+    """
     before = get_node_states(inputs.plan)
-    silent = [
-        node
-        for node, probe in probed.items()
-        if before[node].serves and not before[node].is_unverified and NodeState(**probe["node"]).is_unverified
-    ]
-    if silent:
-        found = f"{', '.join(silent)} answered before this run, and does not now."
+    do_others_answer = any(state.serves and not state.is_unverified for state in before.values())
+    counted = [node for node in probed if (not before[node].is_unverified if before[node].serves else do_others_answer)]
+    if silent := [node for node in counted if NodeState(**probed[node]["node"]).is_unverified]:
+        found = f"{', '.join(silent)} runs, but does not answer as the nodes did before this run."
         raise Refusal("node-unhealthy", found, _UNHEALTHY_NODES_ADVICE)

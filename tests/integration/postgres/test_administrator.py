@@ -81,6 +81,8 @@ def test_no_function_operator_or_type_of_the_service_is_used_although_its_schema
         f"CREATE DOMAIN theirs AS int8 CHECK (spy()); ALTER TABLE {RECORD} ALTER epoch TYPE theirs",
         f"CREATE INDEX theirs ON {RECORD} (epoch) WHERE spy()",
         f"CREATE TABLE theirs (CHECK (spy())) INHERITS ({RECORD})",
+        f"CREATE TABLE theirs (LIKE {RECORD}) PARTITION BY LIST ((spy() AND epoch >= 0));"
+        f" ALTER TABLE theirs ATTACH PARTITION {RECORD} FOR VALUES IN (true)",
         f"ALTER TABLE {RECORD} SET SCHEMA public; CREATE VIEW {RECORD} AS SELECT * FROM public.record WHERE spy()",
         "CREATE STATISTICS theirs ON (spy() AND last_allocated > 0) FROM _timestamp",
         "ALTER TABLE _punch RENAME TO theirs; CREATE VIEW _punch AS SELECT * FROM theirs WHERE spy()",

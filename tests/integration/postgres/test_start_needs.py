@@ -338,5 +338,7 @@ def test_only_the_server_that_the_real_driver_would_use_counts(database, jdbc):
                 with rules(denying, f"host all {database.name} all reject"):
                     connects, findings = compare(database, jdbc, ("127.0.0.1", "127.0.0.2"), **to_primary)
                 assert (connects, kinds(findings)) == expected
+            for hosts, expected in ((("127.0.0.1", "127.0.0.2"), []), (("127.0.0.2", "127.0.0.1"), ["refusal"])):
+                assert kinds(compare(database, jdbc, hosts)[1]) == expected
         finally:
             standby.stop()

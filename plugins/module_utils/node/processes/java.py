@@ -71,7 +71,22 @@ def overrides_tls_stores(processes: Processes, pids: list[int]) -> bool:
     return any(name.endswith("StorePath") for pid in pids for name in _read_property_names(processes, pid))
 
 
+_AGENT_PORT = re.compile(
+    r"(?:-Dcom\.sun\.management\.jmxremote\.[\w.]*port=|-javaagent:[^=]*=(?:.*port=|[\w.]+:)?|.*jdwp.*address=(?:.*:)?)"
+    r"(\d{1,5})\b"
+)
+
+
+def list_agent_ports(processes: Processes, pids: list[int]) -> set[int]:
+    """Return the ports of JMX, a debugger and other agents. They answer before the application has begun to load."""
+    return {int(port[1]) for pid in pids for port in map(_AGENT_PORT.match, _read_options(processes, pid)) if port}
+
+
 def _read_property_names(processes: Processes, pid: int) -> set[str]:
+    return {word[2:].partition("=")[0] for word in _read_options(processes, pid) if word.startswith("-D")}
+
+
+def _read_options(processes: Processes, pid: int) -> list[str]:
     environment = processes.environment(pid)
     words = processes.command_line(pid)
     for variable in OPTION_VARIABLES:
@@ -82,7 +97,7 @@ def _read_property_names(processes: Processes, pid: int) -> set[str]:
         if named and named[2] not in files:
             files.add(named[2])
             words += _split_options(processes.text_for(pid, named[2]), is_argfile=named[1] == "@")
-    return {word[2:].partition("=")[0] for word in words if word.startswith("-D")}
+    return words
 
 
 def _split_options(text: str, is_argfile: bool = False) -> list[str]:

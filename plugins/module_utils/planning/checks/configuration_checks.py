@@ -150,8 +150,8 @@ def check_same_timelock(service: ServiceFacts, _action_plan: ActionPlan) -> Find
 
 
 _LISTS_OVERLAP_ADVICE = (
-    "The lists share a server, so they are one cluster. If the inventory's list is right, see 'Another list of "
-    "TimeLock' in the runbook. If not, correct timelock_server_urls."
+    "The lists share a server, so they are one cluster. If the inventory's list is right, give it to the nodes with "
+    "the playbook server_list. If not, correct timelock_server_urls."
 )
 _NAME_LOST_SERVERS_ADVICE = (
     "Set timelock_server_urls to the node's servers for this run, even if there is a new TimeLock. The run must check "

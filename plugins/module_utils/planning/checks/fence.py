@@ -204,7 +204,8 @@ def _of_new(look: LoginFenceSnapshot, store: StoreSnapshot) -> list:
         return [Refusal("fence-login", f"The new login {new} does not reach the service's tables: {difference}.", do)]
     if trial["missing"]:
         found = f"The new login {new} lacks privileges that the service needs."
-        return [Refusal("fence-login", found, f"As a database administrator, run: {'; '.join(trial['missing'])}.")]
+        do = f"As a database administrator, run: {'; '.join(trial['missing'])}."
+        return [Refusal("fence-login", found, do, predicts_start=True)]
     return []
 
 

@@ -105,6 +105,10 @@ def _judge_login(service: ServiceFacts, node: Node, trial: StartTrial, do: str) 
     if sessions and all(is_other_database(session, service.store.get("identity", {})) for session in sessions):
         found = f"The configuration leads to another database (at {sessions[0]['at']}) than the plan has read."
         return Finding(WOULD_NOT_START, found, _OTHER_DATABASE_ADVICE, concerns=_OTHER_DATABASE)
+    has_one_answer_each = not tried["untried"] and len(sessions) + len(tried["denied"]) == len(node.store_servers) > 1
+    if has_one_answer_each and sessions and sessions[0]["is_read_only"] and node.config["way"]["takes_first_server"]:
+        found = f"The driver takes the first server that admits it, and {sessions[0]['at']} is read-only."
+        return Finding(WOULD_NOT_START, found, "Put targetServerType=primary into the node's URL.")
     if is_admitted_where_needed(tried, node):
         return None
     denied, reasons = tried["denied"], "; ".join((*tried["denied"], *tried["untried"]))

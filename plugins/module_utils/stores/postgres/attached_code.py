@@ -23,7 +23,7 @@ WITH RECURSIVE tree (oid) AS (
     SELECT c.oid FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE nspname = %s AND relname = %s
     UNION SELECT inhrelid FROM pg_inherits JOIN tree ON inhparent = tree.oid
 ), tables AS (
-    SELECT c.oid, relkind, relowner, relacl FROM pg_class c JOIN tree ON tree.oid = c.oid
+    SELECT c.oid, relkind, relowner, relacl, relispartition FROM pg_class c JOIN tree ON tree.oid = c.oid
 )"""
 _IS_THEIRS_SQL = f"""{_TABLES}
 SELECT FROM tables WHERE NOT pg_has_role(relowner, session_user, 'MEMBER') OR EXISTS (
@@ -49,6 +49,8 @@ _ATTACHED_SQL = f"""{_TABLES}, parts (class, oid, runs_on_write) AS (
 )
 SELECT pg_describe_object(class, oid, 0), runs_on_read FROM judged WHERE runs_on_write OR runs_on_read
 UNION SELECT pg_describe_object('pg_class'::regclass, oid, 0), true FROM tables WHERE relkind IN ('v', 'f')
+UNION SELECT 'partition key of the ' || pg_describe_object('pg_class'::regclass, inhparent, 0), false
+    FROM pg_inherits JOIN tables t ON inhrelid = t.oid AND relispartition
 UNION SELECT format('type %%s of the column %%I', atttypid::regtype, attname), attname IN ('row_name', 'ts')
     FROM pg_attribute JOIN tables t ON attrelid = t.oid JOIN pg_type y ON y.oid = atttypid
     WHERE typnamespace <> 'pg_catalog'::regnamespace

@@ -110,11 +110,19 @@ def test_a_line_that_only_reads_the_same_under_another_key_does_not_take_the_cop
     assert results(f"x: 1\nleader:\n{below}  ours: 1\nz: 1\n", patch) == [None, None]
 
 
-NEIGHBOURS = "slackWebhook: https://hooks.test/hunter\n# was: hunter2345678901\nsentry:\n  dsn: hunter23\n"
+NEIGHBOURS = (
+    "slackWebhook: https://hooks.test/hunter\n# was: hunter2345678901\nsentry:\n  dsn: hunter23\n",
+    "# slackWebhook: https://hooks.test/T024BE7LD/hunter\n",
+    "# The old one was https://hunter@sentry.test/1, until May.\n",
+    "# amqp: hunter2024!\n",
+    "clients:\n  hunter7d6c5b4a39281716aabb: billing\n",
+    "smtpAuth: correct-hunter-battery-staple\n",
+)
 
 
-def test_a_neighbours_secret_is_in_no_diff_and_no_patch_whatever_its_name(tmp_path):
-    old = f"atlasdb:\n{STORE}  initializeAsync: false\n{LEADER}{NEIGHBOURS}motto: gatherer\n"
+@pytest.mark.parametrize("neighbour", NEIGHBOURS)
+def test_a_neighbours_secret_is_in_no_diff_and_no_patch_whatever_its_name(tmp_path, neighbour):
+    old = f"atlasdb:\n{STORE}  initializeAsync: false\n{LEADER}{neighbour}motto: gatherer\n"
     new = old.replace(LEADER, "") + RUNTIME
     as_json = [json.dumps(yaml.safe_load(text)) for text in (old, new)]
     for texts in ((old, new), (new, old), as_json):

@@ -184,3 +184,24 @@ def test_a_port_that_was_silent_before_the_stop_fails_no_start(host, silent):
     known = serving.list_answering_ports(node, node.probe.look(None))
     node = dataclasses.replace(node, before={"answering_ports": known})
     assert online.Starting(node, [], path).await_service(None)[0]["answered"] == (8080 not in silent)
+
+
+@pytest.mark.parametrize(
+    ("file", "has", "option"),
+    [
+        (FILES[0].replace("7199", "1"), (JMX,), "-Xmx1g"),
+        ("server:\n  port: ${PORT}\n", (LISTENING, JMX), "-Xmx1g"),
+        ("a: 1\n", (JMX,), "-Dcom.sun.management.jmxremote.port=7199"),
+        ("a: 1\n", (JMX,), "-javaagent:exporter.jar=localhost:7199:exporter.yml"),
+    ],
+)
+def test_a_node_that_no_run_has_seen_is_waited_for_and_unverified_while_only_its_jmx_answers(
+    host, monkeypatch, file, has, option
+):
+    host.config.write_text(file)
+    node, path = run(host, has=has, start_timeout=0.3)
+    monkeypatch.setattr(type(node.probe), "started_at", lambda *_: time.time())
+    (host.root / f"{OWN}/cmdline").write_text(f"java\0{option}\0{host.config}\0")
+    host.silent_ports, began = {8080}, time.monotonic()
+    proof, looked_at = online.Starting(node, [], path).await_service(None)
+    assert not proof["answered"] and looked_at - began > 0.3
