@@ -293,8 +293,7 @@ TimeLock:
   timelock-behind-backup: |
     *Plan, prepare, status.* The store is invalidated, but TimeLock lacks the namespace or would issue old timestamps.
     If TimeLock is gone for good, see [TimeLock is lost](runbook.md#timelock-is-lost). If somebody invalidated the store
-    by hand, and no node is configured for TimeLock, `repair.yml` [finishes the
-    migration](runbook.md#a-service-was-migrated-by-hand).
+    by hand, and no node is configured for TimeLock, `repair.yml` finishes the migration.
   timelock-too-old: |
     TimeLock before 0.643.0 can issue a timestamp twice. The servers do not report their version, so the check relies on
     `timelock_server_version`. Without that variable, it detects only servers before 0.211.2.

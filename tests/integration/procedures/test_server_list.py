@@ -86,7 +86,7 @@ def test_a_service_moves_to_a_timelock_with_a_wrong_clock_and_gets_another_list_
         status = services.play("status.yml", "-e", "timelock_history_hours=1")
         said = " ".join(status.said())
         assert status.ok and "timestamps only rose" in said and "20 min behind" in said, status.tail
-        assert "see 'Another list of TimeLock'" in said
+        assert "with the playbook server_list" in said
 
         before, files = {node.process() for node in services.nodes}, services.read_configurations()
         brought = services.play("server_list.yml")
