@@ -10,6 +10,8 @@ leading node's, or that of TimeLock's leader. So the clock takes a step at each 
 
 from __future__ import annotations
 
+from bisect import bisect_left
+from collections.abc import Iterable
 from datetime import datetime, timezone
 from operator import itemgetter
 
@@ -251,8 +253,11 @@ def _find_first_timestamp_regression(
     # The numbers of earlier handovers are not kept.
     until_edge = _measure_clock_skew(of_nodes) if service.record.epoch <= 1 else of_all
     since_edge = _measure_clock_skew(of_servers if service.timelock_node_names else of_nodes)
+    # On each side of the edge, the earliest larger punch is the one that clocks explain least.
+    sides = [_list_new_highs(one for one in earlier if (one["timestamp"] > edge) == side) for side in (False, True)]
     for after in later:
-        for before in (punch for punch in earlier if punch["timestamp"] > after["timestamp"]):
+        places = [(highs, bisect_left(highs, (after["timestamp"] + 1,))) for highs in sides]
+        for before in sorted((highs[at][1] for highs, at in places if at < len(highs)), key=itemgetter("at")):
             if before["timestamp"] <= edge:
                 explained = until_edge
             else:
@@ -260,6 +265,15 @@ def _find_first_timestamp_regression(
             if after["at"] - before["at"] > explained + _SLACK_MS:
                 return before, after
     return None
+
+
+def _list_new_highs(punches: Iterable[PunchedTimestamp]) -> list[tuple[int, PunchedTimestamp]]:
+    """Return the punches that are larger than all earlier ones, each after its timestamp."""
+    highs: list[tuple[int, PunchedTimestamp]] = []
+    for punch in sorted(punches, key=itemgetter("at")):
+        if not highs or punch["timestamp"] > highs[-1][0]:
+            highs.append((punch["timestamp"], punch))
+    return highs
 
 
 def _get_handover_timestamp(service: ServiceFacts) -> int:
