@@ -60,7 +60,7 @@ options:
     type: str
   confirmed_hosts:
     description: Hosts of Cassandra whose entry in O(host_looks) may have failed. You confirm that each is down, or has
-      no client of the service.
+      no client of the service. Name the node's address instead if the inventory reaches its host at another one.
     type: list
     elements: str
     default: []

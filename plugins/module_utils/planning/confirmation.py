@@ -49,7 +49,7 @@ def mark_nodes_confirmed_down(
 
 def list_lost_store_hosts(service: ServiceFacts) -> list[str]:
     """Return the hosts of Cassandra for which the operator can vouch, in place of a look at their connections."""
-    return service.store["view"].get("lost_hosts", []) if "view" in service.store else []
+    return service.store["view"].get("lost_nodes", []) if "view" in service.store else []
 
 
 def _takes_part(service: ServiceFacts, node: Node) -> bool:

@@ -122,7 +122,7 @@ class Simulation:
             if host.is_on and not (host.is_reachable and (has_new_name or not host.client)):
                 return False
         unseen = [host for host in (*self.world.hosts, self.world.stray) if not (host.is_listed and host.is_reachable)]
-        names_store_host = any(host.name in named and host.serves for host in self.world.store_hosts)
+        names_store_host = any(host.address in named and host.serves for host in self.world.store_hosts)
         if (names_store_host or re.search("timelock_accept_unproven|-client-", text)) and any(
             host.client for host in unseen
         ):

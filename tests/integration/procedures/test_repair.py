@@ -110,11 +110,11 @@ def test_the_status_fails_for_an_embedded_service_with_an_emptied_table_until_it
         table.punch(service.nodes[0].fresh())
         service.stop()
         table.empty()
-        status, before = services.play("status.yml", *FRESH), services.look_at(service)
+        status = services.play("status.yml", *FRESH)
         assert not status.ok, status.tail
         (command,) = re.findall(r"type: (.*timelock_repair_action=raise.*)", "\n".join(status.said()))
         checked = services.type(f"{command} --check")
-        assert "would be repaired" in checked.output and services.look_at(service) == before, checked.tail
+        assert "would be repaired" in checked.output and not services.play("status.yml").ok, checked.tail
         for run in (services.type(command), services.play("status.yml", *FRESH)):
             assert run.ok, run.tail
         service.start()

@@ -229,7 +229,7 @@ def describe_client_condition(command: str | None, client: str | None) -> str:
 def instructions(service: ServicePlan, status: Mapping[str, Any], after_failure: bool) -> list[Instruction]:
     """What to type for a ``service`` with this ``status``. The first is the one to try first."""
     other, advice = status["otherwise"], _next(service)
-    otherwise = [Instruction(_purpose_of(other, advice, service.view.get("lost_hosts", [])), other)] if other else []
+    otherwise = [Instruction(_purpose_of(other, advice, service.view.get("lost_nodes", [])), other)] if other else []
     if advice.repair:
         repair = Instruction(_purpose_of_repair(advice), advice.repair)
         if advice.do in (None, advice.repair):

@@ -206,8 +206,8 @@ def _check_can_prove_no_client_left(service: ServiceFacts, action_plan: ActionPl
 def _advise_on_uninspected_hosts(service: ServiceFacts) -> str:
     pooler, unanswered = service.store["view"].get("pooler"), service.store.get("unanswered")
     if pooler is None:
-        lost = ", ".join(service.store["view"].get("lost_hosts", ()))
-        return _LOST_HOSTS_ADVICE.format(lost) if lost else _LIST_CLUSTER_HOSTS_ADVICE
+        hosts, nodes = (", ".join(service.store["view"].get(key, ())) for key in ("lost_hosts", "lost_nodes"))
+        return _LOST_HOSTS_ADVICE.format(hosts, nodes) if hosts else _LIST_CLUSTER_HOSTS_ADVICE
     if unanswered:
         do = unanswered.do if unanswered.code == "kvs-denied" else _SPARE_POOLER_ADVICE
         return f"{do} {_OR_FENCE_HINT}" if service.request.procedure.may_fence_old_login else do
@@ -432,7 +432,7 @@ _LIST_CLUSTER_HOSTS_ADVICE = (
     f"{_ACCEPT_UNPROVEN_HINT}"
 )
 _LOST_HOSTS_ADVICE = (
-    "Make {} reachable for Ansible again. Or, if it is down or has no client of the service, name it in "
+    "Make {} reachable for Ansible again. Or, if {} is down or has no client of the service, name it in "
     "timelock_confirmed_down. The run then cannot see a client there."
 )
 _OWN_ADDRESS_ADVICE = (

@@ -41,7 +41,9 @@ class View(TypedDict, total=False):
     unchecked: list[str]
     """The addresses of the Cassandra nodes whose sockets were not read. Since 1.1.0."""
     lost_hosts: list[str]
-    """Those nodes, by the name of their host or else their address, if as many hosts have not answered. Since 1.1.0."""
+    """The hosts of Cassandra that have not answered, if others have, and no more nodes are missing. Since 1.1.0."""
+    lost_nodes: list[str]
+    """What the operator can confirm then: each missing node, by its host's name or else its address. Since 1.1.0."""
     names: list[SessionUserAndApp]
     """On PostgreSQL, the login of the nodes' sessions, and how their application name begins. Since 0.3.0."""
     pooler: Pooler
@@ -187,14 +189,16 @@ def _unseen(looks: Sequence[HostSocketSnapshot], place: View, members: list[list
     # A host that has not answered may be a former one, and then says nothing of a node that the inventory lacks.
     hosts = {look["address"]: look["host"] for look in failed}
     lost = [next(filter(None, map(hosts.get, member)), member[0]) for member in missing]
+    are_lost = covered and len(missing) <= len(failed)
     return {
         "unseen": found + [f"The run could not check {look['host']}: {look['failed']}." for look in failed],
         "unchecked": [address for member in missing for address in member],
-        "lost_hosts": sorted(lost) if covered and len(missing) <= len(failed) else [],
+        "lost_hosts": sorted(look["host"] for look in failed) if are_lost else [],
+        "lost_nodes": sorted(lost) if are_lost else [],
     }
 
 
 def list_unconfirmed_gaps(view: View, confirmed_hosts: Collection[str]) -> list[str]:
-    """Return the sentences on what is unseen, unless the operator vouches for each host that is lost."""
-    lost = view.get("lost_hosts")
+    """Return the sentences on what is unseen, unless the operator vouches for each node that is lost."""
+    lost = view.get("lost_nodes")
     return [] if lost and set(lost) <= set(confirmed_hosts) else view["unseen"]

@@ -172,5 +172,5 @@ def test_what_was_not_looked_at_is_not_proved(monkeypatch, looks):
 @pytest.mark.parametrize(("address", "name"), [("10.0.1.2", "cas-9"), ("10.9.9.9", "10.0.1.2")])
 def test_the_word_for_a_lost_host_covers_only_the_node_that_has_its_address(address, name):
     view = sessions_of(Cluster(), [], [look(1), look(9, address=address, failed="no route")])["view"]
-    assert view["lost_hosts"] == [name] and list_unconfirmed_gaps(view, [name]) == []
+    assert (view["lost_hosts"], view["lost_nodes"]) == (["cas-9"], [name]) and list_unconfirmed_gaps(view, [name]) == []
     assert list_unconfirmed_gaps(view, {"cas-9", "10.0.1.2"} - {name})
