@@ -59,8 +59,9 @@ options:
     type: dict
   handover:
     description:
-      - The result of the handover's read-back, with the C(run_id) and C(epoch) of this run. Required to switch the
-        staged file in. Any other value is refused with C(proof-missing).
+      - A dictionary with the C(epoch) and C(run_id) of this run. Required to switch the staged file in. Any other value
+        is refused with C(proof-missing). Give RV(atlasdb.timelock.timelock_fast_forward#module:timelock_proof), and
+        only after M(atlasdb.timelock.timestamp_invalidate) has succeeded.
     type: dict
 extends_documentation_fragment:
   - atlasdb.timelock.client_config

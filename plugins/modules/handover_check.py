@@ -90,7 +90,7 @@ options:
     description: The result of M(atlasdb.timelock.timestamp_info) from which the final bound was read.
     type: dict
   fresh_timestamp:
-    description: A timestamp that TimeLock has just issued, in decimal digits.
+    description: A new RV(atlasdb.timelock.timelock_info#module:fresh_timestamp), in decimal digits.
     type: str
   nodes:
     description: The names of the nodes that a step was for.
@@ -98,23 +98,25 @@ options:
     elements: str
     default: []
   results:
-    description: The result of the step on each of O(nodes), in the same order. Empty for a node that was left out. For
-      V(left), this is the result of restoring the node, or of configuring it before its start.
+    description: The whole result of M(atlasdb.timelock.node_offline) or M(atlasdb.timelock.node_online) for each of
+      O(nodes), in the same order. Empty for a node that was left out. For V(left),
+      this is the result of restoring the node, or of configuring it before its start.
     type: list
     elements: dict
     default: []
   stops:
-    description: The result of stopping each of O(nodes), in the same order. Empty for a node if no stop was tried.
+    description: The result of M(atlasdb.timelock.node_offline) for each of O(nodes), in order. Empty if none was tried.
     type: list
     elements: dict
     default: []
   starts:
-    description: The result of starting each of O(nodes), in the same order. Empty for a node if no start was tried.
+    description: The result of M(atlasdb.timelock.node_online) for each of O(nodes), in order. Empty if none was tried.
     type: list
     elements: dict
     default: []
   proofs:
-    description: Proofs that a service is offline.
+    description: The RV(atlasdb.timelock.node_offline#module:proofs) of each node, and then
+      RV(atlasdb.timelock.kvs_sessions_info#module:proof).
     type: list
     elements: dict
     default: []
@@ -146,12 +148,12 @@ options:
     description: The run that must have the lock.
     type: str
   epoch:
-    description: The epoch of the run's lock.
+    description: The RV(atlasdb.timelock.handover_record#module:epoch) of the run's lock.
     type: int
   timelock_proof:
     description:
-      - The proof of a fast-forward, from M(atlasdb.timelock.timelock_fast_forward), or of a fresh timestamp after it,
-        from M(atlasdb.timelock.timelock_info).
+      - The RV(atlasdb.timelock.timelock_fast_forward#module:timelock_proof), or a later
+        RV(atlasdb.timelock.timelock_info#module:timelock_proof).
     type: dict
   direction:
     description: V(migrate), V(reverse) or V(rename).
@@ -160,10 +162,10 @@ options:
     description: The step that failed.
     type: str
   lock:
-    description: The result of taking the service's lock; empty where that was not tried.
+    description: The result of M(atlasdb.timelock.handover_record) that took the lock; empty where that was not tried.
     type: dict
   raised:
-    description: The result of raising the bound, where that was tried.
+    description: The result of M(atlasdb.timelock.timestamp_restore) that raised the bound, where that was tried.
     type: dict
   way:
     description: The RV(way) that the earlier check V(way) returned.

@@ -55,7 +55,8 @@ options:
       - The hashes of the node's files, for O(state=timelock) on a node that is already configured for TimeLock and is
         not held. The module switches nothing in. It starts and proves the node with these files, even if they were
         edited after the switch.
-      - The module refuses with C(config-changed) if the files now have other hashes.
+      - Each is a C(sha256) in RV(atlasdb.timelock.node_info#module:files). The module refuses with C(config-changed) if
+        the files now have other hashes.
     type: dict
     suboptions:
       install:

@@ -24,8 +24,8 @@ options:
     required: true
   timestamp:
     description:
-      - The timestamp that the namespace must be above, in decimal digits. It is a string, since a number could have
-        been rounded on its way here.
+      - The timestamp that the namespace must be above, such as RV(atlasdb.timelock.timestamp_info#module:bound), in
+        decimal digits. It is a string, since a number could have been rounded on its way here.
       - A value that leaves no headroom is refused, because TimeLock could then issue no more timestamps in this
         namespace.
     type: str

@@ -39,7 +39,7 @@ options:
     version_added: 1.1.0
   fresh_timestamp:
     description:
-      - A timestamp that TimeLock has just issued in the service's namespace, in decimal digits. Use it only if all
+      - A new RV(atlasdb.timelock.timelock_info#module:fresh_timestamp), in decimal digits. Use it only if all
         nodes are on TimeLock while the bound is live, as after a backup of the store was restored. It must be above
         O(expected_bound).
       - The timestamps that clients have recorded in the table C(_punch) are then above O(expected_bound), and must be
