@@ -83,24 +83,24 @@ def _deploy_too_early(services, elected):
 
 
 def _let_a_node_wait_on_the_closed_store(services, elected, for_timelock):
-    TELL("a node starts with its file for TimeLock and initializeAsync: it waits, and the store is not opened")
+    TELL("a node starts with its file for TimeLock and initializeAsync, and waits")
     node = elected.nodes[-1]
     embedded = node.config_path.read_text()
     node.stop()
     write_whole(node.config_path, for_timelock.replace("Async: false", "Async: true"), 0o600)
     node.start()
     wait_for(lambda: "Failed to initialize TimeLockMigrator" in node.log(), f"{node.name} does not wait")
-    opening = services.repair("open", "--limit", elected.name)
-    assert not opening.ok and "kvs-client-waiting" in opening.codes, opening.tail
 
     TELL("the status says that it waits, and takes its rows in _punch for no regression")
     run, status = services.status_of(elected)
     assert (status["up"], status["conditions"]) == ("2/3", {node.name: "waiting"}), run.tail
     assert status["codes"] == ["config-mixed-active"], run.tail
 
-    TELL("it is restarted with its embedded file, and no alarm is left")
-    node.stop()
+    TELL("it gets its embedded file back: the store is not opened until it is restarted, and then no alarm is left")
     write_whole(node.config_path, embedded, 0o600)
+    opening = services.repair("open", "--limit", elected.name)
+    assert not opening.ok and "kvs-client-waiting" in opening.codes, opening.tail
+    node.stop()
     node.start()
     services.await_more_timestamps()
     run, status = services.status_of(elected, "-e", "timelock_history_hours=1")
