@@ -286,11 +286,12 @@ def _choose_preferred_command(service: ServiceFacts) -> CandidateCommand | None:
         rolling = f"-e timelock_rehearse_rolling={str(record.incomplete_rehearsal_kind == ROLLING).lower()}"
         command = f"{_format_command_for_service(service, 'rehearse.yml')} {rolling}"
         return CandidateCommand(command, Choice(rehearsal=record.incomplete_rehearsal_kind))
+    has_confirmation = service.confirmed_down or service.confirmed_hosts
     if service.state is ServiceState.NEEDS_REPAIR:
-        command = _format_command_for_service(service, "repair.yml") if service.confirmed_down else "repair.yml"
+        command = _format_command_for_service(service, "repair.yml") if has_confirmation else "repair.yml"
         return CandidateCommand(command, Choice(repair=True))
     # The command for the whole fleet keeps the --limit of this call, which may have left a node out.
-    is_special = service.confirmed_down or service.workloads_with_reverted_config
+    is_special = has_confirmation or service.workloads_with_reverted_config
     needs_own = is_special or not all(node.facts for node in service.nodes)
     command = _format_command_for_service(service, MIGRATE_FLEET_COMMAND) if needs_own else MIGRATE_FLEET_COMMAND
     return None if service.is_fully_on_timelock or service.request.is_new else CandidateCommand(command, Choice())

@@ -814,3 +814,8 @@ def test_a_node_with_a_full_disk_that_serves_on_timelock_is_no_stranger_to_cassa
 def test_a_host_of_cassandra_that_is_lost_after_the_invalidation_is_named_and_needs_no_second_run(fault):
     simulation = after(Command("migrate.yml", (Event(fault, None, "read_back"),)), setup=CASSANDRA)
     assert len(serving(simulation)) == 3 and "could not check store-3" in simulation.screen.text
+
+
+def test_the_command_that_moves_a_further_node_confirms_the_lost_host_of_cassandra():
+    entries = MIGRATE, Event("lose_replica"), Event("replace", TWO)
+    assert replay(History(entries, setup=CASSANDRA)) is None

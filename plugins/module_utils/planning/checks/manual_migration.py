@@ -20,10 +20,7 @@ from ..facts import Findings, ServiceFacts
 from ..service_state import MISPLACED_BACKUP_CODE, REPAIR_BACKUP, REPAIR_HANDOVER
 
 CONFIRM_ADVICE = "set timelock_accept_unproven to a sentence that says what you checked."
-RUN_REPAIR_ADVICE = (
-    "Start nothing. If no client ever ran on TimeLock, a repair can finish the migration: see 'A service was migrated "
-    "by hand' in the runbook."
-)
+RUN_REPAIR_ADVICE = "Start nothing. If no client ever ran on TimeLock, the playbook repair can finish the migration."
 
 
 def get_requested_repair(service: ServiceFacts) -> str | None:
