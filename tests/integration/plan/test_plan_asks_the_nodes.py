@@ -72,6 +72,18 @@ def test_a_node_that_was_switched_and_never_served_is_judged_by_the_file_that_it
 
 
 @pytest.mark.long("faults")
+def test_a_reason_lifts_each_prediction_of_a_failed_start_and_spares_the_node_no_trial(lab, tmp_path):
+    with fleet(lab, tmp_path / "fleet", 1) as services:
+        (service,), (node,) = services.services, services.nodes
+        password = service.settings.password
+        node.config_path.write_text(node.config_path.read_text().replace(password, "rotated"))
+        lifted = {"timelock_accept_start_risk": "a hook mends it", "atlasdb_kvs_overrides": {"password": password}}
+        run = services.play("plan.yml", *_trusting("/missing.jks", **lifted))
+        accepted = " ".join(line for line in run.said() if "a hook mends it" in line)
+        assert run.ok and "/missing.jks" in accepted and "cannot open a new database session" in accepted, run.tail
+
+
+@pytest.mark.long("faults")
 @pytest.mark.refuses("config-invalid")
 def test_a_file_that_the_services_checker_rejects_stops_no_node_on_the_way_there_or_back(lab, tmp_path):
     def rejected(playbook: str, checker: str) -> str:

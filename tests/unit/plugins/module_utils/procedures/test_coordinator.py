@@ -14,10 +14,11 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations.timestamp_invalidate import (
     timestamp_invalidate,
 )
-from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import coordinator
+from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures import coordinator, rolling
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.coordinator import StepModuleCaller
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run.operation import Failed, attempt
 from ansible_collections.atlasdb.timelock.tests.unit.answering import Answering
+from ansible_collections.atlasdb.timelock.tests.unit.refusing import refused
 
 AWAY = {"failed": True, "code": "kvs-unreachable"}
 LOST = {**AWAY, "fate_unknown": True}
@@ -100,3 +101,15 @@ def test_the_first_timestamp_is_awaited_for_as_long_as_a_start_may_take(clock, s
     context = SimpleNamespace(kvs={}, start_timeout=start_timeout)
     store = coordinator.poll_store_until(caller, context, lambda store: store["bound"] != 1)
     assert (store["bound"], clock.now) == (bound, waited)
+
+
+@pytest.mark.parametrize("before", ["down", "serving"])
+def test_a_rolling_restart_goes_on_without_a_nodes_answer_only_if_the_others_never_gave_one(before):
+    silent = {"state": "serving", "is_unverified": True}
+
+    def go_on(first, other):
+        plan = SimpleNamespace(nodes=["one", "two"], node_states={"one": first, "two": other})
+        rolling._require_nodes_answering(SimpleNamespace(plan=plan), {"one": {"node": silent}, "two": {"node": other}})
+
+    go_on({"state": before, "is_unverified": before == "serving"}, silent)
+    assert "one runs, but does not answer" in refused(go_on, {"state": before}, {"state": "serving"}).found

@@ -41,7 +41,7 @@ def test_a_backup_in_the_wrong_place_is_refused_by_a_handover_and_not_by_a_repai
 def test_a_store_that_was_invalidated_by_hand_is_no_alarm_while_nobody_ever_used_timelock():
     service, planned = plan(fleets.invalidated())
     assert service["repair"] == "rest" and codes(service) == ["proof-missing", "timelock-behind-backup"]
-    assert "a repair" in service["refusals"][1]["do"]
+    assert "the playbook repair" in service["refusals"][1]["do"]
     status = fleet_status(planned)
     assert status["alarming"] == []
     now = status["services"]["orders"]
