@@ -354,8 +354,11 @@ def _seen(store):
     return None
 
 
-def test_a_living_node_that_lacks_the_records_table_is_named_and_holds_nothing_up(cluster, service, opened, patient):
+def test_a_living_node_that_lacks_the_records_table_is_named_and_holds_nothing_up(
+    cluster, service, opened, patient, monkeypatch
+):
     """A node that was away learns of the table a minute after it is back."""
+    monkeypatch.setattr(cassandra_connection, "ANSWER_SECONDS", 240)  # The driver waits for that node to agree.
     log = cluster.log(0)
     seen = len(log.read_text())
     cluster.pause(2)

@@ -206,8 +206,6 @@ class CassandraConnection:
             execution_profiles={EXEC_PROFILE_DEFAULT: profile},
             connect_timeout=CONNECT_SECONDS,
             control_connection_timeout=CONNECT_SECONDS,
-            # The driver waits for a node that hangs, and that wait counts towards ANSWER_SECONDS.
-            max_schema_agreement_wait=CONNECT_SECONDS,
             schema_metadata_enabled=False,
             token_metadata_enabled=False,
             compression=False,
