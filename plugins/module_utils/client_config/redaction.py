@@ -16,10 +16,11 @@ from .documents import Document, Mapping, Scalar, Sequence, is_null, parse, reso
 _MARKS_OF_A_BLOCK = ("keyValueService", "timelockRuntime")
 _OWN_KEYS = (*_MARKS_OF_A_BLOCK, "initializeAsync", "leader", "namespace", "timelock")
 """The keys of AtlasDB's blocks that bear on a run. All other values are the service's, and any may be a secret."""
+_NAME_DIGITS = 3
+"""A key with more digits than a name such as sha256Checksum may itself be a token."""
 _COMMENT = re.compile(r"(?<!\S)#.*")
-_SETTING = re.compile(r"(#[# ]*(?:- )?[\w.-]+: +)\S.*?(?=\s*$)")
-"""A comment that was a setting, up to its value."""
-_NO_WORD = re.compile(r"""(?<!\S)(?![#("']*(?:[^\W\d_]{0,20}|\d{1,5})(?:[-'./][^\W\d_]{1,20})?[)"'.,:;!?]*(?!\S))\S+""")
+_VALUE_IN_COMMENT = re.compile(r"(^#[# ]*(?:- )?[\w.-]+: +(?=\S+\s*$)|(?<=\w)://)(\S+)")
+"""The value of a setting that is commented out, or the rest of a URL. Other words of a comment are taken for prose."""
 _TOKEN = re.compile(r"(?<![^\W_])(?=[^\W_]*\d)(?=\d*[^\W\d_])[^\W_]{12,}")
 
 
@@ -31,13 +32,11 @@ def mask_change(
     hidden = {value for value in {one.value for one in old} & {one.value for one in new} if not is_harmless(value)}
     comments = set(_COMMENT.findall(before.text)) & set(_COMMENT.findall(after.text))
 
+    def show_value(value: re.Match[str]) -> str:
+        return value[0] if is_harmless(value[2]) else value[1] + MASK
+
     def show_comment(comment: re.Match[str]) -> str:
-        text, setting = comment[0], _SETTING.match(comment[0])
-        if text not in comments:
-            return _TOKEN.sub(MASK, text)
-        if setting and not is_harmless(setting[0][setting.end(1) :]):
-            return setting[1] + MASK + text[setting.end() :]
-        return _NO_WORD.sub(lambda word: word[0] if is_harmless(word[0]) or not word[0].strip("#-=*") else MASK, text)
+        return _TOKEN.sub(MASK, _VALUE_IN_COMMENT.sub(show_value, comment[0]) if comment[0] in comments else comment[0])
 
     def show(document: Document, values: list[Scalar]) -> str:
         return _COMMENT.sub(show_comment, masked(document, [one for one in values if one.value in hidden]))
@@ -53,8 +52,8 @@ def _find_foreign_values(document: Document) -> list[Scalar]:
             own = list(map(node.entry, _OWN_KEYS)) if any(map(node.entry, _MARKS_OF_A_BLOCK)) else []
             foreign = [entry for entry in node.entries if entry not in own]
             waiting += [entry.value for entry in foreign]
-            keys = [entry.key for entry in foreign if isinstance(entry.key, Scalar)]
-            values += [key for key in keys if _TOKEN.match(key.value)]
+            keys = [entry.key for entry in foreign if isinstance(entry.key, Scalar) and _TOKEN.match(entry.key.value)]
+            values += [key for key in keys if sum(map(str.isdigit, key.value)) > _NAME_DIGITS]
         elif isinstance(node, Sequence):
             waiting += node.items
         elif isinstance(node, Scalar):

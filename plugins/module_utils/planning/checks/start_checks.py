@@ -106,7 +106,8 @@ def _judge_login(service: ServiceFacts, node: Node, trial: StartTrial, do: str) 
         found = f"The configuration leads to another database (at {sessions[0]['at']}) than the plan has read."
         return Finding(WOULD_NOT_START, found, _OTHER_DATABASE_ADVICE, concerns=_OTHER_DATABASE)
     has_one_answer_each = not tried["untried"] and len(sessions) + len(tried["denied"]) == len(node.store_servers) > 1
-    if has_one_answer_each and sessions and sessions[0]["is_read_only"] and node.config["way"]["takes_first_server"]:
+    takes_first = (route := node.config.get("way")) and route["takes_first_server"]
+    if takes_first and has_one_answer_each and sessions and sessions[0]["is_read_only"]:
         found = f"The driver takes the first server that admits it, and {sessions[0]['at']} is read-only."
         return Finding(WOULD_NOT_START, found, "Put targetServerType=primary into the node's URL.")
     if is_admitted_where_needed(tried, node):

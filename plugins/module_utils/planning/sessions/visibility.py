@@ -206,7 +206,8 @@ def _check_can_prove_no_client_left(service: ServiceFacts, action_plan: ActionPl
 def _advise_on_uninspected_hosts(service: ServiceFacts) -> str:
     pooler, unanswered = service.store["view"].get("pooler"), service.store.get("unanswered")
     if pooler is None:
-        hosts, nodes = (", ".join(service.store["view"].get(key, ())) for key in ("lost_hosts", "lost_nodes"))
+        view = service.store["view"]
+        hosts, nodes = ", ".join(view.get("lost_hosts", ())), ", ".join(view.get("lost_nodes", ()))
         return _LOST_HOSTS_ADVICE.format(hosts, nodes) if hosts else _LIST_CLUSTER_HOSTS_ADVICE
     if unanswered:
         do = unanswered.do if unanswered.code == "kvs-denied" else _SPARE_POOLER_ADVICE

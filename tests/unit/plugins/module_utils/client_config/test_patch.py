@@ -130,6 +130,13 @@ def test_a_neighbours_secret_is_in_no_diff_and_no_patch_whatever_its_name(tmp_pa
         assert "hunter" not in shown + patch_of(tmp_path, *texts) and "gatherer" not in shown
 
 
+@pytest.mark.parametrize("comment", ["All that orders_2-1 stores.", "TODO: ask ops first", "See https://wiki.test/ha"])
+def test_a_comment_in_prose_beside_a_change_keeps_no_patch_from_applying(tmp_path, comment):
+    old = f"atlasdb:\n  # {comment}\n{STORE}  a: 1\n{LEADER}# {comment}\nb: 1\n"
+    new = old.replace(LEADER, "").replace("atlasdb:\n", "atlasdb:\n  timelock: {}\n")
+    assert results(old, patch_of(tmp_path, old, new)) == [new, new]
+
+
 def test_away_from_secrets_each_hunk_has_context_at_both_ends_as_the_patch_of_macos_needs_it(tmp_path):
     rest = "  initializeAsync: false\n  a: 1\n"
     old = f"server:\n  port: 1\natlasdb:\n{STORE}{rest}{LEADER}logging:\n  level: INFO\n"
