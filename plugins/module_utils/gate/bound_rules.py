@@ -74,7 +74,7 @@ def require_proofs(store: StoreReading, proofs: Proofs, above: int | None) -> Gu
     guard = guard_of([*filter(None, [proofs.timelock]), *proofs.offline])
     if proofs.timelock or (above is not None and not proofs.accept_unproven):
         require_timelock(proofs, store.identity, -1 if above is None else above)
-    require_offline(proofs, store.identity)
+    require_offline(proofs, store)
     return guard
 
 

@@ -122,6 +122,16 @@ def check_sessions_current(store: StoreReading, seen: Observations, now: Stamp) 
     return check_age("The check of the store's sessions", taken, seen.max_proof_age, now)
 
 
+def list_early_stops(store: StoreReading, seen: Observations) -> list[str]:
+    """Return the nodes whose stop was proved before the store was seen to have its present number.
+
+    Somebody may have released such a node since, and it may run with the last block.
+    """
+    bound = find_first_reading(store, seen)
+    stops = {proof["node"]: proof["taken"] for proof in seen.proofs if proof.get("kind") == "process"}
+    return [name for name, taken in stops.items() if not bound or taken["boot"] < bound.taken["boot"]]
+
+
 def require_proof(proofs: Proofs, kind: str, node: str | None = None) -> Proof | None:
     """Return the young proof of a ``kind``; None if it is missing and the operator has accepted that."""
     proof = proofs.find(kind, node)
@@ -159,12 +169,13 @@ def require_unconnected(proofs: Proofs, identity: Identity) -> list[Proof]:
     return found
 
 
-def require_offline(proofs: Proofs, identity: Identity) -> None:
+def require_offline(proofs: Proofs, store: StoreReading) -> None:
     """Rule 4: refuse unless each node is proved held, gone and unconnected, by probes that have seen it run."""
     if not proofs.nodes and not proofs.accept_unproven:
         raise Refusal("proof-missing", "The option nodes is empty, so no node is known to be stopped.", NAME_NODES)
-    for proof in (*require_each(proofs, *NODE_KINDS), *require_unconnected(proofs, identity)):
-        if proof["kind"] != "hold" and not (proof.get("seen_before") or proofs.accept_unproven):
+    for proof in (*require_each(proofs, *NODE_KINDS), *require_unconnected(proofs, store.identity)):
+        is_on_record = proof["kind"] == UNCONNECTED and proof["node"] in store.record.get("sessions_seen", ())
+        if proof["kind"] != "hold" and not (proof.get("seen_before") or is_on_record or proofs.accept_unproven):
             raise Refusal("proof-missing", f"{_name(proof)} does not count: it never saw the node running.")
 
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from ..bound import INVALIDATED
-from ..proofs import TAKE_AGAIN
+from ..proofs import SERVICE_KIND, TAKE_AGAIN
 from ..readings import NodeReading, Observations, Readings, StoreReading
 from ..refusal import Refusal
 from ..sources import EMBEDDED, HELD, UNKNOWN, Sources, format_timelock_source, list_namespaces
@@ -17,6 +17,7 @@ from .election import choose_one_election
 from .proof_rules import (
     Proofs,
     check_sessions_current,
+    list_early_stops,
     require_after_holds,
     require_offline,
     require_timelock,
@@ -110,8 +111,11 @@ def require_switch(sources: Sources, store: StoreReading, seen: Observations, pr
         raise Refusal("kvs-session-open", f"Other clients still have sessions at the store: {seen.sessions.clients}.")
     if refusal := check_sessions_current(store, seen, proofs.now):
         raise refusal
+    if not proofs.find(SERVICE_KIND) and (early := list_early_stops(store, seen)):
+        found = f"The run has not checked that {', '.join(early)} stayed down until it read the bound {store.number}."
+        raise Refusal("proof-missing", found, TAKE_AGAIN)
     if can_old_source_issue(sources, store, source):
-        require_offline(proofs, store.identity)
+        require_offline(proofs, store)
     else:
         # An invalidated store gives no block to whoever has connected since, so these proofs do not expire.
         require_unconnected(proofs._replace(max_age=float("inf")), store.identity)

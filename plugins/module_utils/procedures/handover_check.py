@@ -62,7 +62,7 @@ def _prove_start(plan: ServicePlan, params: dict, is_offline: bool, ts: int) -> 
         found = f"Run {guard.run_id} (epoch {guard.epoch}) was given another run's checks of TimeLock and the nodes."
         raise Refusal("operator-lock-lost", found, ONE_RUN)
     if is_offline:
-        require_offline(proofs, store.identity)
+        require_offline(proofs, store)
     require_above(proofs, store, format_timelock_source(plan.namespace), ts)
     handover = {**vars(guard), "namespace": plan.namespace, "ts": str(ts)}
     return {"handover": handover, "accepted_unproven": proofs.accept_unproven if is_offline else None}

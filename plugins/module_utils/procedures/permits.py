@@ -10,12 +10,12 @@ from collections.abc import Sequence
 from typing import Any
 
 from ..gate import changes as gate
-from ..gate.proof_rules import expire_readings
+from ..gate.proof_rules import expire_readings, list_early_stops
 from ..gate.second_service import has_unexplained_block
 from ..gate.starts import list_nodes_that_may_run
 from ..operations.timestamp_info import timestamp_info
 from ..planning.checks.second_service import describe_strangers
-from ..proofs import Guard, stamp_now
+from ..proofs import SERVICE_KIND, Guard, stamp_now
 from ..readings import SESSIONS_NOT_READ, BoundReading, NodeReading, Observations, SessionsReading, StoreReading
 from ..route import get_current_route
 from ..run.operation import Caller, Result
@@ -80,6 +80,18 @@ def _list_bounds(inputs: StepInput, store: Result) -> list[BoundReading]:
         StoreReading.from_result(one).bound_reading for one in (inputs.bound.store, inputs.raised.store, store)
     )
     return [*of_steps, *filter(None, of_stores)]
+
+
+def must_stop_again(inputs: StepInput) -> bool:
+    """Return whether only new proofs of the stops can show that no node has taken the final bound's block.
+
+    A check of the sessions shows that too, unless it has a gap, or a waiver lets the next one have one.
+    """
+    bound = inputs.bound
+    has_all_sessions = any(proof["kind"] == SERVICE_KIND for proof in bound.proofs)
+    if not bound.store or (has_all_sessions and not inputs.context.accept_unproven):
+        return False
+    return bool(list_early_stops(StoreReading.from_result(bound.store), collect_observations(inputs)))
 
 
 def record_nodes(

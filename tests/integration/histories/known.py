@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from .history import Command, Event, History
-from .world import BLIND, CASSANDRA, POOLED
+from .world import BLIND, CASSANDRA, FENCE, POOLED
 
 
 class Edit(NamedTuple):
@@ -44,6 +44,7 @@ FORGETTING = (
 )
 NO_SECOND_SERVICE = Edit(_SECOND, "if not has_unexplained_block(sources, store, seen.nodes):", "if True:")
 STRAY, NO_TIMELOCK = Event("start_stray", None, "fast_forward"), Event("lose_timelock", None, "fast_forward")
+RELEASED = Event("release", TWO, "stop", 2)
 _BELIEVING_OLD_SOCKETS = (
     Edit("gate/proof_rules.py", 'and taken["boot"] >= bound.taken["boot"]', ""),
     Edit("procedures/failure/recover.py", "seen.sessions != SESSIONS_NOT_READ"),
@@ -117,5 +118,15 @@ CASES = {
         [Command("migrate.yml", (STRAY,)), ABORT, RESUME],
         Edit(_SECOND, "[*seen.sessions.gaps, *fence] or blind", "[]"),
         setup=BLIND,
+    ),
+    "a node that is released during the stop is stopped again": _case(
+        [Command("migrate.yml", (RELEASED, Event("kill", None, "put_back"))), Event("deploy_embedded", THREE)],
+        Edit("gate/proof_rules.py", 'not bound or taken["boot"] < bound.taken["boot"]'),
+        setup=BLIND,
+    ),
+    "a released node that the fence has cut off can be proved stopped": _case(
+        [Command("migrate.yml", (Event("release", ONE, "stop", 1), Event("kill", None, "fast_forward")))],
+        Edit("gate/proof_rules.py", "or is_on_record", ""),
+        setup=BLIND, options=(FENCE,),
     ),
 }  # fmt: skip

@@ -391,9 +391,9 @@ class Simulation:
     def follow_advice(self):
         """Do by hand what the status says, and return whether there was something."""
         text, told = self.screen.text, len(self.story)
-        if re.search("Stop that client now|stop any job", text):
+        if re.search("Stop that client now|stop any job|a client of this service, stop it", text):
             self._stop_unread_clients()
-        if "stop any job" in text:  # Behind a fence it has no session.
+        if re.search("stop any job|or has no client of the service", text):  # The run sees no session of it.
             self.happen(Event("stop_stray"))
         if re.search("Keep one node|no election for a second node|Do not start a node that stays held", text):
             for host in (host for host in self.world.listed if host.number > self.world.size):

@@ -325,6 +325,7 @@ class World:
         if sides.get("permitted") and not self.sides.get("permitted"):
             self.record_of_standby = self.record
             self.stray_counts |= self.has_second_service and not self.has_met_stray and self._can_run_know_of_stray()
+            self._check_no_block_is_left(sides["permitted"].values())
         self.record = record
         if takes_lock:
             self.last_to_lock, self.locked_at, self.record_of_standby = record.holder["run_id"], self.now, None
@@ -334,6 +335,13 @@ class World:
                 self.report_danger("a node that a run has started is held on record", host.name)
             if source.startswith("timelock") and host.client.last_of_block is not None and host.has_newer_file:
                 self.report_danger("a node that has a block of the store is on TimeLock on record", host.name)
+
+    def _check_no_block_is_left(self, permitted_sources):
+        """Report the first permits if they are for TimeLock, while a node that the run can reach has a block."""
+        clients = {host.name: host.client for host in self.connected if host.is_listed and host.is_reachable}
+        leaders = [name for name, client in clients.items() if client.last_of_block is not None]
+        if leaders and set(permitted_sources) != {"embedded"}:
+            self.report_danger("a node is permitted on TimeLock while another has a block of the store", leaders[0])
 
     def report_danger(self, kind, detail=""):
         """Raise Violation for a step towards a timestamp that goes back. mutants.py lets such steps pass."""

@@ -17,6 +17,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.proof_rules 
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.identity import later_identity
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard, age, stamp_now
+from ansible_collections.atlasdb.timelock.plugins.module_utils.readings import StoreReading
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.judged import SERVER as KVS
 
@@ -77,7 +78,7 @@ def timelock(**changes):
 def offline(given, nodes=None, identity=None, waived=False):
     nodes = NODES if nodes is None else nodes
     judged = Proofs(nodes, given, None, "a reason" if waived else None, 300.0, stamp_now())
-    require_offline(judged, KVS if identity is None else identity)
+    require_offline(judged, StoreReading.from_result({"identity": KVS if identity is None else identity}))
 
 
 def above(proof, identity, number):
