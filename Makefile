@@ -41,7 +41,7 @@ histories: ## histories of several runs, in the simulator: COUNT (500), FROM a s
 mutants: ## after how many histories the simulator misses each mend; ONLY=rules of the gate, ONLY=planted bugs; COUNT (2000)
 	@$(ENTER) test && $(WITH_FLEETS) histories.mutants $(or $(ONLY),mends) $(COUNT:%=--count %)
 
-bench: ## migrations and a plan against a bare restart, ping and 0.6.0; writes docs/benchmarks.md; ONLY=quick|slow|wide|forty|plan
+bench: ## migrations and a plan against a bare restart, ping and 1.0.0; writes docs/benchmarks.md; ONLY=quick|slow|wide|forty|plan|cassandra
 	@$(ENTER) test && PYTHONPATH="$$ANSIBLE_COLLECTIONS_PATH:tests" python -m bench $(ONLY:%=--only %) $(COUNT:%=--count %) \
 		$(NODES:%=--nodes %) $(if $(NO_RELEASE),--no-release) $(if $(SSH),--ssh) $(if $(VIA),--via) \
 		$(if $(ONLY)$(NODES)$(NO_RELEASE)$(SSH)$(VIA),,--table docs/benchmarks.md)

@@ -50,29 +50,15 @@ EXAMPLES = r"""
 
 RETURN = r""" # """
 
-import gc
-import os
-import sys
-import zipimport
-
 from ansible.module_utils.basic import AnsibleModule
+
+from ..module_utils.node.interpreter import speed_up_interpreter
 
 NODE_MODULES = ("node_info", "node_stage", "node_offline", "node_online", "kvs_login_info")
 ARGUMENT_SPEC: dict[str, dict[str, object]] = {
     "module": {"type": "str", "required": True, "choices": NODE_MODULES},
     "call_id": {"type": "str"},
 }
-
-
-class _CompileOnceZipImporter(zipimport.zipimporter):
-    """A zip importer that compiles each source file only once.
-
-    Ansible sends a module as a zip of sources. Python's importer compiles each twice, once to learn its name.
-    """
-
-    def get_filename(self, fullname: str) -> str:
-        name = fullname.rpartition(".")[2]
-        return os.path.join(self.archive, self.prefix, name + ("/__init__.py" if self.is_package(fullname) else ".py"))
 
 
 class _UnknownOptionsError(Exception):
@@ -98,9 +84,7 @@ def _read_module_name() -> object:
 
 
 def main() -> None:
-    sys.path_hooks.insert(0, _CompileOnceZipImporter)
-    # Otherwise Python looks through all imported code for garbage, again and again, and once more as it ends.
-    gc.disable()
+    speed_up_interpreter()
     # Only what is needed is imported. Ansible finds what to pack by these statements.
     module = _read_module_name()
     if module == "kvs_login_info":
@@ -121,8 +105,6 @@ def main() -> None:
     else:
         AnsibleModule(ARGUMENT_SPEC, supports_check_mode=True)  # refuses, and names the choices
         return
-    gc.freeze()
-    gc.enable()
     run_operation(OPERATION, **ARGUMENT_SPEC)
 
 

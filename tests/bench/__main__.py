@@ -9,6 +9,8 @@ usage: python -m bench [--only CASE] [--count COUNT] [--nodes NODES] [--no-relea
 from __future__ import annotations
 
 import argparse
+import contextlib
+import itertools
 import os
 import sys
 from pathlib import Path
@@ -38,9 +40,11 @@ def main() -> int:
         with new_bench(by_ssh, options.via, not options.no_release) as bench:
             for name, rounds in results.items():
                 case = CASES[name]
-                for _round in range(options.count or case.rounds):
-                    rounds.append(case.play(bench, case.shape._replace(nodes=options.nodes or case.shape.nodes)))
-                    print(describe(name, rounds[-1]), flush=True)
+                shape = case.shape._replace(nodes=options.nodes or case.shape.nodes)
+                with contextlib.closing(case.play(bench, shape)) as played:
+                    for one in itertools.islice(played, options.count or case.rounds):
+                        rounds.append(one)
+                        print(describe(name, one), flush=True)
     except RuntimeError as error:
         print(error, file=sys.stderr)
         return 1

@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Generator, Mapping, Sequence
 from typing import NamedTuple
 
 from bench.rounds import (
@@ -28,15 +28,18 @@ JVM_SECONDS = 10
 class Case(NamedTuple):
     shape: Shape
     rounds: int
-    play: Callable[[Bench, Shape], Round]
+    play: Callable[[Bench, Shape], Generator[Round]]
 
 
 CASES = {
-    "quick": Case(Shape(3), 5, Bench.migrations),
-    "slow": Case(Shape(3, JVM_SECONDS, JVM_SECONDS), 1, Bench.migrations),
-    "wide": Case(Shape(12, JVM_SECONDS, JVM_SECONDS), 1, Bench.migrations),
-    "forty": Case(Shape(40, JVM_SECONDS, JVM_SECONDS), 1, Bench.migration),
-    "plan": Case(Shape(200), 1, Bench.plans),
+    "quick": Case(Shape(3), 5, Bench.restart_and_migrations),
+    "slow": Case(Shape(3, JVM_SECONDS, JVM_SECONDS), 1, Bench.restart_and_migrations),
+    "wide": Case(Shape(12, JVM_SECONDS, JVM_SECONDS), 3, Bench.restart_and_migrations),
+    # A bare restart of a service that wide takes minutes.
+    "forty": Case(Shape(40, JVM_SECONDS, JVM_SECONDS), 3, Bench.migrations),
+    "plan": Case(Shape(200), 3, Bench.plans),
+    # It comes last, since its replicas run until the bench ends.
+    "cassandra": Case(Shape(3, store="cassandra-x3"), 3, Bench.migrations),
 }
 
 
@@ -64,9 +67,11 @@ def _by_one_gibibyte(run: Measured, _round: Round) -> float:
 
 
 BUDGETS = (
-    Ratio("quick", "processor of the whole run, s", lambda run, _one: run.processor, 1, times_the_release=True),
-    Ratio("wide", "outage / (one stop + one start)", _by_one_restart, 1.25),
-    Ratio("forty", "outage without the lab's share / (one stop + one start)", _by_one_restart_without_lab, 1.5),
+    Ratio("plan", "whole run / one ping", lambda run, one: run.clock / one["ping"].clock, 2.5),
+    Ratio("forty", "outage / (one stop + one start)", _by_one_restart, 1.5),
+    Ratio("wide", "outage / (one stop + one start)", _by_one_restart, 1.2),
+    Ratio("quick", "processor of the whole run, s", lambda run, _one: run.processor, 0.9, times_the_release=True),
+    Ratio("plan", "peak memory, MiB", lambda run, _one: run.usage.memory, 1, times_the_release=True),
 )
 
 OTHER_RATIOS = (
@@ -76,14 +81,14 @@ OTHER_RATIOS = (
         "wide", "error of the plan's estimate / outage",
         lambda run, _one: abs(run.expected_outage / run.seen.outage - 1), 0.2,
     ),
-    Ratio("forty", "outage / (one stop + one start)", _by_one_restart, 1.5),
+    Ratio("forty", "outage without the lab's share / (one stop + one start)", _by_one_restart_without_lab, 1.5),
     Ratio("forty", "peak memory / 1 GiB", _by_one_gibibyte, 1),
     Ratio("slow", "outage / (one stop + one start)", _by_one_restart, 1.15),
     Ratio(
         "quick", "overhead / the bare playbook's",
         lambda run, one: run.seen.overhead / one["bare"].seen.overhead, 1, times_the_release=True,
     ),
-    Ratio("plan", "whole run / one ping", lambda run, one: run.clock / one["ping"].clock, 1.5),
+    Ratio("cassandra", "outage, s", lambda run, _one: run.seen.outage, 1, times_the_release=True),
     Ratio("plan", "peak memory / 1 GiB", _by_one_gibibyte, 1),
     Ratio(
         "plan", "peak memory / that of a quarter of the fleet",
@@ -98,6 +103,7 @@ PLAYED = {
     "bare": "bare playbook",
     "release": RELEASE_VERSION,
     "checkout": "this version",
+    "unlisted": "without `cassandra_nodes`",
     "quarter": "a quarter of the nodes",
 }
 
@@ -105,17 +111,18 @@ SECTION = f"""\
 ## One service
 
 `make bench` compares `migrate.yml` with a bare restart, and `plan.yml` with Ansible's `ping`. Release {RELEASE_VERSION}
-(commit {RELEASE}) migrates in the same run. It needs what `make test` needs. `make bench ONLY=wide` measures one case.
+(commit {RELEASE}) does the same in that run. It takes an hour. `make bench ONLY=wide` measures one case.
 
 | case | nodes |
 |---|---|
 | `quick` | three, which stop and start at once |
 | `slow` | three, which take {JVM_SECONDS} s to stop and {JVM_SECONDS} s to start, as a JVM does |
 | `wide` | twelve such nodes |
-| `forty` | forty such nodes, with this version alone |
+| `forty` | forty such nodes |
 | `plan` | 200 that run, in services of {NODES_OF_A_PLANNED_SERVICE}, with one session each |
+| `cassandra` | as `quick`, on three replicas of Cassandra that are in `cassandra_nodes`. The others are on PostgreSQL |
 
-The nodes are the lab's, PostgreSQL is real, and the three TimeLock servers are simulated. All of them run on one
+The nodes are the lab's, the stores are real, and the three TimeLock servers are simulated. All of them run on one
 machine, which is the controller too. Each migration takes a new service. The *bare* playbook (`tests/bench/bare.yml`)
 stops all nodes, starts one, and then the others. Both are watched from outside by the same rules:
 
@@ -205,7 +212,7 @@ def _judge(ratio: Ratio, rounds: Sequence[Round]) -> tuple[str, bool | None]:
     """The ratio's row, and whether its budget is missed; None if it has none without the release."""
 
     def median(name: str) -> float:
-        return percentile([ratio.of(one[name], one) for one in rounds], 0.5)
+        return percentile([ratio.of(one[name], {**rounds[0], **one}) for one in rounds], 0.5)
 
     found, release = median("checkout"), median("release") if "release" in rounds[0] else None
     limit = (release and ratio.limit * release) if ratio.times_the_release else ratio.limit
@@ -216,10 +223,10 @@ def _judge(ratio: Ratio, rounds: Sequence[Round]) -> tuple[str, bool | None]:
 
 
 def _seconds(case: str, name: str, rounds: Sequence[Round]) -> str:
-    runs = [one[name] for one in rounds]
+    runs = [one[name] for one in rounds if name in one]
     seen = [[getattr(run.seen, one) for run in runs if run.seen != UNWATCHED] for one in SEEN]
     columns = [*seen, [run.clock for run in runs], [run.processor for run in runs]]
     cells = [f"{percentile(column, 0.5):.1f}" if column else "" for column in columns]
     shares = [100 * run.share_of_lab for run in runs if run.share_of_lab is not None]
     cells += [f"{percentile(one, 0.5):.0f}" if one else "" for one in ([run.usage.memory for run in runs], shares)]
-    return f"| `{case}` | {len(rounds)} | {PLAYED[name]} | {' | '.join(cells)} |"
+    return f"| `{case}` | {len(runs)} | {PLAYED[name]} | {' | '.join(cells)} |"

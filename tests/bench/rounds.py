@@ -17,7 +17,7 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Generator, Iterator
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import NamedTuple
@@ -29,12 +29,13 @@ from bench.observed import Figures, Observer, beyond_one_restart, figures
 from bench.usage import Usage, watch
 from lab import inventory, playbooks, processes
 from lab.lab import END_GRACE_SECONDS, Lab, services_named
-from lab.layout import DEFAULT_VERSION
+from lab.layout import DEFAULT_VERSION, POSTGRES
 from lab.service import Node, Service
 
 BARE = Path(__file__).with_name("bare.yml")
+PLAN = "playbooks/plan.yml"
 PROGRAMS = Path(sys.executable).parent
-RELEASE, RELEASE_VERSION = "7c7a0010", "0.6.0"
+RELEASE, RELEASE_VERSION = "f806b3ad", "1.0.0"
 FORKS = 5
 ADDRESSES = [f"127.0.1.{number}" for number in range(1, 4)]
 NODES_OF_A_PLANNED_SERVICE = 4
@@ -47,11 +48,12 @@ _NUMBERS = itertools.count(1)
 
 
 class Shape(NamedTuple):
-    """How many nodes there are, and the seconds that each takes to stop and to start."""
+    """How many nodes there are, the seconds that each takes to stop and to start, and the lab's name of the store."""
 
     nodes: int
     stop: float = 0
     start: float = 0
+    store: str = POSTGRES
 
 
 class Measured(NamedTuple):
@@ -69,7 +71,7 @@ class Measured(NamedTuple):
 
 
 Round = dict[str, Measured]
-"""By what was played: `bare`, `ping`, `checkout`, `release`, `reverse`, `quarter`."""
+"""By what was played: `bare`, `ping`, `checkout`, `release`, `unlisted`, `reverse`, `quarter`."""
 
 
 @dataclass
@@ -86,37 +88,50 @@ class Bench:
     via: bool = False
     release: Path | None = None
 
-    def migrations(self, shape: Shape) -> Round:
-        """A service is pinged, restarted and migrated. The release migrates another like it."""
-        with self._new_service(shape) as service:
-            played = {"ping": service.ping(), "bare": service.observe(BARE), "checkout": service.migrate()}
-        if self.release:
-            with self._new_service(shape) as service:
-                played["release"] = service.migrate(self.release)
-        return played
+    def migrations(self, shape: Shape) -> Generator[Round]:
+        """In each round this version and the release migrate a new service each."""
+        while True:
+            played = {"checkout": self._migrate(shape)}
+            if self.release:
+                played["release"] = self._migrate(shape, self.release)
+            if shape.store != POSTGRES:
+                played["unlisted"] = self._migrate(shape, lists_store_hosts=False)
+            yield played
 
-    def migration(self, shape: Shape) -> Round:
-        """This version alone. A bare restart of a service that wide takes minutes."""
+    def restart_and_migrations(self, shape: Shape) -> Generator[Round]:
+        """As `migrations`, and the first round also has a service that is pinged and restarted."""
         with self._new_service(shape) as service:
-            return {"checkout": service.migrate()}
+            plain = {"ping": service.ping(), "bare": service.observe(BARE)}
+        rounds = self.migrations(shape)
+        yield {**plain, **next(rounds)}
+        yield from rounds
 
     def there_and_back(self, shape: Shape) -> Round:
         with self._new_service(shape) as service:
             return {"checkout": service.migrate(), "reverse": service.observe("playbooks/reverse.yml")}
 
-    def plans(self, shape: Shape) -> Round:
-        """A fleet of so many running nodes is pinged and planned, and a quarter of it is planned alone."""
+    def plans(self, shape: Shape) -> Generator[Round]:
+        """In each round one fleet of running nodes is pinged and planned. In the first, so is a quarter of it alone."""
         count = shape.nodes // NODES_OF_A_PLANNED_SERVICE
         # One PostgreSQL has no room for eight sessions of each.
-        with self._new_services(count, NODES_OF_A_PLANNED_SERVICE, sessions=1) as services:
+        with self._new_services(count, Shape(NODES_OF_A_PLANNED_SERVICE), sessions=1) as services:
+            played = {"quarter": _Fleet(self, services[-max(count // 4, 1) :]).play(PLAN)}
             fleet = _Fleet(self, services)
-            played = {"ping": fleet.ping(), "checkout": fleet.play("playbooks/plan.yml")}
-            return {**played, "quarter": _Fleet(self, services[-max(count // 4, 1) :]).play("playbooks/plan.yml")}
+            while True:
+                played |= {"ping": fleet.ping(), "checkout": fleet.play(PLAN)}
+                yield {**played, "release": fleet.play(PLAN, self.release)} if self.release else played
+                played = {}
+
+    def _migrate(self, shape: Shape, collection: Path | None = None, lists_store_hosts: bool = True) -> Measured:
+        with self._new_service(shape) as service:
+            if not lists_store_hosts:
+                del service.all["children"]["cassandra_nodes"]
+            return service.migrate(collection)
 
     @contextlib.contextmanager
-    def _new_services(self, count: int, nodes: int, sessions: int = 0) -> Iterator[list[Service]]:
+    def _new_services(self, count: int, shape: Shape, sessions: int = 0) -> Iterator[list[Service]]:
         names = [f"s{next(_NUMBERS)}" for _service in range(count)]
-        for settings in services_named(names, nodes, ["sls"], DEFAULT_VERSION):
+        for settings in services_named(names, shape.nodes, ["sls"], DEFAULT_VERSION, stores=[shape.store]):
             self.lab.add([replace(settings, sessions=sessions)])
         services = [self.lab.services[name] for name in names]
         try:
@@ -127,7 +142,7 @@ class Bench:
 
     @contextlib.contextmanager
     def _new_service(self, shape: Shape) -> Iterator[_WatchedService]:
-        with self._new_services(1, shape.nodes) as (service,):
+        with self._new_services(1, shape) as (service,):
             # The first node of the bare playbook then serves alone, as that of a migration does.
             service.need_no_quorum()
             for node in service.nodes:
@@ -163,7 +178,8 @@ class _Fleet:
     def __init__(self, bench: Bench, services: list[Service]):
         self.folder = bench.folder / services[0].name
         self.folder.mkdir(parents=True, exist_ok=True)
-        rendered = inventory.render(bench.lab.layout, services, bench.lab.settings.timelock_urls, names_health=True)
+        lab = bench.lab
+        rendered = inventory.render(lab.layout, services, lab.settings.timelock_urls, lab.cassandra, names_health=True)
         self.all = yaml.safe_load(rendered)["all"]
         self.all["vars"] |= {"ansible_python_interpreter": sys.executable, "ansible_pipelining": True}
         nodes = [node for service in services for node in service.nodes]

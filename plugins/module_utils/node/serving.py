@@ -21,8 +21,6 @@ from collections.abc import Iterable
 from typing import NamedTuple
 
 from ..snapshot import HealthCheckResult
-from .failed_start.log_analysis import INITIALIZER_STEP, find_unfinished_initializations
-from .failed_start.logs import TIME_SLACK_SECONDS, NodeLogs
 from .files import disk
 from .node import LocalNode
 from .processes.java import list_agent_ports
@@ -123,6 +121,10 @@ def _is_client_waiting(
     began = node.probe.started_at(look)
     if began is None or (is_suspect and not has_answered):
         return is_suspect
+    # A node compiles what it imports at each call, and a stop reads no log.
+    from .failed_start.log_analysis import INITIALIZER_STEP, find_unfinished_initializations
+    from .failed_start.logs import TIME_SLACK_SECONDS, NodeLogs
+
     # The process before this one may have waited until a moment before.
     logs, since = NodeLogs(node, log_path), began + TIME_SLACK_SECONDS
     entries_by_log = {**logs.read_log_files(since), **logs.read_manager_logs(since)}.values()

@@ -7,15 +7,18 @@
 from __future__ import annotations
 
 import hashlib
+import inspect
 import os
 import re
 import secrets
 import shlex
 import subprocess
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
+from functools import partial
 
 from ansible import constants
 
+from ...module_utils.node import interpreter
 from ...module_utils.node.commands.program import ProgramResult
 from ...module_utils.node.files.disk import FREE_SPACE
 from ...module_utils.refusal import Refusal
@@ -32,10 +35,17 @@ COLLECTION = "atlasdb.timelock"
 _NO_ROOM_FOR_MODULE = re.compile(r"No space left on device|Disk quota exceeded|No usable temporary directory")
 _NO_PREFERENCES = {"KUBERC": "off", "KUBECTL_KUBERC": "false"}
 """A kuberc changes the defaults of kubectl's options, so that a call may end with 0 and have done nothing."""
+_MAIN = b'\nif __name__ == "__main__":\n'
+_PRELUDE = b"\nexec(%a, {})" % f"{inspect.getsource(interpreter)}\n{interpreter.speed_up_interpreter.__name__}()"
 
 
 class CallsNode(ReconnectingAction):
     """Base of the actions that have a module's work done for a node."""
+
+    def run(self, tmp: str | None = None, task_vars: dict | None = None) -> dict:
+        result = super().run(tmp, task_vars)
+        self._connection.exec_command = partial(_execute_with_prelude, self._connection.exec_command)
+        return result
 
     def result_of(self, module: str, arguments: dict, task_vars: dict) -> dict:
         """The result of the collection's ``module`` on the host. For a workload the controller does that work."""
@@ -47,6 +57,11 @@ class CallsNode(ReconnectingAction):
             found = f"Ansible cannot unpack its module in the host's temporary folder (TMPDIR, or /tmp): {full[0]}."
             return {**result, **Refusal("config-not-writable", found, FREE_SPACE).result()}
         return result
+
+
+def _execute_with_prelude(execute: Callable, cmd: str, in_data: bytes | None = None, **options: object) -> tuple:
+    """Run a command. A module that is piped to it speeds up its interpreter before it imports Ansible's own code."""
+    return execute(cmd, in_data=in_data and in_data.replace(_MAIN, _PRELUDE + _MAIN, 1), **options)
 
 
 class NodeAction(CallsNode):

@@ -21,7 +21,7 @@ def test_a_migration_calls_a_node_twice_inside_the_window_and_is_measured_as_a_b
     # The bench reports no share of the lab for an outage as short as this one.
     monkeypatch.setattr("bench.rounds.SHARE_SECONDS", 0)
     with new_lab(tmp_path / "lab") as lab:
-        played = Bench(lab, tmp_path / "round").migrations(Shape(3))
+        played = next(Bench(lab, tmp_path / "round").restart_and_migrations(Shape(3)))
     bare, migration = played["bare"].seen, played["checkout"].seen
     assert set(bare.executions.values()) == {2}
     for calls in migration.executions.values():
@@ -40,12 +40,12 @@ def test_a_budget_that_follows_from_the_release_is_compared_only_where_that_was_
 
     played = {"ping": Measured(1, 4), "bare": run(1, 1), "checkout": run(24, 3)}
     compared = compare_with_budgets({"quick": [{**played, "release": run(20, 2)}]})
-    assert "**Budgets missed: 1 of 1.**" in compared and "| 0.6.0 | this version | budget |" in compared
-    assert "processor of the whole run, s | 20.00 | 24.00 | 20.00 | **missed** |" in compared
+    assert "**Budgets missed: 1 of 1.**" in compared and "| 1.0.0 | this version | budget |" in compared
+    assert "processor of the whole run, s | 20.00 | 24.00 | 18.00 | **missed** |" in compared
     assert "the bare playbook's | 2.00 | 3.00 | 2.00 | **missed** |" in compared
-    assert "Every budget is met." in compare_with_budgets({"quick": [{**played, "release": run(24, 2)}]})
+    assert "Every budget is met." in compare_with_budgets({"quick": [{**played, "release": run(27, 2)}]})
     alone = compare_with_budgets({"quick": [played]})
-    assert "0.6.0 was not measured" in alone
+    assert "1.0.0 was not measured" in alone
     assert "processor of the whole run, s |  | 24.00 |  | not compared |" in alone
 
 
