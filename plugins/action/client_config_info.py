@@ -27,7 +27,7 @@ from ..module_utils.run.operation import went_wrong
 from ..module_utils.snapshot import NodeInfo, NodeSnapshot, RenderedTemplate
 from ..plugin_utils.actions.login_attempts import try_login_sparingly
 from ..plugin_utils.actions.node_action import NodeAction, call_workload, is_workload
-from ..plugin_utils.actions.preload import preload_plugins
+from ..plugin_utils.actions.preload import note_cassandra_in_use, preload_plugins
 from ..plugin_utils.ansible_insides.features import describe_missing_private_apis
 from ..plugin_utils.hooks.rendering import Rendering
 from ..plugin_utils.hooks.task_files import find_moved_names, has_all_variables, runs_hooks, try_task_files
@@ -175,6 +175,8 @@ class ActionModule(Rendering, NodeAction):
         rendered = rendering.get("text")
         look = describe(probe, {key: params[key] for key in (*CONFIG, "reverse", "rename_to")}, rendered)
         look["content"]["rendering"], look["problems"] = rendering, [*unrendered, *look["problems"]]
+        if look["kvs"] and look["kvs"]["type"] == "cassandra":
+            note_cassandra_in_use()
         if params["ask_leader"] and (local_server := (look["config"] or {}).get("local_server")):
             asked = self.on_node("node_info", {**target, "local_server": local_server}, task_vars)
             look["probe"]["leads"] = bool(asked.get("leads"))

@@ -103,7 +103,6 @@ PLAYED = {
     "bare": "bare playbook",
     "release": RELEASE_VERSION,
     "checkout": "this version",
-    "unlisted": "without `cassandra_nodes`",
     "quarter": "a quarter of the nodes",
 }
 
@@ -127,13 +126,14 @@ machine, which is the controller too. Each migration takes a new service. The *b
 stops all nodes, starts one, and then the others. Both are watched from outside by the same rules:
 
 - *outage*: from the first node told to stop to the first node that serves again;
+- *looks*: the part of the outage in which a module lists the connections on a host of Cassandra;
 - *window*: from the first node told to stop to the last node that serves again;
 - *overhead*: the window without the slowest stop, the first start, and the slowest of the other starts.
 {{remarks}}
 Times are in seconds. A row is a single measurement, or the median if it has several rounds:
 
-| case | rounds | | outage | window | overhead | whole run | processor | memory, MiB | the lab's share, % |
-|---|---|---|---|---|---|---|---|---|---|
+| case | rounds | | outage | looks | window | overhead | whole run | processor | memory, MiB | the lab's share, % |
+|---|---|---|---|---|---|---|---|---|---|---|
 {{seconds}}
 
 - *Ping* is one run of `ansible -m ping` on the same hosts.
@@ -225,7 +225,8 @@ def _judge(ratio: Ratio, rounds: Sequence[Round]) -> tuple[str, bool | None]:
 def _seconds(case: str, name: str, rounds: Sequence[Round]) -> str:
     runs = [one[name] for one in rounds if name in one]
     seen = [[getattr(run.seen, one) for run in runs if run.seen != UNWATCHED] for one in SEEN]
-    columns = [*seen, [run.clock for run in runs], [run.processor for run in runs]]
+    looks = [run.host_looks for run in runs if run.host_looks]
+    columns = [seen[0], looks, *seen[1:], [run.clock for run in runs], [run.processor for run in runs]]
     cells = [f"{percentile(column, 0.5):.1f}" if column else "" for column in columns]
     shares = [100 * run.share_of_lab for run in runs if run.share_of_lab is not None]
     cells += [f"{percentile(one, 0.5):.0f}" if one else "" for one in ([run.usage.memory for run in runs], shares)]

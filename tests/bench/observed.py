@@ -24,6 +24,7 @@ from bench.usage import Span
 from lab.service import Node, Service
 
 POLL_SECONDS = 0.02
+STORE_HOSTS = "store-hosts"
 
 SCRIPT = """\
 #!/bin/sh
@@ -92,6 +93,15 @@ def beyond_one_restart(timelines: dict[str, Timeline]) -> list[Span]:
     return [(min(stops), max(stops)), (stopped, min(line.start_began for line in timelines.values()))]
 
 
+def covered_seconds(beginnings: list[float], ends: list[float], span: Span) -> float:
+    """How much of the span lies in at least one of the periods that have these beginnings and ends."""
+    seconds, counted_until = 0.0, span[0]
+    for began, ended in zip(sorted(beginnings), sorted(ends), strict=True):
+        seconds += max(min(ended, span[1]) - max(began, counted_until), 0)
+        counted_until = max(counted_until, ended)
+    return seconds
+
+
 def in_window(line: Timeline, began: float, ended: float) -> int:
     """Ansible's calls on the node in the service's window, with the one that stopped it, which may be before that."""
     stopping = max((call for call in line.executions if call <= line.stop_began), default=began)
@@ -108,25 +118,36 @@ class Observer:
         self._watching = threading.Event()
 
     def wrap(self) -> dict[str, str]:
-        """Wraps the start scripts; for each node the shell to use, as ansible_shell_executable."""
-        shells = {}
+        """Wraps the start scripts; for each node, and for STORE_HOSTS, the shell to use as ansible_shell_executable."""
         for node in self._nodes:
             inner = node.script.with_name(f"{node.script.name}-inner")
             node.script.rename(inner)
-            _write(node.script, SCRIPT, name=node.name, inner=inner, calls=self._calls(node))
-            shells[node.name] = str(self._folder / f"shell-{node.name}")
-            _write(Path(shells[node.name]), SHELL, calls=self._calls(node), costs=self._costs(node))
+            _write(node.script, SCRIPT, name=node.name, inner=inner, calls=self._calls(node.name))
+        names = (STORE_HOSTS, *(node.name for node in self._nodes))
+        shells = {name: str(self._folder / f"shell-{name}") for name in names}
+        for name, shell in shells.items():
+            _write(Path(shell), SHELL, calls=self._calls(name), costs=self._costs(name))
+            self._calls(name).touch()
+            self._costs(name).touch()
         return shells
 
-    def _calls(self, node: Node) -> Path:
-        return self._folder / f"calls-{node.name}"
+    def _calls(self, name: str) -> Path:
+        return self._folder / f"calls-{name}"
 
-    def _costs(self, node: Node) -> Path:
-        return self._folder / f"costs-{node.name}"
+    def _costs(self, name: str) -> Path:
+        return self._folder / f"costs-{name}"
+
+    def _read_costs(self, name: str) -> list[list[float]]:
+        return [list(map(float, cost)) for cost in COST.findall(self._costs(name).read_text())]
+
+    def seconds_on_store_hosts(self, span: Span) -> float:
+        """For how long in the span Ansible has executed something on any host of the store."""
+        beginnings = [float(line.split()[1]) for line in self._calls(STORE_HOSTS).read_text().splitlines()]
+        return covered_seconds(beginnings, [cost[0] for cost in self._read_costs(STORE_HOSTS)], span)
 
     def processor_of_modules(self, span: Span) -> float:
         """The seconds of Ansible's executions on the nodes that have ended in the span."""
-        costs = (map(float, cost) for node in self._nodes for cost in COST.findall(self._costs(node).read_text()))
+        costs = (cost for node in self._nodes for cost in self._read_costs(node.name))
         return sum(
             60 * (user_minutes + system_minutes) + user + system
             for ended, user_minutes, user, system_minutes, system in costs
@@ -139,7 +160,7 @@ class Observer:
         self._served = {}
         self._watching.set()
         for node in self._nodes:
-            self._calls(node).write_text("")
+            self._calls(node.name).write_text("")
         thread = threading.Thread(target=self._watch_starts)
         thread.start()
         try:
@@ -151,7 +172,7 @@ class Observer:
     def _watch_starts(self) -> None:
         """One thread waits for all starts: one for each node would take a good part of a core from what is measured."""
         sizes = dict.fromkeys(range(len(self._nodes)), 0)
-        files, watchers = [str(self._calls(node)) for node in self._nodes], []
+        files, watchers = [str(self._calls(node.name)) for node in self._nodes], []
         while self._watching.is_set():
             for number, before in list(sizes.items()):
                 sizes[number] = os.path.getsize(files[number])
@@ -177,7 +198,7 @@ class Observer:
 
     def _timeline(self, node: Node) -> Timeline:
         calls: dict[str, list[list[float]]] = {"execution": [], "start": [], "stop": [], "status": []}
-        for line in self._calls(node).read_text().splitlines():
+        for line in self._calls(node.name).read_text().splitlines():
             word, *times = line.split()
             calls[word].append([float(moment) for moment in times])
         served = self._served.get(node.name)

@@ -25,7 +25,7 @@ from typing import NamedTuple
 import yaml
 
 from bench import ssh
-from bench.observed import Figures, Observer, beyond_one_restart, figures
+from bench.observed import STORE_HOSTS, Figures, Observer, beyond_one_restart, figures
 from bench.usage import Usage, watch
 from lab import inventory, playbooks, processes
 from lab.lab import END_GRACE_SECONDS, Lab, services_named
@@ -60,6 +60,7 @@ class Measured(NamedTuple):
     """The seconds of a command, by the clock and of the processor; what the observer saw; the plan's estimate.
 
     `share_of_lab`: of the machine's processor time in `beyond_one_restart`, the part that is not the controller's.
+    `host_looks`: the seconds of the outage in which a look at a host of the store was under way.
     """
 
     clock: float
@@ -68,10 +69,11 @@ class Measured(NamedTuple):
     expected_outage: float = 0
     usage: Usage = Usage()
     share_of_lab: float | None = None
+    host_looks: float = 0
 
 
 Round = dict[str, Measured]
-"""By what was played: `bare`, `ping`, `checkout`, `release`, `unlisted`, `reverse`, `quarter`."""
+"""By what was played: `bare`, `ping`, `checkout`, `release`, `reverse`, `quarter`."""
 
 
 @dataclass
@@ -94,8 +96,6 @@ class Bench:
             played = {"checkout": self._migrate(shape)}
             if self.release:
                 played["release"] = self._migrate(shape, self.release)
-            if shape.store != POSTGRES:
-                played["unlisted"] = self._migrate(shape, lists_store_hosts=False)
             yield played
 
     def restart_and_migrations(self, shape: Shape) -> Generator[Round]:
@@ -122,10 +122,8 @@ class Bench:
                 yield {**played, "release": fleet.play(PLAN, self.release)} if self.release else played
                 played = {}
 
-    def _migrate(self, shape: Shape, collection: Path | None = None, lists_store_hosts: bool = True) -> Measured:
+    def _migrate(self, shape: Shape, collection: Path | None = None) -> Measured:
         with self._new_service(shape) as service:
-            if not lists_store_hosts:
-                del service.all["children"]["cassandra_nodes"]
             return service.migrate(collection)
 
     @contextlib.contextmanager
@@ -231,6 +229,8 @@ class _WatchedService(_Fleet):
         shells = self.observer.wrap()
         for node in service.nodes:
             self.hosts[node.name] |= {"ansible_shell_executable": shells[node.name], "bench_script": str(node.script)}
+        if store_hosts := self.all["children"].get("cassandra_nodes"):
+            store_hosts["vars"] = {"ansible_shell_executable": shells[STORE_HOSTS]}
         if restart := shape.stop + shape.start:
             self.all["vars"]["atlasdb_restart_seconds"] = restart
 
@@ -245,7 +245,12 @@ class _WatchedService(_Fleet):
             modules = self.observer.processor_of_modules(span) if self.is_local else 0
             machine, controller = machine + busy, controller + max(run - modules, 0)
         seen = figures(timelines, self.service.nodes[0].name)
-        return measured._replace(seen=seen, share_of_lab=1 - controller / machine if machine > SHARE_SECONDS else None)
+        began = min(line.stop_began for line in timelines.values())
+        return measured._replace(
+            seen=seen,
+            share_of_lab=1 - controller / machine if machine > SHARE_SECONDS else None,
+            host_looks=self.observer.seconds_on_store_hosts((began, began + seen.outage)),
+        )
 
     def migrate(self, collection: Path | None = None) -> Measured:
         measured = self.observe("playbooks/migrate.yml", collection)

@@ -17,7 +17,7 @@ from ..findings import Finding, FindingData, build_accepted_risk_note, build_not
 from ..identity import describe_original
 from ..refusal import Refusal
 from ..run.journal import CHANGED, EFFECTS
-from ..stores.cassandra.rights import RECORD_KEYSPACE, quoted
+from ..stores.cassandra.row import RECORD_KEYSPACE, quoted
 from ..stores.postgres.record import SCHEMA
 from ..timelock.servers import in_common
 from .facts import ServiceFacts

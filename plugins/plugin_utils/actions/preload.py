@@ -11,6 +11,7 @@ when the task ends, and Ansible keeps no compiled code of a collection.
 from __future__ import annotations
 
 import gc
+import mmap
 import os
 from contextlib import suppress
 from functools import cache
@@ -26,6 +27,13 @@ from ..output.skipped_tasks import hide_skipped_tasks
 from .template_cache import SharedTemplateCache
 
 _PLUGINS_PACKAGE = "ansible_collections.atlasdb.timelock.plugins"
+_USES_CASSANDRA = mmap.mmap(-1, 1)
+"""A byte that the workers share with the run's own process."""
+
+
+def note_cassandra_in_use() -> None:
+    """Have Cassandra's store and driver loaded before the first step. Else each step would load them, in the outage."""
+    _USES_CASSANDRA[0] = 1
 
 
 def preload_plugins(*plugins: str) -> None:
@@ -50,7 +58,7 @@ def preload_plugins(*plugins: str) -> None:
 
 
 def _import_plugins(plugins: tuple[str, ...]) -> None:
-    for plugin in plugins:
+    for plugin in (*plugins, *["module_utils.stores.cassandra.store"] * _USES_CASSANDRA[0]):
         import_module(f"{_PLUGINS_PACKAGE}.{plugin}")
     install_display_masking()
     hide_skipped_tasks()

@@ -8,7 +8,7 @@ from __future__ import annotations
 import pytest
 
 from bench.cases import compare_with_budgets
-from bench.observed import Figures, Timeline, beyond_one_restart, figures
+from bench.observed import Figures, Timeline, beyond_one_restart, covered_seconds, figures
 from bench.rounds import Bench, Measured, Shape
 from support.fleets.fleet import new_lab
 
@@ -60,3 +60,7 @@ def test_overhead_is_the_window_without_what_the_service_itself_takes():
     assert (found.outage, found.window) == (7.0, 11.0)
     assert found.overhead == pytest.approx(11.0 - 2.0 - 2.0 - 3.0)
     assert found.executions == {"a": 3, "b": 3, "c": 2}
+
+
+def test_looks_at_several_hosts_count_once_where_they_overlap_and_only_inside_the_outage():
+    assert covered_seconds([1, 11, 11.5, 15, 19], [2, 13, 12, 16, 25], (10, 20)) == 2 + 1 + 1

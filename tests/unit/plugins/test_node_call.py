@@ -23,6 +23,13 @@ sys.path.insert(0, sys.argv.pop())
 sys.addaudithook(lambda event, told: event == "compile" and print(told[1], file=sys.stderr))
 runpy.run_module("ansible_collections.atlasdb.timelock.plugins.modules.node_call", run_name="__main__")
 """
+WATCHED_PYTHON = """\
+#!{python}
+import sys
+log = open("{log}", "w", buffering=1)
+sys.addaudithook(lambda event, told: event == "compile" and print(told[1], file=log))
+exec(sys.stdin.read())
+"""
 
 
 @pytest.fixture(scope="module")
@@ -52,6 +59,22 @@ def test_a_call_compiles_only_what_its_module_needs_and_that_once(call, tmp_path
     assert [compiled[f"node/{name}.py"] for name in ("processes/probe", "online", "offline")] == [1, 0, 0]
     result, compiled = call(module="kvs_login_info", servers=[], database="a", username="a", password="secret")
     assert (result["sessions"], compiled["node/postgres/client.py"], compiled["node/processes/probe.py"]) == ([], 1, 0)
+
+
+def test_a_piped_call_compiles_ansibles_own_code_once_too(tmp_path):
+    python, log = tmp_path / "python", tmp_path / "compiled"
+    python.write_text(WATCHED_PYTHON.format(python=sys.executable, log=log))
+    python.chmod(0o755)
+    options = ["-e", f"ansible_python_interpreter={python}", "-e", "ansible_pipelining=true", "-c", "local"]
+    command = ["ansible", "node", "-i", "node,", *options, "-m", "atlasdb.timelock.kvs_sockets_info", "-a", "ports=1"]
+    subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, check=True)
+    assert log.read_text().count("/ansible/module_utils/basic.py\n") == 1
+
+
+def test_a_run_on_postgresql_does_not_load_the_driver_of_cassandra():
+    actions = ", ".join(f"{'.'.join(PACKAGE.parts)}.plugins.action.{name}" for name in ("fleet_plan", "handover_step"))
+    code = f"import sys, {actions}; print(sorted({{'psycopg', 'cassandra'}} & set(sys.modules)))"
+    assert subprocess.check_output([sys.executable, "-c", code], text=True) == "['psycopg']\n"
 
 
 @pytest.mark.parametrize(

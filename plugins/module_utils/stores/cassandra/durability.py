@@ -16,8 +16,7 @@ from ...findings import NOTE, Finding
 from ..interface import ANY_RUN, BOUND_CHANGE, FROZEN_BOUND, REJECTED
 from .cluster import default_ttl, skips_commit_log
 from .connection import CassandraConnection
-from .rights import RECORD_KEYSPACE
-from .row import BACKUP, LIVE, TABLE, Cell
+from .row import BACKUP, LIVE, RECORD_KEYSPACE, TABLE, Cell
 
 FUTURE_WRITE_ADVICE = (
     "That row was written or deleted with a time in the future. The plan shows the time of a write, and sstabledump"

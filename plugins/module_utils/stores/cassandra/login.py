@@ -24,7 +24,8 @@ from ..record import CassandraGrants
 from . import cluster as cassandra_cluster
 from .connection import CassandraConnection, NotUnderstood
 from .record import CassandraRecord
-from .rights import RECORD_KEYSPACE, missing_power, place, quoted
+from .rights import missing_power, place
+from .row import RECORD_KEYSPACE, quoted
 from .trial import PAUSE_SECONDS, CassandraTrial
 
 SETTLE_SECONDS = 20

@@ -38,8 +38,8 @@ from .replication import (
     merge_replications,
     narrow_replication,
 )
-from .rights import RECORD_KEYSPACE, missing_rights
-from .row import TABLE
+from .rights import missing_rights
+from .row import RECORD_KEYSPACE, TABLE
 
 SETTLE_SECONDS = 45
 _SCHEMA_SECONDS = 10

@@ -10,10 +10,9 @@ from dataclasses import dataclass
 
 from ...refusal import Refusal
 from .connection import CassandraConnection, NotUnderstood
-from .row import TABLE
+from .row import RECORD_KEYSPACE, TABLE, quoted
 from .sessions import CLIENTS_TABLE
 
-RECORD_KEYSPACE = "atlasdb_timelock"
 _WRITING = ("SELECT", "MODIFY")
 _USING = (*_WRITING, "CREATE", "ALTER", "DROP")
 """The rights that AtlasDB needs on its keyspace."""
@@ -138,8 +137,3 @@ def _held(connection: CassandraConnection) -> dict | None:
 def _tables(keyspace: str) -> list:
     """The resources that cover all tables of a keyspace. The second exists since 4.1."""
     return [f"<keyspace {keyspace}>", f"<all tables in {keyspace}>"]
-
-
-def quoted(name: str) -> str:
-    """A name as CQL takes it in any version, with its case."""
-    return '"' + name.replace('"', '""') + '"'

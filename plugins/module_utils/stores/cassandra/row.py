@@ -16,6 +16,7 @@ from dataclasses import dataclass
 
 from ...bound import ABSENT, ACTIVE, AMBIGUOUS, INVALIDATED, StoreState, out_of_range, with_number
 
+RECORD_KEYSPACE = "atlasdb_timelock"
 TABLE = "_timestamp"
 PARTITION = b"ts"
 LIVE = b"ts"
@@ -252,3 +253,8 @@ def table_name(keyspace: str) -> str:
 
 def _hex(value: bytes) -> str:
     return f"0x{value.hex().upper()}"
+
+
+def quoted(name: str) -> str:
+    """A name as CQL takes it in any version, with its case."""
+    return '"' + name.replace('"', '""') + '"'
