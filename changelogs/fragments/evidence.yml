@@ -5,6 +5,9 @@ security_fixes:
     unknown client that had taken a block of timestamps during the outage, so timestamps went back. The run now checks
     the store's hosts again. Where it cannot see that client, the nodes stay held until you confirm that it is down.
   - >-
+    migrate - on Cassandra without ``cassandra_nodes``, a node that somebody had released during the stop could keep its
+    block of timestamps. If the bound has moved during the stop, the run now stops the nodes again before it invalidates.
+  - >-
     timestamp_restore - with ``accept_unproven``, the module made the bound of a service on TimeLock live again, below
     the timestamps already issued. It now refuses a number below the table ``_punch`` or the record, and a service
     whose clients still write.
@@ -16,4 +19,5 @@ minor_changes:
   - kvs_sessions_info - returns ``taken`` and ``gaps``.
   - timestamp_info - returns ``taken`` and ``fenced``.
 bugfixes:
+  - resume - a rehearsal that had found a second timestamp service behind its fence could not be finished.
   - runbook - the task that raises the bound opened a closed store when it was run twice.

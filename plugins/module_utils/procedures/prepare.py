@@ -181,7 +181,7 @@ def _list_removed_nodes_seen_connected(plan: ServicePlan) -> list[str]:
 
 def _forget_fenced_service(context: ServiceContext) -> RecordedRunState:
     """Return the record update by which a run that lifts the fence asks the gate to forget a service behind it."""
-    lets_in = context.procedure.reactivates_bound or context.plan.todo == RESTORE_NODES
+    lets_in = context.procedure.reactivates_bound or context.plan.todo == RESTORE_NODES or context.plan.rehearsal
     return {"fenced_service": None} if (context.plan.record or {}).get("fenced_service") and lets_in else {}
 
 

@@ -755,6 +755,13 @@ def test_no_node_starts_beside_a_job_that_has_left_a_sign_and_cannot_be_seen(his
     assert len(serving(simulation)) == history.nodes
 
 
+def test_a_rehearsal_with_a_job_behind_its_fence_is_finished_once_the_operator_vouches_for_its_end():
+    simulation = after(Command("rehearse.yml", (Event("start_stray", None, "stop", 3),)), RESUME, options=(FENCE,))
+    assert simulation.screen.refused == ("proof-missing",) and "timelock_accept_unproven" in simulation.screen.text
+    simulation.replay([Event("stop_stray"), Command("resume.yml" + VOUCHING)])
+    assert serving(simulation) == dict.fromkeys((ONE, TWO, THREE)), simulation.screen.text
+
+
 @pytest.mark.parametrize("step", ["read", "fast_forward"])
 def test_a_job_that_comes_after_a_killed_run_and_shows_no_session_needs_a_confirmation(step):
     simulation = after(killed("migrate.yml", step), Event("start_stray"), ABORT, setup=BLIND)

@@ -16,7 +16,7 @@ from ...refusal import Refusal
 from ...stores.clients.messages import select_sessions_matching_nodes
 from ...stores.record import FenceOldAndNewLogins, FlatHandoverRecord
 from ...stores.session_names import describe_sessions
-from ..action_plan import ActionPlan
+from ..action_plan import RUN_ACTIONS, ActionPlan
 from ..facts import ServiceFacts
 from ..grouping import describe_difference
 from ..nodes import TIMELOCK, Node
@@ -96,10 +96,13 @@ def lets_the_old_login_in(service: ServiceFacts, course: ActionPlan) -> list:
         or not course.changes_store
     ):
         return []
-    fenced = check_fenced_service(service.store_reading)
-    return _against_letting_in(service, look, fence) + (
-        [service.request.refuse_unless_accepted(fenced)] if fenced else []
-    )
+    return _against_letting_in(service, look, fence) + check_no_service_behind_fence(service, course)
+
+
+def check_no_service_behind_fence(service: ServiceFacts, course: ActionPlan) -> list[Finding]:
+    """Refuse a run that lifts the fence, while a second timestamp service is on record behind it."""
+    fenced = check_fenced_service(service.store_reading) if course.todo in RUN_ACTIONS else None
+    return [service.request.refuse_unless_accepted(fenced)] if fenced else []
 
 
 def _against_letting_in(service: ServiceFacts, look: LoginFenceSnapshot, fence: FenceOldAndNewLogins) -> list[Refusal]:

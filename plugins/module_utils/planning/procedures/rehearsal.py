@@ -14,6 +14,7 @@ from ...refusal import Refusal
 from ...sources import list_namespaces
 from ..action_plan import LEFT_ALONE, MIGRATE, ROLLING, ActionPlan, group_into_restart_batches
 from ..checks.configuration_checks import COPY_PEER_CONFIG_ADVICE
+from ..checks.fence import check_no_service_behind_fence
 from ..facts import Findings, ServiceFacts
 from . import migrate
 from .migrate import TIMELOCK_CHECKS
@@ -129,5 +130,5 @@ def run_migration_checks(service: ServiceFacts, action_plan: ActionPlan) -> Find
 
 CHECKS = (
     run_migration_checks, note_skipped_service, check_quorum_survives_restart, check_saved_configs_are_embedded,
-    check_closing,
+    check_closing, check_no_service_behind_fence,
 )  # fmt: skip
