@@ -6,7 +6,7 @@ security_fixes:
     the store's hosts again. Where it cannot see that client, the nodes stay held until you confirm that it is down.
   - >-
     migrate - on Cassandra without ``cassandra_nodes``, a node that somebody had released during the stop could keep its
-    block of timestamps. If the bound has moved during the stop, the run now stops the nodes again before it invalidates.
+    block of timestamps. If the bound has moved during the stop, the run now stops the nodes once more.
   - >-
     timestamp_restore - with ``accept_unproven``, the module made the bound of a service on TimeLock live again, below
     the timestamps already issued. It now refuses a number below the table ``_punch`` or the record, and a service

@@ -174,6 +174,7 @@ def require_offline(proofs: Proofs, store: StoreReading) -> None:
     if not proofs.nodes and not proofs.accept_unproven:
         raise Refusal("proof-missing", "The option nodes is empty, so no node is known to be stopped.", NAME_NODES)
     for proof in (*require_each(proofs, *NODE_KINDS), *require_unconnected(proofs, store.identity)):
+        # A node that was released has forgotten the connections that it had.
         is_on_record = proof["kind"] == UNCONNECTED and proof["node"] in store.record.get("sessions_seen", ())
         if proof["kind"] != "hold" and not (proof.get("seen_before") or is_on_record or proofs.accept_unproven):
             raise Refusal("proof-missing", f"{_name(proof)} does not count: it never saw the node running.")

@@ -15,6 +15,7 @@ import shlex
 import subprocess
 from collections.abc import Callable, Mapping
 from functools import partial
+from typing import Any
 
 from ansible import constants
 
@@ -36,6 +37,7 @@ _NO_ROOM_FOR_MODULE = re.compile(r"No space left on device|Disk quota exceeded|N
 _NO_PREFERENCES = {"KUBERC": "off", "KUBECTL_KUBERC": "false"}
 """A kuberc changes the defaults of kubectl's options, so that a call may end with 0 and have done nothing."""
 _MAIN = b'\nif __name__ == "__main__":\n'
+"""Where the script begins to act that Ansible wraps around a module. A script without this line is left as it is."""
 _PRELUDE = b"\nexec(%a, {})" % f"{inspect.getsource(interpreter)}\n{interpreter.speed_up_interpreter.__name__}()"
 
 
@@ -59,9 +61,10 @@ class CallsNode(ReconnectingAction):
         return result
 
 
-def _execute_with_prelude(execute: Callable, cmd: str, in_data: bytes | None = None, **options: object) -> tuple:
+def _execute_with_prelude(execute: Callable, cmd: str, in_data: bytes | None = None, *more: Any, **named: Any) -> tuple:
     """Run a command. A module that is piped to it speeds up its interpreter before it imports Ansible's own code."""
-    return execute(cmd, in_data=in_data and in_data.replace(_MAIN, _PRELUDE + _MAIN, 1), **options)
+    piped = in_data.replace(_MAIN, _PRELUDE + _MAIN, 1) if isinstance(in_data, bytes) else in_data
+    return execute(cmd, piped, *more, **named)
 
 
 class NodeAction(CallsNode):

@@ -58,7 +58,8 @@ def preload_plugins(*plugins: str) -> None:
 
 
 def _import_plugins(plugins: tuple[str, ...]) -> None:
-    for plugin in (*plugins, *["module_utils.stores.cassandra.store"] * _USES_CASSANDRA[0]):
+    stores = ["module_utils.stores.cassandra.store"] if _USES_CASSANDRA[0] else []
+    for plugin in (*plugins, *stores):
         import_module(f"{_PLUGINS_PACKAGE}.{plugin}")
     install_display_masking()
     hide_skipped_tasks()

@@ -1,0 +1,4 @@
+---
+minor_changes:
+  - roles - with pipelining, a call on a node takes about a fifth less processor time.
+  - roles - a run loads Cassandra's driver only if a service uses that store.
