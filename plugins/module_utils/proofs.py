@@ -128,3 +128,18 @@ def describe(holder: Mapping[str, Any] | None) -> str:
         f"run {holder.get('run_id')} of {holder.get('user')} on {holder.get('host')}"
         f" (process {holder.get('pid')}) since {holder.get('since')}"
     )
+
+
+_MEANINGS = {
+    "hold": "that it cannot start",
+    "process": "that its process is gone",
+    SERVICE_KIND: "that no client is connected to its store",
+    UNCONNECTED: "that it has no connection to the store",
+}
+
+
+def name_of(proof: Mapping[str, Any]) -> str:
+    """Return what a message calls the ``proof``."""
+    kind = str(proof.get("kind"))
+    meaning = f" ({_MEANINGS[kind]})" if kind in _MEANINGS else ""
+    return f"The check '{kind}' of {proof.get('node') or 'the service'}{meaning}"

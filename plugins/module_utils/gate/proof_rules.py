@@ -10,18 +10,11 @@ from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
 from ..identity import Identity, later_identity
-from ..proofs import NAME_NODES, NODE_KINDS, ONE_RUN, SERVICE_KIND, TAKE_AGAIN, UNCONNECTED, Guard, Stamp, age
+from ..proofs import NAME_NODES, NODE_KINDS, ONE_RUN, SERVICE_KIND, TAKE_AGAIN, UNCONNECTED, Guard, Stamp, age, name_of
 from ..readings import BoundReading, Observations, Readings, StoreReading
 from ..refusal import Refusal
 
 Proof = Mapping[str, Any]
-
-_MEANINGS = {
-    "hold": "that it cannot start",
-    "process": "that its process is gone",
-    SERVICE_KIND: "that no client is connected to its store",
-    UNCONNECTED: "that it has no connection to the store",
-}
 
 
 class Proofs(NamedTuple):
@@ -64,18 +57,12 @@ def guard_of(proofs: Sequence[Proof]) -> Guard | None:
         try:
             guards.add(Guard(str(proof["run_id"]), int(proof["epoch"])))
         except (KeyError, TypeError, ValueError):
-            found = f"{_name(proof)} does not say which run made it."
+            found = f"{name_of(proof)} does not say which run made it."
             raise Refusal("proof-missing", found, TAKE_AGAIN) from None
     if len(guards) > 1:
         runs = ", ".join(sorted(f"{guard.run_id} (epoch {guard.epoch})" for guard in guards))
         raise Refusal("operator-lock-lost", f"The safety checks were made by several runs: {runs}.", ONE_RUN)
     return guards.pop() if guards else None
-
-
-def _name(proof: Proof) -> str:
-    kind = str(proof.get("kind"))
-    meaning = f" ({_MEANINGS[kind]})" if kind in _MEANINGS else ""
-    return f"The check '{kind}' of {proof.get('node') or 'the service'}{meaning}"
 
 
 def check_age(name: str, taken: Any, max_age: float, now: Stamp) -> Refusal | None:
@@ -94,7 +81,7 @@ def check_age(name: str, taken: Any, max_age: float, now: Stamp) -> Refusal | No
 
 
 def _require_young(proof: Proof, proofs: Proofs) -> None:
-    if refusal := check_age(_name(proof), proof.get("taken"), proofs.max_age, proofs.now):
+    if refusal := check_age(name_of(proof), proof.get("taken"), proofs.max_age, proofs.now):
         raise refusal
 
 
@@ -138,7 +125,7 @@ def require_proof(proofs: Proofs, kind: str, node: str | None = None) -> Proof |
     if proof:
         _require_young(proof, proofs)
     elif not proofs.accept_unproven:
-        raise Refusal("proof-missing", f"{_name({'kind': kind, 'node': node})} is missing.")
+        raise Refusal("proof-missing", f"{name_of({'kind': kind, 'node': node})} is missing.")
     return proof
 
 
@@ -151,7 +138,7 @@ def require_after_holds(proof: Proof, proofs: Proofs) -> None:
     """Refuse a ``proof`` that is older than the hold of its node, or of any node if it is for the service."""
     if not proofs.follows_holds(proof["taken"], proof.get("node")):
         whose = "node's hold" if proof.get("node") else "last hold of a node"
-        found = f"{_name(proof)} is older than the {whose}, and must be repeated."
+        found = f"{name_of(proof)} is older than the {whose}, and must be repeated."
         raise Refusal("proof-missing", found, TAKE_AGAIN)
 
 
@@ -177,7 +164,7 @@ def require_offline(proofs: Proofs, store: StoreReading) -> None:
         # A node that was released has forgotten the connections that it had.
         is_on_record = proof["kind"] == UNCONNECTED and proof["node"] in store.record.get("sessions_seen", ())
         if proof["kind"] != "hold" and not (proof.get("seen_before") or is_on_record or proofs.accept_unproven):
-            raise Refusal("proof-missing", f"{_name(proof)} does not count: it never saw the node running.")
+            raise Refusal("proof-missing", f"{name_of(proof)} does not count: it never saw the node running.")
 
 
 def require_timelock(proofs: Proofs, identity: Identity, above: int) -> Proof:
