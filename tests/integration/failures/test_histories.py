@@ -796,7 +796,7 @@ def test_a_service_that_waits_for_its_wave_after_the_invalidation_is_started(set
 
 
 def test_an_invalidation_that_lands_after_the_restore_has_no_effect():
-    delayed = Event("delay_write_and_kill", None, "invalidate", 1)
+    delayed = Event("delay_write_and_kill", None, "invalidate", 4)  # After three stops, and the check of sessions.
     simulation = after(Command("migrate.yml", (delayed,)), ABORT, setup=BLIND)
     (write,) = simulation.world.late
     assert not write() and len(serving(simulation)) == 3
