@@ -308,13 +308,16 @@ class World:
         return 2 * sum(on_record.get(host.name) == "held" for host in held) > len(on_record)
 
     def _can_run_know_of_stray(self):
-        """The one rule: a stray timestamp service counts if a run could know of it when it gave its first permit.
+        """The one rule: a stray client counts if a run could know of it when it gave its first permit.
 
-        A run can if the stray has a session where the run can look, or came while the nodes were on record as held.
-        The second needs a live bound, which it moves. Without one it must have had that session when the run began.
+        A run can if the stray has a session where the run can look, or moves a counter that the run watches. That is
+        a TimeLock that is not lost, or a live bound while the nodes are on record as held. One that waits for a block
+        of an invalidated store must have had its session when the run began.
         """
         hidden = [host.endpoint for host in self.store_hosts if self.setup == BLIND or not host.has_ssh]
         is_seen = any(end not in hidden for end in self.endpoints_of(self.stray))
+        if not self.has_second_service:
+            return is_seen or self.has_timelock
         if self.store == INVALIDATED and self.stray.client.last_of_block is None:
             return is_seen and self.stray.client.started <= self.locked_at
         return self.stray_came_in_hold or is_seen
@@ -324,7 +327,8 @@ class World:
         takes_lock, sides = not self.record or record.epoch != self.record.epoch, record.document.get("sides", {})
         if sides.get("permitted") and not self.sides.get("permitted"):
             self.record_of_standby = self.record
-            self.stray_counts |= self.has_second_service and not self.has_met_stray and self._can_run_know_of_stray()
+            if self.stray.client and not self.has_met_stray:
+                self.stray_counts = (self.stray_counts and self.has_second_service) or self._can_run_know_of_stray()
             self._check_no_block_is_left(sides["permitted"].values())
         self.record = record
         if takes_lock:
@@ -377,6 +381,7 @@ class World:
         self.now, self.pids = self.now + 0.1, self.pids + 1
         if configuration.namespace:
             self.last_for_timelock = host.content
+            self.stray_counts |= host is self.stray
         host.client = Client(configuration, self.pids, self.now, is_idle, is_waiting=bool(configuration.namespace))
         self.work()
 
@@ -475,7 +480,7 @@ class World:
                 self.punches = [(at, taken), *self.punches[:9]]
             if client.is_waiting:  # It gives its application no timestamp.
                 continue
-            if host is self.stray and not (namespace or self.stray_counts):
+            if host is self.stray and not self.stray_counts:
                 self.has_met_stray |= taken <= self.highest or any(map(self.serves, self.hosts))
                 continue
             if taken <= self.highest:
