@@ -15,6 +15,7 @@ security_fixes:
     timestamp_invalidate, kvs_login - in a task of your own, the modules ignored a higher timestamp or a second
     timestamp service in the record.
 minor_changes:
+  - reverse - with ``timelock_lost``, the plan says so if it cannot see whether a forgotten client waits for TimeLock.
   - status - reports ``second-timestamp-service`` if the table ``_punch`` shows two blocks of the bound in use at once.
   - kvs_sessions_info - returns ``taken`` and ``gaps``.
   - timestamp_info - returns ``taken`` and ``fenced``.

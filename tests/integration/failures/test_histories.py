@@ -13,7 +13,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.result
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import list_procedure_steps
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.patches import leave_patches
 
-from histories.controller import Run, simulating
+from histories.controller import CLOCK, Run, simulating
 from histories.history import Command, Event, History
 from histories.known import ABORT, CASES, MIGRATE, NO_TIMELOCK, ONE, RENAME, RESUME, STRAY, THREE, TWO, killed
 from histories.mutants import PLANTED, edited
@@ -753,6 +753,17 @@ def test_no_node_starts_beside_a_job_that_has_left_a_sign_and_cannot_be_seen(his
     simulation.happen(Event("stop_stray"))
     simulation.recover()
     assert len(serving(simulation)) == history.nodes
+
+
+@pytest.mark.parametrize("setup", [CASSANDRA, BLIND])
+def test_a_rollback_without_timelock_finds_a_forgotten_client_or_says_that_it_cannot(setup):
+    faults = Event("start_stray_on_timelock"), Event("destroy_timelock")
+    simulation = after(MIGRATE, *faults, setup=setup)
+    simulation.type("reverse.yml -e timelock_lost=true -e timelock_highest_issued=NUMBER")
+    is_seen, text = setup == CASSANDRA, simulation.screen.text
+    assert ("kvs-session-open" in text) == simulation.world.stray_counts == is_seen, text
+    notes = CLOCK.run.hostvars["localhost"]["timelock_plan"]["services"]["orders"]["notes"]
+    assert any("no forgotten client waits for TimeLock" in note for note in notes) != is_seen, notes
 
 
 def test_a_rehearsal_with_a_job_behind_its_fence_is_finished_once_the_operator_vouches_for_its_end():

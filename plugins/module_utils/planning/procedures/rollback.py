@@ -13,6 +13,7 @@ from ...client_config.reversal import refuse_new_login
 from ...client_config.versions import parse_version
 from ...findings import build_accepted_risk_note, build_note
 from ...refusal import Refusal
+from ...stores.clients.sessions import list_gaps
 from ..action_plan import NOTHING, ROLL_BACK, ROLLED_BACK, ActionPlan
 from ..checks import election_checks, fence, store_checks, timelock_checks, timestamp_source_checks, wall_clock_checks
 from ..checks.first_start import has_served_on_timelock
@@ -242,6 +243,8 @@ def _lost(service: ServiceFacts) -> list:
     if service.fresh_timestamp is not None:
         words = f"timelock_lost is set, but TimeLock still issues timestamps of {service.namespace}"
         found.append(Refusal("reverse-timelock-lost", f"{words}: {service.fresh_timestamp}.", _ASK_IT))
+    if "view" in service.store and (gaps := list_gaps(service.store["view"])):
+        found.append(build_accepted_risk_note("timelock_lost", f"{_NO_CLIENT_LEFT} {' '.join(gaps).rstrip('.')}"))
     return found + _number(service)
 
 
@@ -268,6 +271,7 @@ def _number(service: ServiceFacts) -> list:
 
 
 _NAME_IT = "Set timelock_highest_issued to a number that no timestamp exceeds: see 'TimeLock is lost' in the runbook."
+_NO_CLIENT_LEFT = "no forgotten client waits for TimeLock. It would get old timestamps once a new TimeLock answers."
 _ASK_IT = (
     "Leave out timelock_lost. If TimeLock has lost data, fast-forward it above timelock_highest_issued first: see "
     "'TimeLock is lost' in the runbook."
