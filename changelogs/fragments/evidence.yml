@@ -20,5 +20,8 @@ minor_changes:
   - kvs_sessions_info - returns ``taken`` and ``gaps``.
   - timestamp_info - returns ``taken`` and ``fenced``.
 bugfixes:
+  - >-
+    resume - beside a node that might serve, a rollback or rename watched the old namespace too briefly to find an idle
+    client, although the store did not show its clients.
   - resume - a rehearsal that had found a second timestamp service behind its fence could not be finished.
   - runbook - the task that raises the bound opened a closed store when it was run twice.

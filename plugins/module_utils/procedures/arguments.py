@@ -241,12 +241,14 @@ def _build_session_check_rules(settings: RoleSettings, plan: ServicePlan, seen: 
     kind, pooled = settings["view"]["kind"], settings["view"].get("pooler", {}).get("idle")
     shows_all = (kind == STORE and not pooled) or (kind == HOSTS and not settings["other_clients"])
     may_miss_clients = all_are_down and not (all_were_seen and shows_all and not plan.sessions_recalled)
+    # A run that goes on beside nodes that may serve can be the first to have a TimeLock to watch.
+    idle_wait = float(settings["idle_seconds"]) if may_miss_clients or not shows_all else 0
     return {
         "all_are_down": all_are_down,
         "all_were_seen": all_were_seen,
         "may_miss_clients": may_miss_clients,
         "session_wait": settings["session_wait"] if all_are_down else 0,
-        "quiet_wait": max(float(settings["quiet_seconds"]), float(settings["idle_seconds"]) if may_miss_clients else 0),
+        "quiet_wait": max(float(settings["quiet_seconds"]), idle_wait),
     }
 
 

@@ -129,4 +129,13 @@ CASES = {
         Edit("gate/proof_rules.py", "or is_on_record", ""),
         setup=BLIND, options=(FENCE,),
     ),
+    "a rollback that goes on watches a TimeLock that is back, for an idle client too": _case(
+        [
+            MIGRATE, Event("start_stray_on_timelock"), Event("destroy_timelock"),
+            killed("reverse.yml -e timelock_lost=true -e timelock_highest_issued=NUMBER", "reverse_start_first"),
+            Event("destroy", TWO),
+        ],
+        Edit("procedures/arguments.py", "or not shows_all", ""),
+        setup=BLIND,
+    ),
 }  # fmt: skip
