@@ -138,4 +138,9 @@ CASES = {
         Edit("procedures/arguments.py", "or not shows_all", ""),
         setup=BLIND,
     ),
+    "a block from before the first run is in doubt if no node serves": _case(
+        [Event("die", ONE), Event("start_stray"), Event("replace", ONE), Command("reverse.yml", (), 891228137)],
+        Edit("older_records.py", "or unrecorded", ""),
+        nodes=1, waits=True, is_hostile=True,
+    ),
 }  # fmt: skip
