@@ -16,7 +16,7 @@ import re
 import shlex
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -24,7 +24,6 @@ from bench.usage import Span
 from lab.service import Node, Service
 
 POLL_SECONDS = 0.02
-STORE_HOSTS = "store-hosts"
 
 SCRIPT = """\
 #!/bin/sh
@@ -111,19 +110,20 @@ def in_window(line: Timeline, began: float, ended: float) -> int:
 class Observer:
     """Watches the nodes of a service, whose start scripts and shells `wrap` has wrapped."""
 
-    def __init__(self, service: Service, folder: Path):
+    def __init__(self, service: Service, folder: Path, store_hosts: Collection[str]):
         self._nodes = service.nodes
+        self._store_hosts = store_hosts
         self._folder = folder
         self._served: dict[str, float] = {}
         self._watching = threading.Event()
 
     def wrap(self) -> dict[str, str]:
-        """Wraps the start scripts; for each node, and for STORE_HOSTS, the shell to use as ansible_shell_executable."""
+        """Wraps the start scripts; for each node and host of the store the shell to use as ansible_shell_executable."""
         for node in self._nodes:
             inner = node.script.with_name(f"{node.script.name}-inner")
             node.script.rename(inner)
             _write(node.script, SCRIPT, name=node.name, inner=inner, calls=self._calls(node.name))
-        names = (STORE_HOSTS, *(node.name for node in self._nodes))
+        names = (*self._store_hosts, *(node.name for node in self._nodes))
         shells = {name: str(self._folder / f"shell-{name}") for name in names}
         for name, shell in shells.items():
             _write(Path(shell), SHELL, calls=self._calls(name), costs=self._costs(name))
@@ -142,8 +142,9 @@ class Observer:
 
     def seconds_on_store_hosts(self, span: Span) -> float:
         """For how long in the span Ansible has executed something on any host of the store."""
-        beginnings = [float(line.split()[1]) for line in self._calls(STORE_HOSTS).read_text().splitlines()]
-        return covered_seconds(beginnings, [cost[0] for cost in self._read_costs(STORE_HOSTS)], span)
+        calls = [line for name in self._store_hosts for line in self._calls(name).read_text().splitlines()]
+        ends = [cost[0] for name in self._store_hosts for cost in self._read_costs(name)]
+        return covered_seconds([float(line.split()[1]) for line in calls], ends, span)
 
     def processor_of_modules(self, span: Span) -> float:
         """The seconds of Ansible's executions on the nodes that have ended in the span."""

@@ -25,7 +25,7 @@ from typing import NamedTuple
 import yaml
 
 from bench import ssh
-from bench.observed import STORE_HOSTS, Figures, Observer, beyond_one_restart, figures
+from bench.observed import Figures, Observer, beyond_one_restart, figures
 from bench.usage import Usage, watch
 from lab import inventory, playbooks, processes
 from lab.lab import END_GRACE_SECONDS, Lab, services_named
@@ -225,12 +225,13 @@ class _WatchedService(_Fleet):
         super().__init__(bench, [service])
         self.service = service
         self.is_local = not bench.login
-        self.observer = Observer(service, self.folder)
+        store_hosts = self.all["children"].get("cassandra_nodes", {}).get("hosts", {})
+        self.observer = Observer(service, self.folder, store_hosts)
         shells = self.observer.wrap()
         for node in service.nodes:
             self.hosts[node.name] |= {"ansible_shell_executable": shells[node.name], "bench_script": str(node.script)}
-        if store_hosts := self.all["children"].get("cassandra_nodes"):
-            store_hosts["vars"] = {"ansible_shell_executable": shells[STORE_HOSTS]}
+        for name, variables in store_hosts.items():
+            variables["ansible_shell_executable"] = shells[name]
         if restart := shape.stop + shape.start:
             self.all["vars"]["atlasdb_restart_seconds"] = restart
 
