@@ -64,8 +64,6 @@ def infer_bounds(store: StoreReading, nodes: Iterable[str]) -> Sources:
     before = max(store.get_recorded("bound"), int(store.record.get("bound_before") or 0))
     # A rollback has not recorded its bound. Only a punch can show that the last block is in use.
     by_direction = {"migrate": before, "reverse": store.number - BUFFER if store.witnesses else 0}
-    # Before the first run, nothing shows that it was a node that has taken the last block.
-    unrecorded = 0 if store.record.get("epoch") else max(store.number - BUFFER, 0)
-    bound = by_direction.get(store.unfinished or "") or unrecorded or store.number
+    bound = by_direction.get(store.unfinished or "") or store.number
     sources = dict.fromkeys(nodes, HELD if bound == store.get_recorded("bound") else EMBEDDED)
     return Sources(sources, (), {}, bound=bound, own_bound=bound if store.unfinished == "migrate" else 0)

@@ -18,7 +18,6 @@ from . import second_service, starts
 from .changes import after_stop, list_proved_stopped
 from .epochs import Record
 from .proof_rules import Proofs, guard_of, require_offline, require_timelock, require_unconnected
-from .starts import require_one_source
 
 
 def require_usable(state: StoreState) -> None:
@@ -87,7 +86,7 @@ def require_handover_of_bound(store: StoreReading, proofs: Proofs) -> Guard | No
     if sources := Sources.of_run(store, guard):
         namespace = require_timelock(proofs, store.identity, store.number)["namespace"]
         sources = after_stop(sources, store, {}, list_proved_stopped(proofs))
-        require_one_source(sources, format_timelock_source(namespace))
+        starts.require_one_source(sources, format_timelock_source(namespace))
         second_service.require_no_hidden_service(sources, store, proofs)
     elif (recorded := Sources.on_record(store)) and recorded.is_foreign and not proofs.find(SERVICE_KIND):
         second_service.require_no_hidden_service(recorded, store, proofs)
@@ -150,7 +149,7 @@ def require_reactivation(store: StoreReading, proofs: Proofs, at_least: int, is_
     is_unused = sources is not None and not list_namespaces(sources.used)
     guard = require_proofs(store, proofs, None if is_timelock_lost or is_unused else store.number)
     if sources:
-        require_one_source(sources, EMBEDDED)
+        starts.require_one_source(sources, EMBEDDED)
         issued = starts.require_last_timestamps(
             sources._replace(used=()) if is_timelock_lost else sources, store, proofs, EMBEDDED
         )

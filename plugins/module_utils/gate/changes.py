@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any, NamedTuple
 
-from ..bound import INVALIDATED
+from ..bound import BUFFER, INVALIDATED
 from ..older_records import infer_bounds
 from ..proofs import Guard, Stamp
 from ..readings import NodeReading, Observations, Readings, StoreReading
@@ -19,7 +19,6 @@ from . import second_service, starts
 from .epochs import OWN, STAGED, Permit
 from .proof_rules import Proofs, expire_readings
 from .reconcile import list_confirmed, read_sources
-from .starts import require_one_source
 
 
 class Start(NamedTuple):
@@ -47,6 +46,8 @@ def begin(store: StoreReading, seen: Observations, is_same_cluster: bool) -> Sou
     sources = read_sources(store, seen.nodes, confirmed, is_same_cluster)
     if not store.is_live or second_service.may_nodes_serve(sources, seen.nodes):
         return sources._replace(bound=store.number, own_bound=store.number if store.is_live else 0)
+    if not store.record.get("epoch") and store.number > BUFFER:  # Nothing shows that a node has taken the last block.
+        return sources._replace(bound=store.number - BUFFER, own_bound=store.number)
     last = Sources.on_record(store) if store.entry.get("epoch") == store.record.get("epoch") else None
     last = last or infer_bounds(store, sources.nodes)
     # A run that died during the stop has not recorded the nodes' last block. An unused one is taken for that.
@@ -132,7 +133,7 @@ def _permit(
         sources = sources._replace(bound=store.number) if store.is_live else sources
     elif is_change and store.state == INVALIDATED:
         # The store refuses an embedded node until its bound is reactivated, and that is the change of the source.
-        require_one_source(sources, source)
+        starts.require_one_source(sources, source)
     elif refusal := check_start(sources, store, seen, source, proofs.now):
         raise refusal
     elif source != EMBEDDED and proofs.timelock:
@@ -176,4 +177,4 @@ def require_transition(before: Mapping[str, Any], after: Mapping[str, Any]) -> N
         found = f"The run stopped, because {', '.join(wrong)} may still start with another timestamp source."
         raise Refusal("proof-missing", found, "Nothing needs fixing: the printed command cancels that start.")
     for source in {permitted[name] for name in permitted if name not in earlier}:
-        require_one_source(Sources(nodes, (), {}, after.get("retired", ())), source)
+        starts.require_one_source(Sources(nodes, (), {}, after.get("retired", ())), source)

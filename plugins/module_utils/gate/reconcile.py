@@ -18,8 +18,7 @@ from ..sources import EMBEDDED, HELD, UNKNOWN, Sources, format_timelock_source, 
 
 def get_trusted_entry(store: StoreReading, nodes: Readings) -> Mapping[str, Any]:
     """Return the record's entry on the nodes; empty if a later write may be missing from it, as after a failover."""
-    entry = store.entry
-    if not entry or entry.get("timeline") != store.identity.get("timeline"):
+    if not (entry := store.entry) or entry.get("timeline") != store.identity.get("timeline"):
         return {}
     return {} if is_entry_outdated(store, nodes) else entry
 
@@ -63,7 +62,8 @@ def read_sources(store: StoreReading, nodes: Readings, confirmed: Collection[str
         sources[name] = _infer_from_reading(store, used, source, node) if name in nodes else source
     # The store shows the sessions of an embedded node, and refuses it once it is invalidated. So one that has left the
     # inventory is a client like any other, unless the unfinished run has begun with it.
-    begun = store.record.get("nodes", ()) if store.unfinished and store.is_live else ()
+    may_be_live = store.is_live or store.unfinished == "reverse"  # A rollback's write may land late.
+    begun = store.record.get("nodes", ()) if store.unfinished and may_be_live else ()
     retired = [name for name, source in sources.items() if source == EMBEDDED and name not in (*nodes, *begun)]
     read = {name: node.voter for name, node in nodes.items() if node.voter}
     # A node that has only got another name in the inventory is not its own twin.

@@ -168,6 +168,9 @@ def _advise_on_runs(service: ServiceFacts, plan: ServicePlan, findings: Sequence
     if (refusals and not other.do) or max(serving, other.serving) < len(_list_sound_nodes(service)):
         confirming = _find_command_if_nodes_are_down(service, build_plan)
         other = confirming if confirming.serving > max(-1 if refusals else serving, other.serving) else other
+    # The preferred command would have locked that client out. Every other one has to wait for its end.
+    if refusals and not other.do and (unknown := find_second_timestamp_service(service)):
+        return _advise_for_after_client(service, [refusal.result() for refusal in unknown], findings)
     advice = NextCommandAdvice(otherwise=other.do, otherwise_effect=other.effect)
     if by_hand and not service.split_of_embedded_nodes:
         can_elect = len(_list_sound_nodes(service)) >= service.quorum or not service.is_bound_live

@@ -10,7 +10,6 @@ from typing import Any, cast
 
 from ..operations.kvs_login import kvs_login
 from ..stores.record import FenceOldAndNewLogins
-from .checks.migration import are_proofs_recent
 from .coordinator import StepModuleCaller
 from .node_progress import exclude_dropped_nodes, prove_nodes_stopped
 from .permits import must_stop_again
@@ -21,8 +20,7 @@ from .step_input import ServiceContext, StepInput
 def gone(caller: StepModuleCaller, inputs: StepInput) -> NodeStateProofs:
     """Refuse unless every node is held and its process has exited; return the proofs."""
     proofs = prove_nodes_stopped(inputs)
-    is_young = are_proofs_recent(proofs, inputs.context.max_proof_age) and not must_stop_again(inputs)
-    return NodeStateProofs(proofs=proofs, young=is_young)
+    return NodeStateProofs(proofs=proofs, young=not must_stop_again(inputs, proofs))
 
 
 def shut_out(caller: StepModuleCaller, inputs: StepInput) -> None:

@@ -81,8 +81,8 @@ def fast_forward(caller: StepModuleCaller, inputs: StepInput) -> FastForwardResu
     if not inputs.plan.procedure.enters_new_namespace:
         checks.verify_handover_bound(inputs.plan, bound.store, forwarded.fresh_timestamp)
     # A deployment undoes the hold of a workload from anywhere, so that is proved again right before the invalidation.
-    is_outdated = any(proof.get("is_perishable") for proof in bound.proofs) or must_stop_again(inputs)
-    forwarded.young = not is_outdated and checks.are_proofs_recent(bound.proofs, context.max_proof_age)
+    is_perishable = any(proof.get("is_perishable") for proof in bound.proofs)
+    forwarded.young = not (is_perishable or must_stop_again(inputs, bound.proofs))
     return forwarded
 
 

@@ -21,6 +21,7 @@ from ..route import get_current_route
 from ..run.operation import Caller, Result
 from ..sources import EMBEDDED, Sources, format_timelock_source
 from ..stores.record import RecordedRunState
+from .checks.migration import are_proofs_recent
 from .coordinator import read_store_sessions, update_stored_run_state
 from .node_progress import has_failed_by_itself, is_in_doubt, was_task_sent
 from .step_input import StepInput
@@ -82,11 +83,13 @@ def _list_bounds(inputs: StepInput, store: Result) -> list[BoundReading]:
     return [*of_steps, *filter(None, of_stores)]
 
 
-def must_stop_again(inputs: StepInput) -> bool:
-    """Return whether only new proofs of the stops can show that no node has taken the final bound's block.
+def must_stop_again(inputs: StepInput, proofs: Sequence[Result]) -> bool:
+    """Return whether the ``proofs`` of the stops are old, or do not show that no node has the final bound's block.
 
     A check of the sessions shows that too, unless it has a gap, or a waiver lets the next one have one.
     """
+    if not are_proofs_recent(proofs, inputs.context.max_proof_age):
+        return True
     bound = inputs.bound
     has_all_sessions = any(proof["kind"] == SERVICE_KIND for proof in bound.proofs)
     if not bound.store or (has_all_sessions and not inputs.context.accept_unproven):

@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from .history import Command, Event, History
-from .world import BLIND, CASSANDRA, FENCE, POOLED
+from .world import BLIND, CASSANDRA, FENCE, OWN_MIGRATION, POOLED
 
 
 class Edit(NamedTuple):
@@ -140,7 +140,35 @@ CASES = {
     ),
     "a block from before the first run is in doubt if no node serves": _case(
         [Event("die", ONE), Event("start_stray"), Event("replace", ONE), Command("reverse.yml", (), 891228137)],
-        Edit("older_records.py", "or unrecorded", ""),
+        Edit("gate/changes.py", 'not store.record.get("epoch")'),
         nodes=1, waits=True, is_hostile=True,
+    ),
+    "a rollback whose write may land late is not undone without its nodes": _case(
+        [
+            MIGRATE, Command("reverse.yml", (Event("delay_write_and_lose_store", None, "reverse_restore", 2),)),
+            Event("drop", ONE), Event("drop", TWO), Event("rebuild", THREE), ABORT,
+        ],
+        Edit(_RECONCILE, 'or store.unfinished == "reverse"', ""),
+        setup=BLIND,
+    ),
+    "a client's own migration goes on behind its fence without a replica": _case(
+        [Command("migrate.yml", (Event("kill_in_flight", None, "own_migration", 7),)), Event("stop_replica")],
+        Edit("stores/cassandra/store.py", 'record.document.get("own_migration")'),
+        setup=BLIND, options=(FENCE, OWN_MIGRATION),
+    ),
+    "a restore needs no look at a lost host of the store": _case(
+        [killed("migrate.yml", "stop", 1), Event("lose_store_ssh"), Event("isolate", THREE)],
+        Edit("planning/sessions/visibility.py", "not restores and", ""),
+        setup=CASSANDRA,
+    ),
+    "a rollback stops no node while the pooler's host is lost": _case(
+        [Command("migrate.yml", (Event("lose_answer", None, "restart_first"),)), Event("lose_store_ssh"), ABORT],
+        Edit("planning/sessions/route.py", "is_host_lost or", ""),
+        setup=POOLED,
+    ),
+    "the status names an unknown client if the fence cannot lock it out": _case(
+        [Event("lose_replica"), Command("migrate.yml", (STRAY,)), Event("add_fence")],
+        Edit("planning/next_command.py", "(unknown := find_second_timestamp_service(service))", "(unknown := [])"),
+        setup=BLIND,
     ),
 }  # fmt: skip

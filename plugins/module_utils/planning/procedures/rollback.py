@@ -244,7 +244,7 @@ def _lost(service: ServiceFacts) -> list:
         words = f"timelock_lost is set, but TimeLock still issues timestamps of {service.namespace}"
         found.append(Refusal("reverse-timelock-lost", f"{words}: {service.fresh_timestamp}.", _ASK_IT))
     if "view" in service.store and (gaps := list_gaps(service.store["view"])):
-        found.append(build_accepted_risk_note("timelock_lost", f"{_NO_CLIENT_LEFT} {' '.join(gaps).rstrip('.')}"))
+        found.append(build_accepted_risk_note("timelock_lost", f"{_NO_CLIENT_LEFT} {' '.join(gaps)}"))
     return found + _number(service)
 
 

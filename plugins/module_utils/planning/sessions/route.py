@@ -104,8 +104,9 @@ def trace_route_to_store(
     )
     probes = [probe for probe in probes if probe.get("pooler")]
     record = StoredRunHistory(store.get("record") or {})
-    shows_no_route = record.has_unfinished_run and not all(map(list_db_connections, nodes))
-    pooler = exclude_unused_poolers(record.document.get("pooler")) if shows_no_route else None
+    recorded = exclude_unused_poolers(record.document.get("pooler")) if record.has_unfinished_run else None
+    is_host_lost = recorded and hidden and any(one["failed"] for one in probes if one["host"] in recorded["ports"])
+    pooler = recorded if is_host_lost or not all(map(list_db_connections, nodes)) else None
     found: StoreSnapshot = {"sessions": store["sessions"], "view": store["view"], "shown": [], "astray": False}
     if pooler:
         found = {
@@ -180,7 +181,7 @@ def _find_sessions_via_recorded_pooler(
 ) -> SeenSessions:
     """Return the client sessions behind a connection ``pooler`` that is known from an unfinished run's record.
 
-    Its nodes may be down, and show their route no more.
+    Its nodes may be down, or the pooler's host lost, so that nothing shows their route.
     """
     seen = behind(pooler, store, probes, [])
     if pooler["idle"] and not is_login_fence_requested(store):

@@ -184,7 +184,9 @@ def _check_can_prove_no_client_left(service: ServiceFacts, action_plan: ActionPl
     pooled = "pooler" in service.store["view"]
     if not action_plan.stop or (service.store["view"]["kind"] == STORE and not pooled):
         return refusals
-    if unseen := list_unconfirmed_gaps(service.store["view"], service.confirmed_hosts):
+    # A restore changes no source. A gap counts there only beside a foreign block, which another check refuses.
+    restores = service.request.puts_back or action_plan.only_back
+    if not restores and (unseen := list_unconfirmed_gaps(service.store["view"], service.confirmed_hosts)):
         refusals.append(Refusal("proof-missing", " ".join(unseen), _advise_on_uninspected_hosts(service)))
     doubtful = [
         f"{name}: {reason}"

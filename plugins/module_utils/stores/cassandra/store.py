@@ -293,12 +293,13 @@ class CassandraStore(Store):
 
     def put_login(self, login: str, enabled: bool, guard: Guard) -> LoginChange:
         before = self.require_login(login).counts_as_enabled(enabled)
-        require_guard(self._record.read(), guard)
+        record = self._record.read()
+        require_guard(record, guard)
         if enabled:
             require_openable(self.read())
             self._logins.let_in(login, guard)
-        elif before or self.read().state != INVALIDATED:
-            # This needs every node. An invalidated store has passed it, and one may be down by now.
+        elif before or not (record.document.get("own_migration") or self.read().state == INVALIDATED):
+            # This needs every node. A run beyond its point of no return has passed it, and one may be down by now.
             self._logins.shut_out(login, guard)
         return LoginChange(before, self.require_told(login, enabled), [])
 
