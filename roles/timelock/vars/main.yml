@@ -129,7 +129,8 @@ timelock_needs_recovery: >-
 # A node that was lost in the first step gets neither its hook, which would fail, nor its stop.
 timelock_stops: "{{ timelock_part.stops and not atlasdb_staged.unreachable | default(false) }}"
 # The coordinator's steps name the nodes that may start: see module_utils/planning/starts.py.
-timelock_starts_first: "{{ inventory_hostname in timelock_of_coordinator.timelock_read_back.nodes | default([]) }}"
+timelock_first_nodes: "{{ timelock_of_coordinator.timelock_read_back.nodes | default([]) }}"
+timelock_starts_first: "{{ inventory_hostname in timelock_first_nodes }}"
 timelock_next_nodes: "{{ timelock_of_coordinator.timelock_first_start.next | default([]) }}"
 # A node gets a file, or starts, only with the permit from the result of the step that timelock_permitting_step names.
 timelock_permit: >-

@@ -4,16 +4,11 @@
 ---
 - name: Restart one node
   block:
-    # Shows the step's title before the start is waited for. An include would too, but is loaded during the outage.
-    - name: "{{ timelock_title }}"  # noqa: ignore-errors (an error of a run_once task would fail the whole wave)
-      atlasdb.timelock.say:
-        lines: []
-      run_once: true
-      ignore_errors: true
-
-    - name: Switch and start the first node
-      ansible.builtin.import_tasks: steps/start_node.yml
+    # If the coordinator starts alone, it decides for all. Each other node would need processes to skip the start.
+    - name: "{{ timelock_title }}"
+      ansible.builtin.include_tasks: steps/start_node.yml
       vars: {timelock_permitting_step: timelock_read_back}
+      run_once: "{{ timelock_is_only_service and timelock_first_nodes == [timelock_coordinator] }}"
       when: timelock_starts_first
 
     # Waits until the namespace moves by more than our own calls.

@@ -181,6 +181,9 @@ def test_one_node_answers_for_all_only_that_an_include_is_not_needed():
     every = [*outer, *(inner for task in outer for inner in task.get("block", []))]
     asking = [task for task in every if "timelock_is_only_service" in str(task.get("run_once"))]
     asking = [task for task in asking if "timelock_is_coordinator" not in task["when"]]
+    (start,) = (task for task in asking if task["when"] == "timelock_starts_first")
+    assert start["run_once"] == "{{ timelock_is_only_service and timelock_first_nodes == [timelock_coordinator] }}"
+    asking.remove(start)
     assert len(asking) > 4
     for task in asking:
         needed = task["when"] if isinstance(task["when"], str) else task["when"][0]
