@@ -39,7 +39,7 @@ CASES = {
     "forty": Case(Shape(40, JVM_SECONDS, JVM_SECONDS), 3, Bench.migrations),
     "plan": Case(Shape(200), 3, Bench.plans),
     # It comes last, since its replicas run until the bench ends.
-    "cassandra": Case(Shape(3, store="cassandra-x3"), 3, Bench.migrations),
+    "cassandra": Case(Shape(3, store="cassandra-x3"), 3, Bench.migrations_after_warming_up),
 }
 
 

@@ -92,11 +92,13 @@ class Bench:
 
     def migrations(self, shape: Shape) -> Generator[Round]:
         """In each round this version and the release migrate a new service each."""
-        while True:
-            played = {"checkout": self._migrate(shape)}
-            if self.release:
-                played["release"] = self._migrate(shape, self.release)
-            yield played
+        for versions in self._take_turns():
+            yield {name: self._migrate(shape, collection) for name, collection in versions}
+
+    def migrations_after_warming_up(self, shape: Shape) -> Generator[Round]:
+        """As `migrations`, after one that is not counted: a new JVM is slow for whichever version comes first."""
+        self._migrate(shape)
+        yield from self.migrations(shape)
 
     def restart_and_migrations(self, shape: Shape) -> Generator[Round]:
         """As `migrations`, and the first round also has a service that is pinged and restarted."""
@@ -117,10 +119,15 @@ class Bench:
         with self._new_services(count, Shape(NODES_OF_A_PLANNED_SERVICE), sessions=1) as services:
             played = {"quarter": _Fleet(self, services[-max(count // 4, 1) :]).play(PLAN)}
             fleet = _Fleet(self, services)
-            while True:
-                played |= {"ping": fleet.ping(), "checkout": fleet.play(PLAN)}
-                yield {**played, "release": fleet.play(PLAN, self.release)} if self.release else played
+            for versions in self._take_turns():
+                played["ping"] = fleet.ping()
+                yield played | {name: fleet.play(PLAN, collection) for name, collection in versions}
                 played = {}
+
+    def _take_turns(self) -> Iterator[list[tuple[str, Path | None]]]:
+        """For each round the names and collections of the versions, which go first in turn."""
+        versions = [("checkout", None), *([("release", self.release)] if self.release else [])]
+        return itertools.cycle([versions, versions[::-1]])
 
     def _migrate(self, shape: Shape, collection: Path | None = None) -> Measured:
         with self._new_service(shape) as service:
