@@ -46,6 +46,7 @@ def main():
             runs += its_runs
             if finding:
                 found[finding.kind][seed] = finding
+                print(f"Seed {seed}: {finding.kind}", flush=True)
         shortest = [min(by_seed.values(), key=lambda finding: len(finding.story)) for by_seed in found.values()]
         told = shortest if options.planner == "backups" else pool.imap(shrink, shortest)
         for by_seed, finding in zip(found.values(), told, strict=True):
