@@ -163,8 +163,14 @@ CASES = {
     ),
     "a rollback stops no node while the pooler's host is lost": _case(
         [Command("migrate.yml", (Event("lose_answer", None, "restart_first"),)), Event("lose_store_ssh"), ABORT],
-        Edit("planning/sessions/route.py", "is_host_lost or", ""),
+        Edit("planning/sessions/route.py", 'set(recorded["ports"]) - answered'),
         setup=POOLED,
+    ),
+    "a node that serves with a full disk is no unknown client to a rollback": _case(
+        [MIGRATE, Command("reverse.yml", (Event("isolate", TWO, "reverse_configure"),)), Event("come_back", TWO),
+         Event("fill_disk", ONE)],
+        Edit("planning/sessions/visibility.py", "or service.request.procedure.reactivates_bound", ""),
+        setup=CASSANDRA,
     ),
     "the status names an unknown client if the fence cannot lock it out": _case(
         [Event("lose_replica"), Command("migrate.yml", (STRAY,)), Event("add_fence")],

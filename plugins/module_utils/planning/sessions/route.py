@@ -105,19 +105,20 @@ def trace_route_to_store(
     probes = [probe for probe in probes if probe.get("pooler")]
     record = StoredRunHistory(store.get("record") or {})
     recorded = exclude_unused_poolers(record.document.get("pooler")) if record.has_unfinished_run else None
-    is_host_lost = recorded and hidden and any(one["failed"] for one in probes if one["host"] in recorded["ports"])
-    pooler = recorded if is_host_lost or not all(map(list_db_connections, nodes)) else None
+    pooler = None if all(map(list_db_connections, nodes)) else recorded
     found: StoreSnapshot = {"sessions": store["sessions"], "view": store["view"], "shown": [], "astray": False}
+    if hidden and not pooler:
+        relayed = _is_behind_nat_or_proxy(store, nodes, hidden, query)
+        found.update(_locate_hidden_sessions(store, hidden, probes, query, relayed))
+        answered = {probe["host"] for probe in probes if not probe["failed"]}
+        if recorded and not found["shown"] and set(recorded["ports"]) - answered:
+            pooler = recorded
     if pooler:
         found = {
             **found,
             **_find_sessions_via_recorded_pooler(store, pooler, probes, query),
             "shown": [node.name for node in hidden],
         }
-    elif hidden:
-        found.update(
-            _locate_hidden_sessions(store, hidden, probes, query, _is_behind_nat_or_proxy(store, nodes, hidden, query))
-        )
     others = [node for node in hidden if node.name not in found["shown"] and not _connects_directly(store, node, query)]
     return {
         **found,

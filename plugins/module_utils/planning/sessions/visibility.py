@@ -261,7 +261,8 @@ def _refuse_unknown_clients(service: ServiceFacts, action_plan: ActionPlan) -> l
     if not action_plan.stop or is_postgres(service):
         return []
     known = set().union(*service.request.other_clients.values(), *_map_source_addresses(service).values())
-    serving = [name for name, node in service.absent.items() if node.serves and service.is_bound_invalidated]
+    has_moved = service.is_bound_invalidated or service.request.procedure.reactivates_bound
+    serving = [name for name, node in service.absent.items() if node.serves and has_moved]
     known.update(*(service.request.resolve(service.request.hosts[name]) for name in serving))
     unknown = [session for session in _drop_known_client_sessions(service) if session["address"] not in known]
     if not unknown:
