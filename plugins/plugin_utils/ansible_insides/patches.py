@@ -10,6 +10,7 @@ instances that they read do not exist before.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
@@ -32,6 +33,7 @@ if TYPE_CHECKING:
 
 _OriginalMethod = Callable[..., Any]
 """The original method of Ansible, which a patch wraps."""
+_OWN_VARIABLE = re.compile(r"\b(atlasdb|timelock)_")
 
 
 def install_display_filter(edit: Callable[[str, str | None], str]) -> bool:
@@ -63,7 +65,8 @@ def install_template_cache(cache: Callable[[str, Callable[[], CodeType]], CodeTy
         # A condition comes parsed. What a backslash means, and an overlay's syntax, depend on more than the text.
         text = f"text {source}" if isinstance(source, str) else f"tree {source!r}"
         is_plain = not (args or kwargs or environment.overlayed or "\\" in text)
-        is_ours = role and role._role_collection == "atlasdb.timelock"
+        # The main process runs no task, but renders each task's name and run_once, the latter for every host.
+        is_ours = (role and role._role_collection == "atlasdb.timelock") if task else _OWN_VARIABLE.search(text)
         return cache(text, compile_anew) if is_plain and is_ours else compile_anew()
 
     if features.SHARED_TEMPLATES.is_available():
