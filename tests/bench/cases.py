@@ -110,7 +110,7 @@ SECTION = f"""\
 ## One service
 
 `make bench` compares `migrate.yml` with a bare restart, and `plan.yml` with Ansible's `ping`. Release {RELEASE_VERSION}
-(commit {RELEASE}) does the same in that run. It takes an hour. `make bench ONLY=wide` measures one case.
+(commit {RELEASE}) does the same in that run, and the two versions go first in turn. It takes up to an hour.
 
 | case | nodes |
 |---|---|
