@@ -1,22 +1,25 @@
 # Copyright: (c) 2026, the atlasdb.timelock authors
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A release itself is killed in a rollback or a rename, which its recorded data lacks, and this version goes on."""
+"""A release itself leaves what its recorded data lacks: a killed rollback or rename, or anything on Cassandra."""
 
 from __future__ import annotations
+
+import contextlib
 
 import pytest
 import yaml
 
 from lab import playbooks
 from support.faults.kills import kill_at
-from support.fleets.fleet import Fleet, fleet, lab
+from support.fleets.fleet import CASSANDRA, Fleet, fleet, lab
+from support.machine import cassandra_here
 
 __all__ = ["lab"]
 
 pytestmark = pytest.mark.long("kills")
 
-COMMITS = {"0.5.0": "9eef5e99", "0.6.0": "7c7a0010"}
+COMMITS = {"0.5.0": "9eef5e99", "0.6.0": "7c7a0010", "1.0.0": "f806b3ad"}
 
 
 @pytest.fixture(scope="module", params=COMMITS.values(), ids=COMMITS.keys())
@@ -25,11 +28,17 @@ def release(request, tmp_path_factory):
     return collection or pytest.skip(f"This clone lacks the commit {request.param}: run git fetch --unshallow.")
 
 
+@contextlib.contextmanager
+def _installed(release):
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("ANSIBLE_COLLECTIONS_PATH", str(release.parents[2]))
+        yield
+
+
 def _resume_one_and_abort_the_other(services: Fleet, release, playbook: str, moment: str) -> None:
     """The release first migrates both services, and is then killed at that moment of the playbook for each."""
     services.set(timelock_waves=[2], timelock_quiet_seconds=1)
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setenv("ANSIBLE_COLLECTIONS_PATH", str(release.parents[2]))
+    with _installed(release):
         migrated = services.play(str(release / "playbooks/migrate.yml"))
         assert migrated.ok, migrated.tail
         assert services.report()[0]["by"]["collection"] in COMMITS
@@ -58,3 +67,31 @@ def test_resume_finishes_its_rename_and_abort_leads_back_to_the_old_namespace(la
         resumed, aborted = services.services
         namespaces = [yaml.safe_load(node.config_path.read_text())["atlasdb"]["namespace"] for node in services.nodes]
         assert namespaces == [f"{resumed.name}_shop"] * 2 + [aborted.name] * 2
+
+
+@pytest.mark.long("cassandra")
+@pytest.mark.parametrize("release", [COMMITS["1.0.0"]], ids=["1.0.0"], indirect=True)
+def test_what_it_has_left_on_cassandra_finished_or_not_is_migrated_and_rolled_back(lab, tmp_path, release):
+    def play(playbook, *limit):
+        run = services.play(playbook, "--limit", ",".join(limit))
+        assert run.ok, run.tail
+
+    cassandra_here.require()
+    with fleet(lab, tmp_path, 1, 1, 1, 1, 1, stores=(CASSANDRA,) * 5, rate=2) as services:
+        services.set(timelock_waves=[5], timelock_quiet_seconds=1)
+        held, invalidated, migrated, rolling_back, rolled_back = names = [one.name for one in services.services]
+        migrate, reverse = (str(release / "playbooks" / name) for name in ("migrate.yml", "reverse.yml"))
+        with _installed(release):
+            play(migrate, migrated, rolling_back, rolled_back)
+            play(reverse, rolled_back)
+            assert services.report()[0]["by"]["collection"] == "1.0.0"
+            kill_at(services, migrate, "begin-invalidate", "--limit", held)
+            kill_at(services, migrate, "end-invalidate", "--limit", invalidated)
+            kill_at(services, reverse, "end-reverse_restore", "--limit", rolling_back)
+
+        play("resume.yml", *names)
+        play("migrate.yml", rolling_back, rolled_back)
+        services.assert_migrated()
+
+        play("reverse.yml", *names)
+        services.assert_as_before()

@@ -113,10 +113,10 @@ def _token(version: Version, index: int, nodes: int) -> str:
 
 
 def java_options(folder: Path, version: Version, jars: list[Path]) -> list[str]:
-    """Little memory, a quick start, and no JMX port."""
+    """A quick start, and no JMX port. The heap grows with the tables that a file's tests leave behind."""
     agent = next(jar for jar in jars if jar.name.startswith("jamm-"))
     options = [
-        "-Xms128m", "-Xmx128m", "-Xss512k", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
+        "-Xms128m", "-Xmx384m", "-Xss512k", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1",
         "-XX:MaxDirectMemorySize=128m", "-XX:+PerfDisableSharedMem", "-XX:+UnlockDiagnosticVMOptions",
         "-XX:-BytecodeVerificationRemote", f"-javaagent:{agent}",
         "-Djdk.attach.allowAttachSelf=true", "-Djava.security.manager=allow", "-Djava.net.preferIPv4Stack=true",
