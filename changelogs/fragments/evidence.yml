@@ -21,6 +21,13 @@ minor_changes:
   - timestamp_info - returns ``taken`` and ``fenced``.
 bugfixes:
   - >-
+    abort - it undid a rollback although nodes that had left the inventory had their embedded files. On Cassandra, a
+    late write of that rollback could then make the bound live again.
+  - abort - a restore is no longer refused because a host of the store or its pooler cannot be checked.
+  - abort - it stopped the nodes for a rollback that had to fail, because the pooler's host could not be checked.
+  - resume - behind a fence, a client's own migration could not be finished while a replica of Cassandra was down.
+  - resume - a rollback on Cassandra took a serving node with a full disk for an unknown client.
+  - >-
     resume - beside a node that might serve, a rollback or rename watched the old namespace too briefly to find an idle
     client, although the store did not show its clients.
   - resume - a rehearsal that had found a second timestamp service behind its fence could not be finished.
