@@ -71,27 +71,37 @@ def test_resume_finishes_its_rename_and_abort_leads_back_to_the_old_namespace(la
 
 @pytest.mark.long("cassandra")
 @pytest.mark.parametrize("release", [COMMITS["1.0.0"]], ids=["1.0.0"], indirect=True)
-def test_what_it_has_left_on_cassandra_finished_or_not_is_migrated_and_rolled_back(lab, tmp_path, release):
-    def play(playbook, *limit):
-        run = services.play(playbook, "--limit", ",".join(limit))
+@pytest.mark.parametrize(
+    ("there", "back"),
+    [(None, None), ("begin-invalidate", "begin-reverse_restore"), ("end-invalidate", "end-reverse_restore")],
+)
+def test_what_it_has_left_on_cassandra_finished_or_not_is_gone_on_with(lab, tmp_path, release, there, back):
+    def play(playbook):
+        run = services.play(playbook)
         assert run.ok, run.tail
 
-    cassandra_here.require()
-    with fleet(lab, tmp_path, 1, 1, 1, 1, 1, stores=(CASSANDRA,) * 5, rate=2) as services:
-        services.set(timelock_waves=[5], timelock_quiet_seconds=1)
-        held, invalidated, migrated, rolling_back, rolled_back = names = [one.name for one in services.services]
-        migrate, reverse = (str(release / "playbooks" / name) for name in ("migrate.yml", "reverse.yml"))
+    def leave(name, moment):
+        playbook = str(release / "playbooks" / name)
         with _installed(release):
-            play(migrate, migrated, rolling_back, rolled_back)
-            play(reverse, rolled_back)
-            assert services.report()[0]["by"]["collection"] == "1.0.0"
-            kill_at(services, migrate, "begin-invalidate", "--limit", held)
-            kill_at(services, migrate, "end-invalidate", "--limit", invalidated)
-            kill_at(services, reverse, "end-reverse_restore", "--limit", rolling_back)
+            if moment:
+                kill_at(services, playbook, moment)
+            else:
+                play(playbook)
+                assert services.report()[0]["by"]["collection"] == "1.0.0"
 
-        play("resume.yml", *names)
-        play("migrate.yml", rolling_back, rolled_back)
-        services.assert_migrated()
-
-        play("reverse.yml", *names)
+    cassandra_here.require()
+    with fleet(lab, tmp_path, 1, stores=(CASSANDRA,), rate=2) as services:
+        services.set(timelock_quiet_seconds=1)
+        leave("migrate.yml", there)
+        if there:
+            play("resume.yml")
+        else:
+            play("reverse.yml")
+            leave("migrate.yml", None)
+        leave("reverse.yml", back)
+        if back:
+            play("resume.yml")
         services.assert_as_before()
+
+        play("migrate.yml")
+        services.assert_migrated()
