@@ -23,7 +23,7 @@ from ..snapshot import NodeConfigSummary
 from ..sources import Sources, format_timelock_source
 from ..stores.record import RunLockHolder
 from ..timelock.servers import is_same_cluster
-from .action_plan import MIGRATE
+from .action_plan import MIGRATE, ActionPlan
 from .nodes import HELD, TIMELOCK, Node
 from .procedure import MIGRATION, Procedure, select_procedure
 from .service_record import StoredRunHistory
@@ -203,6 +203,10 @@ class ServiceFacts:
         return begin(
             self.store_reading, seen, not self.record.document.get("servers") or self.uses_recorded_timelock_cluster
         )
+
+    def is_restored_by(self, action_plan: ActionPlan) -> bool:
+        """Return whether the run only gives nodes their previous files: on request, or because it cannot go on."""
+        return self.request.puts_back or action_plan.only_back
 
     def foresee_stop(self, names: Collection[str]) -> Sources:
         """Return ``sources`` as they will be once a run has proved these nodes stopped."""

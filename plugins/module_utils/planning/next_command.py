@@ -172,7 +172,8 @@ def _advise_on_runs(service: ServiceFacts, plan: ServicePlan, findings: Sequence
     if refusals and not other.do and (unknown := find_second_timestamp_service(service)):
         return _advise_for_after_client(service, [refusal.result() for refusal in unknown], findings)
     advice = NextCommandAdvice(otherwise=other.do, otherwise_effect=other.effect)
-    if by_hand and not service.split_of_embedded_nodes:
+    # Only a run can put the confirmation of an unknown client on record.
+    if by_hand and not (service.split_of_embedded_nodes or service.confirmed_client):
         can_elect = len(_list_sound_nodes(service)) >= service.quorum or not service.is_bound_live
         return advice._replace(start=by_hand, otherwise=None if can_elect or other.serving < 1 else other.do)
     if waits_for_node and not other.do:  # The operator is told what would block the command after a confirmation, too.
@@ -194,6 +195,14 @@ def _advise_for_after_client(
     after = suppose_client_stopped(service)
     # Without an absent node, a plan may find a second service that the whole service does not show.
     advice = _advise(after, plan_service(after, findings), findings) if after != service else NextCommandAdvice()
+    if after.confirmed_client:  # A migration's fence needs nobody's word.
+        unconfirmed = replace(after, confirmed_client=None)
+        fenced = _find_best_command(
+            unconfirmed,
+            _list_ordinary_commands(unconfirmed),
+            lambda variant, choice: plan_service(asking(variant, choice), findings),
+        )
+        advice = advice._replace(otherwise=fenced.do, otherwise_effect=fenced.effect) if fenced.do else advice
     return advice._replace(refusals=[*second, *advice.refusals], start=())
 
 
@@ -343,9 +352,9 @@ def _list_other_commands(service: ServiceFacts, is_stuck: bool) -> Iterator[Cand
 
 
 def _list_down_nodes_blocking_plan(service: ServiceFacts, refusals: Sequence[Mapping[str, Any]]) -> list[str]:
-    """Return the stopped nodes of an embedded service, if the plan refuses it only because nodes are down."""
+    """Return the stopped nodes of an embedded service, if the plan refuses only nodes that are down or missing."""
     is_embedded = service.store_state == ACTIVE and all(node.mode in EMBEDDED_MODES for node in service.nodes)
-    if not is_embedded or {refusal["code"] for refusal in refusals} != {UNHEALTHY_CODE}:
+    if not is_embedded or {refusal["code"] for refusal in refusals} - {"inventory-node-missing"} != {UNHEALTHY_CODE}:
         return []
     return [node.name for node in service.nodes if not node.running]
 

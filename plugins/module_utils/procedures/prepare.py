@@ -176,7 +176,7 @@ def _build_run_intent_to_store(context: ServiceContext) -> RecordedRunState:
 def _list_removed_nodes_seen_connected(plan: ServicePlan) -> list[str]:
     """Return the nodes on record that have left the inventory, and whose sessions an earlier run has seen."""
     seen = (plan.record or {}).get("sessions_seen", ())
-    return [name for name in seen if name in plan.sides and name not in plan.nodes]
+    return [name for name in seen if name in (*plan.sides, *plan.confirmed_down) and name not in plan.nodes]
 
 
 def _forget_fenced_service(context: ServiceContext) -> RecordedRunState:

@@ -42,6 +42,7 @@ FORGETTING = (
     Edit(_RECONCILE, "name not in (*nodes, *confirmed)"),
     Edit("gate/changes.py", 'set(before.get("nodes", ())) - set(nodes) - set(after.get("confirmed_down", ()))'),
 )
+_INSISTING_ON_THE_FENCE = Edit("planning/checks/fence.py", 'if state["enabled"] else _KNOWN', "if False else _KNOWN")
 NO_SECOND_SERVICE = Edit(_SECOND, "if not has_unexplained_block(sources, store, seen.nodes):", "if True:")
 STRAY, NO_TIMELOCK = Event("start_stray", None, "fast_forward"), Event("lose_timelock", None, "fast_forward")
 RELEASED = Event("release", TWO, "stop", 2)
@@ -158,7 +159,7 @@ CASES = {
     ),
     "a restore needs no look at a lost host of the store": _case(
         [killed("migrate.yml", "stop", 1), Event("lose_store_ssh"), Event("isolate", THREE)],
-        Edit("planning/sessions/visibility.py", "not restores and", ""),
+        Edit("planning/sessions/visibility.py", "service.is_restored_by(action_plan) or", ""),
         setup=CASSANDRA,
     ),
     "a rollback stops no node while the pooler's host is lost": _case(
@@ -175,6 +176,59 @@ CASES = {
     "the status names an unknown client if the fence cannot lock it out": _case(
         [Event("lose_replica"), Command("migrate.yml", (STRAY,)), Event("add_fence")],
         Edit("planning/next_command.py", "(unknown := find_second_timestamp_service(service))", "(unknown := [])"),
+        _INSISTING_ON_THE_FENCE,
         setup=BLIND,
+    ),
+    "a command confirms an unknown client also if the held node was replaced": _case(
+        [Command("migrate.yml", (STRAY,)), Event("replace", ONE)],
+        Edit("planning/next_command.py", " or service.confirmed_client):", "):"),
+        nodes=1, setup=BLIND,
+    ),
+    "the status offers the fence in place of a word for an unknown client": _case(
+        [Command("rehearse.yml", (Event("start_stray", None, "stop", 2), Event("kill", None, "read", 2)))],
+        Edit("planning/next_command.py", "if after.confirmed_client:", "if False:"),
+        setup=BLIND, options=(FENCE,),
+    ),
+    "a rehearsal puts up no fence that it could not lift": _case(
+        [killed("rehearse.yml", "try_hold", 2), Event("add_fence"), Event("start_stray")],
+        Edit("planning/checks/second_service.py", "or _check_fence_hides_no_client(service)", ""),
+        setup=POOLED,
+    ),
+    "a node joins those on TimeLock without a look at a lost host of the store": _case(
+        [Command("migrate.yml", (Event("lose_ssh", ONE, "read"),)), Event("isolate", THREE), Event("lose_store_ssh"),
+         Event("come_back", ONE)],
+        Edit("planning/sessions/visibility.py", "or _joins_nodes_on_timelock(service, action_plan)", ""),
+        nodes=5, setup=CASSANDRA,
+    ),
+    "a node is started by hand although another has left the inventory": _case(
+        [Command("migrate.yml", (Event("lose_store", None, "stop", 6),)), Event("release", "orders-5"),
+         Event("die_and_drop", ONE)],
+        Edit("planning/next_command.py", '- {"inventory-node-missing"}', ""),
+        nodes=5, setup=POOLED, options=(FENCE,),
+    ),
+    "a fence that lacks a replica can be given up": _case(
+        [Event("invalidate_by_hand"), Event("stop_replica")],
+        _INSISTING_ON_THE_FENCE,
+        setup=CASSANDRA, options=(FENCE,),
+    ),
+    "the record remembers the sessions of a node that is confirmed to be down": _case(
+        [Command("migrate.yml", (STRAY,)), Event("fail_over"), Event("replace", ONE)],
+        Edit("procedures/prepare.py", "(*plan.sides, *plan.confirmed_down)", "plan.sides"),
+        nodes=1, names_itself=True,
+    ),
+    "the plan asks again for the waiver of sessions that no run has seen": _case(
+        [Event("lose_store_ssh"), killed("migrate.yml -e timelock_accept_unproven=checked", "read")],
+        Edit("planning/checks/node_checks.py", "needs_session and node.name not in seen"),
+        setup=POOLED,
+    ),
+    "a released node with a full disk is no unknown client to a restore": _case(
+        [killed("rehearse.yml", "start_as_before", 1), Event("fill_disk", THREE), Event("release", THREE)],
+        Edit("planning/sessions/visibility.py", "node.is_running and service.is_restored_by(action_plan)"),
+        setup=CASSANDRA,
+    ),
+    "the plan warns that a waiver does not cover a pooler's own sessions": _case(
+        [MIGRATE, Event("lose_store_ssh"), Command("reverse.yml -e timelock_accept_unproven=checked")],
+        Edit("planning/sessions/visibility.py", "is_unchecked and moves"),
+        setup=POOLED,
     ),
 }  # fmt: skip

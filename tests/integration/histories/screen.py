@@ -10,6 +10,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from ansible_collections.atlasdb.timelock.plugins.filter import fleet
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.sessions.visibility import UNCHECKED_POOLER_NOTE
 
 from .world import CLOSED, INVALIDATED, SERVICE, Violation, parse
 
@@ -49,7 +50,7 @@ class Screen(NamedTuple):
     nodes: Sequence[str] = ()
     repeated: Sequence[tuple[str, str]] = ()
     foreseen: tuple[str, ...] = ()
-    """The codes with which the plan has said that it would leave nodes down."""
+    """The codes with which the plan has said that it would leave nodes down, or might fail."""
 
     @classmethod
     def of(cls, run, playbook):
@@ -63,6 +64,7 @@ class Screen(NamedTuple):
             return cls("\n".join([*lines, *plan["reasons"]]), refused, own["nodes"])
         verdict = run.hostvars[run.nodes[0]].get("timelock_verdict") or run.reported_verdict
         foreseen = tuple(reason["code"] for reason in own["nodes_left_out"].values())
+        foreseen += ("kvs-session-open",) * (UNCHECKED_POOLER_NOTE.found in own["notes"])
         return cls("\n".join(verdict["last_screen"] or verdict["lines"]), refused, own["nodes"], foreseen=foreseen)
 
     @property

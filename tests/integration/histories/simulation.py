@@ -127,7 +127,7 @@ class Simulation:
             host.client for host in unseen
         ):
             return False
-        return not ("timelock_lost" in text and self.world.has_timelock)
+        return not ("timelock_lost" in text and self.world.has_timelock and self.world.namespaces)
 
     def type(self, text, events_at=lambda _run, _call: (), sabotage=0):
         """Run the command ``text``. ``events_at`` gives the events before a call of the run's current step."""
@@ -371,7 +371,8 @@ class Simulation:
                 continue
             if not offers or len(typed) == PRINTED_COMMANDS:
                 break
-            typed.append(min((offer.command for offer in ready or offers), key=typed.count))
+            commands = [offer.command for offer in ready or offers]
+            typed.append(min(commands, key=lambda command: (typed.count(command), "-client-" in command)))
             serving, before = self._count_serving(), before or pickle.dumps(self)
             self.type(typed[-1])
             if self._list_down() and self._stop_unread_clients():
@@ -400,7 +401,7 @@ class Simulation:
                 self.happen(Event("retire", host.name))
         if "kvs-identity" in text:
             self.happen(Event("accept_failover"))
-        if "For this service, unset atlasdb_kvs_new_login" in text:
+        if "unset atlasdb_kvs_new_login" in text:
             self.happen(Event("remove_fence"))
         for host in (host for host in self.world.listed if host.is_reachable):
             said = " ".join(line for line in text.splitlines() if re.search(rf"{host.name}\b|All nodes of", line))
@@ -430,6 +431,6 @@ class Simulation:
         is_asked_for = re.search("that the others have|(the file for TimeLock|their embedded file) again", said)
         if (is_stale and own != right and is_blamed) or is_asked_for:
             return "repair" if host.has_full_disk else "give_right_file"
-        if re.search("Stop (that node|it) now|Stop the service", said) and host.client:
+        if re.search("Stop (that node|it) now|Stop the (service|node if it runs)", said) and host.client:
             return "crash"
         return "start" if re.search("On the host of|Bring the node into service first", said) else None

@@ -117,7 +117,7 @@ def check_restore_has_one_election(service: ServiceFacts, action_plan: ActionPla
     nodes = service.embedded_clients
     scale, left_out = _advise_scaling(nodes), find_nodes_outside_election(service, voters, action_plan.stop)
     starts_none = all(name in left_out for name in action_plan.stop)
-    if request.puts_back or action_plan.only_back:
+    if service.is_restored_by(action_plan):
         if starts_none:
             return [Refusal(_ROLLBACK_CODE, reason, scale or _STAYS_HELD_ADVICE)]
         return [build_note(f"{why.found} {why.do.rstrip('.')}") for why in left_out.values()]

@@ -184,7 +184,8 @@ def _of_old(look: LoginFenceSnapshot, fenced: bool) -> list:
         found.append(Refusal("fence-login", said, "Find out who disabled it and why. Enable it again before the run."))
     elif look["untried"]:
         said = f"The run cannot log in as {old}, so it could not verify that the fence works: {look['untried']}"
-        found.append(Refusal("fence-login", said, _KNOWN))
+        do = f"{_KNOWN} If you cannot, {_NO_FENCE}." if state["enabled"] else _KNOWN
+        found.append(Refusal("fence-login", said, do))
     return found
 
 

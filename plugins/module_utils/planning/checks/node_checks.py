@@ -14,6 +14,7 @@ from ...node.failed_start.kinds import ADVICE_BY_KIND, HEALTH_TIMEOUT
 from ...node.files.hold import GIVE_BACK
 from ...refusal import Refusal
 from ...snapshot import ConfigPathMismatch
+from ...stores.clients.sessions import NODES
 from ..action_plan import RENAME, ROLL_BACK, ActionPlan
 from ..ansible_errors import refuse_failed_or_unreachable_host
 from ..facts import Findings, ServiceFacts
@@ -185,8 +186,11 @@ def check_down_nodes_once_seen_running(service: ServiceFacts, action_plan: Actio
     seen, modes = list_nodes_seen_with_session(service), (HELD, *EMBEDDED_MODES) if is_own else (HELD,)
     down = [node for node in service.nodes if node.name in action_plan.stop and node.mode not in modes and node.is_down]
     unseen = [node.name for node in down if not (node.was_seen and (is_own or node.name in seen))]
-    if not (service.request.puts_back or action_plan.only_back):
-        unseen += [node.name for node in service.nodes if node.mode == HELD and not node.was_seen]
+    if not service.is_restored_by(action_plan):
+        # The waiver of the run that has held a node does not count for this one.
+        needs_session = service.store_state == ACTIVE and service.store["view"]["kind"] != NODES and not is_own
+        held = [node for node in service.nodes if node.mode == HELD]
+        unseen += [node.name for node in held if not node.was_seen or (needs_session and node.name not in seen)]
     return refuse_nodes_never_seen_running(service, unseen)
 
 

@@ -9,7 +9,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from ...addresses import AddressSet, Endpoints
-from ...gate.second_service import find_second_service, name_client
+from ...gate.second_service import find_second_service, has_foreign_block, name_client
 from ...gate.starts import list_nodes_that_may_run
 from ...readings import Observations, SessionsReading
 from ...refusal import Refusal
@@ -63,6 +63,17 @@ def check_no_second_timestamp_service(service: ServiceFacts, action_plan: Action
 
     The record then notes that fence.
     """
-    goes_back = service.request.puts_back or service.request.rehearsal or action_plan.only_back
-    is_shut_out = will_fence_old_login(service.store, service.request.procedure) and not goes_back
-    return [] if is_shut_out else find_second_timestamp_service(service)
+    if service.is_restored_by(action_plan) or not will_fence_old_login(service.store, service.request.procedure):
+        return find_second_timestamp_service(service)
+    if not service.request.rehearsal:
+        return []
+    return find_second_timestamp_service(service) or _check_fence_hides_no_client(service)
+
+
+def _check_fence_hides_no_client(service: ServiceFacts) -> list[Refusal]:
+    """Refuse a rehearsal that could not lift its fence again: it checks the store's hosts only behind that fence."""
+    needs_hosts = "view" in service.store and service.store["view"]["hosts"] and not service.confirmed_client
+    if not (needs_hosts and service.store_state and has_foreign_block(service.sources, service.store_reading)):
+        return []
+    found = f"A client has moved the bound to {service.store_reading.number}, and the rehearsal's fence would hide it."
+    return [Refusal("proof-missing", found, "Abort the unfinished run first, and rehearse afterwards.")]

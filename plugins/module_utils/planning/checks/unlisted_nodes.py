@@ -19,7 +19,7 @@ def find_nodes_elsewhere(service: ServiceFacts, action_plan: ActionPlan) -> dict
     """Return the nodes that may use another source than that on which the run starts nodes, even after its stop."""
     if action_plan.todo not in RUN_ACTIONS or service.store_state is None:
         return {}
-    goes_back = service.request.puts_back or action_plan.only_back
+    goes_back = service.is_restored_by(action_plan)
     source = get_original_source(service, service.request.procedure) if goes_back else get_target_source(service)
     # In a rolling restart the first node starts before the last is stopped.
     return service.foresee_stop(() if action_plan.turns else action_plan.stop).find_elsewhere(source)

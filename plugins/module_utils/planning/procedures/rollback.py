@@ -88,7 +88,7 @@ def _outside_election(service: ServiceFacts, stop: tuple[str, ...]) -> dict[str,
 
 def check_one_election(service: ServiceFacts, course: ActionPlan) -> Findings:
     """Refuse to give nodes their embedded files unless one election covers all that may then run."""
-    if course.todo != ROLL_BACK or course.only_back or service.request.puts_back:
+    if course.todo != ROLL_BACK or service.is_restored_by(course):
         return []
     voters = election_checks.list_voters_of_rollback(service, {*course.left_out, *_without_former_file(service)})
     return election_checks.check_rollback_has_one_election(service, voters)
@@ -151,7 +151,7 @@ def timestamp_source(service: ServiceFacts, course: ActionPlan) -> list:
         return []
     going_on = service.state is ServiceState.ROLLING_BACK
     if service.is_bound_invalidated:
-        return [] if service.request.puts_back or course.only_back else _old_configuration(service, course)
+        return [] if service.is_restored_by(course) else _old_configuration(service, course)
     if service.is_bound_live and service.timelock_node_names:
         return [timestamp_source_checks.refuse_live_bound_with_timelock(service, None if going_on else _AS_STATUS_SAYS)]
     if service.store_state == ACTIVE and service.all_nodes_readable and not (is_back(service) or going_on):

@@ -138,6 +138,7 @@ def check_sessions_visible(service: ServiceFacts, action_plan: ActionPlan) -> Fi
     unprovable = _check_can_prove_no_client_left(service, action_plan) if not hiding else [] if hard else [hiding]
     notes = (
         _note_indirect_connection,
+        _note_unchecked_pooler,
         note_other_sessions,
         note_ignored_sessions,
         spare_poolers.note_checks_of_unused_poolers,
@@ -172,6 +173,19 @@ def _note_indirect_connection(service: ServiceFacts, action_plan: ActionPlan) ->
     return [build_note(f"the nodes use a connection pooler. {check}")]
 
 
+def _note_unchecked_pooler(service: ServiceFacts, action_plan: ActionPlan) -> list[Finding]:
+    """Warn that a waiver does not cover a pooler's own sessions. A proxy, which looks the same, keeps none."""
+    is_unchecked = is_postgres(service) and (service.store.get("through") or service.store["view"]["unseen"])
+    moves = action_plan.stop and action_plan.todo in RUN_ACTIONS and not service.is_restored_by(action_plan)
+    return [UNCHECKED_POOLER_NOTE] if service.request.accept_unproven and is_unchecked and moves else []
+
+
+UNCHECKED_POOLER_NOTE = build_note(
+    "if the pooler keeps sessions open after the stop, the run takes them for clients and fails, in spite of"
+    f" timelock_accept_unproven. To avoid that outage, let Ansible reach the pooler's hosts in the group {POOLER_GROUP}"
+)
+
+
 def _check_can_prove_no_client_left(service: ServiceFacts, action_plan: ActionPlan) -> list[Refusal]:
     # Another check judges a node that does not serve.
     idle = [
@@ -184,9 +198,9 @@ def _check_can_prove_no_client_left(service: ServiceFacts, action_plan: ActionPl
     pooled = "pooler" in service.store["view"]
     if not action_plan.stop or (service.store["view"]["kind"] == STORE and not pooled):
         return refusals
-    # A restore changes no source. A gap counts there only beside a foreign block, which another check refuses.
-    restores = service.request.puts_back or action_plan.only_back
-    if not restores and (unseen := list_unconfirmed_gaps(service.store["view"], service.confirmed_hosts)):
+    # Where the source stays, a gap counts only beside a foreign block, which another check refuses.
+    keeps_source = service.is_restored_by(action_plan) or _joins_nodes_on_timelock(service, action_plan)
+    if not keeps_source and (unseen := list_unconfirmed_gaps(service.store["view"], service.confirmed_hosts)):
         refusals.append(Refusal("proof-missing", " ".join(unseen), _advise_on_uninspected_hosts(service)))
     doubtful = [
         f"{name}: {reason}"
@@ -203,6 +217,13 @@ def _check_can_prove_no_client_left(service: ServiceFacts, action_plan: ActionPl
         message = f"{names} has sessions at the same {where}, and the plan could not check that it uses another {own}."
         refusals.append(Refusal("proof-missing", message, _IDENTIFY_SERVICE_ADVICE.format(names)))
     return refusals
+
+
+def _joins_nodes_on_timelock(service: ServiceFacts, action_plan: ActionPlan) -> bool:
+    """Return whether an earlier run has moved the service to TimeLock, where nodes keep serving during this one."""
+    stay = [node for node in service.nodes if node.name not in action_plan.stop]
+    has_moved = service.is_in_between and service.is_bound_invalidated and service.request.procedure.starts_embedded
+    return has_moved and any(node.runs_on_timelock and node.serves for node in stay)
 
 
 def _advise_on_uninspected_hosts(service: ServiceFacts) -> str:
@@ -262,8 +283,9 @@ def _refuse_unknown_clients(service: ServiceFacts, action_plan: ActionPlan) -> l
         return []
     known = set().union(*service.request.other_clients.values(), *_map_source_addresses(service).values())
     has_moved = service.is_bound_invalidated or service.request.procedure.reactivates_bound
-    serving = [name for name, node in service.absent.items() if node.serves and has_moved]
-    known.update(*(service.request.resolve(service.request.hosts[name]) for name in serving))
+    own = [name for name, node in service.absent.items() if node.serves and has_moved]
+    own += [name for name, node in service.absent.items() if node.is_running and service.is_restored_by(action_plan)]
+    known.update(*(service.request.resolve(service.request.hosts[name]) for name in own))
     unknown = [session for session in _drop_known_client_sessions(service) if session["address"] not in known]
     if not unknown:
         return []
