@@ -79,7 +79,7 @@ def _state_of(world: World) -> State:
 
 def _compared(document: dict) -> dict:
     """Return the part of a record that has no timestamp and no address."""
-    sides = {key: value for key, value in document.get("sides", {}).items() if key != "bound"}
+    sides = {key: value for key, value in document.get("sides", {}).items() if key not in ("bound", "own_bound")}
     sides["voters"] = {name: _without_addresses(voter) for name, voter in sides.get("voters", {}).items()}
     return {**{key: document.get(key) for key in ("unfinished", "direction", "namespace")}, "sides": sides}
 
