@@ -111,7 +111,7 @@ def test_a_machine_that_dies_just_after_the_invalidation_costs_no_outage(service
     services.assert_migrated()
 
 
-@LONG
+@pytest.mark.long("slow")
 @pytest.mark.parametrize("fault", FAULTS)
 @pytest.mark.parametrize(("there", "back"), [*itertools.zip_longest(STEPS[:-1], REVERSE_STEPS[:-1])])
 def test_one_replica_leaves_no_service_down_after_any_step_there_or_back(services, fault, there, back):
