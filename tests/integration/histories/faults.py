@@ -96,8 +96,10 @@ def start_from_outside(world, host, run, is_idle=False):
     if namespace and _is_unknown(host) and not (_serves_on(world, namespace, run) or world.is_rolled_back):
         return
     others = [other for other in world.listed if (own := parse(other.content)) and not own.namespace]
-    # Where each node leads alone, a rollback may have kept the later one. The first one is then the further leader.
-    voters = [host, *others] if host.is_confirmed_down or (world.size == 1 and host.marker) else [host]
+    # A rollback may have started a clone in this node's place, or the later of two that each lead alone.
+    clones = [one for one in others if configuration and parse(one.content).local_server == configuration.local_server]
+    has_lost_seat = any(map(world.serves, clones)) or (world.size == 1 and host.marker)
+    voters = [host, *others] if host.is_confirmed_down or has_lost_seat else [host]
     is_further_leader = configuration and not namespace and not all(_fits_election(world, one) for one in voters)
     may_be_live = world.store != INVALIDATED or (world.late and "embedded" in world.sides.get("permitted", {}).values())
     if not (is_further_leader and _is_unknown(host) and may_be_live):

@@ -283,8 +283,8 @@ _AS_STATUS_SAYS = "Do not roll back yet: the store may be outdated. First fix wh
 _GIVE_UP = "The service's migration is unfinished. Finish that first, or abort it."
 _NO_COPY = "There is no copy of the configuration file that the node {} had before it was switched to TimeLock."
 _GIVE_IT_ONE = (
-    "It stays held. When the others serve, give it a file like theirs with its own localServer, or take it out of the"
-    " service's group: see 'Back to embedded timestamps' in the runbook."
+    "It stays held. When the others serve, give it a file like theirs with a localServer that none of them has, or take"
+    " it out of the service's group: see 'Back to embedded timestamps' in the runbook."
 )
 _TAKE_IT_OUT = (
     "It stays held: the other node runs alone, with no election for a second node. Take it out of the service's group."
