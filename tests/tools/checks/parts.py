@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-PARTS = ("faults", "draws", "kills", "cassandra", "hosts", "kubernetes", "lab", "pairs", "slow")
+PARTS = ("lab", "pairs", "draws", "kubernetes", "hosts", "cassandra", "faults", "kills", "slow")
 
 WAITING = ("slow",)
 """Their tests mostly wait, so they run beside the other parts."""
