@@ -1187,12 +1187,12 @@ releases:
         nodes.
       - resume - a fence that is added to an unfinished migration is refused while
         an absent node may be on TimeLock with the old login.
+      - reverse, abort, rehearse - after a fence, PgBouncer could still refuse the
+        old login, so that the nodes stayed down. A node that exits then gets two
+        more starts (``after_fence`` of ``node_online``).
+      - status - a node that may be started by hand gets its command also while a
+        run on another machine has the lock, on the condition that this run has died.
       - status - the playbook fails on ``internal-error``.
-      - status - a node that may be started by hand gets its command also while a run
-        on another machine has the lock, on the condition that this run has died.
-      - reverse, abort, rehearse - after a fence, PgBouncer could still refuse the old
-        login, so that the nodes stayed down. A node that exits then gets two more starts
-        (``after_fence`` of ``node_online``).
       known_issues:
       - Kubernetes - if a rule against updates of pods comes after the stop of a StatefulSet,
         it stays down until that rule is lifted. The last screen names the rule, and
@@ -1325,3 +1325,150 @@ releases:
     fragments:
     - 1.0.0.yml
     release_date: '2027-01-02'
+  1.1.0:
+    changes:
+      bugfixes:
+      - An older ansible-core gets a clear error, and a controller without ``/proc``
+        knows that its killed run is dead.
+      - Kubernetes - a pod that is not ready and may have an overwritten file is named
+        and replaced.
+      - The HTML report marks the nodes that the last screen calls unverified.
+      - The ``patch`` of macOS applies the patches.
+      - The runbook's task that raised the bound opened a closed store when it was
+        run twice.
+      - abort - it stopped the nodes for a rollback that had to fail, because the
+        pooler's host could not be checked.
+      - migrate, resume, abort - one lost host of Cassandra no longer leaves the service
+        down after the invalidation. A restore, or a node that joins the others on
+        TimeLock, needs no check of a lost host of the store or its pooler.
+      - plan - an idle thread of AtlasDB before 0.100.0 no longer makes a healthy
+        node count as waiting.
+      - plan - it reads Cassandra's members as the driver does, and names the keyspace,
+        node or setting at fault.
+      - plan - the trial of a login only warns if the service connects with a setting
+        that the trial does not reproduce. A session at a standby no longer hides
+        that the primary rejects the login.
+      - resume - a rehearsal that had found a second timestamp service behind its
+        fence could not be finished.
+      - resume - the plan says so if the run needs the waiver of the unfinished one
+        again.
+      - resume, abort - on Cassandra, a running node with a full disk was taken for
+        an unknown client.
+      - resume, status - they fail, with the cause, for a stopped embedded service
+        whose timestamp table was emptied.
+      - reverse - its refusals about the fence lead on, also if the old login was
+        dropped or has lost its tables.
+      - status - it prints the command that starts a stopped embedded node also if
+        the inventory lacks another node.
+      - timelock_servers - a server keeps its Java unless the inventory names another,
+        and a Java that cannot run the package is refused before the stop.
+      known_issues:
+      - After several faults in one run, a printed command can be refused, or leave
+        a node down until a lost host is back. ``docs/development.md`` says how often
+        the simulator finds that.
+      - status - a node that waits on a closed store can raise a false ``timestamps-went-back``.
+        That takes a file with the namespace from before a rename, or a migration
+        that was restored after its fast-forward. The node's log shows that it has
+        never served.
+      major_changes:
+      - repair - ``timelock_repair_action`` invalidates a store again, raises its
+        bound, fast-forwards its namespace, opens it, or accepts its invalidation.
+        ``status`` prints the command.
+      minor_changes:
+      - '``requirements.txt`` accepts older releases of each library.'
+      - kvs_sessions_info - it returns ``taken`` and ``gaps``.
+      - node_info - it returns ``answered``.
+      - plan - ``timelock_accept_start_risk`` takes a reason, and lifts the refusals
+        that only predict a failed start.
+      - plan - ``timelock_confirmed_down`` also takes a host of Cassandra whose connections
+        cannot be checked.
+      - plan - it warns if the keyspace ``atlasdb_timelock`` needs a data centre that
+        the service does not.
+      - plan - it warns that ``timelock_accept_unproven`` does not cover the sessions
+        that a pooler keeps open.
+      - rehearse - ``timelock_rehearse_closes_store`` leaves the store closed to a
+        node that gets its new file too early. Version 1.0.0 refuses such a store.
+      - rename_namespace - the new namespace begins a billion above the old one, so
+        that a client refuses the old one.
+      - reverse - with ``timelock_lost``, the plan says so if it cannot see whether
+        a forgotten client waits for TimeLock.
+      - roles - a run loads Cassandra's driver only if a service uses that store.
+      - roles - with pipelining, a call on a node takes about a fifth less processor
+        time.
+      - status - it reports ``second-timestamp-service`` if the table ``_punch`` shows
+        two blocks of the bound in use.
+      - timelock_servers - a server that does not come back from a change gets its
+        former files and version again, if that is safe.
+      - timestamp_info - it returns ``taken``, ``fenced`` and ``punched``.
+      release_summary: 'Version 1.0.0 and older could make timestamps go back, take
+        a service''s quorum away, or run a service''s code as the
+
+        database''s administrator. The first five entries below say when, how to tell,
+        and what to do. Check every service that
+
+        an earlier version has run on: a clean ``status`` does not rule these cases
+        out.
+
+
+        In this version the gate takes an old or partial check for unknown, and keeps
+        the nodes held. Playbooks, variables,
+
+        modules and JSON of earlier versions keep working, and this version finishes
+        the runs that they began.
+
+        '
+      security_fixes:
+      - 1.0.0 and older could make timestamps go back by starting nodes beside an
+        unknown client. On Cassandra, with or without ``cassandra_nodes``, and behind
+        ``postgres_poolers``, a job with the old file could take a block of timestamps
+        during the outage. A failed run, an abort or a rehearsal then started the
+        embedded nodes beside it. To tell, look in your jobs' logs for a start during
+        such an outage. Only some of those reports have ``bound-moved``. If you find
+        one, stop the job and the service, and follow "Timestamps went back" in the
+        runbook. The nodes now stay held until a run sees that the client is gone,
+        or you confirm it.
+      - 1.0.0 and older could make timestamps go back on Cassandra without ``cassandra_nodes``,
+        if somebody released and started a node during the stop. That node kept its
+        block of timestamps. To tell, look in the nodes' logs for a start with the
+        old file during the outage, and then follow "Timestamps went back" in the
+        runbook. If the bound has moved during the stop, a run now stops the nodes
+        once more.
+      - 1.0.0 and older could make timestamps go back through ``timestamp_restore``
+        with ``accept_unproven``, as in the runbook's task that opened a closed store.
+        For a service on TimeLock it made the bound live again, below the timestamps
+        already issued. To tell, run ``status``, which reports ``store-reactivated``.
+        If a client has started with an embedded file since, follow "Timestamps went
+        back" in the runbook. Otherwise type the repair that ``status`` prints. The
+        module now refuses a number below the table ``_punch`` or the record, and
+        a service whose clients write.
+      - 1.0.0 and older could run a service's code as the administrator of PostgreSQL,
+        if ``atlasdb_kvs_overrides`` had that login. The code could be a function
+        or operator with the name of a built-in one, or a trigger on the handover
+        record or on ``_timestamp``. To tell, run ``plan``, which names code on those
+        tables, and list the functions and operators in the service's schemas. If
+        you find any that you do not trust, change the administrator's password, and
+        review the server's roles and grants. ``docs/privileges.md`` says what can
+        still run on the service's own table.
+      - 1.0.0 and older could take a service's quorum away in a rolling rehearsal
+        or in ``server_list``, and report success. Without ``atlasdb_health_url``,
+        they stopped the next node once the last one had opened its port, before it
+        served. To tell, look for failed requests in the service's log during the
+        run. No data was damaged, but the measured outages were too short, so rehearse
+        again. A node now counts when it answers.
+      - Cassandra could answer "applied" to a write that a row with a later time ignored,
+        and the bound was then lost.
+      - Diffs, reports and patches showed the values next to a change, such as a webhook's
+        URL. Read old ones before you share them, and replace a secret that was shared.
+      - abort - it undid a rollback although nodes that had left the inventory had
+        their embedded files. On Cassandra, a late write of that rollback could then
+        make the bound live again.
+      - resume - beside a node that might serve, a rollback or rename watched the
+        old namespace too briefly to find an idle client, although the store did not
+        show its clients.
+      - status - after a store and the old files were restored, it reported no fault
+        until a node had repeated timestamps.
+      - timestamp_invalidate, kvs_login - in a task of your own, the modules ignored
+        a higher timestamp or a second timestamp service in the record.
+    fragments:
+    - 1.1.0.yml
+    release_date: '2027-01-03'
