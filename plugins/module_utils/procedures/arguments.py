@@ -23,7 +23,7 @@ from ..refusal import Refusal
 from ..run.operation import Result
 from ..snapshot import NodeSnapshot
 from ..stores.clients.poolers import POOLER_GROUP as POOLERS, HostSocketSnapshot
-from ..stores.clients.sessions import HOSTS, STORE
+from ..stores.clients.sessions import HOSTS, View, list_gaps
 from .results import (
     NODE_RESULT_NAMES,
     RESULT_CLASSES,
@@ -47,7 +47,7 @@ class RoleSettings(TypedDict, total=False):
     nodes: list[str]
     direction: str
     procedure: str | None
-    view: Result
+    view: View
     other_clients: list[str]
     start_together: bool
     session_wait: float
@@ -238,8 +238,8 @@ def _build_session_check_rules(settings: RoleSettings, plan: ServicePlan, seen: 
     all_are_down = len(plan.nodes_to_stop) + len(plan.absent) == len(plan.nodes) and not may_serve
     all_were_seen = set(plan.nodes_to_stop) <= set(seen)
     # On the store's hosts, a forgotten client at the address of another service counts as that service.
-    kind, pooled = settings["view"]["kind"], settings["view"].get("pooler", {}).get("idle")
-    shows_all = (kind == STORE and not pooled) or (kind == HOSTS and not settings["other_clients"])
+    view = settings["view"]
+    shows_all = not (list_gaps(view) or (view["kind"] == HOSTS and settings["other_clients"]))
     may_miss_clients = all_are_down and not (all_were_seen and shows_all and not plan.sessions_recalled)
     # A run that goes on beside nodes that may serve can be the first to have a TimeLock to watch.
     idle_wait = float(settings["idle_seconds"]) if may_miss_clients or not shows_all else 0

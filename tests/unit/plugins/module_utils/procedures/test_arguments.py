@@ -40,6 +40,8 @@ def prepared(seen=NODES, **plan):
         ({"view": {"kind": "hosts"}}, prepared(), 15),
         ({"view": {"kind": "hosts"}, "other_clients": ["127.0.0.9"]}, prepared(), 70),
         ({"view": {"kind": "nodes"}}, prepared(), 70),
+        ({"view": {"kind": "hosts", "unseen": ["The run could not check store-3."]}}, prepared(), 70),
+        ({"view": {"kind": "store", "unasked": ["pooler-2:6432"]}}, prepared(), 70),
     ],
 )
 def test_an_idle_client_is_waited_for_unless_the_store_shows_every_client(settings, coordinator, seconds):
