@@ -6,7 +6,7 @@
 
 from __future__ import annotations
 
-PARTS = ("lab", "pairs", "draws", "kubernetes", "hosts", "cassandra", "faults", "kills", "slow")
+PARTS = ("hosts", "kubernetes", "cassandra", "faults", "kills", "draws", "pairs", "lab", "slow")
 
 WAITING = ("slow",)
 """Their tests mostly wait, so they run beside the other parts."""
