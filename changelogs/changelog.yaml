@@ -1410,8 +1410,8 @@ releases:
         out.
 
 
-        In this version the gate takes an old or partial check for unknown, and keeps
-        the nodes held. Playbooks, variables,
+        In this version the gate takes an old or partial check for unknown. Playbooks,
+        variables,
 
         modules and JSON of earlier versions keep working, and this version finishes
         the runs that they began.
@@ -1424,9 +1424,9 @@ releases:
         during the outage. A failed run, an abort or a rehearsal then started the
         embedded nodes beside it. To tell, look in your jobs' logs for a start during
         such an outage. Only some of those reports have ``bound-moved``. If you find
-        one, stop the job and the service, and follow "Timestamps went back" in the
-        runbook. The nodes now stay held until a run sees that the client is gone,
-        or you confirm it.
+        such a start, stop the job and the service, and follow "Timestamps went back"
+        in the runbook. If a block is taken while the nodes are held, they now stay
+        so until a run sees that the client is gone, or you confirm it.
       - 1.0.0 and older could make timestamps go back on Cassandra without ``cassandra_nodes``,
         if somebody released and started a node during the stop. That node kept its
         block of timestamps. To tell, look in the nodes' logs for a start with the
@@ -1436,19 +1436,19 @@ releases:
       - 1.0.0 and older could make timestamps go back through ``timestamp_restore``
         with ``accept_unproven``, as in the runbook's task that opened a closed store.
         For a service on TimeLock it made the bound live again, below the timestamps
-        already issued. To tell, run ``status``, which reports ``store-reactivated``.
-        If a client has started with an embedded file since, follow "Timestamps went
-        back" in the runbook. Otherwise type the repair that ``status`` prints. The
-        module now refuses a number below the table ``_punch`` or the record, and
-        a service whose clients write.
+        already issued. To tell, run ``status``, which reports ``store-reactivated``
+        or ``config-mixed-active`` until a node restarts on TimeLock. After that,
+        look for the task in your logs of Ansible. If a client has served with an
+        embedded file since, follow "Timestamps went back" in the runbook. Otherwise
+        do what ``status`` says. The module now refuses such a task.
       - 1.0.0 and older could run a service's code as the administrator of PostgreSQL,
         if ``atlasdb_kvs_overrides`` had that login. The code could be a function
         or operator with the name of a built-in one, or a trigger on the handover
-        record or on ``_timestamp``. To tell, run ``plan``, which names code on those
-        tables, and list the functions and operators in the service's schemas. If
-        you find any that you do not trust, change the administrator's password, and
-        review the server's roles and grants. ``docs/privileges.md`` says what can
-        still run on the service's own table.
+        record or on ``_timestamp``. To tell, list the triggers, rules and checks
+        of those tables, and the functions and operators in the service's schemas.
+        If you find any that you do not trust, change the administrator's password,
+        and review the server's roles and grants. ``docs/privileges.md`` says what
+        can still run on the service's own table.
       - 1.0.0 and older could take a service's quorum away in a rolling rehearsal
         or in ``server_list``, and report success. Without ``atlasdb_health_url``,
         they stopped the next node once the last one had opened its port, before it
@@ -1462,9 +1462,10 @@ releases:
       - abort - it undid a rollback although nodes that had left the inventory had
         their embedded files. On Cassandra, a late write of that rollback could then
         make the bound live again.
-      - resume - beside a node that might serve, a rollback or rename watched the
-        old namespace too briefly to find an idle client, although the store did not
-        show its clients.
+      - reverse, rename_namespace - they could watch the old namespace too briefly
+        to find an idle client that the store did not show. That happened if a host
+        of the store or a pooler was not checked, or if they were resumed beside a
+        node that might serve.
       - status - after a store and the old files were restored, it reported no fault
         until a node had repeated timestamps.
       - timestamp_invalidate, kvs_login - in a task of your own, the modules ignored

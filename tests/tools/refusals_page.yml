@@ -407,8 +407,9 @@ The nodes and their proofs:
 
     *Plan.* The run would not be able to get a proof:
 
-    - *A node is down*, and no run has seen it before: see [A node is gone for
+    - *A node is down*, and no run has seen both its process and its sessions: see [A node is gone for
       good](runbook.md#a-node-is-gone-for-good).
+    - *A rehearsal's fence would hide an unknown client.* No waiver lifts that: abort the unfinished run first.
     - *A pod's end was [not reported](kubernetes.md#if-something-interferes)*, in this run or an earlier one.
     - *The store's clients cannot all be seen*: see [Cassandra](inventory.md#cassandra), also [for a
       workload](kubernetes.md#cassandra), and [poolers](inventory.md#postgresql-behind-a-pooler).
