@@ -1350,8 +1350,10 @@ releases:
         that the primary rejects the login.
       - resume - a rehearsal that had found a second timestamp service behind its
         fence could not be finished.
-      - resume - the plan says so if the run needs the waiver of the unfinished one
-        again.
+      - resume - a node that had missed a migration with a fence was started with
+        the disabled login, again and again. The plan now names that login.
+      - resume, abort - the plan says so if the run needs the waiver of the unfinished
+        one again.
       - resume, abort - on Cassandra, a running node with a full disk was taken for
         an unknown client.
       - resume, status - they fail, with the cause, for a stopped embedded service

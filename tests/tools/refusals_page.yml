@@ -222,7 +222,7 @@ The fence:
     subscriber. Or, on Cassandra, the login has rights in other keyspaces.
   fence-changed: |
     `atlasdb_kvs_new_login` no longer matches the service's finished or unfinished fence, so nodes would get a disabled
-    login. Or the variable was set after a run had started nodes with the old login.
+    login. Or a node on TimeLock still has the old login, which the fence has disabled or would disable.
   fence-unsupported: |
     This Cassandra has no authentication or no authorizer, or the service's login is a superuser, so no rights can be
     revoked. Instead of unsetting the variable, grant that login the service's rights, and then remove

@@ -15,7 +15,7 @@ import re
 
 from ..proofs import SERVICE_KIND, Stamp
 from ..readings import NodeReading, Observations, Readings, StoreReading
-from ..refusal import Refusal
+from ..refusal import CODES, Refusal
 from ..sources import EMBEDDED, UNKNOWN, Sources
 from .proof_rules import Proofs, check_sessions_current
 from .starts import list_nodes_that_may_run
@@ -101,10 +101,12 @@ def find_second_service(sources: Sources, store: StoreReading, seen: Observation
     gaps, name = _list_gaps(store, seen), name_client(store)
     if seen.sessions.clients:
         may_run = ", ".join(list_nodes_that_may_run(sources, seen.nodes))
-        state = f"may be live, unless it is {may_run}: the other" if may_run else "is live: the"
+        verb = "may be" if may_run or seen.sessions.gaps else "is"  # An unchecked pooler's own sessions look the same.
+        state = f"{verb} live, unless it is {may_run}: the other" if may_run else f"{verb} live: the"
         found = f"A second timestamp service {state} {moved}, and other clients have sessions at the store"
         found = " ".join([f"{found}: {seen.sessions.clients}.", *gaps])
-        return Refusal(SECOND_SERVICE_CODE, found, None, UNKNOWN_CLIENT)
+        do = f"{CODES[SECOND_SERVICE_CODE]} If you find none, stop {may_run}." if may_run else None
+        return Refusal(SECOND_SERVICE_CODE, found, do, UNKNOWN_CLIENT)
     if not (gaps and has_foreign_block(sources, store)) or seen.confirmed_client == name:
         return None
     found = f"A second timestamp service may be live: the {moved}. {' '.join(gaps)}"

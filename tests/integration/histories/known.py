@@ -231,4 +231,27 @@ CASES = {
         Edit("planning/sessions/visibility.py", "is_unchecked and moves"),
         setup=POOLED,
     ),
+    "a node that has missed the fence is not started with the disabled login": _case(
+        [MIGRATE, Event("add_fence"), Event("die", TWO),
+         *(Command(f"{name}.yml -e timelock_confirmed_down={TWO}") for name in ("reverse", "migrate"))],
+        Edit("planning/checks/node_checks.py", "is_locked_out(service.store, login)"),
+        setup=BLIND,
+    ),
+    "the sessions of an unchecked pooler are not called a second timestamp service": _case(
+        [Command("migrate.yml", (Event("reboot", ONE, "stop"), Event("lose_store_ssh", None, "invalidate")))],
+        Edit(_SECOND, " or seen.sessions.gaps else", " else"),
+        nodes=2, setup=POOLED,
+    ),
+    "an abort asks again for the waiver of a node that has had a permit": _case(
+        [MIGRATE, Event("rebuild", ONE),
+         killed("reverse.yml -e timelock_accept_unproven=checked", "reverse_configure")],
+        Edit("planning/checks/node_checks.py", "not node.was_seen and node.name in elsewhere"),
+        nodes=1, names_itself=True,
+    ),
+    "a node behind an unchecked pooler is stopped if its session may be the unknown client's": _case(
+        [MIGRATE, Event("break_start", THREE), Event("lose_store_ssh"), Event("die", TWO),
+         Command(f"reverse.yml -e timelock_confirmed_down={TWO}", (STRAY._replace(step="reverse_start_first"),))],
+        Edit(_SECOND, '{may_run}." if may_run else None', '{may_run}." if False else None'),
+        waits=True, setup=POOLED, options=(FENCE,),
+    ),
 }  # fmt: skip

@@ -383,7 +383,8 @@ class Simulation:
     def _stop_unread_clients(self):
         """Stop the clients out of reach that the run has refused, and return whether there were any."""
         unread = [host for host in self.world.connected if not (host.is_listed and host.is_reachable)]
-        is_nameless = re.search("timelock-not-quiet|stop any job", self.screen.text)  # The operator has to search.
+        # The operator has to search for a client that is not named.
+        is_nameless = re.search("timelock-not-quiet|stop any job|clients behind the pooler were not", self.screen.text)
         named = [host for host in unread if is_nameless or f" from 127.0.1.{host.number} " in self.screen.text]
         for host in named:
             self.happen(Event("stop_stray") if host is self.world.stray else Event("crash", host.name))
@@ -431,6 +432,8 @@ class Simulation:
         is_asked_for = re.search("that the others have|(the file for TimeLock|their embedded file) again", said)
         if (is_stale and own != right and is_blamed) or is_asked_for:
             return "repair" if host.has_full_disk else "give_right_file"
-        if re.search("Stop (that node|it) now|Stop the (service|node if it runs)", said) and host.client:
+        is_suspect = not self.world.stray.client and re.search(rf"If you find none, stop [^.]*{host.name}\b", said)
+        is_to_stop = is_suspect or re.search("Stop (that node|it) now|Stop the (service|node if it runs)", said)
+        if is_to_stop and host.client:
             return "crash"
         return "start" if re.search("On the host of|Bring the node into service first", said) else None

@@ -21,6 +21,7 @@ from ..facts import Findings, ServiceFacts
 from ..grouping import group_by_key
 from ..nodes import EMBEDDED_MODES, HELD, TIMELOCK, Node
 from ..sessions.visibility import list_nodes_seen_with_session, list_nodes_without_session
+from ..store_snapshot import is_locked_out
 from .manual_migration import refuse_nodes_never_seen_running
 from .record_checks import check_no_other_unfinished_run
 
@@ -49,7 +50,7 @@ def check_nodes_ready(service: ServiceFacts, action_plan: ActionPlan, store_ok: 
         # A node that stays held needs no new file.
         ignored_codes += ("config-invalid",) * (node.name in action_plan.left_out)
         problems = [problem for problem in node.problems if problem.code not in ignored_codes]
-        refusals += [node.refusal(problem) for problem in problems] + unsafe
+        refusals += [node.refusal(problem) for problem in problems] + unsafe + _check_login_is_enabled(service, node)
         if node.config:
             refusals += [] if unsafe else _check_node_is_visibly_serving(service, node, action_plan, store_ok)
             backups = [file for file in node.probe.get("named_instead", []) if file["is_backup"]]
@@ -64,6 +65,15 @@ def refuse_broken_node(name: str) -> Refusal:
     """Return why a migration does not start a node that was confirmed to be down before it began."""
     do = "Once the others are migrated, repair the node and migrate again, or remove the node from the inventory."
     return Refusal(UNHEALTHY_CODE, f"{name} is confirmed to be down (timelock_confirmed_down), so it stays held.", do)
+
+
+def _check_login_is_enabled(service: ServiceFacts, node: Node) -> list[Refusal]:
+    """Refuse to start a node that has missed the migration, if its file for TimeLock has the fenced login."""
+    login, is_to_start = node.config.get("login"), service.request.starts_only and not node.serves
+    if not (is_to_start and node.mode == TIMELOCK and is_locked_out(service.store, login)):
+        return []
+    found = f"The file of {node.name} has the login {login}, which the fence has disabled."
+    return [Refusal("fence-changed", found, "Give the node the login that the others have.")]
 
 
 def _check_restart_is_safe(node: Node, action_plan: ActionPlan) -> list[Refusal]:
@@ -186,10 +196,13 @@ def check_down_nodes_once_seen_running(service: ServiceFacts, action_plan: Actio
     seen, modes = list_nodes_seen_with_session(service), (HELD, *EMBEDDED_MODES) if is_own else (HELD,)
     down = [node for node in service.nodes if node.name in action_plan.stop and node.mode not in modes and node.is_down]
     unseen = [node.name for node in down if not (node.was_seen and (is_own or node.name in seen))]
-    if not service.is_restored_by(action_plan):
-        # The waiver of the run that has held a node does not count for this one.
+    # The waiver of the run that has held a node does not count for this one.
+    held = [node for node in service.nodes if node.mode == HELD]
+    if service.is_restored_by(action_plan):
+        elsewhere = [name for name, own in service.sources.nodes.items() if own not in (HELD, *service.sources.used)]
+        unseen += [node.name for node in held if not node.was_seen and node.name in elsewhere]
+    else:
         needs_session = service.store_state == ACTIVE and service.store["view"]["kind"] != NODES and not is_own
-        held = [node for node in service.nodes if node.mode == HELD]
         unseen += [node.name for node in held if not node.was_seen or (needs_session and node.name not in seen)]
     return refuse_nodes_never_seen_running(service, unseen)
 
