@@ -97,14 +97,12 @@ def find_second_service(sources: Sources, store: StoreReading, seen: Observation
     """Return a refusal if a block is unexplained and a client is connected, or is foreign and one may be."""
     if not has_unexplained_block(sources, store, seen.nodes):
         return None
-    moved = f"nodes were stopped, but the bound has moved to {store.number}"
-    gaps, name = _list_gaps(store, seen), name_client(store)
+    moved, name = f"nodes were stopped, but the bound has moved to {store.number}", name_client(store)
+    gaps, may_run = _list_gaps(store, seen), ", ".join(list_nodes_that_may_run(sources, seen.nodes))
     if seen.sessions.clients:
-        may_run = ", ".join(list_nodes_that_may_run(sources, seen.nodes))
-        verb = "may be" if may_run or seen.sessions.gaps else "is"  # An unchecked pooler's own sessions look the same.
-        state = f"{verb} live, unless it is {may_run}: the other" if may_run else f"{verb} live: the"
-        found = f"A second timestamp service {state} {moved}, and other clients have sessions at the store"
-        found = " ".join([f"{found}: {seen.sessions.clients}.", *gaps])
+        unless = f", unless it is {may_run}: the other" if may_run else ": the"
+        found = f"A second timestamp service {'may be' if may_run or seen.sessions.gaps else 'is'} live{unless} {moved}"
+        found = " ".join([f"{found}, and other clients have sessions at the store: {seen.sessions.clients}.", *gaps])
         do = f"{CODES[SECOND_SERVICE_CODE]} If you find none, stop {may_run}." if may_run else None
         return Refusal(SECOND_SERVICE_CODE, found, do, UNKNOWN_CLIENT)
     if not (gaps and has_foreign_block(sources, store)) or seen.confirmed_client == name:

@@ -245,7 +245,7 @@ CASES = {
     "an abort asks again for the waiver of a node that has had a permit": _case(
         [MIGRATE, Event("rebuild", ONE),
          killed("reverse.yml -e timelock_accept_unproven=checked", "reverse_configure")],
-        Edit("planning/checks/node_checks.py", "not node.was_seen and node.name in elsewhere"),
+        Edit("planning/checks/node_checks.py", "node.name in elsewhere and not node.was_seen"),
         nodes=1, names_itself=True,
     ),
     "a node behind an unchecked pooler is stopped if its session may be the unknown client's": _case(

@@ -200,7 +200,7 @@ def check_down_nodes_once_seen_running(service: ServiceFacts, action_plan: Actio
     held = [node for node in service.nodes if node.mode == HELD]
     if service.is_restored_by(action_plan):
         elsewhere = [name for name, own in service.sources.nodes.items() if own not in (HELD, *service.sources.used)]
-        unseen += [node.name for node in held if not node.was_seen and node.name in elsewhere]
+        unseen += [node.name for node in held if node.name in elsewhere and not node.was_seen]
     else:
         needs_session = service.store_state == ACTIVE and service.store["view"]["kind"] != NODES and not is_own
         unseen += [node.name for node in held if not node.was_seen or (needs_session and node.name not in seen)]
