@@ -14,7 +14,10 @@
       no_log: true
 
     - name: Read the configuration
-      atlasdb.timelock.client_config_info: {path: "{{ atlasdb_config_path }}", service_name: orders}
+      atlasdb.timelock.client_config_info:
+        path: "{{ atlasdb_config_path }}"
+        service_name: orders
+        service: "{{ own }}"
       register: look
       no_log: true
 
