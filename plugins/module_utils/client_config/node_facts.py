@@ -328,17 +328,22 @@ def describe(probe: NodeInfo, options: dict, rendered: str | None = None) -> Nod
     return look
 
 
-def _compare_with_pod(template: ClientConfig, probe: NodeInfo, options: dict) -> list[str]:
-    """Return the names of the settings in which the file that a pod has made of the ``template`` differs from it."""
-    in_pod = probe.get("in_pod")
-    if not in_pod or template.problems:
-        return []
+def find_config_in_pod(probe: NodeInfo, options: dict) -> NodeConfig | None:
+    """Return the files that a pod has made of a workload's template; None if no pod has shown any."""
+    if not (in_pod := probe.get("in_pod")):
+        return None
     files = {
         name: file and {**file, "content_b64": base64.b64encode(in_pod[name].encode()).decode()}
         for name, file in probe["files"].items()
     }
-    as_in_pod = cast("NodeInfo", {**probe, "files": files, "environment": in_pod["environment"]})
-    made = NodeConfig(as_in_pod, options).read()
+    return NodeConfig(cast("NodeInfo", {**probe, "files": files, "environment": in_pod["environment"]}), options)
+
+
+def _compare_with_pod(template: ClientConfig, probe: NodeInfo, options: dict) -> list[str]:
+    """Return the names of the settings in which the file that a pod has made of the ``template`` differs from it."""
+    if template.problems or not (in_pod := find_config_in_pod(probe, options)):
+        return []
+    made = in_pod.read()
     if made.problems:
         return sorted({f"a setting that is refused as {problem.code}" for problem in made.problems})
     given, found = (

@@ -8,9 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import closing
+from dataclasses import replace
 from typing import Any, NamedTuple
 
-from ..client_config.node_facts import NodeConfig
+from ..client_config.node_facts import NodeConfig, find_config_in_pod, info_of
 from ..client_config.reading import ClientConfig
 from ..client_config.store_settings import read_login
 from ..findings import NOTE, REFUSAL, UNCHECKED, WOULD_NOT_START, WRONG_PASSWORD, Finding, FindingData
@@ -40,7 +41,7 @@ def try_starts(
     ``params`` are those of client_config_info, and ``facts`` is its result so far.
     """
     files = node.transformed(params["reverse"], params["rename_to"]) if facts["planned"]["changed"] else None
-    present, planned = node.read_as_service(), node.read_as_service(files)
+    present, planned = (_drop_stand_in_password(node.read_as_service(one), facts, params) for one in (None, files))
     detours = reach["detours"] if (reach := facts["probe"].get("reach")) else ()
     unchecked = bool(params["reach_unchecked"] or facts["probe"]["java_options"] or detours)
     # The fence has checks of its own for the new login.
@@ -56,6 +57,22 @@ def try_starts(
     logins = {"present": present.start_needs.login, "planned": planned.start_needs.login}
     left = [{**login, "files": name} for name, result in tried.items() if not result and (login := logins[name])]
     return {"present": before, "planned": after}, left
+
+
+def _drop_stand_in_password(config: ClientConfig, facts: NodeSnapshot, params: Mapping[str, Any]) -> ClientConfig:
+    """Return the ``config`` without its login, if the service may get another password than the file has.
+
+    An init container or a start script may replace any word of a template. Its password counts only if it is also in a
+    pod's file or a variable, or is the fence's. To send another could lock the account.
+    """
+    probe, login = info_of(facts), config.start_needs.login
+    if not (login and ((probe.get("workload") or {}).get("template") or probe.get("named_instead"))):
+        return config
+    in_pod = find_config_in_pod(probe, dict(params))
+    known = (in_pod and in_pod.read_as_service().start_needs.login, params["new_login"])
+    if login in known or login["password"] in (probe.get("environment") or {}).values():
+        return config
+    return replace(config, start_needs=config.start_needs._replace(login=None))
 
 
 def _try_login(

@@ -63,6 +63,8 @@ AT_EACH_START = (
 """After PostgresTableInitializer and InDbTimestampBoundStore of AtlasDB."""
 ROTATION = "ALTER ROLE {0} PASSWORD 'rotated'"
 FENCE = {"username": "other", "password": "secret"}
+RENDERED = {"replicas": 1, "template": {"container": "render"}}
+GENERATED = {"named_instead": [{"path": "/install.yml", "named": "/run/install.yml", "is_backup": False}]}
 
 
 def start_client(database, user=None):
@@ -94,27 +96,31 @@ def try_on_node(asked):
     return check_login_as_service([split(server) for server in asked["servers"]], login, os.getpid())
 
 
+def file_of(database, **changes):
+    own = {"name": database.name, "port": database.server.port, "password": database.password, "parameters": ""}
+    return FILE.format(**own | {"database_name": database.name, "more": ""} | changes)
+
+
 def plan(
     database, workload=None, rehearsal=None, new_login=None, is_in_between=False, overrides=(), count=1, facts=(),
-    fenced=None, unchecked=None, on_node=try_on_node, **in_file,
+    fenced=None, unchecked=None, on_node=try_on_node, probed=(), **in_file,
 ):  # fmt: skip
     """Return the findings for nodes that serve. The collection has an administrator's login.
 
     ``fenced`` is what the record and the plan know of a fence that has disabled the login in the file.
     """
-    own = {"name": database.name, "port": database.server.port, "password": database.password, "parameters": ""}
-    own |= {"database_name": database.name, "more": ""}
     file = {"path": "/install.yml", "exists": True, "is_symlink": False, "is_mount": False, "writable": {"ok": True}}
-    file["content_b64"] = base64.b64encode(FILE.format(**own | in_file).encode()).decode()
+    file["content_b64"] = base64.b64encode(file_of(database, **in_file).encode()).decode()
     probe = dict.fromkeys(("hold", "atlasdb_version", "why_not_startable", "missing_files", "unreadable_files"))
-    probe |= {"files": {"install": file, "runtime": None}, "java_options": [], "workload": workload}
-    probe["process"] = {"running": True, "connected": [f"127.0.0.1:{own['port']}"]}
+    probe |= {"files": {"install": file, "runtime": None}, "java_options": [], "workload": workload, **dict(probed)}
+    probe["process"] = {"running": True, "connected": [f"127.0.0.1:{database.server.port}"]}
     probe["process"]["sockets"] = [{"local": "127.0.0.1:1", "remote": end} for end in probe["process"]["connected"]]
     options = dict.fromkeys(("config_root", "runtime_config_root", "reverse", "rename_to"))
     options |= {"atlasdb_version": "0.905.0", "new_login": new_login, "reach_unchecked": unchecked}
     options["timelock"] = {"servers": ["https://timelock:8421"], "ssl": {"trustStorePath": "/trust.jks"}}
     administrator = {"user": "postgres", "password": database.server.settings["password"], "sslmode": "prefer"}
-    options["kvs_overrides"] = {**administrator, "port": own["port"], "database": database.name, **dict(overrides)}
+    options["kvs_overrides"] = {**administrator, "port": database.server.port, "database": database.name}
+    options["kvs_overrides"].update(overrides)
     look = describe(probe, options)
     if look["problems"]:
         raise Unsupported(look["problems"])
@@ -243,6 +249,38 @@ def test_a_node_with_an_encrypted_password_tries_its_route_with_the_one_that_the
     given = {"password": "${enc:abc}", "overrides": {"user": database.name, "password": database.password}}
     assert kinds(plan(database, **given)) == ["unchecked"]
     assert kinds(plan(database, port=ports.free_port(), **given)) == ["refusal"]
+
+
+def shown_by_pod(database):
+    return {"in_pod": {"install": file_of(database), "runtime": None, "environment": {}}}
+
+
+@pytest.mark.parametrize("generator", ["init container", "init container of an unread pod", "start script"])
+def test_the_word_that_stands_for_the_password_in_a_template_is_neither_sent_nor_refused(database, generator):
+    workload, probed = {
+        "init container": (RENDERED, shown_by_pod(database)),
+        "init container of an unread pod": (RENDERED, {}),
+        "start script": (None, GENERATED),
+    }[generator]
+    assert kinds(plan(database, workload, probed=probed, password="THE-PASSWORD")) == ["unchecked"]
+    assert f'authentication failed for user "{database.name}"' not in database.server.log_path.read_text()
+
+
+def test_a_templates_password_is_tried_if_a_pod_or_a_variable_has_it_too(database):
+    assert plan(database, RENDERED, probed=shown_by_pod(database)) == []
+    assert plan(database, RENDERED, probed=shown_by_pod(database), new_login=FENCE) == []
+    database.run_as_superuser(ROTATION.format(database.name))
+    assert kinds(plan(database, RENDERED, probed=shown_by_pod(database))) == ["refusal"]
+    variables = {"environment": {"PASSWORD": database.password}}
+    assert kinds(plan(database, RENDERED, probed=variables, password="${PASSWORD}")) == ["refusal"]
+
+
+def test_an_address_or_path_that_a_start_script_may_replace_only_warns(database):
+    given = {"probed": GENERATED, "overrides": {"user": database.name, "password": database.password}}
+    assert kinds(plan(database, port=ports.free_port(), **given)) == ["note"]
+    lost_file = plan(database, parameters="sslmode: verify-ca, sslrootcert: /CONF/ca.pem", **given)
+    assert "/CONF/ca.pem, which does not exist" in lost_file[0].found and "refusal" not in kinds(lost_file)
+    assert kinds(plan(database, database_name="postgres", **given)) == ["refusal"]
 
 
 def test_an_old_password_refuses_no_run_that_replaces_it_and_none_that_has_begun(database):

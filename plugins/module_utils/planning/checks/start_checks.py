@@ -94,7 +94,10 @@ def _judge_trial(service: ServiceFacts, node: Node, files: _Files) -> Findings:
     of_login = of_login and doubt_unless_reproduced(of_login, node)
     hidden = Finding("", "The password in the configuration is encrypted or a placeholder.", kind=UNCHECKED)
     of_login = of_login or (None if trial["shows_password"] else hidden)
-    return [*map(Finding.from_data, trial["findings"]), *filter(None, [of_login])]
+    found = [*map(Finding.from_data, trial["findings"]), *filter(None, [of_login])]
+    # The start script may generate the file that the service reads, with other addresses and paths.
+    is_template = node.probe.get("named_instead")
+    return [one.as_note() if is_template and one.concerns != _OTHER_DATABASE else one for one in found]
 
 
 def _judge_login(service: ServiceFacts, node: Node, trial: StartTrial, do: str) -> Finding | None:
