@@ -221,6 +221,11 @@ CASES = {
         Edit("planning/checks/node_checks.py", "needs_session and node.name not in seen"),
         setup=POOLED,
     ),
+    "the plan asks again for that waiver in a rollback": _case(
+        [MIGRATE, Event("lose_store_ssh"), killed("reverse.yml -e timelock_accept_unproven=checked", "quiet_stop", 1)],
+        Edit("planning/checks/node_checks.py", "needs_session and node.name not in seen"),
+        setup=POOLED,
+    ),
     "a released node with a full disk is no unknown client to a restore": _case(
         [killed("rehearse.yml", "start_as_before", 1), Event("fill_disk", THREE), Event("release", THREE)],
         Edit("planning/sessions/visibility.py", "node.is_running and service.is_restored_by(action_plan)"),

@@ -202,7 +202,7 @@ def check_down_nodes_once_seen_running(service: ServiceFacts, action_plan: Actio
         elsewhere = [name for name, own in service.sources.nodes.items() if own not in (HELD, *service.sources.used)]
         unseen += [node.name for node in held if node.name in elsewhere and not node.was_seen]
     else:
-        needs_session = service.store_state == ACTIVE and service.store["view"]["kind"] != NODES and not is_own
+        needs_session = service.store["view"]["kind"] != NODES and not (is_own or service.may_have_used_rename_target)
         unseen += [node.name for node in held if not node.was_seen or (needs_session and node.name not in seen)]
     return refuse_nodes_never_seen_running(service, unseen)
 

@@ -267,8 +267,8 @@ def test_that_only_a_finished_run_has_seen_the_sessions_is_still_known_when_the_
 @pytest.mark.parametrize(("there", "alarming"), [(("held", "held", "held"), []), (("held", "timelock"), ["orders"])])
 def test_it_does_so_too_where_a_new_timelock_answers_in_place_of_the_lost_one(there, alarming):
     """Which is an alarm only where a node runs that would take timestamps of it."""
-    made = fleets.of_modes(*there)
-    fleet, _service = plan(made, MIGRATED, {**BEGUN, "highest_issued": "9000000"}, namespaces=(), direction="migrate")
+    record = {**BEGUN, "highest_issued": "9000000", "sessions_seen": BEGUN["nodes"]}
+    fleet, _service = plan(fleets.of_modes(*there), MIGRATED, record, namespaces=(), direction="migrate")
     now = fleet_status(fleet)
     assert now["alarming"] == alarming
     assert now["services"]["orders"]["do"].startswith("resume.yml") == (not alarming)
