@@ -65,10 +65,10 @@ class Restarts:
         return Refusal("node-still-running", f"{self.found} Service manager: {look.state.words}.", PAUSE_IT)
 
 
-def would_change(node: LocalNode, stop: bool, planned: list[ProcessOrPod]) -> bool:
+def would_change(node: LocalNode, run: Run, stop: bool, planned: list[ProcessOrPod]) -> bool:
     """Whether ``go_offline`` would hold or stop anything. Raises the same early refusals, and writes nothing."""
     marker = hold.read_marker(node.install)
-    _require_staged_fits(node, marker)
+    _require_staged_fits(node, run, marker)
     look = _look_before(node, marker, planned)
     would_hold = marker is None or not hold.is_intact(node.install, marker)
     return would_hold or (stop and (look.running or look.state.active))
@@ -85,7 +85,7 @@ def go_offline(
     AtlasDB ``version`` is remembered with the hold.
     """
     marker = hold.read_marker(node.install)
-    _require_staged_fits(node, marker)
+    _require_staged_fits(node, run, marker)
     look = _look_before(node, marker, planned)
     if marker is None:
         kept = switching.kept_sight(node.install, look.running)
@@ -122,7 +122,10 @@ def recall(node: LocalNode, progress: dict) -> None:
         progress.update(held=True, seen=marker["seen"])
 
 
-def _require_staged_fits(node: LocalNode, marker: HoldMarker | None) -> None:
+def _require_staged_fits(node: LocalNode, run: Run, marker: HoldMarker | None) -> None:
+    """Refuse if the file that the ``run`` has staged is outdated. One of an earlier run is checked at its switch."""
+    if (about := staging.read_about(node.install)) and about["epoch"] != run.epoch:
+        return
     staging.require_source_unchanged(node.install, marker)
     if node.runtime is not None:
         staging.require_source_unchanged(node.runtime, None)

@@ -57,7 +57,7 @@ def node_offline(module: AnsibleModule, result: dict[str, Any]) -> None:
         raise moved
     if module.check_mode:
         require_current(node.install, run)
-        result["changed"] = state == "tried" or (state != "proved" and would_change(node, stop, planned))
+        result["changed"] = state == "tried" or (state != "proved" and would_change(node, run, stop, planned))
         return
     if state == "tried":
         # A stop would compile all that starts a node. And in the background the module's code is deleted already.

@@ -259,4 +259,12 @@ CASES = {
         Edit(_SECOND, '{may_run}." if may_run else None', '{may_run}." if False else None'),
         waits=True, setup=POOLED, options=(FENCE,),
     ),
+    "what an earlier run has staged does not keep a node that is left out from its hold": _case(
+        [MIGRATE, Command("server_list.yml"), Event("deploy_current", ONE), Event("die_and_drop", ONE),
+         Event("die_and_drop", TWO), Event("add"), Event("die_and_drop", THREE),
+         Command(f"reverse.yml -e timelock_confirmed_down={ONE},{TWO},{THREE}",
+                 (Event("lose_ssh", "orders-111", "quiet_stop", 6),))],
+        Edit("node/offline.py", 'about["epoch"] != run.epoch'),
+        waits=True,
+    ),
 }  # fmt: skip

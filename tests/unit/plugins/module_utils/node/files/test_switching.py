@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import base64
 import socket
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -90,8 +91,17 @@ def test_a_node_that_is_not_held_proves_nothing_and_gets_no_file(host):
 def test_a_file_that_has_changed_since_the_new_one_was_made_from_it_is_not_held(staged):
     staged.config.write_bytes(OLD + b"# edited\n")
     assert refused(staged.hold).code == refused(stage, staged.node().install).code == "config-changed"
-    assert refused(offline.would_change, staged.node(), True, []).code == "config-changed"
+    assert refused(offline.would_change, staged.node(), RUN, True, []).code == "config-changed"
     assert not is_hold(staged.config.read_bytes())
+
+
+def test_an_outdated_file_that_an_earlier_run_has_staged_prevents_no_hold_and_is_never_switched_in(staged):
+    staged.config.write_bytes(OLD + b"# edited\n")
+    offline.go_offline(staged.node(), replace(RUN, epoch=RUN.epoch + 1), {"noticed": []}, False, [], None)
+    staged.end(OWN)
+    forget_sockets(staged)
+    assert refused(switch_in, staged).code == "config-changed"
+    assert is_hold(staged.config.read_bytes())
 
 
 @pytest.mark.parametrize("ran", [True, False])
@@ -136,9 +146,9 @@ def test_a_hold_that_was_overwritten_is_refused_at_every_step_unless_it_can_be_t
         assert refused(step, held).code == "hold-impossible"
     held.config.write_bytes(OLD)
     assert refused(prove, held).code == refused(switch_in, held).code == "hold-impossible"
-    assert offline.would_change(held.node(), False, [])
+    assert offline.would_change(held.node(), RUN, False, [])
     held.hold()
-    assert prove(held) and not offline.would_change(held.node(), True, [])
+    assert prove(held) and not offline.would_change(held.node(), RUN, True, [])
 
 
 def test_a_hold_whose_marker_is_gone_is_not_taken_for_the_original(held):
