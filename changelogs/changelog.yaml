@@ -1352,6 +1352,8 @@ releases:
         fence could not be finished.
       - resume - a node that had missed a migration with a fence was started with
         the disabled login, again and again. The plan now names that login.
+      - resume - a rollback failed again and again at a node that was to stay held,
+        if its file had changed since an earlier run had prepared a new one.
       - resume, abort - the plan says so if the run needs the waiver of the unfinished
         one again.
       - resume, abort - on Cassandra, a running node with a full disk was taken for
