@@ -23,7 +23,7 @@ __all__ = ["cluster", "lab"]
 
 pytestmark = pytest.mark.long("kubernetes")
 
-RENDERED = Shape(replicas=1, origin=TEMPLATE, sub_path=True)
+RENDERED = Shape(replicas=1, origin=TEMPLATE, sub_path=True, password_placeholder=True)
 SHARED = Shape(replicas=1, worker=DEPLOYMENT, job=SUSPENDED)
 
 
@@ -50,6 +50,7 @@ def test_the_status_tells_a_wrong_file_from_the_pods_and_its_command_costs_no_ou
     shapes = [replace(shape, pre_stop_seconds=3) for shape in (RENDERED, SHARED)]
     with workloads(cluster, lab, tmp_path, *shapes) as services:
         rendered, shared = services.workloads
+        services.own[rendered]["atlasdb_kvs_overrides"] = {"password": rendered.settings.password}
         services.set(timelock_waves=[2], timelock_steady_seconds=0)
         embedded = {workload: workload.get(workload.source)["data"] for workload in services.workloads}
 
