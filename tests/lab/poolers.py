@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import contextlib
+import fcntl
 import os
 import pwd
 import shutil
@@ -16,11 +17,14 @@ import subprocess
 import tempfile
 import time
 from collections.abc import Iterator
+from contextvars import ContextVar
 from pathlib import Path
 
 from lab import ports
 
 START_SECONDS = 60
+
+_HAS_TURN = ContextVar("has_turn", default=False)
 
 _PGBOUNCER = """\
 [databases]
@@ -74,8 +78,8 @@ class PgBouncer:
 @contextlib.contextmanager
 def pgbouncer(to: int, logins: dict[str, str], mode: str, more: str) -> Iterator[PgBouncer]:
     """Before the port `to`. `more` is added to its settings."""
-    port = ports.free_port()
-    with _folder() as folder:
+    with _turn(), _folder() as folder:
+        port = ports.free_port()
         (folder / "users").write_text("".join(f'"{login}" "{password}"\n' for login, password in logins.items()))
         settings = _PGBOUNCER.format(to=to, port=port, folder=folder, mode=mode, more=more)
         (folder / "pgbouncer.ini").write_text(settings)
@@ -91,6 +95,21 @@ def haproxy(to: int) -> Iterator[int]:
         (folder / "haproxy.cfg").write_text(_HAPROXY.format(port=port, to=to))
         with running([str(program("haproxy")), "-db", "-f", str(folder / "haproxy.cfg")], port, folder):
             yield port
+
+
+@contextlib.contextmanager
+def _turn() -> Iterator[None]:
+    """One process at a time runs PgBouncers: all labs have the same host of poolers, and a run finds each one there."""
+    if _HAS_TURN.get():
+        yield
+        return
+    with open(str(program("pgbouncer")), "rb") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        before = _HAS_TURN.set(True)
+        try:
+            yield
+        finally:
+            _HAS_TURN.reset(before)
 
 
 @contextlib.contextmanager
