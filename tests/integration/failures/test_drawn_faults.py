@@ -14,6 +14,7 @@ import subprocess
 import time
 from collections.abc import Callable, Iterator
 
+import psutil
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.files.names import is_hold
 
@@ -111,6 +112,14 @@ def all_serve(nodes: list[Node], seconds: float) -> bool:
     return False
 
 
+def serves_without_session(node: Node, store_port: int) -> bool:
+    """A node serves from memory, or from TimeLock, for seconds before its pool replaces what the store has ended."""
+    if not ((process := node.process()) and node.health() is None):
+        return False
+    connections = psutil.Process(process.pid).net_connections()
+    return not any(one.status == psutil.CONN_ESTABLISHED and one.raddr.port == store_port for one in connections)
+
+
 @contextlib.contextmanager
 def service_for(lab, folder, draw: Draw) -> Iterator[Fleet]:
     """A service under load that is ready for the drawn procedure."""
@@ -149,7 +158,7 @@ def status_after(services: Fleet, run: Run, lost: str | None) -> Run:
 
 def assert_two_commands_bring_all_up(services: Fleet, run: Run, draw: Draw) -> bool:
     """Returns whether one of them was abort.yml."""
-    has_aborted = False
+    has_aborted, port = False, services.lab.postgres.port
     for _command in range(2):
         commands = printed(run, draw.way_out)
         if not commands:
@@ -160,6 +169,7 @@ def assert_two_commands_bring_all_up(services: Fleet, run: Run, draw: Draw) -> b
             break
         # Nodes that had lost their store or TimeLock find it again.
         all_serve(services.nodes, 3 if NOT_SERVING in map(truth, services.nodes) else 0)
+        wait_for(lambda: not any(serves_without_session(node, port) for node in services.nodes), "the nodes' sessions")
         run = services.type(commands[0])
         assert not run.reasons, run.tail
         has_aborted |= "/abort.yml " in commands[0]
