@@ -49,7 +49,7 @@ def samples(tmp_path_factory):
 
 @pytest.fixture
 def compare(library, tmp_path, monkeypatch):
-    """Gives each of some named samples to both, and counts the verdicts. A sample that they differ on is kept."""
+    """Gives each of some named samples to both, and returns the unchecked. One that they differ on is kept."""
     monkeypatch.setenv("KEY_STORE_PASSWORD", "")  # which the reading sets
     monkeypatch.setattr(program, "ask", ask_without_fork)
     (tmp_path / "none.pem").touch()
@@ -72,28 +72,32 @@ def compare(library, tmp_path, monkeypatch):
         return "loaded" if is_same else f"Java finds {len(java.trusted)} certificates and {java.keys} keys"
 
     def all_of(named):
-        counts, differences, known = collections.Counter(), [], {}
+        counts, differences, known, unchecked = collections.Counter(), [], {}, []
         for number, (name, sample) in enumerate(named):
             said = known[repr(sample)] = known.get(repr(sample)) or verdict(sample.written(tmp_path))
             counts[said] += 1
-            if said not in ("loaded", "refused", UNCHECKED):
+            if said == UNCHECKED:
+                unchecked.append(sample)
+            elif said not in ("loaded", "refused"):
                 (tmp_path / f"{number}-{sample.name}").write_bytes(sample.content)
                 differences.append(f"{tmp_path}/{number}-{sample.name} ({name}, {list(sample.settings)}): {said}")
         print({said: counts[said] for said in ("loaded", "refused", UNCHECKED)})
         assert not differences, "\n".join(differences)
         assert min(counts["loaded"], counts["refused"]) > counts.total() / 10, counts
-        return counts
+        return unchecked
 
     return all_of
 
 
 def test_stores_as_people_leave_them_are_loaded_or_refused_as_by_the_client(samples, compare):
-    counts = compare(
+    """A file counts once, whatever its settings. CRLF makes about one PKCS12 file in 300 look like BER, by its salt."""
+    edited = [
         (f"sample {number}, {name}", sample._replace(content=edit(sample.content)))
         for number, sample in enumerate(samples)
         for name, edit in edits_of(sample).items()
-    )
-    assert counts[UNCHECKED] <= counts.total() / 200
+    ]
+    files = {sample.content for _name, sample in edited}
+    assert len({sample.content for sample in compare(edited)}) <= len(files) / 200
 
 
 def test_mutated_stores_are_loaded_or_refused_as_by_the_client_and_few_are_not_checked(
@@ -107,8 +111,7 @@ def test_mutated_stores_are_loaded_or_refused_as_by_the_client_and_few_are_not_c
         name, edit = chance.choice(list(edits_of(sample).items())) if chance.random() < 0.2 else ("mutated", bytes)
         return f"sample {number}, {name}", sample._replace(content=edit(mutated(sample.content, chance)))
 
-    counts = compare(draw() for _draw in range(DRAWS))
-    assert counts[UNCHECKED] <= counts.total() / 40
+    assert len(compare(draw() for _draw in range(DRAWS))) <= DRAWS / 40
 
 
 @pytest.mark.parametrize("kind", ["PEM", "PUPPET"])
