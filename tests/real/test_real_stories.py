@@ -75,7 +75,7 @@ def _deploy_too_early(services, elected):
     write_whole(node.config_path, early, 0o600)
     node.start()
     wait_for(lambda: re.search("has been poisoned|both backup and active", node.log()), f"{node.name} is let in")
-    node.kill()
+    node.stop()  # Without initializeAsync it may have exited by now.
     write_whole(node.config_path, embedded, 0o600)
     node.start()
     services.await_more_timestamps()
