@@ -1476,4 +1476,4 @@ releases:
         a higher timestamp or a second timestamp service in the record.
     fragments:
     - 1.1.0.yml
-    release_date: '2027-01-03'
+    release_date: '2027-01-04'
