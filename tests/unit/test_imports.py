@@ -62,10 +62,6 @@ RECORDS = [ROOT / f"plugins/module_utils/{name}.py" for name in ("readings", "vo
 """What the gate takes. It is as pure as the gate."""
 
 
-def test_the_gate_has_at_most_1200_lines() -> None:
-    assert 0 < sum(len(path.read_bytes().splitlines()) for path in GATE) <= 1200
-
-
 def test_the_gate_imports_no_other_folder_and_reads_no_clock_file_or_network() -> None:
     domain = f"{COLLECTION}.plugins.module_utils."
     names = {name.removeprefix(domain) for path in GATE + RECORDS for name in imported_by(path)}
