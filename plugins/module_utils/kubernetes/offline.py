@@ -24,7 +24,7 @@ from .saved_state import Hold
 from .sharing import refresh_config_siblings, require_no_other_config_reader
 from .stale_plan import refuse_if_pods_replaced, refuse_if_scaled_up_from_one, warn_if_pods_overlapped
 from .timeouts import get_start_timeout, get_stop_timeout
-from .workload import Workload
+from .workload import HELD_BY_ANNOTATION, Workload
 
 _MAX_WATCH_FACTOR = 6
 """The longest watch on a hold, in usual watches. One that was undone is watched for as long as it had lasted."""
@@ -227,12 +227,27 @@ def _refuse_if_hold_removed_twice(workload: Workload) -> None:
         raise Refusal("hold-impossible", found, PAUSE_ADVICE + check)
 
 
+def _name_holder(run: Run) -> str:
+    return f"run {run.run_id}, epoch {run.epoch}"
+
+
+def take_over_gate(workload: Workload, run: Run) -> None:
+    """Name ``run`` as the holder of a workload that an earlier run has left gated.
+
+    A workload has no lock, so a start of that run may have read the epoch before this run saved its own. Its write
+    names the version of the workload that it has read. This patch makes that write fail, and the start reads again.
+    """
+    holder = workload.manifest["metadata"].get("annotations", {}).get(HELD_BY_ANNOTATION)
+    if workload.is_gated and holder not in (None, _name_holder(run)):
+        workload.patch_manifest({}, annotations={HELD_BY_ANNOTATION: _name_holder(run)})
+
+
 def _advance_pod_shutdown(workload: Workload, run: Run, timeout: float) -> bool:
     """Take the next step in ending the pods: gate, scale to 0, delete. Return whether the waiting is over."""
     progress = workload.stop_progress
     if not (workload.is_gated or _kill_sole_pod_before_scale_down(workload, timeout)):
         return False
-    was_scaled = workload.set_replicas_and_gate(0, held_by=f"run {run.run_id}, epoch {run.epoch}")
+    was_scaled = workload.set_replicas_and_gate(0, held_by=_name_holder(run))
     if not progress.has_gate:
         progress.has_gate, progress.deadline = True, time.monotonic() + timeout
     if was_scaled:

@@ -168,13 +168,14 @@ def _remove_finalizers_if_workload_gone(workload: Workload) -> None:
             workload.changed = True
 
 
-def _run_node_stage(workload: Workload, _run: Run, parameters: ModuleParameters, _result: Result) -> None:
+def _run_node_stage(workload: Workload, run: Run, parameters: ModuleParameters, _result: Result) -> None:
     runtime = parameters["runtime_content_b64"]
     switching.stage_config(
         workload, base64.b64decode(parameters["content_b64"]), runtime and base64.b64decode(runtime),
         Files(parameters["source_sha256"], parameters["runtime_source_sha256"]), parameters["embedded"],
         parameters["from_timelock"],
     )  # fmt: skip
+    offline.take_over_gate(workload, run)
 
 
 def _run_node_offline(workload: Workload, run: Run, parameters: ModuleParameters, result: Result) -> None:

@@ -118,6 +118,24 @@ def test_a_run_that_has_lost_its_lock_starts_nothing(cluster, write):
     assert later.info()["hold_intact"] and not later.info()["process"]["running"]
 
 
+@pytest.mark.parametrize("write", range(1, 4))
+def test_a_start_that_is_at_work_makes_no_pod_once_a_later_run_has_staged_its_file(cluster, write):
+    late, later = Run(1), Run(2)
+    late.stage(), late.stop()
+    at_write(cluster, cluster.writes + write, later.stage)
+    assert late.start()["code"] == "operator-lock-lost"
+    cluster.settle()
+    assert cluster.pods == []
+    assert codes(later.migrate()) == []
+    assert_serves(cluster, NEW)
+
+
+def test_a_later_run_takes_a_gated_workload_over_once(cluster):
+    late, later = Run(1), Run(2)
+    late.stage(), late.stop()
+    assert [later.stage()["changed"] for _call in range(2)] == [True, False]
+
+
 def test_a_pod_that_is_not_seen_to_end_proves_nothing_and_the_others_come_back(cluster):
     cluster.lost = {"pod/orders-1"}
     run = Run(1)
