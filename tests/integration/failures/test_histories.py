@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import copy
+import dataclasses
 import subprocess
 
 import pytest
@@ -761,9 +762,44 @@ def test_a_rollback_without_timelock_finds_a_forgotten_client_or_says_that_it_ca
     simulation = after(MIGRATE, *faults, setup=setup)
     simulation.type("reverse.yml -e timelock_lost=true -e timelock_highest_issued=NUMBER")
     is_seen, text = setup == CASSANDRA, simulation.screen.text
-    assert ("kvs-session-open" in text) == simulation.world.stray_counts == is_seen, text
+    assert ("kvs-session-open" in text) == simulation.world.stray.counts == is_seen, text
     notes = CLOCK.run.hostvars["localhost"]["timelock_plan"]["services"]["orders"]["notes"]
     assert any("no forgotten client waits for TimeLock" in note for note in notes) != is_seen, notes
+
+
+_FURTHER = "orders-107"
+_ADDED, _DROPPED = Event("add_embedded"), Event("drop", _FURTHER)
+
+
+def test_a_further_node_that_no_run_could_know_of_is_a_stray_client_that_does_not_count():
+    history = History((MIGRATE, _ADDED, _DROPPED, REVERSE), setup=BLIND)
+    world = as_told(history).world
+    assert world.has_met_stray and [host.name for host in world.hosts if world.is_excused(host)] == [_FURTHER]
+    assert replay(history, MIGRATED) is None
+
+
+_KNOWABLE = {
+    "it has a session on PostgreSQL": History((MIGRATE, _ADDED, _DROPPED)),
+    "it has a session on a host of Cassandra": History((MIGRATE, _ADDED, _DROPPED), setup=CASSANDRA),
+    "it takes timestamps from TimeLock": History((MIGRATE, Event("add"), _DROPPED), setup=BLIND),
+    "it is in the inventory": History((MIGRATE, _ADDED), setup=BLIND),
+    "an earlier run had it in the inventory": History(
+        (MIGRATE, _ADDED, killed("migrate.yml", "stop"), _DROPPED), setup=BLIND
+    ),
+    "the leader block names it": History((MIGRATE, Event("replace", THREE), _DROPPED), setup=BLIND),
+}
+
+
+@pytest.mark.parametrize("history", _KNOWABLE.values(), ids=_KNOWABLE)
+def test_a_node_that_a_run_could_know_of_is_not_excused_if_that_run_overlooks_it(history):
+    """The test writes the record as a careless run would, since the product refuses or holds such a node."""
+    world = as_told(history).world
+    locked = dataclasses.replace(world.record, epoch=world.record.epoch + 1, holder={"run_id": "careless"})
+    for permitted in ({}, {ONE: "embedded"}):
+        document = {"sides": {"nodes": {}, "permitted": permitted}}
+        world.change_record(dataclasses.replace(locked, document=document))
+    further = world.host(_FURTHER)
+    assert further.client and not world.is_excused(further)
 
 
 def test_a_rehearsal_with_a_job_behind_its_fence_is_finished_once_the_operator_vouches_for_its_end():

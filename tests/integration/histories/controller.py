@@ -66,6 +66,7 @@ _NODE_MODULES = {
 }
 _UNREACHABLE = {"unreachable": True, "changed": False, "msg": "No route to host"}
 _ONLY_OUTPUT = ("say", "node_facts")
+_LOCKING_ACTIONS = ("client_config", "node_offline", "node_online")
 _GROUPS = {CASSANDRA: "cassandra_nodes", POOLED: "postgres_poolers"}
 _INVENTORY = {
     "atlasdb_service_name": SERVICE, "atlasdb_config_path": CONFIG, "atlasdb_version": "0.905.0",
@@ -106,7 +107,7 @@ class _Clock:
         return datetime.fromtimestamp(self.time(), UTC)
 
     def sleep(self, seconds):
-        if self.run.pending:
+        if self.run.list_ready():
             self.run.run_pending()
         elif seconds:
             MACHINE.world.pass_time(max(seconds, 2))
@@ -280,6 +281,9 @@ class Run(Interpreter):
             return self._call(task.action, None, functools.partial(self._list_sockets, value_of("item")))
         return getattr(self, f"_{task.action}")(host, arguments)
 
+    def must_wait(self, task, host):
+        return task.action in _LOCKING_ACTIONS and self._hosts[host].is_locked
+
     def shows_advice(self, plan):
         """Return whether a screen shows the next command of this ``plan``: that of a refusal, or of a last reading."""
         known = self.hostvars["localhost"]
@@ -369,6 +373,10 @@ class Run(Interpreter):
         deaths = host.deaths if host.is_on else None
 
         def make():
+            if host.is_locked and module != "node_info":
+                # Only a late call gets here. It waits for the node's lock, so it is still under way.
+                self.world.late.append(make)
+                return dict(_UNREACHABLE)
             outer, before = (MACHINE.host, MACHINE.permit), (dict(host.files), host.client)
             MACHINE.host, MACHINE.permit = host, params.get("handover")
             try:

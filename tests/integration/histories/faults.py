@@ -583,7 +583,8 @@ def invalidate_by_hand(world, _host, _run):
     when=lambda world, *_: not world.stray.client,
 )  # fmt: skip
 def start_stray(world, _host, _run):
-    world.stray_counts, world.stray_came_in_hold = False, world.are_most_held
+    world.stray.counts = False
+    world.stray_came_in_hold = world.are_most_held
     world.write(world.stray, CONFIG, world.embedded_file(world.stray))
     world.start(world.stray)
 

@@ -50,6 +50,11 @@ _BELIEVING_OLD_SOCKETS = (
     Edit("gate/proof_rules.py", 'and taken["boot"] >= bound.taken["boot"]', ""),
     Edit("procedures/failure/recover.py", "seen.sessions != SESSIONS_NOT_READ"),
 )
+START_UNDER_WAY = (
+    Event("break_start", ONE),
+    Command("migrate.yml", (NO_TIMELOCK, Event("kill_in_flight", None, "put_back", 4))),
+)
+"""The start of the second node is under way. In a service of two nodes it will wait in vain for a quorum."""
 
 CASES = {
     "a rename misses a node that has left the inventory": _case(
@@ -266,5 +271,15 @@ CASES = {
                  (Event("lose_ssh", "orders-111", "quiet_stop", 6),))],
         Edit("node/offline.py", 'about["epoch"] != run.epoch'),
         waits=True,
+    ),
+    "a later run does not touch a node while a late start is at work there": _case(
+        [*START_UNDER_WAY, Command("abort.yml", (Event("arrive", None, "prepare", 5),))],  # Before the first staging.
+        Edit("operations/node_online.py", "with locked(node.install, module, result):", "if True:"),
+        nodes=2,
+    ),
+    "a late start does nothing once a later run has staged its file": _case(
+        [*START_UNDER_WAY, Command("abort.yml", (Event("arrive", None, "quiet_stop"),))],
+        Edit("operations/node_online.py", "obey(node.install, run)", "pass"),
+        nodes=2,
     ),
 }  # fmt: skip

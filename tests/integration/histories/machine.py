@@ -82,10 +82,7 @@ class Machine(Manager):
                 (module, "check_release_link_not_moved", lambda *_arguments, **_named: None)
                 for module in (info, node_offline, node_online)
             ),
-            *(
-                (module, "locked", lambda *_: contextlib.nullcontext())
-                for module in (node_offline, node_online, node_stage)
-            ),
+            *((module, "locked", self.locked) for module in (node_offline, node_online, node_stage)),
             *(
                 (saved_environment, name, _nothing)
                 for name in ("save_environment", "move_to_tmpfs", "load_without_secrets", "is_owned_by_current_user")
@@ -111,6 +108,17 @@ class Machine(Manager):
         ]
 
     # The disk.
+
+    @contextlib.contextmanager
+    def locked(self, *_call):
+        """Hold the node's lock. The controller lets no other call that needs it begin meanwhile."""
+        host = self.host
+        assert not host.is_locked, f"two calls work on {host.name} at once"
+        host.is_locked = True
+        try:
+            yield
+        finally:
+            host.is_locked = False
 
     def read(self, path):
         file = self.host.files.get(path)

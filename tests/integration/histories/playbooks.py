@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import functools
 from pathlib import Path
+from typing import NamedTuple
 
 import yaml
 
@@ -115,6 +116,15 @@ def plays_of(playbook):
     return list(_plays(playbook, {}, []))
 
 
+class _Pending(NamedTuple):
+    """A ``task`` that a ``host`` has not begun. The ``receivers`` get its result, and ``failed`` its failure."""
+
+    task: Task
+    host: str
+    receivers: list
+    failed: list
+
+
 class EndOfRun(Exception):
     """A failure has ended the playbook for all hosts."""
 
@@ -158,10 +168,19 @@ class Interpreter:
             finally:
                 self.pending.clear()  # A killed run begins no task, also while one of its calls is under way.
 
+    def must_wait(self, task, host):
+        """Return whether the ``host`` cannot begin the ``task`` before a call that is at work there has ended."""
+        raise NotImplementedError
+
+    def list_ready(self):
+        """Return the hosts that have not begun the current task, and could."""
+        return [one for one in self.pending if not self.must_wait(one.task, one.host)]
+
     def run_pending(self):
-        """Give the current task to the hosts that have not begun it. A host that waits calls this, as forks overlap."""
-        while self.pending:
-            self.pending.pop(0)()
+        """Give the current task to the hosts that are ready for it. A host that waits calls this, as forks overlap."""
+        while ready := self.list_ready():
+            self.pending.remove(ready[0])
+            self._act_on(*ready[0])
 
     def _scope(self, task, host):
         return Scope(task.variables, self.hostvars[host], self._of_roles, self._constants[host]).value_of
@@ -212,7 +231,7 @@ class Interpreter:
     def _act(self, task, hosts, once):
         failed = []
         for host in hosts[:1] if once else hosts:
-            self.pending.append(functools.partial(self._act_on, task, host, hosts if once else [host], failed))
+            self.pending.append(_Pending(task, host, hosts if once else [host], failed))
         self.run_pending()
         if failed and (once or "any_errors_fatal" in task.keywords):
             raise EndOfRun

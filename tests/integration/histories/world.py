@@ -186,6 +186,12 @@ class Host:
     is_confirmed_down: bool = False
     epoch: int = 0
     """That of the latest run which has changed anything on it."""
+    is_locked: bool = False
+    """Whether a module is at work on it, and has the node's lock."""
+    is_known: bool = False
+    """Whether the inventory has had it when a run took the lock."""
+    counts: bool = False
+    """Whether its timestamps are judged even while it is a stray client. See ``World._can_run_know_of``."""
 
     @property
     def names(self):
@@ -219,8 +225,8 @@ class World:
         endpoints = {POSTGRES: [], POOLED: [POOLER]}.get(setup, _REPLICAS)
         self.store_hosts = [StoreHost(f"store-{number}", end) for number, end in enumerate(endpoints, 1)]
         self.record_of_standby, self.lost_bound, self.last_used = None, 0, 0.0
-        self.stray_came_in_hold = self.stray_counts = self.has_met_stray = False
-        """See ``_can_run_know_of_stray``. Nodes have *met* a stray if they served beside one that did not count."""
+        self.stray_came_in_hold = self.has_met_stray = False
+        """See ``_can_run_know_of``. Nodes have *met* a stray if they served beside one that did not count."""
         self.now, self.size, self.runs, self.pids = 1_800_000_000.0, nodes, 0, 100
         self.store, self.bound, self.record, self.punches = OPEN, 10_000, None, []
         self.store_answers = self.timelock_answers = self.old_login_works = True
@@ -307,7 +313,15 @@ class World:
         held = [host for host in self.listed if not (host.client or parse(host.content))]
         return 2 * sum(on_record.get(host.name) == "held" for host in held) > len(on_record)
 
-    def _can_run_know_of_stray(self):
+    def _is_stray(self, host):
+        """Return whether ``host`` is the job, or a further node that no run has had: no leader block names either."""
+        return host.number > self.size and not host.is_known
+
+    def is_excused(self, host):
+        """Return whether ``host`` runs a stray client that does not count. A process of a run always counts."""
+        return bool(host.client) and self._is_stray(host) and not (host.counts or host.client.is_of_run)
+
+    def _can_run_know_of(self, stray):
         """The one rule: a stray client counts if a run could know of it when it gave its first permit.
 
         A run can if the stray has a session where the run can look, or moves a counter that the run watches. That is
@@ -315,20 +329,36 @@ class World:
         of an invalidated store must have had its session when the run began.
         """
         hidden = [host.endpoint for host in self.store_hosts if self.setup == BLIND or not host.has_ssh]
-        is_seen = any(end not in hidden for end in self.endpoints_of(self.stray))
-        if not self.has_second_service:
+        is_seen = any(end not in hidden for end in self.endpoints_of(stray))
+        if stray.client.configuration.namespace:
             return is_seen or self.has_timelock
-        if self.store == INVALIDATED and self.stray.client.last_of_block is None:
-            return is_seen and self.stray.client.started <= self.locked_at
-        return self.stray_came_in_hold or is_seen
+        if self.store == INVALIDATED and stray.client.last_of_block is None:
+            return is_seen and stray.client.started <= self.locked_at
+        return is_seen or (stray is self.stray and self.stray_came_in_hold)
+
+    def _decide_which_strays_count(self):
+        """Apply the one rule at a run's first permit. An embedded client that has counted once goes on counting."""
+        if self.has_met_stray:
+            return
+        for host in (*self.hosts, self.stray):
+            if host.client and self._is_stray(host):
+                has_counted = host.counts and not host.client.configuration.namespace
+                host.counts = has_counted or self._can_run_know_of(host)
+
+    def _make_listed_hosts_known(self):
+        """Note whom a run has in its inventory. A stray that has served beside the nodes has done its harm before."""
+        for host in self.listed:
+            if not (self.has_met_stray and self.is_excused(host)):
+                host.is_known = True
 
     def change_record(self, record):
         """Let a run write the ``record``. Raises Violation if it takes the lock, and says of a node what is not so."""
         takes_lock, sides = not self.record or record.epoch != self.record.epoch, record.document.get("sides", {})
+        if takes_lock:
+            self._make_listed_hosts_known()
         if sides.get("permitted") and not self.sides.get("permitted"):
             self.record_of_standby = self.record
-            if self.stray.client and not self.has_met_stray:
-                self.stray_counts = (self.stray_counts and self.has_second_service) or self._can_run_know_of_stray()
+            self._decide_which_strays_count()
             self._check_no_block_is_left(sides["permitted"].values())
         self.record = record
         if takes_lock:
@@ -381,7 +411,7 @@ class World:
         self.now, self.pids = self.now + 0.1, self.pids + 1
         if configuration.namespace:
             self.last_for_timelock = host.content
-            self.stray_counts |= host is self.stray
+            host.counts = True
         host.client = Client(configuration, self.pids, self.now, is_idle, is_waiting=bool(configuration.namespace))
         self.work()
 
@@ -480,8 +510,9 @@ class World:
                 self.punches = [(at, taken), *self.punches[:9]]
             if client.is_waiting:  # It gives its application no timestamp.
                 continue
-            if host is self.stray and not self.stray_counts:
-                self.has_met_stray |= taken <= self.highest or any(map(self.serves, self.hosts))
+            if self.is_excused(host):
+                others = [other for other in self.hosts if other is not host]
+                self.has_met_stray |= taken <= self.highest or any(map(self.serves, others))
                 continue
             if taken <= self.highest:
                 detail = f"{host.name} got {taken} from {namespace or 'the store'}, after {self.issuer} had got"
