@@ -61,6 +61,9 @@ class NodeReading(NamedTuple):
 
 Readings = Mapping[str, NodeReading]
 
+NOT_READ = NodeReading()
+"""The reading of a node that the inventory lacks. It shows neither that the node runs, nor that it is down."""
+
 
 class SessionsReading(NamedTuple):
     """Who was connected to the store. An empty ``clients`` says nothing without the other two fields."""
@@ -151,9 +154,14 @@ class StoreReading(NamedTuple):
         return int((self.record.get("numbers") or {}).get(name, 0))
 
     @property
+    def highest_on_record(self) -> int:
+        """The highest of the store's own number and those that runs have recorded. Clients' timestamps are left out."""
+        return max(self.number, *map(self.get_recorded, self.record.get("numbers") or ()), 0)
+
+    @property
     def highest(self) -> int:
         """The highest number that the store or its record knows."""
-        return max(self.number, *self.witnesses, *map(self.get_recorded, self.record.get("numbers") or ()), 0)
+        return max([self.highest_on_record, *self.witnesses])
 
 
 class Observations(NamedTuple):

@@ -25,6 +25,11 @@ def format_timelock_source(namespace: str | None) -> str:
     return f"timelock:{namespace}"
 
 
+def get_namespace(source: str) -> str:
+    """Return the name of the namespace that is this ``source``."""
+    return source.partition(":")[2]
+
+
 def list_namespaces(sources: Iterable[str | None]) -> list[str]:
     """Return those ``sources`` that are namespaces of TimeLock, each once."""
     return sorted({source for source in sources if source and source not in (HELD, EMBEDDED, UNKNOWN)})

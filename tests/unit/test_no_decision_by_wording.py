@@ -31,7 +31,7 @@ ALLOWED = {
     "module_utils/planning/outputs/workflow.py": ["other['description'] != DESCRIPTION"],
     # These variables hold no message.
     "module_utils/kubernetes/mounts.py": ["self.source.startswith('secret/')"],
-    "module_utils/gate/starts.py": ["left.partition(':')", *["source.partition(':')"] * 3],
+    "module_utils/sources.py": ["source.partition(':')"],
     "module_utils/planning/node_state.py": ["UNKNOWN in found"],
 }
 """By file, the tests of a text that are no such decision."""

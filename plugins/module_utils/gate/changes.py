@@ -2,23 +2,22 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Makes each change of the record of the nodes, and checks it as a transition. A permit is given with such a change."""
+"""Decides each write of the record by a run, and gives the permits to start that such a write records (rule 2)."""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
-from ..bound import BUFFER, INVALIDATED
-from ..older_records import infer_bounds
+from ..bound import INVALIDATED
 from ..proofs import Guard, Stamp
 from ..readings import NodeReading, Observations, Readings, StoreReading
 from ..refusal import Refusal
-from ..sources import EMBEDDED, HELD, UNKNOWN, Sources, as_entry
+from ..sources import EMBEDDED, UNKNOWN, Sources, as_entry
 from . import second_service, starts
 from .epochs import OWN, STAGED, Permit
 from .proof_rules import Proofs, expire_readings
-from .reconcile import list_confirmed, read_sources
+from .recording import update_sources
 
 
 class Start(NamedTuple):
@@ -37,144 +36,158 @@ class Grant(NamedTuple):
     left_out: dict[str, str]
 
 
-def begin(store: StoreReading, seen: Observations, is_same_cluster: bool) -> Sources:
-    """Return the sources with which a run takes the lock. No permit of an earlier run is among them."""
-    confirmed = list_confirmed(store, seen.nodes, seen.confirmed_down, seen.accept_unproven)
-    if seen.repairs and store.count_lost_runs(seen.nodes):
-        # A restored record says only which nodes there were. The repair goes above every source that they have used.
-        store = store._replace(record={"sides": {"nodes": store.entry.get("nodes", {})}})
-    sources = read_sources(store, seen.nodes, confirmed, is_same_cluster)
-    if not store.is_live or second_service.may_nodes_serve(sources, seen.nodes):
-        return sources._replace(bound=store.number, own_bound=store.number if store.is_live else 0)
-    if not store.record.get("epoch") and store.number > BUFFER:  # Nothing shows that a node has taken the last block.
-        return sources._replace(bound=store.number - BUFFER, own_bound=store.number)
-    last = Sources.on_record(store) if store.entry.get("epoch") == store.record.get("epoch") else None
-    last = last or infer_bounds(store, sources.nodes)
-    # A run that died during the stop has not recorded the nodes' last block. An unused one is taken for that.
-    is_own = second_service.may_nodes_elect(last, {}) and not store.may_have_punch_above(last.own_bound)
-    is_own = is_own or not (last.own_bound and store.unfinished) or second_service.may_nodes_elect(sources, seen.nodes)
-    own = store.number if is_own else last.own_bound
-    sources = sources._replace(bound=last.bound, own_bound=own, is_foreign=last.is_foreign)
-    return sources.with_bound_explained(store.number) if second_service.is_noted_behind_fence(store) else sources
-
-
-def list_proved_stopped(proofs: Proofs) -> list[str]:
-    """Return the nodes that are held and gone, by a probe that saw them run or else by the operator's word."""
-    gone = {name: proofs.find("process", name) for name in proofs.nodes if proofs.find("hold", name)}
-    return [name for name, proof in gone.items() if proof and (proof.get("seen_before") or proofs.accept_unproven)]
-
-
 def decide_write(
     store: StoreReading, seen: Observations, changes: Mapping[str, Any], start: Start | None, guard: Guard, now: Stamp
 ) -> Grant:
-    """Return the ``changes`` that a run may write into the record, with the permits for a ``start``; or refuse."""
+    """Return what the run of ``guard`` may write into the record, with the permits for a ``start``; or refuse.
+
+    ``changes`` are the fields that the run wants to write. The gate adds the entry on the nodes. The caller hands out
+    the permits only after the write has succeeded, so a node's source is on record before the node can start on it.
+    """
     seen = seen._replace(nodes=expire_readings(seen, now))
-    proofs, sources = Proofs.of_run(seen, guard, now), update_sources(store, seen, guard, now)
-    # Behind a fence no run can see a second service. So it stays on record until the operator says that it has ended.
-    allowed = {key: value for key, value in changes.items() if key != "fenced_service" or value or seen.accept_unproven}
-    is_hidden = changes.get("fence") or (store.is_fenced and "numbers" in changes)
-    if is_hidden and (second := second_service.find_second_service(sources, store, seen)):
-        allowed["fenced_service"] = second.found
-    sources, left_out = _permit(sources, store, seen, proofs, start) if start else (sources, {})
+    sources = update_sources(store, seen, guard, now)
+    allowed = _keep_fenced_service_on_record(changes, sources, store, seen)
+
+    left_out: dict[str, str] = {}
+    if start:
+        sources = _admit_source(sources, store, seen, Proofs.of_run(seen, guard, now), start)
+        wanted = _list_wanted_nodes(seen.nodes, start)
+        if start.source == EMBEDDED:
+            left_out = starts.find_outside_election(sources, store, seen.nodes, wanted)
+        sources = _record_permits(sources, start.source, [name for name in wanted if name not in left_out])
+
     permits = {
         name: Permit(run_id=guard.run_id, epoch=guard.epoch, files=_find_files(seen.nodes[name], source))
         for name, source in sources.permitted.items()
         if name in seen.nodes
     }
+    # The entry keeps its timeline. If the store has failed over during this run, the next one then distrusts it.
     timeline = store.entry.get("timeline", store.identity.get("timeline"))
     return Grant({**allowed, "sides": as_entry(sources, guard.epoch, timeline)}, permits, left_out)
 
 
-def update_sources(store: StoreReading, seen: Observations, guard: Guard, now: Stamp) -> Sources:
-    """Return the sources on record, with what the run of ``guard`` has proved since, or has lost sight of."""
-    recorded, proofs = Sources.of_run(store, guard) or begin(store, seen, True), Proofs.of_run(seen, guard, now)
-    sources = after_stop(recorded, store, seen.nodes, list_proved_stopped(proofs))
-    for name, node in seen.nodes.items():
-        # A start without a permit on record shows that the store has lost a write.
-        if node.is_in_doubt or (node.was_told and name not in sources.permitted):
-            sources = sources.with_nodes([name], UNKNOWN)
-        elif node.has_failed_stop and sources.nodes.get(name) == HELD:
-            sources = sources.with_nodes([name], node.source or UNKNOWN)
-    if not store.is_live:
-        return sources._replace(bound=store.highest + 1, own_bound=0, is_foreign=False)
-    if second_service.is_client_gone(store, seen, now) or second_service.is_noted_behind_fence(store):
-        return sources.with_bound_explained(store.number)
-    sources = sources._replace(own_bound=second_service.find_own_bound(recorded, sources, store, seen, proofs))
-    was_seen = seen.sessions.taken and proofs.follows_holds(seen.sessions.taken)
-    is_found = was_seen and second_service.find_second_service(sources, store, seen)
-    return sources._replace(is_foreign=bool(is_found) or second_service.has_foreign_block(sources, store))
+def _keep_fenced_service_on_record(
+    changes: Mapping[str, Any], sources: Sources, store: StoreReading, seen: Observations
+) -> dict[str, Any]:
+    """Return the ``changes``, corrected so that a second timestamp service behind a fence is on record (rule 6).
 
-
-def after_stop(sources: Sources, store: StoreReading, nodes: Readings, stopped: Collection[str]) -> Sources:
-    """Return the ``sources`` once these nodes are proved ``stopped``. A permit of this epoch could still start one.
-
-    If all are, and none has ever had a file for TimeLock, then no namespace was used.
+    No run can see such a client, and it would go on from memory if the fence were lifted. The field ``fenced_service``
+    is the only trace of it.
     """
-    unused = {name for name in nodes if nodes[name].is_held_and_down and not nodes[name].was_on_timelock}
-    is_unused = {*sources.nodes, *sources.confirmed_down} - set(sources.retired) <= unused.intersection(stopped)
-    if is_unused and store.state == INVALIDATED and store.highest == store.number and not sources.permitted:
-        sources = sources._replace(used=[EMBEDDED])
-    return sources._replace(nodes={**sources.nodes, **{name: sources.permitted.get(name, HELD) for name in stopped}})
+    allowed = dict(changes)
+
+    # Only the operator can say that the client has ended.
+    clears_note = "fenced_service" in changes and not changes["fenced_service"]
+    if clears_note and not seen.accept_unproven:
+        del allowed["fenced_service"]
+
+    # These two writes are the last chances to notice it: the fence hides its sessions, and the final bound its block.
+    announces_fence = changes.get("fence")
+    records_bound_behind_fence = store.is_fenced and "numbers" in changes
+    if announces_fence or records_bound_behind_fence:
+        evidence = second_service.find_second_service(sources, store, seen)
+        if evidence:
+            allowed["fenced_service"] = evidence.found
+    return allowed
 
 
-def _permit(
-    sources: Sources, store: StoreReading, seen: Observations, proofs: Proofs, start: Start
-) -> tuple[Sources, dict[str, str]]:
-    """Return the sources with the permits for a ``start``, and the nodes that are outside the election; or refuse."""
-    source, nodes = start.source, seen.nodes
-    is_change = start.may_change and not starts.is_in_use(sources, store, nodes, source)
-    if not (is_change and starts.can_old_source_issue(sources, store, source)):
-        # The source stays, or the store refuses embedded nodes. So a stop counts that no probe has borne out.
-        unseen = [name for name in proofs.nodes if sources.nodes[name] in (EMBEDDED, UNKNOWN)]
-        sources = sources.with_nodes((name for name in unseen if not nodes[name].was_told), source)
+def _admit_source(sources: Sources, store: StoreReading, seen: Observations, proofs: Proofs, start: Start) -> Sources:
+    """Refuse unless nodes may start on the source of ``start``. Return the record of the nodes that this rests on."""
+    source = start.source
+    is_change = start.may_change and not starts.is_in_use(sources, store, seen.nodes, source)
+
+    # A stop that no probe has borne out is a danger only if the service leaves a source that would still serve.
+    needs_proved_stops = is_change and starts.can_old_source_issue(sources, store, source)
+    if not needs_proved_stops:
+        sources = _believe_unproved_stops(sources, seen.nodes, proofs, source)
+
     if is_change and source != EMBEDDED:
+        # A migration or a rename: with the first permit, the new namespace takes over.
         starts.require_switch(sources, store, seen, proofs, source)
         second_service.require_no_hidden_service(sources, store, proofs)
-        sources = sources._replace(bound=store.number) if store.is_live else sources
-    elif is_change and store.state == INVALIDATED:
-        # The store refuses an embedded node until its bound is reactivated, and that is the change of the source.
+        if store.is_live:
+            # The node will invalidate the store itself. All blocks so far are checked, and a further one is not.
+            return sources._replace(bound=store.number)
+        return sources
+
+    if is_change and store.state == INVALIDATED:
+        # A rollback hands out embedded files. The store refuses them until its bound is live again, and that write is
+        # the change of the source (``require_reactivation``).
         starts.require_one_source(sources, source)
-    elif refusal := check_start(sources, store, seen, source, proofs.now):
+        return sources
+
+    # The source stays, as in a restore, or when further nodes join those that serve.
+    if refusal := check_start(sources, store, seen, source, proofs.now):
         raise refusal
-    elif source != EMBEDDED and proofs.timelock:
-        starts.require_above(proofs, store, source, store._replace(witnesses=()).highest)
-    # Workloads that share a file get it, and start, together.
-    shared = {name: (node.voter or {}).get("shared_file") or name for name, node in nodes.items()}
-    wanted = [name for name in nodes if shared[name] in map(shared.get, start.nodes)]
-    wanted = [name for name in wanted if nodes[name].source is None or _find_files(nodes[name], source)]
-    left_out = starts.find_outside_election(sources, store, nodes, wanted) if source == EMBEDDED else {}
-    permitted = {**sources.permitted, **{name: source for name in wanted if name not in left_out}}
-    sources = sources._replace(permitted=permitted, used=sources.used if source == EMBEDDED else [source])
-    return sources.with_nodes(set(wanted) - set(left_out), source), left_out
+    if source != EMBEDDED and proofs.timelock:
+        # If the run has asked the namespace, its answer must not show that TimeLock has lost the counter.
+        starts.require_above(proofs, store, source, store.highest_on_record)
+    return sources
+
+
+def _believe_unproved_stops(sources: Sources, nodes: Readings, proofs: Proofs, source: str) -> Sources:
+    """Return the record in which nodes that a probe found stopped are on ``source``, though it never saw them run.
+
+    The caller has made sure that no other source would serve them: the source stays, or the old one is an invalidated
+    store. So if such a node comes up at all, it is on ``source``. It does not become HELD, which needs a real proof.
+    """
+    believed = []
+    for name in proofs.nodes:
+        if sources.nodes[name] not in (EMBEDDED, UNKNOWN):
+            continue  # It is held already, or on a namespace, which cannot be invalidated and would still serve it.
+        if nodes[name].was_told:
+            continue  # The run has told it to start, so the proof of its stop is outdated.
+        believed.append(name)
+    return sources.with_nodes(believed, source)
 
 
 def check_start(sources: Sources, store: StoreReading, seen: Observations, source: str, now: Stamp) -> Refusal | None:
     """Return why a run may not start nodes on ``source`` without a change of the source; None if it may."""
-    refusal = starts.check_start(sources, store, seen.nodes, source)
-    if source != EMBEDDED or not store.is_live:
-        return refusal
-    fenced = second_service.check_fenced_service(store) if store.record.get("fence") else None
-    return fenced or second_service.check_second_service(sources, store, seen, now) or refusal
+    if source == EMBEDDED and store.is_live:
+        # Rule 6: an unknown client with a block of the bound would issue timestamps beside the nodes.
+        if store.record.get("fence") and (behind_fence := second_service.check_fenced_service(store)):
+            return behind_fence
+        if in_the_open := second_service.check_second_service(sources, store, seen, now):
+            return in_the_open
+
+    # Rules 3 and 5: the source must be the one in use, and no node may be on another.
+    return starts.check_source_in_use(sources, store, seen.nodes, source)
+
+
+def _list_wanted_nodes(nodes: Readings, start: Start) -> list[str]:
+    """Return the nodes that the ``start`` would bring up. Each must be on record before that, whether named or not."""
+    # Workloads that share a file get it, and start, together.
+    groups = {name: (node.voter or {}).get("shared_file") or name for name, node in nodes.items()}
+    named_groups = {groups[name] for name in start.nodes if name in groups}
+
+    wanted = []
+    for name, node in nodes.items():
+        if groups[name] not in named_groups:
+            continue
+        # A node with files for other sources only gets no permit. One that was not read is recorded on the source, to
+        # be safe, although its permit names no unread file.
+        was_not_read = node.source is None
+        if was_not_read or _find_files(node, start.source):
+            wanted.append(name)
+    return wanted
+
+
+def _record_permits(sources: Sources, source: str, names: Sequence[str]) -> Sources:
+    """Return the record of the nodes in which the ``names`` are on ``source``, and have a permit for it."""
+    permitted = {**sources.permitted, **dict.fromkeys(names, source)}
+    updated = sources.with_nodes(names, source)._replace(permitted=permitted)
+    if source == EMBEDDED:
+        return updated  # An embedded file changes no source. Only the write that makes the bound live does.
+
+    # The namespace is above all earlier sources, and may issue at any moment. No restore is possible from now on.
+    return updated._replace(used=[source])
 
 
 def _find_files(node: NodeReading, source: str) -> dict[str, str]:
-    known = {OWN: (node.source, node.sha256), STAGED: (node.staged_source, node.staged_sha256)}
-    return {kind: sha256 for kind, (named, sha256) in known.items() if named == source and sha256}
-
-
-def require_transition(before: Mapping[str, Any], after: Mapping[str, Any]) -> None:
-    """Refuse a write that turns one entry on the nodes into another, if that breaks what a later run relies on.
-
-    Every write of the record comes by here, whoever has made the entry.
-    """
-    nodes, permitted = after.get("nodes", {}), after.get("permitted", {})
-    if lost := set(before.get("nodes", ())) - set(nodes) - set(after.get("confirmed_down", ())):
-        found = f"An earlier run has recorded {', '.join(sorted(lost))}, which the service's group now lacks."
-        raise Refusal("inventory-changed", found)
-    earlier = before.get("permitted", {}) if before.get("epoch") == after.get("epoch") else {}
-    revoked = [name for name, source in earlier.items() if source != permitted.get(name)]
-    if wrong := revoked or [name for name, source in permitted.items() if nodes.get(name) not in (source, UNKNOWN)]:
-        found = f"The run stopped, because {', '.join(wrong)} may still start with another timestamp source."
-        raise Refusal("proof-missing", found, "Nothing needs fixing: the printed command cancels that start.")
-    for source in {permitted[name] for name in permitted if name not in earlier}:
-        starts.require_one_source(Sources(nodes, (), {}, after.get("retired", ())), source)
+    """Return the hashes of those files of the ``node`` that name the ``source``. Its permit allows no other file."""
+    files = {}
+    if node.source == source and node.sha256:
+        files[OWN] = node.sha256
+    if node.staged_source == source and node.staged_sha256:
+        files[STAGED] = node.staged_sha256
+    return files

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Decides whether one election covers all embedded nodes that run together, and says why not.
+"""Rule 6: one election must cover all embedded nodes that run together. Decides whether it does, and says why not.
 
 Each leader issues timestamps from a block of its own, and the client does not notice a second leader. A node leads if
 ``quorumSize`` of its voters agree. Its voters are its own process, and whatever answers at the other ``leaders``
@@ -12,10 +12,12 @@ Each leader issues timestamps from a block of its own, and the client does not n
 from __future__ import annotations
 
 import itertools
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import NamedTuple
 
 from ..voters import LOOPBACK, PLACEHOLDER, LeaderBlock, Voter, is_loopback, strip_scheme
+
+_EACH_ITS_OWN = "so {} processes would each issue their own timestamps."
 
 
 class Election(NamedTuple):
@@ -35,124 +37,218 @@ class _Candidate(NamedTuple):
     processes: int
     machine: str
 
-    def locate(self, url: str) -> str:
-        """Return a text that is equal for two URLs only if they lead to the same place."""
-        if PLACEHOLDER in url:
-            return f"{self.name} {url}"
-        place = strip_scheme(url)
-        loopback = LOOPBACK.match(place)
-        return (self.machine or self.name).lower() + place[loopback.end() :] if loopback else place
+
+class _Electorate(NamedTuple):
+    """Those whom a candidate asks for their votes, and how many of them must agree before it leads."""
+
+    members: frozenset[str]
+    needed: int
 
 
 def judge_election(voters: Sequence[Voter]) -> Election:
-    """Return whether one election covers all processes of the ``voters``."""
-    counts = {
-        voter.name: voter.processes + (0 if voter.block and voter.block.shuts_out_strangers else voter.spare)
-        for voter in voters
-    }
-    voters, total = [voter for voter in voters if counts[voter.name]], sum(counts.values())
+    """Return whether one election covers all processes of the ``voters``, so that no two of them can lead at once."""
+    processes = {voter.name: _count_processes(voter) for voter in voters}
+    total = sum(processes.values())
     if total < 2:
-        return Election()
-    if without := [voter.name for voter in voters if voter.block is None]:
-        return Election(f"The embedded file of {', '.join(without)} has no leader block, {_EACH_ITS_OWN.format(total)}")
-    candidates = [_Candidate(one.name, one.block, counts[one.name], one.machine) for one in voters if one.block]
-    reasons = itertools.chain(_find_lone_leaders(candidates, total), _find_twins(candidates), _find_crowds(candidates))
-    if reason := next(reasons, None):
-        return Election(reason)
+        return Election()  # A single process has no rival.
+
+    # A process without a leader block asks nobody, and issues timestamps whoever else does.
+    present = [voter for voter in voters if processes[voter.name]]
+    if without_block := [voter.name for voter in present if voter.block is None]:
+        names = ", ".join(without_block)
+        return Election(f"The embedded file of {names} has no leader block, {_EACH_ITS_OWN.format(total)}")
+
+    candidates = [
+        _Candidate(voter.name, voter.block, processes[voter.name], voter.machine) for voter in present if voter.block
+    ]
+    # Counting quorums is sound only if each process has one vote, under a name of its own. These three rule out the
+    # files with which that is not so.
+    split = _find_lone_leaders(candidates, total) or _find_twins(candidates) or _find_crowd(candidates)
+    if split:
+        return Election(split)
     return _compare_quorums(candidates, total)
 
 
 def choose_one_election(voters: Sequence[Voter], running: Collection[str]) -> dict[str, str]:
-    """Return the ``voters`` that must not be started, each with the reason. Earlier ones are preferred.
+    """Return the ``voters`` that must not be started, each with the reason. One election covers all the others.
 
-    Those that may be ``running`` count whether they are started or not.
+    Voters are admitted one by one, in the given order, each only if it makes no second leader possible beside those
+    admitted before. Those that may be ``running`` count from the beginning, since leaving them out does not stop them.
     """
     if not judge_election(voters).split:
         return {}
-    counted, left_out = set(running), {}
+
+    admitted = set(running)
+    left_out = {}
     for voter in voters:
-        together = {other.name for other in voters if other.shared_file and other.shared_file == voter.shared_file}
-        names = counted | together | {voter.name}
-        if reason := judge_election([other for other in voters if other.name in names]).split:
-            left_out[voter.name] = reason
+        # Nodes that share a file cannot start without each other, so they are admitted together or not at all.
+        sharing = {other.name for other in voters if other.shared_file and other.shared_file == voter.shared_file}
+        with_voter = admitted | sharing | {voter.name}
+        if split := judge_election([other for other in voters if other.name in with_voter]).split:
+            left_out[voter.name] = split
         else:
-            counted = names
+            admitted = with_voter
     return left_out
 
 
-_EACH_ITS_OWN = "so {} processes would each issue their own timestamps."
+def _count_processes(voter: Voter) -> int:
+    """Return how many processes may run with the ``voter``'s file. One that is not counted could lead unnoticed."""
+    if voter.block and voter.block.shuts_out_strangers:
+        return voter.processes  # A further process would have a name that the list lacks, and would not start.
+    return voter.processes + voter.spare  # An autoscaler may add the spare ones at any time.
 
 
-def _find_lone_leaders(candidates: Sequence[_Candidate], total: int) -> Iterator[str]:
-    """A block with a quorum of 1 names only its own node. Only a node that is known to need its vote may run too."""
+def _find_lone_leaders(candidates: Sequence[_Candidate], total: int) -> str | None:
+    """Return why two of the ``total`` processes can lead because one needs only its own vote; None if that is not so.
+
+    A leader block with a quorum of 1 names only its own node. Another node may run beside that one only if its own
+    list shows that it needs that node's vote, which ``_compare_quorums`` checks.
+    """
     alone = [candidate for candidate in candidates if candidate.block.quorum == 1]
-    has_unknown = any(not other.block.leaders for other in candidates if other.block.quorum != 1)
-    if _count(alone) > 1 or (alone and has_unknown):
-        yield f"The leader block of {_join(alone)} names only one node (quorumSize 1), {_EACH_ITS_OWN.format(total)}"
+    others = [candidate for candidate in candidates if candidate.block.quorum != 1]
+    are_several_alone = _sum_processes(alone) > 1
+    is_other_list_unknown = any(not other.block.leaders for other in others)
+    if are_several_alone or (alone and is_other_list_unknown):
+        names = _join_names(alone)
+        return f"The leader block of {names} names only one node (quorumSize 1), {_EACH_ITS_OWN.format(total)}"
+    return None
 
 
-def _find_twins(candidates: Sequence[_Candidate]) -> Iterator[str]:
-    """A process votes in the name of its ``localServer``. Two with one name give that vote twice.
+def _find_twins(candidates: Sequence[_Candidate]) -> str | None:
+    """Return which processes have the same ``localServer``; None if no two are known to.
 
-    A loopback address is a name of its own on each machine, if each list leaves out another node for it.
+    A process votes in the name of its ``localServer``. Two with one name give that vote twice, so two quorums that
+    share the name need not share a process.
     """
     by_name: dict[tuple[str, frozenset[str]], list[_Candidate]] = {}
     for candidate in candidates:
-        own, leaders = candidate.block.local_server, candidate.block.leaders
-        is_hidden = any(PLACEHOLDER in url for url in (leaders if is_loopback(own) else [own]))
-        if own in leaders and not is_hidden:
-            name = strip_scheme(own), frozenset(leaders if is_loopback(own) else ())
+        if name := _get_voting_name(candidate.block):
             by_name.setdefault(name, []).append(candidate)
+
     for twins in by_name.values():
-        if _count(twins) > 1:
-            own = twins[0].block.local_server
-            yield f"{_count(twins)} processes of {_join(twins)} have the same localServer, {own}."
+        count = _sum_processes(twins)
+        if count > 1:
+            return (
+                f"{count} processes of {_join_names(twins)} have the same localServer, {twins[0].block.local_server}."
+            )
+    return None
 
 
-def _find_crowds(candidates: Sequence[_Candidate]) -> Iterator[str]:
-    """Of more processes than their list has room for, two have one name, or one does not start."""
+def _get_voting_name(block: LeaderBlock) -> tuple[str, frozenset[str]] | None:
+    """Return a value that is equal for two leader blocks if their processes vote in the same name; None if unknown.
+
+    An unknown name proves no twin. ``_compare_quorums`` then reports that the election was not checked.
+    """
+    own = block.local_server
+    if own not in block.leaders:
+        return None  # Each process picks its name from the list when it starts.
+
+    if is_loopback(own):
+        # Every node may call itself localhost. It then stands for the node that its list leaves out, so the list is
+        # part of its name.
+        if any(PLACEHOLDER in url for url in block.leaders):
+            return None
+        return strip_scheme(own), frozenset(block.leaders)
+
+    if PLACEHOLDER in own:
+        return None  # Only the node knows the value.
+    return strip_scheme(own), frozenset()
+
+
+def _find_crowd(candidates: Sequence[_Candidate]) -> str | None:
+    """Return which list of leaders is used by more processes than it has entries; None if there is none.
+
+    Two of those processes must then vote in one name, even if a placeholder hides which two.
+    """
     by_list: dict[tuple[frozenset[str], int], list[_Candidate]] = {}
     for candidate in candidates:
         by_list.setdefault((frozenset(candidate.block.leaders), candidate.block.size), []).append(candidate)
+
     for (_leaders, size), crowd in by_list.items():
-        if 0 < size < _count(crowd):
-            yield f"The leader block of {_join(crowd)} allows {size} nodes, and {_count(crowd)} processes use it."
+        count = _sum_processes(crowd)
+        is_size_known = size > 0
+        if is_size_known and count > size:
+            return f"The leader block of {_join_names(crowd)} allows {size} nodes, and {count} processes use it."
+    return None
 
 
 def _compare_quorums(candidates: Sequence[_Candidate], total: int) -> Election:
-    """Look for two quorums with no process in common, among the ``total`` that there are."""
-    owners = {candidate.locate(candidate.block.local_server): candidate.name for candidate in candidates}
-    by_voters: dict[tuple[frozenset[str], int], _Candidate] = {}
-    for candidate in candidates:
-        block = candidate.block
-        places = [
-            candidate.name if url == block.local_server else owners.get(candidate.locate(url), candidate.locate(url))
-            for url in block.leaders
-        ]
-        if places:
-            # A process that the list names twice has two votes.
-            by_voters.setdefault((frozenset(places), block.quorum - len(places) + len(set(places))), candidate)
+    """Look for two candidates that can each get a quorum of the ``total`` processes, with no process in common."""
     doubt = ""
-    for ((own, quorum), one), ((others, other_quorum), other) in itertools.combinations(by_voters.items(), 2):
-        needed, pair = quorum + other_quorum, f"{one.name} and {other.name}"
-        if not (one.block.quorum and other.block.quorum) or needed > len(own | others):
-            continue
-        if needed <= total:
+    for (ours, one), (theirs, other) in itertools.combinations(_list_electorates(candidates).items(), 2):
+        if not (one.block.quorum and other.block.quorum):
+            continue  # An unknown quorum cannot be compared. It is reported below.
+
+        votes_for_both = ours.needed + theirs.needed
+        if votes_for_both > len(ours.members | theirs.members):
+            continue  # Some process would have to vote for both, so only one of them can lead.
+
+        pair = f"{one.name} and {other.name}"
+        if votes_for_both <= total:
+            # There are enough processes to give each its quorum.
             lists = " and ".join(f"{it.block.quorum} of {', '.join(it.block.leaders)}" for it in (one, other))
             return Election(f"{pair} can both be leader at once, with the votes of {lists}.")
+
+        # The lists have more names than there are processes. Probably they spell the same nodes differently.
         doubt = doubt or f"The leader blocks of {pair} may list different nodes."
+
     if hidden := [candidate for candidate in candidates if not _is_known(candidate.block)]:
-        doubt = f"The leader block of {_join(hidden)} has a placeholder or an unknown value."
+        return Election(doubt=f"The leader block of {_join_names(hidden)} has a placeholder or an unknown value.")
     return Election(doubt=doubt)
 
 
+def _list_electorates(candidates: Sequence[_Candidate]) -> dict[_Electorate, _Candidate]:
+    """Return each different electorate, with the first candidate that has it. An unknown list of leaders gives none.
+
+    Candidates with the same electorate need no comparison, since the client insists that a quorum is a majority.
+    """
+    nodes_by_place = {_locate(candidate, candidate.block.local_server): candidate.name for candidate in candidates}
+    electorates: dict[_Electorate, _Candidate] = {}
+    for candidate in candidates:
+        members = [_name_member(candidate, url, nodes_by_place) for url in candidate.block.leaders]
+        if not members:
+            continue
+        # A process that the list names twice has two votes, so fewer processes make a quorum.
+        double_votes = len(members) - len(set(members))
+        electorates.setdefault(_Electorate(frozenset(members), candidate.block.quorum - double_votes), candidate)
+    return electorates
+
+
+def _name_member(candidate: _Candidate, url: str, nodes_by_place: Mapping[str, str]) -> str:
+    """Return who answers at a ``url`` in the ``candidate``'s list: a node's name if that is known, or else the place.
+
+    Two lists thus have a member in common only if they are known to ask the same process.
+    """
+    if url == candidate.block.local_server:
+        return candidate.name
+    place = _locate(candidate, url)
+    return nodes_by_place.get(place, place)
+
+
+def _locate(candidate: _Candidate, url: str) -> str:
+    """Return where a ``url`` leads for the ``candidate``. Two results are equal only if they are the same place."""
+    if PLACEHOLDER in url:
+        return f"{candidate.name} {url}"  # Each node may fill in another value.
+
+    place = strip_scheme(url)
+    if loopback := LOOPBACK.match(place):
+        # A loopback address means the candidate's own machine.
+        machine = candidate.machine or candidate.name
+        return machine.lower() + place[loopback.end() :]
+    return place
+
+
 def _is_known(block: LeaderBlock) -> bool:
-    return bool(block.quorum) and block.local_server in block.leaders and PLACEHOLDER not in "".join(block.leaders)
+    """Return whether the file shows the quorum, the node's own name and every other name. Only then is it checked."""
+    has_placeholder = PLACEHOLDER in "".join(block.leaders)
+    return bool(block.quorum) and block.local_server in block.leaders and not has_placeholder
 
 
-def _count(candidates: Sequence[_Candidate]) -> int:
+def _sum_processes(candidates: Sequence[_Candidate]) -> int:
+    """Return how many processes the ``candidates`` have together. Each process votes, and may lead."""
     return sum(candidate.processes for candidate in candidates)
 
 
-def _join(candidates: Sequence[_Candidate]) -> str:
+def _join_names(candidates: Sequence[_Candidate]) -> str:
+    """Return the names of the ``candidates``, for a message."""
     return ", ".join(candidate.name for candidate in candidates)

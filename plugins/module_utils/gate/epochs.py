@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Rule 1: every effect carries the current epoch. A node's file and start also need the permit of that epoch."""
+"""Rule 1: every effect carries the current epoch. Rule 2: a node's file and start also need that epoch's permit.
+
+A ``Guard`` is what an effect carries: the id of its run, and the epoch in which that run took the lock.
+"""
 
 from __future__ import annotations
 
@@ -12,8 +15,10 @@ from typing import Any, Protocol, TypedDict
 from ..proofs import Guard, OperatorLocked, describe
 from ..refusal import Refusal
 
-OWN, STAGED = "own", "staged"
-"""The files of a node: the one that it has, or had before its hold, and the one that the run has staged."""
+OWN = "own"
+"""The file that a node has, or had before its hold."""
+STAGED = "staged"
+"""The new file that the run has put beside it."""
 
 _NEXT_RUN = "Nothing needs fixing on the node: type the printed command, which repeats this step."
 
@@ -40,53 +45,89 @@ class Record(Protocol):
 
 
 def require_guard(record: Record | None, guard: Guard | None) -> None:
-    """Refuse an effect on the store unless ``guard`` has the lock. Without a guard, refuse it if any run has."""
+    """Refuse an effect on the store unless the run of ``guard`` has the lock in the ``record``.
+
+    A run that has lost the lock acts on what it read earlier, and the next run may have changed all of that.
+    """
     holder = record.holder if record else None
+
     if guard is None:
+        # A user's own task may work without the lock, but not beside a run that has it.
         if holder:
             raise OperatorLocked(f"The service is locked by {describe(holder)}.", holder)
-    elif not (record and holder) or Guard(holder.get("run_id", ""), record.epoch) != guard:
-        now = f"the current epoch is {record.epoch}" if record else "there is no record"
-        found = f"Run {guard.run_id} (epoch {guard.epoch}) has lost the service's lock: {describe(holder)} has it"
-        do = None if holder else "This run has stopped. Check the service's status, and start no node by hand."
-        raise Refusal("operator-lock-lost", f"{found}; {now}.", do)
+        return
+
+    # The id alone is not enough: a run that takes the lock again gets a new epoch, and its earlier calls are stale.
+    if record and holder and Guard(holder.get("run_id", ""), record.epoch) == guard:
+        return
+
+    lost = f"Run {guard.run_id} (epoch {guard.epoch}) has lost the service's lock: {describe(holder)} has it"
+    current = f"the current epoch is {record.epoch}" if record else "there is no record"
+    do = None if holder else "This run has stopped. Check the service's status, and start no node by hand."
+    raise Refusal("operator-lock-lost", f"{lost}; {current}.", do)
 
 
 def require_latest(obeyed: Guard, guard: Guard) -> None:
-    """Refuse an effect on a node that has ``obeyed`` a later run than that of ``guard``."""
-    if obeyed.epoch >= guard.epoch and obeyed != guard:
-        raise Refusal(
-            "operator-lock-lost",
-            f"Run {obeyed.run_id} (epoch {obeyed.epoch}) has taken over the node, so it rejects this run, "
-            f"{guard.run_id} (epoch {guard.epoch}).",
-        )
+    """Refuse an effect of the run of ``guard`` on a node, if the node has ``obeyed`` a later run.
+
+    The node cannot see the lock. This check is what keeps a delayed command from undoing a later run's hold.
+    """
+    is_same_run = guard == obeyed
+    is_later_run = guard.epoch > obeyed.epoch
+    if is_same_run or is_later_run:
+        return
+
+    # Another run with the same epoch is refused too. Only one of the two can have the lock, and the node has chosen.
+    raise Refusal(
+        "operator-lock-lost",
+        f"Run {obeyed.run_id} (epoch {obeyed.epoch}) has taken over the node, so it rejects this run, "
+        f"{guard.run_id} (epoch {guard.epoch}).",
+    )
 
 
 def require_handover(handover: Mapping[str, Any], guard: Guard) -> None:
-    """Refuse unless the ``handover`` that a node was given is that of the run which gives the orders."""
-    if str(handover.get("epoch")) != str(guard.epoch) or handover.get("run_id") != guard.run_id:
-        raise Refusal(
-            "proof-missing",
-            f"This run ({guard.run_id}, epoch {guard.epoch}) has not permitted the node to start with its file. That"
-            f" permission came from another run ({handover.get('run_id')}, epoch {handover.get('epoch')}).",
-            _NEXT_RUN,
-        )
+    """Refuse unless a node's leave to start, the ``handover``, comes from the run that now gives the orders.
+
+    An earlier run's leave rests on a record and on proofs that may no longer hold.
+    """
+    # Ansible may have turned the epoch into text on its way to the node.
+    is_same_epoch = str(handover.get("epoch")) == str(guard.epoch)
+    is_same_run = handover.get("run_id") == guard.run_id
+    if is_same_epoch and is_same_run:
+        return
+
+    raise Refusal(
+        "proof-missing",
+        f"This run ({guard.run_id}, epoch {guard.epoch}) has not permitted the node to start with its file. That"
+        f" permission came from another run ({handover.get('run_id')}, epoch {handover.get('epoch')}).",
+        _NEXT_RUN,
+    )
 
 
 def is_denied(handover: Mapping[str, Any]) -> bool:
-    """Return whether the ``handover`` is a Permit for no file."""
-    return "files" in handover and not handover["files"]
+    """Return whether a node's leave to start, the ``handover``, is a Permit that names no file.
+
+    The roles send that to a node which has got no permit. The node can then refuse before it touches anything.
+    """
+    return _is_permit(handover) and not handover["files"]
 
 
 def require_permit(handover: Mapping[str, Any], guard: Guard, sha256: str | None, *kinds: str) -> None:
     """Refuse to give a node the file with this hash, or to start it with that, unless its Permit names the file.
 
-    The file must be one of these ``kinds``. A ``handover`` without files is that of a user's own task, which keeps no
-    record of the nodes.
+    The file decides the node's source, so a node with the permitted file is where the record says. ``handover`` is the
+    node's leave to start, and ``kinds`` says which of its files, OWN or STAGED, this effect may use.
     """
-    if "files" not in handover:
-        return
+    if not _is_permit(handover):
+        return  # A user's own task keeps no record of the nodes, so rule 2 is the user's to keep.
+
     require_handover(handover, guard)
-    if sha256 not in [handover["files"][kind] for kind in kinds if kind in handover["files"]]:
+    permitted = [handover["files"][kind] for kind in kinds if kind in handover["files"]]
+    if sha256 not in permitted:
         found = f"The run has not permitted the node to start with the file that has the SHA-256 {str(sha256)[:16]}."
         raise Refusal("proof-missing", found, _NEXT_RUN)
+
+
+def _is_permit(handover: Mapping[str, Any]) -> bool:
+    """Return whether a node's leave to start is a Permit. The roles always send one; a user's own task does not."""
+    return "files" in handover

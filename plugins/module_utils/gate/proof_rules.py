@@ -2,7 +2,18 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Decides whether an effect's proofs and readings are enough: of this run, young, and in the right order."""
+"""Decides whether an effect's evidence is enough: of this run, recent, and taken in the right order.
+
+A proof is what a probe returns when its check has passed. proofs.py lists all kinds. These matter most:
+
+- ``hold``: a node cannot start;
+- ``process``: its process is gone;
+- ``sessions``: nobody is connected to the store;
+- ``kvs_sockets``: nothing on a node's host is connected to the store;
+- ``timelock``: a namespace has issued this ``fresh_timestamp``.
+
+A proof that finds nothing says with ``seen_before`` whether the same probe found the node while it ran.
+"""
 
 from __future__ import annotations
 
@@ -16,42 +27,76 @@ from ..refusal import Refusal
 
 Proof = Mapping[str, Any]
 
+ANY_TIMESTAMP = -1
+"""The number that TimeLock must be above where it need only have answered."""
+
 
 class Proofs(NamedTuple):
-    """The options of arguments.PROOFS, as they are judged ``now``.
-
-    ``accept_unproven`` is the operator's reason to do without missing proofs. Those that are there are still checked.
-    """
+    """The proofs on which an effect rests, as they are judged ``now``. A module takes them as arguments.PROOFS."""
 
     nodes: Sequence[str]
+    """The nodes that must be proved stopped."""
     offline: Sequence[Proof]
+    """The proofs that those nodes are stopped, and that nobody else uses the store or the old namespace."""
     timelock: Proof | None
+    """The proof of a fresh timestamp."""
     accept_unproven: str | None
+    """The waiver: the operator's reason to do without missing proofs. Those that are there are still checked."""
     max_age: float
     now: Stamp
 
     @classmethod
     def of_run(cls, seen: Observations, guard: Guard, now: Stamp) -> Proofs:
-        """Return the proofs that were taken under the lock of ``guard``, for the nodes that they show stopped."""
+        """Return the proofs that were taken under the lock of ``guard``, for the nodes that they show stopped.
+
+        Any other proof is dropped. Another run has had the lock since it was taken, and may have started the node.
+        """
         given = [proof for proof in (*seen.proofs, seen.timelock_proof) if proof]
         own = [proof for proof in given if (proof.get("run_id"), proof.get("epoch")) == (guard.run_id, guard.epoch)]
         timelock = seen.timelock_proof if seen.timelock_proof in own else None
         proofs = cls((), own, timelock, seen.accept_unproven, seen.max_proof_age, now)
-        return proofs._replace(nodes=[name for name in seen.nodes if proofs.find("process", name)])
-
-    def follows_holds(self, taken: Stamp, node: str | None = None) -> bool:
-        """Return whether the time ``taken`` is after the hold of a ``node``, or else after that of every node."""
-        holds = [self.find("hold", name) for name in self.nodes if node in (None, name)]
-        return all(taken["boot"] >= hold["taken"]["boot"] for hold in holds if hold)
+        stopped = [name for name in seen.nodes if proofs.find("process", name)]
+        return proofs._replace(nodes=stopped)
 
     def find(self, kind: str, node: str | None = None) -> Proof | None:
-        """Return the last proof of a ``kind``, for a ``node`` or else for the service."""
-        found = [proof for proof in self.offline if proof.get("kind") == kind and node in (None, proof.get("node"))]
-        return found[-1] if found else None
+        """Return the last proof of a ``kind``, for a ``node`` or else for anybody. It is not judged yet.
+
+        A check that was repeated replaces the earlier one.
+        """
+        for proof in reversed(self.offline):
+            if proof.get("kind") == kind and node in (None, proof.get("node")):
+                return proof
+        return None
+
+    def find_guard(self) -> Guard | None:
+        """Return the lock under which all these proofs were taken; None if there are none. Refuse a mix of runs.
+
+        The store applies the effect only while that lock is still held (rule 1).
+        """
+        if self.timelock:
+            return guard_of([self.timelock, *self.offline])
+        return guard_of(self.offline)
+
+    def follows_holds(self, taken: Stamp, node: str | None = None) -> bool:
+        """Return whether the time ``taken`` is after the hold of a ``node``, or else after that of every node.
+
+        A node could still start before its hold, so an earlier observation does not cover it.
+        """
+        names = [name for name in self.nodes if node in (None, name)]
+        holds = [hold for name in names if (hold := self.find("hold", name))]
+        return all(_is_at_or_after(taken, hold["taken"]) for hold in holds)
+
+
+def _is_at_or_after(moment: Stamp, other: Stamp) -> bool:
+    """Return whether a ``moment`` is not before the ``other``, by the controller's clock that nobody can set."""
+    return moment["boot"] >= other["boot"]
 
 
 def guard_of(proofs: Sequence[Proof]) -> Guard | None:
-    """Return the lock under which all ``proofs`` were taken; None without proofs. Refuse those of several runs."""
+    """Return the lock under which all ``proofs`` were taken; None without proofs.
+
+    Proofs of several runs are refused: each run may have undone what an earlier one has proved.
+    """
     guards = set()
     for proof in proofs:
         try:
@@ -59,6 +104,7 @@ def guard_of(proofs: Sequence[Proof]) -> Guard | None:
         except (KeyError, TypeError, ValueError):
             found = f"{name_of(proof)} does not say which run made it."
             raise Refusal("proof-missing", found, TAKE_AGAIN) from None
+
     if len(guards) > 1:
         runs = ", ".join(sorted(f"{guard.run_id} (epoch {guard.epoch})" for guard in guards))
         raise Refusal("operator-lock-lost", f"The safety checks were made by several runs: {runs}.", ONE_RUN)
@@ -66,35 +112,59 @@ def guard_of(proofs: Sequence[Proof]) -> Guard | None:
 
 
 def check_age(name: str, taken: Any, max_age: float, now: Stamp) -> Refusal | None:
-    """Return a refusal unless the observation with this ``name`` was ``taken`` recently."""
+    """Return a refusal unless the observation with this ``name`` was ``taken`` at most ``max_age`` seconds ago.
+
+    The longer ago a look was, the likelier somebody has started a client since. An unknown age counts as too old.
+    """
     try:
         seconds = age(taken, now)
     except (KeyError, TypeError):
         return Refusal("proof-missing", f"{name} does not say when it was made.", TAKE_AGAIN)
+
     if seconds < 0:
         found = f"{name} is from another machine or boot, or a clock went back since."
         return Refusal("proof-missing", found, TAKE_AGAIN)
     if seconds > max_age:
+        found = f"{name} is {seconds:.0f} s old; at most {max_age:.0f} s are accepted."
         do = "If that happens in the next run too, move fewer services at once or raise timelock_max_proof_age."
-        return Refusal("proof-missing", f"{name} is {seconds:.0f} s old; at most {max_age:.0f} s are accepted.", do)
+        return Refusal("proof-missing", found, do)
     return None
 
 
-def _require_young(proof: Proof, proofs: Proofs) -> None:
+def _require_recent(proof: Proof, proofs: Proofs) -> None:
+    """Refuse a ``proof`` that is older than the ``proofs`` allow. No waiver makes an old proof count."""
     if refusal := check_age(name_of(proof), proof.get("taken"), proofs.max_age, proofs.now):
         raise refusal
 
 
 def expire_readings(seen: Observations, now: Stamp) -> Readings:
-    """Return the readings of the nodes. An old one shows neither that its node serves, nor that it is down."""
-    old = {name: node for name, node in seen.nodes.items() if check_age(name, node.taken, seen.max_proof_age, now)}
-    return {**seen.nodes, **{name: node._replace(serves=False, is_down=False) for name, node in old.items()}}
+    """Return the readings of the nodes, in which an old one shows neither that its node serves nor that it is down.
+
+    Both would spare a check: a node that serves explains a block of the bound, and one that is down joins no election.
+    """
+    readings = dict(seen.nodes)
+    for name, node in seen.nodes.items():
+        if check_age(name, node.taken, seen.max_proof_age, now):
+            readings[name] = node._replace(serves=False, is_down=False)
+    return readings
 
 
 def find_first_reading(store: StoreReading, seen: Observations) -> BoundReading | None:
-    """Return the run's first reading of the bound after which nobody has taken a block."""
-    current = [one for one in seen.bounds if not store.has_moved_from(one.number)]
-    return min(current, key=lambda one: one.taken["boot"], default=None)
+    """Return the run's earliest reading of the bound after which nobody has taken a block; None if there is none.
+
+    Whoever has the last block took it before that reading. So any later check can find that client, if it still lives.
+    """
+    current = [reading for reading in seen.bounds if not store.has_moved_from(reading.number)]
+    return min(current, key=lambda reading: reading.taken["boot"], default=None)
+
+
+def _follows_present_bound(taken: Stamp, store: StoreReading, seen: Observations) -> bool:
+    """Return whether a check was ``taken`` after the run had seen the bound at its present number.
+
+    An earlier check may have missed a client that came later and took the last block.
+    """
+    reading = find_first_reading(store, seen)
+    return reading is not None and _is_at_or_after(taken, reading.taken)
 
 
 def check_sessions_current(store: StoreReading, seen: Observations, now: Stamp) -> Refusal | None:
@@ -102,8 +172,8 @@ def check_sessions_current(store: StoreReading, seen: Observations, now: Stamp) 
 
     Only then is whoever has taken the last block either among them, or gone.
     """
-    taken, bound = seen.sessions.taken, find_first_reading(store, seen)
-    if not (taken and bound and taken["boot"] >= bound.taken["boot"]):
+    taken = seen.sessions.taken
+    if not taken or not _follows_present_bound(taken, store, seen):
         found = f"The run has not checked the store's sessions since it read the bound {store.number}."
         return Refusal("proof-missing", found, TAKE_AGAIN)
     return check_age("The check of the store's sessions", taken, seen.max_proof_age, now)
@@ -114,61 +184,101 @@ def list_early_stops(store: StoreReading, seen: Observations) -> list[str]:
 
     Somebody may have released such a node since, and it may run with the last block.
     """
-    bound = find_first_reading(store, seen)
-    stops = {proof["node"]: proof["taken"] for proof in seen.proofs if proof.get("kind") == "process"}
-    return [name for name, taken in stops.items() if not bound or taken["boot"] < bound.taken["boot"]]
+    stopped_at = {proof["node"]: proof["taken"] for proof in seen.proofs if proof.get("kind") == "process"}
+    return [name for name, taken in stopped_at.items() if not _follows_present_bound(taken, store, seen)]
 
 
 def require_proof(proofs: Proofs, kind: str, node: str | None = None) -> Proof | None:
-    """Return the young proof of a ``kind``; None if it is missing and the operator has accepted that."""
+    """Return the recent proof of a ``kind``, for a ``node`` or for the service; None if it is missing and waived."""
     proof = proofs.find(kind, node)
     if proof:
-        _require_young(proof, proofs)
-    elif not proofs.accept_unproven:
-        raise Refusal("proof-missing", f"{name_of({'kind': kind, 'node': node})} is missing.")
-    return proof
+        _require_recent(proof, proofs)
+        return proof
+    if proofs.accept_unproven:
+        return None  # The operator vouches for what the proof would have shown.
+    raise Refusal("proof-missing", f"{name_of({'kind': kind, 'node': node})} is missing.")
 
 
 def require_each(proofs: Proofs, *kinds: str) -> list[Proof]:
-    """Return the young proof of each node for each of these ``kinds``; or refuse."""
-    return [proof for node in proofs.nodes for kind in kinds if (proof := require_proof(proofs, kind, node))]
+    """Return each node's recent proof of each of these ``kinds``. Refuse if one is old, or missing without a waiver.
+
+    One node that is not covered is enough to keep the old source in use.
+    """
+    found = []
+    for node in proofs.nodes:
+        for kind in kinds:
+            if proof := require_proof(proofs, kind, node):
+                found.append(proof)
+    return found
 
 
 def require_after_holds(proof: Proof, proofs: Proofs) -> None:
-    """Refuse a ``proof`` that is older than the hold of its node, or of any node if it is for the service."""
-    if not proofs.follows_holds(proof["taken"], proof.get("node")):
-        whose = "node's hold" if proof.get("node") else "last hold of a node"
+    """Refuse a ``proof`` that is older than the hold of its node, or of any node if it is for the whole service.
+
+    The node could have started, and connected, between that proof and its hold.
+    """
+    node = proof.get("node")
+    if not proofs.follows_holds(proof["taken"], node):
+        whose = "node's hold" if node else "last hold of a node"
         found = f"{name_of(proof)} is older than the {whose}, and must be repeated."
         raise Refusal("proof-missing", found, TAKE_AGAIN)
 
 
 def require_unconnected(proofs: Proofs, identity: Identity) -> list[Proof]:
-    """Rule 4: return the proofs that nobody had a session at the store after the holds; or refuse.
+    """Rule 4: return the proofs that nobody had a session at the store with this ``identity`` after the holds.
 
-    That is proved for the service by ``sessions``, or by ``kvs_sockets`` of each node.
+    A client that lives is connected to its store. So these proofs find a process that the nodes' own probes missed.
     """
-    by_nodes = proofs.nodes and not proofs.find(SERVICE_KIND) and proofs.find(UNCONNECTED)
-    found = require_each(proofs, UNCONNECTED) if by_nodes else [*filter(None, [require_proof(proofs, SERVICE_KIND)])]
-    for proof in found:
-        if not by_nodes:
-            later_identity(proof.get("kvs_identity") or {}, identity)
-        require_after_holds(proof, proofs)
-    return found
+    # Where the store cannot show its sessions, each node's own sockets stand in for them.
+    has_only_sockets = proofs.find(UNCONNECTED) and not proofs.find(SERVICE_KIND)
+    if proofs.nodes and has_only_sockets:
+        of_sockets = require_each(proofs, UNCONNECTED)
+        for proof in of_sockets:
+            require_after_holds(proof, proofs)
+        return of_sockets
+
+    of_sessions = require_proof(proofs, SERVICE_KIND)
+    if of_sessions is None:
+        return []  # The operator has waived it.
+
+    # The sessions of another store, or of this one before a failover, say nothing about its clients now.
+    later_identity(of_sessions.get("kvs_identity") or {}, identity)
+    require_after_holds(of_sessions, proofs)
+    return [of_sessions]
 
 
 def require_offline(proofs: Proofs, store: StoreReading) -> None:
-    """Rule 4: refuse unless each node is proved held, gone and unconnected, by probes that have seen it run."""
+    """Rule 4: refuse unless each node is proved held, gone and unconnected, by probes that have seen it run.
+
+    An old process would go on issuing timestamps from memory, whatever is done to the store.
+    """
     if not proofs.nodes and not proofs.accept_unproven:
+        # With no node named, every check below would pass.
         raise Refusal("proof-missing", "The option nodes is empty, so no node is known to be stopped.", NAME_NODES)
-    for proof in (*require_each(proofs, *NODE_KINDS), *require_unconnected(proofs, store.identity)):
-        # A node that was released has forgotten the connections that it had.
-        is_on_record = proof["kind"] == UNCONNECTED and proof["node"] in store.record.get("sessions_seen", ())
-        if proof["kind"] != "hold" and not (proof.get("seen_before") or is_on_record or proofs.accept_unproven):
+
+    of_nodes = require_each(proofs, *NODE_KINDS)
+    of_connections = require_unconnected(proofs, store.identity)
+    for proof in (*of_nodes, *of_connections):
+        if not _is_probe_trusted(proof, proofs, store):
             raise Refusal("proof-missing", f"{name_of(proof)} does not count: it never saw the node running.")
 
 
+def _is_probe_trusted(proof: Proof, proofs: Proofs, store: StoreReading) -> bool:
+    """Return whether a ``proof`` counts. A probe that looks in the wrong place finds nothing, even if a node runs."""
+    if proof["kind"] == "hold":
+        return True  # It has found the hold itself, and does not rest on finding nothing.
+    if proof.get("seen_before"):
+        return True  # The same probe found the node while it ran.
+    if proof["kind"] == UNCONNECTED and proof["node"] in store.record.get("sessions_seen", ()):
+        return True  # A run saw the node's connections. The node forgets that when it is released; the record does not.
+    return bool(proofs.accept_unproven)
+
+
 def require_timelock(proofs: Proofs, identity: Identity, above: int) -> Proof:
-    """Return the proof that TimeLock is ``above`` a number, for the store with this ``identity``; or refuse."""
+    """Rule 5: return the proof that TimeLock has lately issued a timestamp ``above`` a number; or refuse.
+
+    TimeLock never goes back, so all its later timestamps are above that number too. No waiver replaces this proof.
+    """
     proof = proofs.timelock
     if not proof:
         raise Refusal("proof-missing", "The run has not checked that TimeLock is above the bound.", TAKE_AGAIN)
@@ -176,8 +286,10 @@ def require_timelock(proofs: Proofs, identity: Identity, above: int) -> Proof:
         fresh = int(proof["fresh_timestamp"])
     except (KeyError, TypeError, ValueError):
         raise Refusal("proof-missing", "The check of TimeLock returned no fresh timestamp.", TAKE_AGAIN) from None
+
     if fresh <= above:
         raise Refusal("timelock-behind", f"TimeLock's fresh timestamp {fresh} is not above the bound {above}.")
-    _require_young(proof, proofs)
+    _require_recent(proof, proofs)
+    # A proof that was taken for another store is about another service's namespace.
     later_identity(proof.get("kvs_identity") or {}, identity)
     return proof

@@ -2,7 +2,13 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Combines the record with what the probes have read, into the sources with which a run takes the lock."""
+"""Decides where each node may be when a run takes the lock, from the old record and from what the probes have read.
+
+The new entry must be an upper bound: the node is on no source that it excludes. So whatever is not shown is UNKNOWN,
+which keeps every other node from a permit (rule 3) until a run has stopped that node.
+
+``used`` always means the sources that may have issued the highest timestamp: see used_sources.py.
+"""
 
 from __future__ import annotations
 
@@ -11,123 +17,272 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any
 
 from ..bound import INVALIDATED
-from ..older_records import infer_handed_over, infer_sources, infer_used, is_entry_outdated
-from ..readings import NodeReading, Readings, StoreReading
-from ..sources import EMBEDDED, HELD, UNKNOWN, Sources, format_timelock_source, list_namespaces, read_used
+from ..older_records import infer_handed_over, infer_sources, is_entry_outdated
+from ..readings import NOT_READ, NodeReading, Readings, StoreReading
+from ..sources import EMBEDDED, HELD, UNKNOWN, Sources, list_namespaces
+from .used_sources import find_adopted_namespace, find_used_sources
+
+_NODE_NAME = re.compile(r"[\w.-]*[\w-]")
 
 
 def get_trusted_entry(store: StoreReading, nodes: Readings) -> Mapping[str, Any]:
-    """Return the record's entry on the nodes; empty if a later write may be missing from it, as after a failover."""
-    if not (entry := store.entry) or entry.get("timeline") != store.identity.get("timeline"):
+    """Return the record's entry on the nodes; empty if a later write may be missing from it.
+
+    The missing write could be a permit. The entry would then call a node held that has been started.
+    """
+    entry = store.entry
+    if not entry:
         return {}
-    return {} if is_entry_outdated(store, nodes) else entry
+    if entry.get("timeline") != store.identity.get("timeline"):
+        return {}  # PostgreSQL has failed over since, and may have lost its last writes.
+    if is_entry_outdated(store, nodes):
+        return {}  # An earlier release has had the lock since, and has not kept the entry up.
+    return entry
 
 
 def get_recorded_sources(store: StoreReading, entry: Mapping[str, Any]) -> Mapping[str, str]:
-    """Return the source of each node on record, from the trusted ``entry`` if there is one."""
+    """Return the source of each node on record, from the trusted ``entry``.
+
+    Without one, the record's other fields say how the last run has ended. A node that they leave open is UNKNOWN.
+    """
     return entry.get("nodes") or infer_sources(store)
 
 
 def list_confirmed(store: StoreReading, nodes: Readings, named: Iterable[str], reason: str | None) -> set[str]:
-    """Return the nodes that the operator has confirmed to be down, unless they are seen to run.
+    """Return the nodes that the operator has confirmed to be down. ``nodes`` are those of the inventory.
 
-    They are ``named``, or have left the inventory and stand in the ``reason`` for a waiver. A confirmation for the
-    unfinished run still counts if no run can have started the node.
+    ``named`` is timelock_confirmed_down, and ``reason`` is the text of timelock_accept_unproven.
     """
     entry = get_trusted_entry(store, nodes)
-    unlisted, words = set(get_recorded_sources(store, entry)) - set(nodes), re.findall(r"[\w.-]*[\w-]", reason or "")
-    earlier = entry.get("confirmed_down", ()) if store.unfinished else ()
-    still = [name for name in earlier if name not in entry["nodes"] or nodes.get(name, NodeReading()).has_marker]
-    return {*named, *unlisted.intersection(words), *still} - {name for name, node in nodes.items() if node.is_running}
+    confirmed = set(named)
+
+    # The reason for a waiver confirms a node that has left the inventory, but only if it has that node's whole name.
+    unlisted = set(get_recorded_sources(store, entry)) - set(nodes)
+    confirmed |= unlisted.intersection(_NODE_NAME.findall(reason or ""))
+
+    # A confirmation lasts until the unfinished run ends, unless a run may have started the node since.
+    if store.unfinished:
+        for name in entry.get("confirmed_down", ()):
+            has_left_record = name not in entry["nodes"]
+            is_still_held = nodes.get(name, NOT_READ).has_marker
+            if has_left_record or is_still_held:
+                confirmed.add(name)
+
+    # The operator's word counts for nothing against what was seen.
+    running = {name for name, node in nodes.items() if node.is_running}
+    return confirmed - running
 
 
 def read_sources(store: StoreReading, nodes: Readings, confirmed: Collection[str], is_same_cluster: bool) -> Sources:
-    """Return the sources with which a run takes the lock. ``nodes`` are those of the inventory.
+    """Return the record of the nodes with which a run takes the lock. It has no permit, and no bounds yet.
 
-    A node leaves the record if it is not among those, and the operator has ``confirmed`` it to be down. A namespace on
-    record counts only on the same cluster of TimeLock, since another one has a counter of its own.
+    ``nodes`` are those of the inventory, and ``confirmed`` those that the operator says are down. ``is_same_cluster``
+    says whether the inventory names the TimeLock cluster that is on record.
     """
     entry = get_trusted_entry(store, nodes)
-    recorded = {**get_recorded_sources(store, entry), **({} if entry else infer_handed_over(store))}
-    used, sources = _find_used_sources(store, entry, recorded, nodes), {}
-    adopted = {node.source if node.is_adopted else None for node in nodes.values()}
-    is_one_adopted = len(adopted) == 1 and list_namespaces(adopted)
-    if is_one_adopted and store.unfinished == "migrate" and len(list_namespaces(used)) > 1:
-        # Somebody has changed every file since, and the operator vouches for that namespace.
-        used, is_same_cluster = list_namespaces(adopted), False
-    for name in [*(name for name in recorded if name not in (*nodes, *confirmed)), *nodes]:
-        node = nodes.get(name, NodeReading())
-        source = _infer_from_record(store, used, recorded.get(name), node)
-        source = source if is_same_cluster or source in (HELD, EMBEDDED) else UNKNOWN
-        sources[name] = _infer_from_reading(store, used, source, node) if name in nodes else source
-    # The store shows the sessions of an embedded node, and refuses it once it is invalidated. So one that has left the
-    # inventory is a client like any other, unless the unfinished run has begun with it.
-    may_be_live = store.is_live or store.unfinished == "reverse"  # A rollback's write may land late.
-    begun = store.record.get("nodes", ()) if store.unfinished and may_be_live else ()
-    retired = [name for name, source in sources.items() if source == EMBEDDED and name not in (*nodes, *begun)]
+    recorded = dict(get_recorded_sources(store, entry))
+    if not entry:
+        recorded.update(infer_handed_over(store))
+
+    used = find_used_sources(store, entry, recorded, nodes)
+    adopted = find_adopted_namespace(store, nodes, used)
+    if adopted:
+        used = [adopted]
+    # A namespace on record is not the service's counter if it is on another cluster, or another one was adopted.
+    do_namespaces_count = is_same_cluster and not adopted
+
+    # Rule 2: a node that has left the inventory stays on record, unless the operator has confirmed it.
+    unlisted = [name for name in recorded if name not in nodes and name not in confirmed]
+    sources = {}
+    for name in (*unlisted, *nodes):
+        source = _place_by_record(store, used, recorded.get(name), nodes.get(name, NOT_READ))
+        if list_namespaces([source]) and not do_namespaces_count:
+            source = UNKNOWN
+        if name in nodes:
+            source = _place_by_reading(store, used, source, nodes[name])
+        sources[name] = source
+
+    return Sources(
+        nodes=sources,
+        used=used,
+        permitted={},
+        retired=_list_retired(store, sources, nodes),
+        confirmed_down=sorted(confirmed),
+        voters=_collect_voters(store, sources, nodes),
+    )
+
+
+def _list_retired(store: StoreReading, sources: Mapping[str, str], inventory: Collection[str]) -> list[str]:
+    """Return the embedded nodes that have left the ``inventory``, and now count as unknown clients.
+
+    Rule 3 ignores them. That is safe, because the store shows the sessions of an embedded node that lives (rule 4),
+    and refuses its start once it is invalidated.
+    """
+    unlisted = [name for name, source in sources.items() if source == EMBEDDED and name not in inventory]
+
+    # A rollback's write may land late, so its store may be live although it was read as invalidated.
+    may_be_live = store.is_live or store.unfinished == "reverse"
+    if store.unfinished and may_be_live:
+        # The unfinished run has begun with these nodes, and the store would still serve them. They must be stopped.
+        begun_with = store.record.get("nodes", ())
+        return [name for name in unlisted if name not in begun_with]
+    return unlisted
+
+
+def _collect_voters(store: StoreReading, on_record: Iterable[str], nodes: Readings) -> dict[str, Mapping[str, Any]]:
+    """Return each node's part in the election: as it was read now, or else as the record remembers it.
+
+    Rule 6 counts a node that was not read, since it may still run with its last known leader block.
+    """
     read = {name: node.voter for name, node in nodes.items() if node.voter}
-    # A node that has only got another name in the inventory is not its own twin.
-    machines, earlier = {voter["machine"] for voter in read.values()}, store.entry.get("voters", {})
-    kept = [name for name in sources if name in earlier and (name in nodes or earlier[name]["machine"] not in machines)]
-    return Sources(sources, used, {}, retired, sorted(confirmed), 0, {**{name: earlier[name] for name in kept}, **read})
+    machines_read = {voter["machine"] for voter in read.values()}
+    earlier = store.entry.get("voters", {})
 
-
-def _find_used_sources(
-    store: StoreReading, entry: Mapping[str, Any], recorded: Collection[str], nodes: Readings
-) -> list[str]:
-    """Return the sources that may have issued the highest timestamp."""
-    record, unfinished = store.record, store.unfinished
-    own = format_timelock_source(record["namespace"]) if record.get("namespace") else None
-    earlier = read_used(store) or list_namespaces([store.entry.get("open")])
-    has_unread = any(not nodes.get(name, NodeReading()).source for name in recorded)
-    if store.is_live:
-        # A client may be migrating the store just now, or the store may have lost its invalidation.
-        hidden = [own] if record.get("own_migration") else earlier if has_unread else []
-        found = [*(node.source for node in nodes.values()), *(hidden if unfinished else ())]
-        return [EMBEDDED, *list_namespaces(read_used(store) if unfinished == "reverse" else found)]
-    known = [*earlier, *(node.source for node in nodes.values() if not (entry and node.is_held))]
-    if "used" in entry:
-        is_handing_over = unfinished and EMBEDDED in entry["used"]
-        return [EMBEDDED, *list_namespaces(known)] if is_handing_over else list_namespaces(known) or [EMBEDDED]
-    return infer_used(store, entry, nodes, known, has_unread)
+    remembered = {}
+    for name in on_record:
+        if name not in earlier:
+            continue
+        # A node that has only got another name in the inventory would otherwise count as its own twin.
+        is_renamed = name not in nodes and earlier[name]["machine"] in machines_read
+        if not is_renamed:
+            remembered[name] = earlier[name]
+    return {**remembered, **read}
 
 
 def _get_source_in_use(store: StoreReading, used: Sequence[str]) -> str:
-    return EMBEDDED if store.is_live else used[0] if list_namespaces(used) == list(used[:1]) else UNKNOWN
+    """Return the one source on which the service serves; UNKNOWN if the ``used`` sources leave that open."""
+    if store.is_live:
+        return EMBEDDED
+    if len(used) == 1 and list_namespaces(used):
+        return used[0]
+    return UNKNOWN
 
 
-def _infer_from_record(store: StoreReading, used: Sequence[str], source: str | None, node: NodeReading) -> str:
-    """Return where a node may be whose ``source`` is on record. That holds as it is while the run is unfinished."""
-    if source is None or store.unfinished:
-        return source or UNKNOWN
-    if store.state == INVALIDATED and EMBEDDED in (*used, *store.entry.get("used", ())):
-        return UNKNOWN  # No run has invalidated the store.
+def _place_by_record(store: StoreReading, used: Sequence[str], recorded: str | None, node: NodeReading) -> str:
+    """Return where the ``node`` may be by now, going only by the source that was ``recorded`` for it."""
+    if not recorded:
+        return UNKNOWN  # No run has accounted for this node.
+
+    if store.unfinished:
+        return recorded  # Between a run's beginning and its end, only runs may move a node, and they record it first.
+
+    was_embedded = EMBEDDED in used or EMBEDDED in store.entry.get("used", ())
+    if store.state == INVALIDATED and was_embedded:
+        return UNKNOWN  # Somebody has migrated the store outside any run, so the record has missed what the nodes did.
+
+    if node.source:
+        return recorded  # Its file was read, and ``_place_by_reading`` compares that with the record.
+
     # Once a run has ended, anybody may give a node that it has left behind the file of the others, and start it.
-    is_left_behind = source in (HELD, EMBEDDED) or (source == UNKNOWN and not store.is_live)
-    return _get_source_in_use(store, used) if is_left_behind and not node.source else source
+    is_left_behind = recorded in (HELD, EMBEDDED) or (recorded == UNKNOWN and not store.is_live)
+    if is_left_behind:
+        return _get_source_in_use(store, used)
+    return recorded
 
 
-def _infer_from_reading(store: StoreReading, used: Sequence[str], recorded: str, node: NodeReading) -> str:
-    """Return where a node may be: on the source of its file if no older process can live, and otherwise anywhere."""
-    if node.has_unread_file and not (node.has_no_file and not (node.is_running or store.unfinished)):
+def _place_by_reading(store: StoreReading, used: Sequence[str], recorded: str, node: NodeReading) -> str:
+    """Return where a ``node`` of the inventory may be, from its ``recorded`` source and from its file and process."""
+    if _may_start_with_unread_file(store, node):
         return UNKNOWN
-    may_have_old_block = not store.is_live and store.unfinished != "reverse"
-    recorded = UNKNOWN if recorded == EMBEDDED and may_have_old_block else recorded
+
+    # No run has proved this node stopped, though the store is invalidated. It may live on its old block, or somebody
+    # may have moved it.
+    is_overtaken = recorded == EMBEDDED and _has_service_left_store(store)
+    expected = UNKNOWN if is_overtaken else recorded
+
     if node.source is None:
-        return recorded
-    is_usable = node.source != EMBEDDED or store.is_live
-    if node.is_held and node.is_down and recorded == UNKNOWN and is_usable and list(used) == [node.source]:
-        return node.source
-    if node.is_held_and_down:  # Only the record knows what it was told, and may still obey.
-        return recorded
-    if node.is_held:
-        return node.source if recorded in (HELD, node.source) and is_usable else UNKNOWN
-    if node.source == EMBEDDED and may_have_old_block:
-        # The store refuses its file, as AtlasDB refuses a hold.
-        is_inert = node.is_absent and node.is_down
-        # It has no block if both it and the record of a finished run say that it was stopped and switched.
-        has_no_block = node.is_reverted or (node.was_on_timelock and list(used) == [recorded] and not store.unfinished)
-        return HELD if is_inert else _get_source_in_use(store, used) if has_no_block else UNKNOWN
-    is_other_namespace = len(list_namespaces([recorded, node.source])) > 1
-    is_borne_out = is_usable and not (node.may_use_former_file or is_other_namespace)
-    return node.source if recorded == node.source or is_borne_out else UNKNOWN
+        return expected  # Its file was not read, so the record speaks for it.
+    if node.is_held or node.is_held_and_down:
+        return _place_held_node(store, used, expected, node, node.source)
+    if node.source == EMBEDDED and _has_service_left_store(store):
+        return _place_embedded_node_of_invalidated_store(store, used, expected, node)
+    return _place_free_node(store, expected, node, node.source)
+
+
+def _has_service_left_store(store: StoreReading) -> bool:
+    """Return whether the store has no live bound, and no rollback is under way.
+
+    No run then gives out embedded files. So an embedded node is a leftover, which may still have a block in memory.
+    A rollback's embedded nodes have none: it gives them their files only after it has proved them stopped.
+    """
+    return not store.is_live and store.unfinished != "reverse"
+
+
+def _may_start_with_unread_file(store: StoreReading, node: NodeReading) -> bool:
+    """Return whether the ``node`` may run, or start, with a file that was not read. That file may name any source."""
+    if not node.has_unread_file:
+        return False
+    if not node.has_no_file:
+        return True
+    # A node without any file cannot start. But it may still run with the file that it had, and during an unfinished
+    # run the file may be gone only for a moment.
+    return node.is_running or bool(store.unfinished)
+
+
+def _can_serve(store: StoreReading, source: str) -> bool:
+    """Return whether a node that starts with a file for this ``source`` gets timestamps from it.
+
+    If it does not, the file does not explain a running process. That process may be older, and on any source.
+    """
+    return source != EMBEDDED or store.is_live
+
+
+def _place_held_node(
+    store: StoreReading, used: Sequence[str], recorded: str, node: NodeReading, saved_source: str
+) -> str:
+    """Return where a ``node`` may be that has a hold in place of its file. Its saved file names ``saved_source``.
+
+    A hold alone never makes a node HELD on record. Only this run's own proof of the stop does that (rule 2).
+    """
+    can_serve = _can_serve(store, saved_source)
+
+    is_seen_stopped = node.is_held and node.is_down
+    is_for_source_in_use = can_serve and list(used) == [saved_source]
+    if recorded == UNKNOWN and is_seen_stopped and is_for_source_in_use:
+        return saved_source  # It has no process, and a release would put it on the source that is in use anyway.
+
+    if node.is_held_and_down:
+        return recorded  # Only the record knows whether an earlier run's delayed start may still reach it.
+
+    # Its process may have outlived the hold. That process was started with the saved file, unless the record disagrees.
+    if recorded in (HELD, saved_source) and can_serve:
+        return saved_source
+    return UNKNOWN
+
+
+def _place_embedded_node_of_invalidated_store(
+    store: StoreReading, used: Sequence[str], recorded: str, node: NodeReading
+) -> str:
+    """Return where a ``node`` may be that has an embedded file, although its service has left the store.
+
+    The store gives it no new block. So it is a danger only if it still has one from before the invalidation.
+    """
+    if node.is_absent and node.is_down:
+        return HELD  # No run can hold it, but it has no process, and the store refuses its start as a hold would.
+
+    # In these two cases a run has stopped the node and moved it to TimeLock, and the embedded file came later. It has
+    # no block, and is at most on the source that the run gave it.
+    if node.is_reverted:
+        return _get_source_in_use(store, used)  # It is a workload, and its Secret shows both events.
+    is_moved_on_record = list(used) == [recorded] and not store.unfinished
+    if node.was_on_timelock and is_moved_on_record:
+        return _get_source_in_use(store, used)  # The node and the record of a finished run both say so.
+
+    return UNKNOWN
+
+
+def _place_free_node(store: StoreReading, recorded: str, node: NodeReading, file_source: str) -> str:
+    """Return where a ``node`` may be that is not held, and whose file names ``file_source``.
+
+    A process reads its file only when it starts. So the file counts only if no process with an earlier file can live.
+    """
+    if recorded == file_source:
+        return file_source  # The record and the file agree.
+
+    if not _can_serve(store, file_source):
+        return UNKNOWN
+    if node.may_use_former_file:
+        return UNKNOWN  # Its process is older than its file, and nothing shows that it uses TimeLock.
+    if len(list_namespaces([recorded, file_source])) > 1:
+        return UNKNOWN  # It was on another namespace, and no probe can tell which of the two a process uses.
+    return file_source

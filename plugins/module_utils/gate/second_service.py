@@ -4,9 +4,14 @@
 
 """Rule 6: no node starts beside a second timestamp service, an unknown client that has taken a block of the bound.
 
-A block above ``Sources.own_bound`` is *foreign*: the nodes were held when it was taken. One between ``Sources.bound``
-and that is *in doubt*: mostly an election during the stop has taken it. Both need a current check of the sessions. For
-a foreign block that check must have no gap, or the operator must confirm that the client is down.
+The record has two numbers (locking.py) that tell when a block was taken, and so what it takes to start nodes:
+
+    the block ends            it is        nodes start
+    up to ``bound``           explained    without a further check
+    up to ``own_bound``       in doubt     unless a current check of the sessions shows a client
+    above ``own_bound``       foreign      only if that check also has no gap, or the operator confirms the client down
+
+Mostly an election during the stop has taken a block that is in doubt. The nodes were held when a foreign one was taken.
 """
 
 from __future__ import annotations
@@ -14,14 +19,16 @@ from __future__ import annotations
 import re
 
 from ..proofs import SERVICE_KIND, Stamp
-from ..readings import NodeReading, Observations, Readings, StoreReading
+from ..readings import NOT_READ, Observations, Readings, StoreReading
 from ..refusal import CODES, Refusal
 from ..sources import EMBEDDED, UNKNOWN, Sources
 from .proof_rules import Proofs, check_sessions_current
 from .starts import list_nodes_that_may_run
 
-SECOND_SERVICE_CODE, UNKNOWN_CLIENT = "second-timestamp-service", "unknown client"
-"""The code of this rule's refusals, and what they concern."""
+SECOND_SERVICE_CODE = "second-timestamp-service"
+"""The code of this rule's refusals."""
+UNKNOWN_CLIENT = "unknown client"
+"""What they concern."""
 
 _FIND_IT = (
     "Start no node. Run ss -tn on each host of the store or its pooler, and stop any job, console or forgotten node"
@@ -30,117 +37,244 @@ _FIND_IT = (
 
 
 def may_nodes_serve(sources: Sources, nodes: Readings) -> bool:
-    """Return whether the service's own nodes may be taking blocks of the bound. A minority elects no leader."""
+    """Return whether the service may be serving, so that its own leader explains a new block of the bound.
+
+    Such a block is not checked: a run cannot tell whose it is, and a further node of the same election adds no leader.
+    """
     may_run = list_nodes_that_may_run(sources, nodes)
-    is_one_up = any(name in sources.permitted or nodes.get(name, NodeReading()).serves for name in may_run)
-    return is_one_up and 2 * len(may_run) >= len(nodes)
+    if 2 * len(may_run) < len(nodes):
+        return False  # A minority elects no leader.
+
+    # That nodes were not read explains no block. One must be seen to serve, or have this run's permit to start.
+    return any(name in sources.permitted or nodes.get(name, NOT_READ).serves for name in may_run)
 
 
 def may_nodes_elect(sources: Sources, nodes: Readings) -> bool:
-    """Return whether enough embedded nodes are free to take a block, if somebody starts them."""
-    held = {name for name, node in nodes.items() if node.is_held_and_down or (node.has_marker and node.is_down)}
-    free = {name for name, own in sources.nodes.items() if own in (EMBEDDED, UNKNOWN)} - (held - {*sources.permitted})
-    quorums = [one.block.quorum if one.block else 1 for one in sources.list_voters(sources.nodes)]
-    votes = len(free) + sum(max(one.processes - 1, 0) for one in sources.list_voters(free))
-    return votes >= (min(quorums, default=0) or len(sources.nodes) / 2)
+    """Return whether enough embedded nodes are free to elect a leader, if somebody starts them.
+
+    Only a leader takes a block. So if they are too few, a new block is an unknown client's.
+    """
+    free = []
+    for name, source in sources.nodes.items():
+        node = nodes.get(name, NOT_READ)
+        is_seen_held = node.is_held_and_down or (node.has_marker and node.is_down)
+        is_still_held = is_seen_held and name not in sources.permitted
+        if source in (EMBEDDED, UNKNOWN) and not is_still_held:
+            free.append(name)
+
+    # Each node has one vote, and a workload one more for each further pod.
+    further_pods = sum(max(voter.processes - 1, 0) for voter in sources.list_voters(free))
+    return len(free) + further_pods >= _find_smallest_quorum(sources)
+
+
+def _find_smallest_quorum(sources: Sources) -> float:
+    """Return the fewest votes with which any node on record becomes leader, and so takes a block."""
+    # A node without a leader block needs only itself.
+    quorums = [voter.block.quorum if voter.block else 1 for voter in sources.list_voters(sources.nodes)]
+    is_known = quorums and all(quorums)
+    if is_known:
+        return min(quorums)
+    return len(sources.nodes) / 2  # The client insists that a quorum is a majority, so fewer than half never suffice.
 
 
 def find_own_bound(before: Sources, after: Sources, store: StoreReading, seen: Observations, proofs: Proofs) -> int:
-    """Return the highest bound that the nodes may have set, when their record goes from ``before`` to ``after``."""
-    if has_foreign_block(before, store) and not may_nodes_elect(before, seen.nodes):
-        return before.own_bound
-    if not has_foreign_block(before, store) or may_nodes_elect(after, seen.nodes):
-        return store.number
-    # The nodes have just stopped. Their own clocks have dated their punches, so a later one is somebody else's.
-    clocks = [(proofs.find("process", name) or {}).get("clock") or store.punched for name in after.nodes]
-    later = [one.number for one in seen.bounds if proofs.follows_holds(one.taken)]
-    return before.own_bound if store.punched > max(clocks) else min([store.number, *later])
+    """Return the highest bound that the nodes may have set, when their record goes from ``before`` to ``after``.
+
+    A block above the result counts as an unknown client's. One up to it is at most in doubt.
+    """
+    if not has_foreign_block(before, store):
+        return store.number  # No block was taken since the record was written.
+    if not may_nodes_elect(before, seen.nodes):
+        return before.own_bound  # The nodes were held all the time, so the new block is not theirs.
+    if may_nodes_elect(after, seen.nodes):
+        return store.number  # They are still free, so it may be.
+
+    # The nodes have been stopped since the record was written. The block is theirs only if it is from before that.
+    # A punch is dated by its writer's clock, and each proof of a stop has the node's clock. Without that clock, no
+    # punch counts as later.
+    stops = [proofs.find("process", name) or {} for name in after.nodes]
+    last_stop = max(stop.get("clock") or store.punched for stop in stops)
+    if store.punched > last_stop:
+        return before.own_bound  # Somebody has used the block after the last node had stopped.
+
+    # The nodes took nothing after their holds, so the first bound that was read after those covers their blocks.
+    read_after_holds = [reading.number for reading in seen.bounds if proofs.follows_holds(reading.taken)]
+    return min([store.number, *read_after_holds])
 
 
 def has_foreign_block(sources: Sources, store: StoreReading) -> bool:
-    has_moved = store.has_moved_from(sources.own_bound or store.number) and not store.is_as_repaired
-    return store.is_live and (sources.is_foreign or has_moved)
+    """Return whether the live bound has a block that the record does not put down to the service's own nodes."""
+    if not store.is_live:
+        return False  # The source has changed, and rule 4 has shown that no client was left.
+    if sources.is_foreign:
+        return True  # A run has found an unknown client, and none has shown since that it is gone.
+    if not sources.own_bound:
+        return False  # There is no number to compare with.
+    if store.is_as_repaired:
+        return False  # A repair has raised the bound, and no client has moved it since.
+    return store.has_moved_from(sources.own_bound)
 
 
 def has_unexplained_block(sources: Sources, store: StoreReading, nodes: Readings) -> bool:
-    """Return whether a block is foreign or in doubt. Before the final bound, only a used one is in doubt."""
-    if not (store.is_live and store.has_moved_from(sources.bound)) or may_nodes_serve(sources, nodes):
-        return has_foreign_block(sources, store)
-    is_after_final = sources.bound == store.get_recorded("bound")
-    return has_foreign_block(sources, store) or is_after_final or store.may_have_punch_above(sources.bound)
+    """Return whether a block of the bound is foreign or in doubt, so that a start needs a check of the sessions."""
+    if has_foreign_block(sources, store):
+        return True
+
+    if not store.is_live or not store.has_moved_from(sources.bound):
+        return False  # No block was taken since the nodes last served.
+    if may_nodes_serve(sources, nodes):
+        return False  # Their own leader explains it.
+
+    if sources.bound == store.get_recorded("bound"):
+        return True  # It was taken after the final bound, which a run reads when all nodes have stopped.
+
+    # An election during the stop takes a block, and issues nothing from it. A client that lives writes to _punch.
+    return store.may_have_punch_above(sources.bound)
 
 
 def name_client(store: StoreReading) -> str:
-    """Return the name of whoever has taken the last block. No confirmation can have it before that has happened."""
+    """Return the name by which the operator confirms that whoever has taken the last block is down.
+
+    It contains the bound. So no confirmation can be given in advance, or cover a client that takes a later block.
+    """
     return re.sub(r"[^\w.-]", "_", f"{store.record.get('service')}-client-{store.number}")
 
 
 def is_noted_behind_fence(store: StoreReading) -> bool:
-    """Return whether ``check_fenced_service`` answers for whoever has taken a block."""
+    """Return whether a second timestamp service is on record, and the fence locks it out of the store.
+
+    Its block then needs no other check: ``check_fenced_service`` allows no start on the store while that note stands.
+    """
     return store.is_fenced and bool(store.record.get("fenced_service"))
 
 
 def _list_gaps(store: StoreReading, seen: Observations) -> list[str]:
-    fence = ["The fence hides a client with the old login."] if store.is_fenced else []
-    blind = ["No check has ever shown a node's session."] if store.record.get("sessions_seen") == [] else []
-    return [*seen.sessions.gaps, *fence] or blind
+    """Return a sentence for each reason why the check of the sessions may have missed a client that lives."""
+    gaps = list(seen.sessions.gaps)
+    if store.is_fenced:
+        gaps.append("The fence hides a client with the old login.")
+
+    # A check that found no node while they ran may look in the wrong place. Another gap would explain that.
+    has_never_seen_node = store.record.get("sessions_seen") == []
+    if has_never_seen_node and not gaps:
+        gaps.append("No check has ever shown a node's session.")
+    return gaps
 
 
 def is_client_gone(store: StoreReading, seen: Observations, now: Stamp) -> bool:
-    """Return whether no unknown client still has a block: by the sessions, and for their gaps the operator."""
-    if seen.sessions.clients or check_sessions_current(store, seen, now):
-        return False
-    return not _list_gaps(store, seen) or seen.confirmed_client == name_client(store)
+    """Return whether it is shown that no unknown client lives with a block of the bound."""
+    if seen.sessions.clients:
+        return False  # No confirmation counts against a session that was seen.
+    if check_sessions_current(store, seen, now):
+        return False  # The check is missing, old, or from before the last block.
+    if _list_gaps(store, seen):
+        return seen.confirmed_client == name_client(store)  # Only the operator can look where the check could not.
+    return True
 
 
 def find_second_service(sources: Sources, store: StoreReading, seen: Observations) -> Refusal | None:
-    """Return a refusal if a block is unexplained and a client is connected, or is foreign and one may be."""
+    """Return a refusal if the sessions, as they were read, leave room for an unknown client with a block.
+
+    Their age is not judged here: ``check_second_service`` adds that before a node may start.
+    """
     if not has_unexplained_block(sources, store, seen.nodes):
-        return None
-    moved, name = f"nodes were stopped, but the bound has moved to {store.number}", name_client(store)
-    gaps, may_run = _list_gaps(store, seen), ", ".join(list_nodes_that_may_run(sources, seen.nodes))
+        return None  # Another client that has taken no block issues no timestamps.
+
     if seen.sessions.clients:
-        unless = f", unless it is {may_run}: the other" if may_run else ": the"
-        found = f"A second timestamp service {'may be' if may_run or seen.sessions.gaps else 'is'} live{unless} {moved}"
-        found = " ".join([f"{found}, and other clients have sessions at the store: {seen.sessions.clients}.", *gaps])
-        do = f"{CODES[SECOND_SERVICE_CODE]} If you find none, stop {may_run}." if may_run else None
+        return _refuse_connected_client(sources, store, seen)
+
+    gaps = _list_gaps(store, seen)
+    if not gaps:
+        return None  # The check covered everything and showed nobody, so whoever took the block is gone.
+    if not has_foreign_block(sources, store):
+        return None  # The block is only in doubt. Mostly an election has taken it, so gaps do not count.
+
+    client = name_client(store)
+    if seen.confirmed_client == client:
+        return None  # The operator has found the client, and has stopped it.
+    found = f"A second timestamp service may be live: the {_describe_move(store)}. {' '.join(gaps)}"
+    return Refusal(SECOND_SERVICE_CODE, found, _FIND_IT.format(client), UNKNOWN_CLIENT)
+
+
+def _describe_move(store: StoreReading) -> str:
+    """Return the words with which a refusal says that a block was taken."""
+    return f"nodes were stopped, but the bound has moved to {store.number}"
+
+
+def _refuse_connected_client(sources: Sources, store: StoreReading, seen: Observations) -> Refusal:
+    """Return the refusal for an unexplained block beside another client's session. It decides only the words."""
+    evidence = f"{_describe_move(store)}, and other clients have sessions at the store: {seen.sessions.clients}."
+    evidence = " ".join([evidence, *_list_gaps(store, seen)])
+
+    # The session may be that of a node which is not known to be down.
+    if may_run := ", ".join(list_nodes_that_may_run(sources, seen.nodes)):
+        found = f"A second timestamp service may be live, unless it is {may_run}: the other {evidence}"
+        do = f"{CODES[SECOND_SERVICE_CODE]} If you find none, stop {may_run}."
         return Refusal(SECOND_SERVICE_CODE, found, do, UNKNOWN_CLIENT)
-    if not (gaps and has_foreign_block(sources, store)) or seen.confirmed_client == name:
-        return None
-    found = f"A second timestamp service may be live: the {moved}. {' '.join(gaps)}"
-    return Refusal(SECOND_SERVICE_CODE, found, _FIND_IT.format(name), UNKNOWN_CLIENT)
+
+    # It may also be one that a pooler, which was not checked, keeps for nobody.
+    verb = "may be" if seen.sessions.gaps else "is"
+    return Refusal(SECOND_SERVICE_CODE, f"A second timestamp service {verb} live: the {evidence}", None, UNKNOWN_CLIENT)
 
 
 def check_second_service(sources: Sources, store: StoreReading, seen: Observations, now: Stamp) -> Refusal | None:
-    """Return a refusal as ``find_second_service`` does, and also if the sessions are too old to tell."""
-    old = check_sessions_current(store, seen, now) if has_unexplained_block(sources, store, seen.nodes) else None
-    return find_second_service(sources, store, seen) or (old and Refusal(old.code, old.found, old.do, UNKNOWN_CLIENT))
+    """Return a refusal if embedded nodes would start beside an unknown client that may have a block."""
+    if refusal := find_second_service(sources, store, seen):
+        return refusal
+
+    # If a block is unexplained, the sessions count only if they were read lately, and after that block was taken.
+    outdated = check_sessions_current(store, seen, now)
+    if outdated and has_unexplained_block(sources, store, seen.nodes):
+        return Refusal(outdated.code, outdated.found, outdated.do, UNKNOWN_CLIENT)
+    return None
 
 
 def require_no_hidden_service(sources: Sources, store: StoreReading, proofs: Proofs) -> None:
-    """Refuse to leave a live bound of which an unknown client may have a block, unless a fence locks that client out.
+    """Refuse to leave a live bound while a client that no proof covers may have a block of it.
 
-    The nodes' own sockets do not cover the other members of their election.
+    That client would not notice the change, and would go on issuing timestamps from memory.
     """
-    if store.is_fenced or not store.is_live:
-        return
+    if not store.is_live:
+        return  # The bound has been left already, and this was asked then.
+    if store.is_fenced:
+        return  # The fence locks such a client out of the data.
+
     if has_foreign_block(sources, store):
         found = f"A client has moved the bound to {store.number} while the nodes were held, and may still run."
         raise Refusal(SECOND_SERVICE_CODE, found, None, UNKNOWN_CLIENT)
-    if proofs.find(SERVICE_KIND) or proofs.accept_unproven:
-        return
+
+    # The store's sessions cover every client. Without them or a waiver, the proofs cover only the known nodes.
+    if not proofs.find(SERVICE_KIND) and not proofs.accept_unproven:
+        _require_no_quorum_unchecked(sources)
+
+
+def _require_no_quorum_unchecked(sources: Sources) -> None:
+    """Refuse if a leader block names so many nodes beyond the known ones that those could elect a leader themselves.
+
+    Fewer than a quorum issue no timestamps, so they need no proof.
+    """
     voters = sources.list_voters(name for name in sources.nodes if name not in sources.retired)
-    covered = sum(voter.processes for voter in voters) + len({*sources.confirmed_down} - {*sources.voters})
-    for block in (voter.block for voter in voters):
-        if block and 0 < block.quorum <= block.size - covered:
+    confirmed_only = set(sources.confirmed_down) - set(sources.voters)
+    covered = sum(voter.processes for voter in voters) + len(confirmed_only)
+
+    for voter in voters:
+        block = voter.block
+        if not block or not block.quorum:
+            continue  # It names no other node, or its quorum is not known.
+        unchecked = block.size - covered
+        if unchecked >= block.quorum:
             raise Refusal("proof-missing", f"The leader block has {block.size} nodes, but only {covered} were checked.")
 
 
 def check_fenced_service(store: StoreReading) -> Refusal | None:
-    """Rules 4 and 6: return a refusal while a second service may live behind the fence, where no run can see it."""
-    if not (seen := store.record.get("fenced_service")):
+    """Rules 4 and 6: return a refusal while the record notes a second timestamp service behind the fence.
+
+    No run can see whether that client still lives. If it does, it goes on from memory once its login works again.
+    """
+    evidence = store.record.get("fenced_service")
+    if not evidence:
         return None
     login = (store.record.get("fence") or {}).get("old")
-    found = f"Enabling the login {login} again could revive a second timestamp service. A run found: {seen}"
+    found = f"Enabling the login {login} again could revive a second timestamp service. A run found: {evidence}"
     do = "Stop that client, check that its process is gone, and say so in a sentence in timelock_accept_unproven."
     return Refusal("proof-missing", found, do, SECOND_SERVICE_CODE)

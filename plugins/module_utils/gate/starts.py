@@ -10,11 +10,12 @@ from collections.abc import Mapping, Sequence
 
 from ..bound import INVALIDATED
 from ..proofs import SERVICE_KIND, TAKE_AGAIN
-from ..readings import NodeReading, Observations, Readings, StoreReading
+from ..readings import NOT_READ, Observations, Readings, StoreReading
 from ..refusal import Refusal
-from ..sources import EMBEDDED, HELD, UNKNOWN, Sources, format_timelock_source, list_namespaces
+from ..sources import EMBEDDED, HELD, UNKNOWN, Sources, format_timelock_source, get_namespace, list_namespaces
 from .election import choose_one_election
 from .proof_rules import (
+    ANY_TIMESTAMP,
     Proofs,
     check_sessions_current,
     list_early_stops,
@@ -24,108 +25,197 @@ from .proof_rules import (
     require_unconnected,
 )
 
-NO_BOUND, LEFT_SOURCE, OLDER_STORE, ELSEWHERE = "no live bound", "left source", "older store", "node elsewhere"
-"""What a refusal of ``check_start`` concerns."""
+# What a refusal of ``check_source_in_use`` concerns. The recovery after a failure is chosen by that.
+NO_BOUND = "no live bound"
+LEFT_SOURCE = "left source"
+OLDER_STORE = "older store"
+ELSEWHERE = "node elsewhere"
 
 
 def check_one_source(elsewhere: Mapping[str, str]) -> Refusal | None:
-    """Rule 3: return a refusal if any node may be ``elsewhere``."""
-    places = {EMBEDDED: "its embedded service", UNKNOWN: "an unknown source"}
-    found = "; ".join(
-        f"{name} may take timestamps from {places.get(source) or 'the namespace ' + source.partition(':')[2]}"
-        for name, source in elsewhere.items()
-    )
+    """Rule 3: return a refusal if any node may be ``elsewhere``, which gives the other source of each such node.
+
+    Two sources that serve at once know nothing of each other, so their timestamps overlap.
+    """
+    if not elsewhere:
+        return None
+    found = "; ".join(f"{name} may take timestamps from {_describe(source)}" for name, source in elsewhere.items())
     do = "Start no node by hand. The next run stops that node first, or tells you what to do."
-    return Refusal("config-mixed-active", f"{found}.", do, ELSEWHERE) if elsewhere else None
+    return Refusal("config-mixed-active", f"{found}.", do, ELSEWHERE)
+
+
+def _describe(source: str) -> str:
+    """Return what a message calls the ``source`` of a node."""
+    if source == EMBEDDED:
+        return "its embedded service"
+    if source == UNKNOWN:
+        return "an unknown source"
+    return f"the namespace {get_namespace(source)}"
 
 
 def require_one_source(sources: Sources, source: str) -> None:
+    """Rule 3: refuse unless each node on record is held, or on this ``source``. Then none can be on another."""
     if refusal := check_one_source(sources.find_elsewhere(source)):
         raise refusal
 
 
 def is_in_use(sources: Sources, store: StoreReading, nodes: Readings, source: str) -> bool:
-    """Return whether a start on ``source`` is no change: it has issued the highest timestamp, or a node runs on it."""
+    """Return whether the service is on ``source`` already, so that a start there is no change of the source."""
+    is_only_used_source = list(sources.used) == [source]
     if source == EMBEDDED:
-        return store.is_live and list(sources.used) == [EMBEDDED]
-    running = [name for name, node in nodes.items() if node.is_running and not node.is_held and node.source == source]
-    return list(sources.used) == [source] or (not store.is_live and source in map(sources.nodes.get, running))
+        return store.is_live and is_only_used_source
+    if is_only_used_source:
+        return True
+
+    if store.is_live:
+        return False  # The store could still serve embedded nodes, so the change has not happened yet.
+
+    # The record leaves it open, as after a migration by hand. But if a node runs on the namespace, by its file and by
+    # the record, the change has happened, and a further node adds no source.
+    return any(
+        node.is_running and not node.is_held and node.source == source and sources.nodes.get(name) == source
+        for name, node in nodes.items()
+    )
 
 
-def check_start(sources: Sources, store: StoreReading, nodes: Readings, source: str) -> Refusal | None:
-    """Return why nodes may not start on ``source`` as things are; None if they may. A way back is such a start."""
+def check_source_in_use(sources: Sources, store: StoreReading, nodes: Readings, source: str) -> Refusal | None:
+    """Rules 3 and 5: return why nodes may not start on ``source`` as things are; None if they may.
+
+    Such a start needs no proof of a stop, because the source stays, and one source never goes back by itself.
+    """
     if store.fault:
-        return store.fault
-    if source == EMBEDDED and not store.is_live:
+        return store.fault  # The bound is unreadable or contradictory, so nothing can be compared with it.
+
+    if source == EMBEDDED:
+        refusal = _check_store_in_use(sources, store, nodes)
+    else:
+        refusal = _check_namespace_in_use(sources, store, nodes, source)
+    return refusal or check_one_source(sources.find_elsewhere(source))
+
+
+def _check_store_in_use(sources: Sources, store: StoreReading, nodes: Readings) -> Refusal | None:
+    """Rule 5: return a refusal unless the bound is live, and at or above every timestamp that may have been issued."""
+    if not store.is_live:
         return Refusal("bound-moved", f"The store is {store.state}, so embedded nodes cannot use it.", None, NO_BOUND)
-    if not is_in_use(sources, store, nodes, source):
-        if source == EMBEDDED:
-            found = "The store is active, but a node was given its file for TimeLock, and may have used it."
-            do = "It is too late to abort. Finish the migration: you can roll it back afterwards."
-            return Refusal("reverse-not-migrated", found, do, LEFT_SOURCE)
-        found = f"Nothing shows that the namespace {source.partition(':')[2]} is above every timestamp issued so far."
-        return Refusal("proof-missing", found, "Start no node by hand, and resume the unfinished run.", LEFT_SOURCE)
-    if source == EMBEDDED and store.number < (highest := max(store.highest, sources.bound)):
+
+    if not is_in_use(sources, store, nodes, EMBEDDED):
+        # A namespace may have issued timestamps above the bound. Embedded nodes would issue them again.
+        found = "The store is active, but a node was given its file for TimeLock, and may have used it."
+        do = "It is too late to abort. Finish the migration: you can roll it back afterwards."
+        return Refusal("reverse-not-migrated", found, do, LEFT_SOURCE)
+
+    highest = max(store.highest, sources.bound)
+    if store.number < highest:
+        # The bound has fallen, by a restored backup or a failover.
         found = f"The store's bound is {store.number}, but the timestamp {highest} may have been issued."
         return Refusal("bound-contradicted", found, None, OLDER_STORE)
-    return check_one_source(sources.find_elsewhere(source))
+    return None
+
+
+def _check_namespace_in_use(sources: Sources, store: StoreReading, nodes: Readings, source: str) -> Refusal | None:
+    """Rule 5: return a refusal unless the namespace ``source`` is in use. Any other may be below what was issued."""
+    if is_in_use(sources, store, nodes, source):
+        return None
+    found = f"Nothing shows that the namespace {get_namespace(source)} is above every timestamp issued so far."
+    return Refusal("proof-missing", found, "Start no node by hand, and resume the unfinished run.", LEFT_SOURCE)
+
+
+def _list_namespaces_left(sources: Sources, source: str) -> list[str]:
+    """Return the namespaces that the service leaves if it moves to ``source``. The new counter must be above each."""
+    return [namespace for namespace in list_namespaces(sources.used) if namespace != source]
 
 
 def can_old_source_issue(sources: Sources, store: StoreReading, source: str) -> bool:
-    """Return whether a source that the service leaves for this one would still serve a node that was overlooked."""
-    return store.is_live or bool(set(list_namespaces(sources.used)) - {source})
+    """Return whether a source that the service leaves for ``source`` would still serve a node that was overlooked.
+
+    A live bound would, and so would any namespace, which cannot be invalidated. Each stop then needs a full proof.
+    """
+    return store.is_live or bool(_list_namespaces_left(sources, source))
 
 
 def require_last_timestamps(sources: Sources, store: StoreReading, proofs: Proofs, source: str) -> int:
-    """Rule 5: return a number that no timestamp of any other source than this one exceeds, or refuse.
+    """Rule 5: return a number that no timestamp of any other source than ``source`` exceeds; or refuse.
 
     A namespace cannot be invalidated. So its last timestamp counts only if it was taken after every hold, at the end
     of a period in which nobody else took one.
     """
-    given = [proof for proof in (*proofs.offline, proofs.timelock) if proof and proof.get("was_idle")]
-    by_source, highest = {format_timelock_source(proof["namespace"]): proof for proof in given}, store.highest
-    for left in set(list_namespaces(sources.used)) - {source}:
-        if left not in by_source:
-            found = f"The run has not checked that the namespace {left.partition(':')[2]} is no longer in use."
+    after_idle_period = [proof for proof in (*proofs.offline, proofs.timelock) if proof and proof.get("was_idle")]
+    last_by_source = {format_timelock_source(proof["namespace"]): proof for proof in after_idle_period}
+
+    highest = store.highest  # The bound covers all that the store has issued.
+    for namespace in _list_namespaces_left(sources, source):
+        if namespace not in last_by_source:
+            found = f"The run has not checked that the namespace {get_namespace(namespace)} is no longer in use."
             raise Refusal("proof-missing", found, TAKE_AGAIN)
-        last = require_timelock(proofs._replace(timelock=by_source[left]), store.identity, -1)
+
+        last = require_timelock(proofs._replace(timelock=last_by_source[namespace]), store.identity, ANY_TIMESTAMP)
         require_after_holds(last, proofs)
         highest = max(highest, int(last["fresh_timestamp"]))
     return highest
 
 
 def require_above(proofs: Proofs, store: StoreReading, source: str, number: int) -> None:
-    """Rule 5: refuse unless the namespace ``source`` is proved to be above ``number``."""
+    """Rule 5: refuse unless the namespace ``source`` is proved to be above ``number``.
+
+    Each namespace has a counter of its own, so a fresh timestamp of another one proves nothing.
+    """
     namespace = require_timelock(proofs, store.identity, number)["namespace"]
     if format_timelock_source(namespace) != source:
-        found = f"The namespace {namespace} was fast-forwarded, but the nodes would use {source.partition(':')[2]}."
+        found = f"The namespace {namespace} was fast-forwarded, but the nodes would use {get_namespace(source)}."
         raise Refusal("proof-missing", found, TAKE_AGAIN)
 
 
 def require_switch(sources: Sources, store: StoreReading, seen: Observations, proofs: Proofs, source: str) -> None:
-    """Rules 3 to 5: refuse unless the namespace ``source`` may take the place of all that were used."""
+    """Rules 3 to 5: refuse unless the namespace ``source`` may take the place of all sources that were used.
+
+    It may if those have issued their last timestamp, and it begins above that.
+    """
     if store.fault:
-        raise store.fault
+        raise store.fault  # The bound is unreadable or contradictory, so nothing can be proved to be above it.
+
+    # Rule 3: no known node is on an old source.
     require_one_source(sources, source)
-    if seen.sessions.clients:
-        raise Refusal("kvs-session-open", f"Other clients still have sessions at the store: {seen.sessions.clients}.")
-    if refusal := check_sessions_current(store, seen, proofs.now):
-        raise refusal
-    if not proofs.find(SERVICE_KIND) and (early := list_early_stops(store, seen)):
-        found = f"The run has not checked that {', '.join(early)} stayed down until it read the bound {store.number}."
-        raise Refusal("proof-missing", found, TAKE_AGAIN)
+
+    # Rule 4: nobody else is, either.
+    _require_no_session(store, seen, proofs)
     if can_old_source_issue(sources, store, source):
         require_offline(proofs, store)
     else:
         # An invalidated store gives no block to whoever has connected since, so these proofs do not expire.
         require_unconnected(proofs._replace(max_age=float("inf")), store.identity)
-    require_above(proofs, store, source, require_last_timestamps(sources, store, proofs, source))
+
+    # Rule 5: the new counter is above the last timestamp of each old source.
+    last_timestamp = require_last_timestamps(sources, store, proofs, source)
+    require_above(proofs, store, source, last_timestamp)
+
+
+def _require_no_session(store: StoreReading, seen: Observations, proofs: Proofs) -> None:
+    """Rule 4: refuse if anybody is connected to the store, or may have taken its last block after the run looked."""
+    if seen.sessions.clients:
+        raise Refusal("kvs-session-open", f"Other clients still have sessions at the store: {seen.sessions.clients}.")
+    if refusal := check_sessions_current(store, seen, proofs.now):
+        raise refusal
+
+    if proofs.find(SERVICE_KIND):
+        return  # That check would have shown a node that somebody has started again.
+
+    # Only the nodes' own stops cover them, so each stop must be later than the last block.
+    if early := list_early_stops(store, seen):
+        found = f"The run has not checked that {', '.join(early)} stayed down until it read the bound {store.number}."
+        raise Refusal("proof-missing", found, TAKE_AGAIN)
 
 
 def list_nodes_that_may_run(sources: Sources, nodes: Readings) -> list[str]:
-    """Return the nodes that are neither held nor seen to be down, or that may have been started since."""
-    down = [name for name, node in nodes.items() if node.is_down and name not in sources.permitted]
-    return [name for name, source in sources.nodes.items() if source != HELD and name not in down]
+    """Return the nodes on record that may have a process. A node that was not read is among them, unless it is HELD."""
+    may_run = []
+    for name, source in sources.nodes.items():
+        if source == HELD:
+            continue
+        # The nodes were read before the lock. One that has got a permit since may have been started.
+        is_still_down = nodes.get(name, NOT_READ).is_down and name not in sources.permitted
+        if not is_still_down:
+            may_run.append(name)
+    return may_run
 
 
 def find_outside_election(
@@ -133,10 +223,16 @@ def find_outside_election(
 ) -> dict[str, str]:
     """Rule 6: return which of the ``wanted`` nodes must not get an embedded file, each with the reason.
 
-    Nodes that have served are preferred. A rollback counts the retired ones, which the bound lets serve again.
+    The others, and all nodes that may be running, then share one election.
     """
-    ignored = () if store.state == INVALIDATED else sources.retired
-    running = [name for name in list_nodes_that_may_run(sources, nodes) if name not in ignored]
-    readings = {name: nodes.get(name, NodeReading()) for name in (*wanted, *running)}
-    voters = [sources.get_voter(*one) for one in sorted(readings.items(), key=lambda one: not one[1].was_running)]
-    return {name: why for name, why in choose_one_election(voters, running).items() if name in wanted}
+    running = list_nodes_that_may_run(sources, nodes)
+    if store.state != INVALIDATED:
+        # A retired node has left the inventory, and counts as an unknown client. Only a rollback counts it here,
+        # since the bound that it makes live lets that node serve again.
+        running = [name for name in running if name not in sources.retired]
+
+    # Nodes that have served come first, so that a newcomer is left out rather than one of them.
+    readings = {name: nodes.get(name, NOT_READ) for name in (*wanted, *running)}
+    names = sorted(readings, key=lambda name: not readings[name].was_running)
+    left_out = choose_one_election([sources.get_voter(name, readings[name]) for name in names], running)
+    return {name: reason for name, reason in left_out.items() if name in wanted}

@@ -10,8 +10,9 @@ from contextlib import closing
 from typing import cast
 
 from ..arguments import KVS
-from ..gate.changes import Start, begin, decide_write
+from ..gate.changes import Start, decide_write
 from ..gate.epochs import require_guard
+from ..gate.locking import begin
 from ..gate.proof_rules import expire_readings
 from ..identity import Identity, later_identity
 from ..proofs import Guard, describe, stamp_now

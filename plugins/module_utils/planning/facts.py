@@ -13,9 +13,10 @@ from typing import Any, Callable, List, Mapping
 
 from ..bound import ACTIVE, INVALIDATED
 from ..findings import Finding, build_accepted_risk_note
-from ..gate.changes import after_stop, begin
 from ..gate.election import judge_election
+from ..gate.locking import begin
 from ..gate.reconcile import get_recorded_sources, get_trusted_entry
+from ..gate.recording import after_stop
 from ..node.files import switching
 from ..readings import Observations, Readings, StoreReading
 from ..refusal import Refusal

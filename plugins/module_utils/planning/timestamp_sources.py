@@ -10,7 +10,7 @@ from collections.abc import Callable, Collection, Mapping
 from dataclasses import replace
 
 from ..bound import ACTIVE
-from ..gate.starts import LEFT_SOURCE, check_start, is_in_use
+from ..gate.starts import LEFT_SOURCE, check_source_in_use, is_in_use
 from ..refusal import Refusal
 from ..sources import EMBEDDED, format_timelock_source
 from .action_plan import RUN_ACTIONS, ActionPlan
@@ -61,7 +61,8 @@ def check_way_back(service: ServiceFacts, procedure: Procedure, ignored: Collect
             found = f"No node of {service.name} is known to have served with its previous namespace."
             return Refusal(code, found, _FINISH, LEFT_SOURCE)
     held = [node.name for node in service.nodes if node.mode == HELD and not node.is_absent]
-    return check_start(service.foresee_stop([*held, *ignored]), service.store_reading, service.readings, origin)
+    sources = service.foresee_stop([*held, *ignored])
+    return check_source_in_use(sources, service.store_reading, service.readings, origin)
 
 
 _FINISH = "It is too late to abort. Finish the unfinished run."

@@ -9,8 +9,8 @@ from __future__ import annotations
 from typing import Any
 
 from ..bound import ACTIVE, another_number
-from ..gate.proof_rules import Proofs, guard_of, require_offline
-from ..gate.starts import check_start, require_above
+from ..gate.proof_rules import Proofs, require_offline
+from ..gate.starts import check_source_in_use, require_above
 from ..planning.checks.client_migration import require_done, require_told, said_since
 from ..planning.procedure import MIGRATION, get_procedure
 from ..planning.service_plan import ServicePlan
@@ -58,7 +58,7 @@ def _prove_start(plan: ServicePlan, params: dict, is_offline: bool, ts: int) -> 
     store, guard = StoreReading.from_result(params["store"]), Guard(params["run_id"], params["epoch"])
     given = params["proofs"], params["timelock_proof"], params["accept_unproven"], params["max_proof_age"]
     proofs = Proofs(plan.nodes, *given, stamp_now())
-    if guard_of([*filter(None, [proofs.timelock]), *proofs.offline]) != guard:
+    if proofs.find_guard() != guard:
         found = f"Run {guard.run_id} (epoch {guard.epoch}) was given another run's checks of TimeLock and the nodes."
         raise Refusal("operator-lock-lost", found, ONE_RUN)
     if is_offline:
@@ -116,7 +116,8 @@ def _way(plan: ServicePlan, params: dict) -> dict:
     has_left = has_left or reading.record.get("own_migration")
     used = [EMBEDDED, format_timelock_source(plan.namespace)] if has_left else [EMBEDDED]
     read = max(int(number or 0) for number in (plan.bound, plan.backup, expected.get("bound"), expected.get("backup")))
-    refusal = check_start(Sources({}, used, {}, bound=read), reading._replace(witnesses=(), record={}), {}, EMBEDDED)
+    sources = Sources({}, used, {}, bound=read)
+    refusal = check_source_in_use(sources, reading._replace(witnesses=(), record={}), {}, EMBEDDED)
     return {"way": decision.name_recovery(refusal, MIGRATION, reading.record)}
 
 

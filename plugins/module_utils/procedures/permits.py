@@ -9,8 +9,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from ..gate import changes as gate
+from ..gate.changes import Start
 from ..gate.proof_rules import expire_readings, list_early_stops
+from ..gate.recording import update_sources
 from ..gate.second_service import has_unexplained_block
 from ..gate.starts import list_nodes_that_may_run
 from ..operations.timestamp_info import timestamp_info
@@ -109,7 +110,7 @@ def record_nodes(
 def request_permits(
     caller: Caller,
     inputs: StepInput,
-    start: gate.Start,
+    start: Start,
     seen: Observations | None = None,
     changes: RecordedRunState | None = None,
 ) -> Result:
@@ -121,7 +122,7 @@ def request_permits(
 
 def foresee_sources(inputs: StepInput, store: StoreReading, seen: Observations) -> Sources:
     """Return the sources that the run's next write would record."""
-    return gate.update_sources(store, seen, Guard(inputs.context.run_id, inputs.context.epoch), stamp_now())
+    return update_sources(store, seen, Guard(inputs.context.run_id, inputs.context.epoch), stamp_now())
 
 
 def look_for_second_service(caller: Caller, inputs: StepInput, store: Result) -> Observations:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
-from ..gate.changes import require_transition
+from ..gate.recording import require_transition
 from ..proofs import Guard, OperatorLocked, describe
 from ..refusal import Refusal
 from .record import HandoverRecord, NodeTimestampSources, PastLockHolder, RecordedRunState, RunLockHolder

@@ -8,6 +8,7 @@ from __future__ import annotations
 import copy
 import dataclasses
 import subprocess
+from pathlib import Path
 
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.results import RESULT_VARIABLES
@@ -17,7 +18,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.report.patches im
 from histories.controller import CLOCK, Run, simulating
 from histories.history import Command, Event, History
 from histories.known import ABORT, CASES, MIGRATE, NO_TIMELOCK, ONE, RENAME, RESUME, STRAY, THREE, TWO, killed
-from histories.mutants import PLANTED, edited
+from histories.mutants import PLANTED, RULES, edited
 from histories.search import Draw, replay, shrink
 from histories.simulation import VOUCHING, Simulation
 from histories.world import (
@@ -35,6 +36,7 @@ from histories.world import (
     Host,
     parse,
 )
+from support.of_the_tests.without_guards import module_of
 
 REVERSE = Command("reverse.yml")
 MIGRATED = {}
@@ -847,6 +849,12 @@ def test_an_invalidation_that_lands_after_the_restore_has_no_effect():
     simulation = after(Command("migrate.yml", (delayed,)), ABORT, setup=BLIND)
     (write,) = simulation.world.late
     assert not write() and len(serving(simulation)) == 3
+
+
+def test_each_edit_of_make_mutants_fits_the_code():
+    for edits in (*RULES.values(), *PLANTED.values()):
+        for edit in edits:
+            assert Path(module_of(edit.file).__file__).read_text(encoding="utf-8").count(edit.condition) == 1, edit
 
 
 @pytest.mark.long("draws")

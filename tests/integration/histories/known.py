@@ -36,18 +36,18 @@ def _case(entries, *edits, **settings):
 ONE, TWO, THREE = "orders-1", "orders-2", "orders-3"
 MIGRATE, RESUME, ABORT = Command("migrate.yml"), Command("resume.yml"), Command("abort.yml")
 RENAME = "rename_namespace.yml -e timelock_rename_to=sales"
-_RECONCILE, _SECOND = "gate/reconcile.py", "gate/second_service.py"
-NO_ONE_SOURCE = Edit("gate/starts.py", "if elsewhere else None", "if False else None")
+_RECONCILE, _SECOND, _PROOFS = "gate/reconcile.py", "gate/second_service.py", "gate/proof_rules.py"
+NO_ONE_SOURCE = Edit("gate/starts.py", "if not elsewhere:", "if True:")
 FORGETTING = (
-    Edit(_RECONCILE, "name not in (*nodes, *confirmed)"),
-    Edit("gate/changes.py", 'set(before.get("nodes", ())) - set(nodes) - set(after.get("confirmed_down", ()))'),
+    Edit(_RECONCILE, "name not in nodes and name not in confirmed"),
+    Edit("gate/recording.py", 'set(before.get("nodes", ())) - set(nodes) - set(after.get("confirmed_down", ()))'),
 )
 _INSISTING_ON_THE_FENCE = Edit("planning/checks/fence.py", 'if state["enabled"] else _KNOWN', "if False else _KNOWN")
 NO_SECOND_SERVICE = Edit(_SECOND, "if not has_unexplained_block(sources, store, seen.nodes):", "if True:")
 STRAY, NO_TIMELOCK = Event("start_stray", None, "fast_forward"), Event("lose_timelock", None, "fast_forward")
 RELEASED = Event("release", TWO, "stop", 2)
 _BELIEVING_OLD_SOCKETS = (
-    Edit("gate/proof_rules.py", 'and taken["boot"] >= bound.taken["boot"]', ""),
+    Edit(_PROOFS, "or not _follows_present_bound(taken, store, seen)", "or not find_first_reading(store, seen)"),
     Edit("procedures/failure/recover.py", "seen.sessions != SESSIONS_NOT_READ"),
 )
 START_UNDER_WAY = (
@@ -67,7 +67,7 @@ CASES = {
             *[Command(f"abort.yml -e timelock_confirmed_down={ONE}")] * 6,
         ],
         Edit("planning/facts.py", "or is_on_record", ""),
-        Edit(_RECONCILE, 'read_used(store) or list_namespaces([store.entry.get("open")])', "[]"),
+        Edit("gate/used_sources.py", 'read_used(store) or list_namespaces([store.entry.get("open")])', "[]"),
     ),
     "a run that goes on forgets no node": _case(
         [
@@ -106,7 +106,7 @@ CASES = {
     ),
     "a run goes on with a host that has replaced another": _case(
         [killed("migrate.yml", "read_back"), Event("replace", THREE)],
-        Edit(_RECONCILE, ", *nodes]:", ", *(name for name in nodes if name in (recorded or nodes))]:"),
+        Edit(_RECONCILE, ", *nodes):", ", *(name for name in nodes if name in (recorded or nodes))):"),
     ),
     "a dead run's lock keeps no node down": _case(
         [killed("migrate.yml", "fast_forward"), Event("break_start", "orders-4"), ABORT, Event("repair", "orders-4"),
@@ -122,17 +122,17 @@ CASES = {
     },
     "a foreign block keeps the nodes held where no session shows": _case(
         [Command("migrate.yml", (STRAY,)), ABORT, RESUME],
-        Edit(_SECOND, "[*seen.sessions.gaps, *fence] or blind", "[]"),
+        Edit(_SECOND, "return gaps", "return []"),
         setup=BLIND,
     ),
     "a node that is released during the stop is stopped again": _case(
         [Command("migrate.yml", (RELEASED, Event("kill", None, "put_back"))), Event("deploy_embedded", THREE)],
-        Edit("gate/proof_rules.py", 'not bound or taken["boot"] < bound.taken["boot"]'),
+        Edit(_PROOFS, "if not _follows_present_bound(taken, store, seen)]", "if False]"),
         setup=BLIND,
     ),
     "a released node that the fence has cut off can be proved stopped": _case(
         [Command("migrate.yml", (Event("release", ONE, "stop", 1), Event("kill", None, "fast_forward")))],
-        Edit("gate/proof_rules.py", "or is_on_record", ""),
+        Edit(_PROOFS, 'proof["node"] in store.record.get("sessions_seen", ())'),
         setup=BLIND, options=(FENCE,),
     ),
     "a rollback that goes on watches a TimeLock that is back, for an idle client too": _case(
@@ -146,7 +146,7 @@ CASES = {
     ),
     "a block from before the first run is in doubt if no node serves": _case(
         [Event("die", ONE), Event("start_stray"), Event("replace", ONE), Command("reverse.yml", (), 891228137)],
-        Edit("gate/changes.py", 'not store.record.get("epoch")'),
+        Edit("gate/locking.py", 'not store.record.get("epoch")'),
         nodes=1, waits=True, is_hostile=True,
     ),
     "a rollback whose write may land late is not undone without its nodes": _case(
@@ -249,7 +249,7 @@ CASES = {
     ),
     "the sessions of an unchecked pooler are not called a second timestamp service": _case(
         [Command("migrate.yml", (Event("reboot", ONE, "stop"), Event("lose_store_ssh", None, "invalidate")))],
-        Edit(_SECOND, " or seen.sessions.gaps else", " else"),
+        Edit(_SECOND, '"may be" if seen.sessions.gaps else "is"', '"is"'),
         nodes=2, setup=POOLED,
     ),
     "an abort asks again for the waiver of a node that has had a permit": _case(
@@ -261,7 +261,7 @@ CASES = {
     "a node behind an unchecked pooler is stopped if its session may be the unknown client's": _case(
         [MIGRATE, Event("break_start", THREE), Event("lose_store_ssh"), Event("die", TWO),
          Command(f"reverse.yml -e timelock_confirmed_down={TWO}", (STRAY._replace(step="reverse_start_first"),))],
-        Edit(_SECOND, '{may_run}." if may_run else None', '{may_run}." if False else None'),
+        Edit(_SECOND, 'f"{CODES[SECOND_SERVICE_CODE]} If you find none, stop {may_run}."', "None"),
         waits=True, setup=POOLED, options=(FENCE,),
     ),
     "what an earlier run has staged does not keep a node that is left out from its hold": _case(

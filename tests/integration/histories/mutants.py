@@ -27,27 +27,27 @@ from .world import World
 _EPOCHS, _STARTS, _BOUND, _PROOFS = (f"gate/{name}.py" for name in ("epochs", "starts", "bound_rules", "proof_rules"))
 RULES = {
     "1: the epoch": (
-        Edit(_EPOCHS, 'not (record and holder) or Guard(holder.get("run_id", ""), record.epoch) != guard'),
-        Edit(_EPOCHS, "obeyed.epoch >= guard.epoch and obeyed != guard"),
+        Edit(_EPOCHS, 'record and holder and Guard(holder.get("run_id", ""), record.epoch) == guard', "True"),
+        Edit(_EPOCHS, "is_same_run or is_later_run", "True"),
     ),
-    "2: no start without a permit": (
-        Edit(_EPOCHS, '"files" not in handover', "True"),
-        Edit(_EPOCHS, '"files" in handover and not handover["files"]'),
-    ),
+    "2: no start without a permit": (Edit(_EPOCHS, '"files" in handover'),),
     "2: no node leaves the record unproved": FORGETTING,
     "3: one source": (NO_ONE_SOURCE,),
     "4: no other session": (
         Edit(_STARTS, "if seen.sessions.clients:", "if False:"),
         Edit(_STARTS, "check_sessions_current(store, seen, proofs.now)", "None"),
-        Edit("gate/second_service.py", 'store.record.get("fenced_service")', "None"),
-        Edit(_PROOFS, "[require_proof(proofs, SERVICE_KIND)]", "[]"),
+        Edit("gate/second_service.py", 'evidence = store.record.get("fenced_service")', "evidence = None"),
+        Edit(_PROOFS, "require_proof(proofs, SERVICE_KIND)", "None"),
     ),
     "5: the new counter is above": (
         Edit(_PROOFS, "fresh <= above"),
         Edit(_BOUND, "at_least < issued"),
-        Edit(_STARTS, "set(list_namespaces(sources.used)) - {source}:", "():"),
+        Edit(_STARTS, "in _list_namespaces_left(sources, source):", "in ():"),
     ),
-    "5: no way back to a source that was left": (Edit(_STARTS, "not is_in_use(sources, store, nodes, source)"),),
+    "5: no way back to a source that was left": (
+        Edit(_STARTS, "not is_in_use(sources, store, nodes, EMBEDDED)"),
+        Edit(_STARTS, "if is_in_use(sources, store, nodes, source):", "if True:"),
+    ),
     "6: one election": (Edit(_STARTS, "if name in wanted}", "if False}"),),
     "6: no second service": (NO_SECOND_SERVICE,),
 }
@@ -63,7 +63,7 @@ PLANTED = {
     "a record is trusted after a failover": (
         Edit("gate/reconcile.py", 'entry.get("timeline") != store.identity.get("timeline")'),
     ),
-    "nodes start on a fallen bound": (Edit(_STARTS, "store.number < (highest := max(store.highest, sources.bound))"),),
+    "nodes start on a fallen bound": (Edit(_STARTS, "store.number < highest"),),
     "an old process is judged by its new file": (Edit("gate/reconcile.py", "node.may_use_former_file"),),
 }
 """Bugs that a hostile search must find, by any of its oracles."""

@@ -9,13 +9,10 @@ from __future__ import annotations
 import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import ACTIVE, INVALIDATED
 from ansible_collections.atlasdb.timelock.plugins.module_utils.gate import bound_rules
-from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.changes import (
-    Start,
-    begin,
-    decide_write,
-    require_transition,
-)
+from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.changes import Start, decide_write
+from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.locking import begin
 from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.proof_rules import Proofs
+from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.recording import require_transition
 from ansible_collections.atlasdb.timelock.plugins.module_utils.proofs import Guard
 from ansible_collections.atlasdb.timelock.plugins.module_utils.readings import (
     SESSIONS_NOT_READ,

@@ -1,0 +1,96 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Decides what a run records when it takes the lock: where each node may be, and whose the last block of the bound is.
+
+The second answer is two numbers, from which second_service.py tells later whether an unknown client has taken a block:
+
+- ``bound``: every block up to it was taken while the nodes served, and needs no check;
+- ``own_bound``: every block up to it may be the nodes' own. A block above it is somebody else's.
+"""
+
+from __future__ import annotations
+
+from ..bound import BUFFER
+from ..older_records import infer_bounds
+from ..readings import Observations, Readings, StoreReading
+from ..sources import Sources
+from . import second_service
+from .reconcile import list_confirmed, read_sources
+
+
+def begin(store: StoreReading, seen: Observations, is_same_cluster: bool) -> Sources:
+    """Return the record of the nodes with which a run takes the lock. No permit of an earlier run is in it.
+
+    ``is_same_cluster`` says whether the inventory names the TimeLock cluster that is on record.
+    """
+    confirmed = list_confirmed(store, seen.nodes, seen.confirmed_down, seen.accept_unproven)
+    trusted = _without_restored_record(store, seen)
+    sources = read_sources(trusted, seen.nodes, confirmed, is_same_cluster)
+    return _account_for_last_block(sources, trusted, seen.nodes)
+
+
+def _without_restored_record(store: StoreReading, seen: Observations) -> StoreReading:
+    """Return the ``store`` with only as much of its record as this run may go by.
+
+    If a node has obeyed a run that the record lacks, the record is from a backup, and says only which nodes there were.
+    A repair may forget the rest, because it goes above every source that the nodes have used.
+    """
+    if seen.repairs and store.count_lost_runs(seen.nodes):
+        return store._replace(record={"sides": {"nodes": store.entry.get("nodes", {})}})
+    return store
+
+
+def _account_for_last_block(sources: Sources, store: StoreReading, nodes: Readings) -> Sources:
+    """Return the ``sources`` with the two bounds that say whether the store's last block needs a check (rule 6)."""
+    if not store.is_live:
+        # Nobody can take a block, so none is the nodes' own.
+        return sources._replace(bound=store.number, own_bound=0)
+
+    if second_service.may_nodes_serve(sources, nodes):
+        # A block that is taken while nodes serve needs no check.
+        return sources._replace(bound=store.number, own_bound=store.number)
+
+    is_first_run = not store.record.get("epoch")
+    if is_first_run and store.number > BUFFER:
+        # The nodes are down, and nothing shows that one of them has taken the last block. That block is in doubt.
+        return sources._replace(bound=store.number - BUFFER, own_bound=store.number)
+
+    # The nodes have been down since the last run, for all that is known. What that run has found still holds.
+    last = _recall_last_run(sources, store)
+    own_bound = store.number if _may_block_be_own(sources, last, store, nodes) else last.own_bound
+    recalled = sources._replace(bound=last.bound, own_bound=own_bound, is_foreign=last.is_foreign)
+    if second_service.is_noted_behind_fence(store):
+        return recalled.with_bound_explained(store.number)  # The note on record keeps the fence up instead.
+    return recalled
+
+
+def _recall_last_run(sources: Sources, store: StoreReading) -> Sources:
+    """Return the record of the nodes as the last run has left it, for its two bounds.
+
+    An entry of an earlier epoch has missed that run. The bounds are then inferred from the record's other numbers.
+    """
+    is_entry_of_last_run = store.entry.get("epoch") == store.record.get("epoch")
+    if is_entry_of_last_run and (recorded := Sources.on_record(store)):
+        return recorded
+    return infer_bounds(store, sources.nodes)
+
+
+def _may_block_be_own(now: Sources, last: Sources, store: StoreReading, nodes: Readings) -> bool:
+    """Return whether the nodes themselves may have taken the store's last block, since the ``last`` run's record.
+
+    Such a block is still in doubt, and needs a check of the sessions. If they cannot have, it is an unknown client's,
+    and needs a check without a gap.
+    """
+    if not store.unfinished:
+        return True  # Between two runs anybody may start the nodes.
+    if not last.own_bound:
+        return True  # The last run has recorded no bound to compare with.
+    if second_service.may_nodes_elect(now, nodes):
+        return True  # Enough nodes are not held to elect a leader, which takes a block.
+
+    # The nodes are held now. But if the last run died during the stop, it has not recorded their last election. A
+    # block of which _punch shows no use is taken for that: a client that lives would have written there.
+    were_free = second_service.may_nodes_elect(last, {})
+    return were_free and not store.may_have_punch_above(last.own_bound)

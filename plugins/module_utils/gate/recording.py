@@ -1,0 +1,143 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Rule 2: keeps the record of the nodes true while a run goes on, and checks every write of it as a transition."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from typing import Any
+
+from ..bound import INVALIDATED
+from ..proofs import Guard, Stamp
+from ..readings import Observations, Readings, StoreReading
+from ..refusal import Refusal
+from ..sources import EMBEDDED, HELD, UNKNOWN, Sources
+from . import second_service, starts
+from .locking import begin
+from .proof_rules import Proofs
+
+
+def update_sources(store: StoreReading, seen: Observations, guard: Guard, now: Stamp) -> Sources:
+    """Return the record of the nodes, with what the run of ``guard`` has proved since, or has lost sight of."""
+    # If the store has lost this run's entry, the run begins again from what it has read.
+    recorded = Sources.of_run(store, guard) or begin(store, seen, is_same_cluster=True)
+    proofs = Proofs.of_run(seen, guard, now)
+
+    sources = after_stop(recorded, store, seen.nodes, list_proved_stopped(proofs))
+    # This comes second, so that a later failure outweighs an earlier proof of a stop.
+    sources = _after_failures(sources, seen.nodes)
+    return _update_bounds(recorded, sources, store, seen, proofs)
+
+
+def list_proved_stopped(proofs: Proofs) -> list[str]:
+    """Return the nodes that are proved to have no process, and to be unable to start one."""
+    stopped = []
+    for name in proofs.nodes:
+        gone = proofs.find("process", name)
+        if not gone or not proofs.find("hold", name):
+            continue
+        # A probe that never saw the node run may look in the wrong place. Then only the operator's word counts.
+        if gone.get("seen_before") or proofs.accept_unproven:
+            stopped.append(name)
+    return stopped
+
+
+def after_stop(sources: Sources, store: StoreReading, nodes: Readings, stopped: Collection[str]) -> Sources:
+    """Return the record of the nodes once those in ``stopped`` are proved to be held and gone."""
+    # A delayed command may still use a permit of this epoch. So a node that has one stays on its permit's source.
+    entries = {name: sources.permitted.get(name, HELD) for name in stopped}
+    updated = sources._replace(nodes={**sources.nodes, **entries})
+
+    if _has_no_namespace_served(sources, store, nodes, stopped):
+        return updated._replace(used=[EMBEDDED])  # A rollback then needs no last timestamp of TimeLock.
+    return updated
+
+
+def _has_no_namespace_served(sources: Sources, store: StoreReading, nodes: Readings, stopped: Collection[str]) -> bool:
+    """Return whether the store is invalidated, and it is proved that no node has taken a timestamp from TimeLock.
+
+    The invalidated bound is then still above every timestamp of the service.
+    """
+    if store.state != INVALIDATED:
+        return False
+    if store.highest != store.number:
+        return False  # The store or its record knows a higher timestamp, which only TimeLock can have issued.
+    if sources.permitted:
+        return False  # A node may start at any moment.
+
+    # Every node must show it, also one that the operator has confirmed to be down: it may have served before it died.
+    must_show = {*sources.nodes, *sources.confirmed_down} - set(sources.retired)
+    never_moved = {name for name, node in nodes.items() if node.is_held_and_down and not node.was_on_timelock}
+    return must_show <= never_moved.intersection(stopped)
+
+
+def _after_failures(sources: Sources, nodes: Readings) -> Sources:
+    """Return the record of the nodes, widened for each node that may not be where the record says."""
+    for name, node in nodes.items():
+        if node.is_in_doubt:
+            # Its switch or start has failed in a way after which nobody knows what runs.
+            sources = sources.with_nodes([name], UNKNOWN)
+        elif node.was_told and name not in sources.permitted:
+            # The run has told it to start, and the record has no permit for that. So the store has lost a write.
+            sources = sources.with_nodes([name], UNKNOWN)
+        elif node.has_failed_stop and sources.nodes.get(name) == HELD:
+            # It was held, but its latest stop has failed. It may run again, with its own file.
+            sources = sources.with_nodes([name], node.source or UNKNOWN)
+    return sources
+
+
+def _update_bounds(before: Sources, after: Sources, store: StoreReading, seen: Observations, proofs: Proofs) -> Sources:
+    """Return the record ``after`` this write, with what it must remember of the store's last block (rule 6).
+
+    ``before`` is the record as it stands in the store. locking.py explains ``bound`` and ``own_bound``.
+    """
+    if not store.is_live:
+        # Nobody can take a block. If the bound is ever live again at a number that is not above all that is known
+        # now, the store has been restored, and ``bound`` keeps the nodes from starting on it (rule 5).
+        return after._replace(bound=store.highest + 1, own_bound=0, is_foreign=False)
+
+    if second_service.is_client_gone(store, seen, proofs.now):
+        return after.with_bound_explained(store.number)  # Whoever has taken a block can no longer use it.
+    if second_service.is_noted_behind_fence(store):
+        return after.with_bound_explained(store.number)  # The note on record keeps the fence up instead.
+
+    updated = after._replace(own_bound=second_service.find_own_bound(before, after, store, seen, proofs))
+
+    # The record remembers an unknown client, since a later run may be unable to see it. Sessions from before a hold
+    # are no evidence of one, because they may be that node's own.
+    taken = seen.sessions.taken
+    are_sessions_of_others = taken and proofs.follows_holds(taken)
+    was_client_seen = are_sessions_of_others and second_service.find_second_service(updated, store, seen)
+    return updated._replace(is_foreign=bool(was_client_seen) or second_service.has_foreign_block(updated, store))
+
+
+def require_transition(before: Mapping[str, Any], after: Mapping[str, Any]) -> None:
+    """Refuse a write that turns one entry on the nodes into another, if that breaks what a later run relies on.
+
+    Every write of the record comes by here, whoever has made the entry.
+    """
+    nodes = after.get("nodes", {})
+    permitted = after.get("permitted", {})
+
+    # Rule 2: a node leaves the record only by a confirmation. Otherwise no later run would wait for its stop.
+    forgotten = set(before.get("nodes", ())) - set(nodes) - set(after.get("confirmed_down", ()))
+    if forgotten:
+        found = f"An earlier run has recorded {', '.join(sorted(forgotten))}, which the service's group now lacks."
+        raise Refusal("inventory-changed", found)
+
+    # Rule 2: a permit lasts as long as its epoch, because a delayed command may still use it. So it stays on record,
+    # and the node's entry must allow for its source.
+    is_same_epoch = before.get("epoch") == after.get("epoch")
+    still_valid = before.get("permitted", {}) if is_same_epoch else {}
+    revoked = [name for name, source in still_valid.items() if permitted.get(name) != source]
+    contradicted = [name for name, source in permitted.items() if nodes.get(name) not in (source, UNKNOWN)]
+    if wrong := revoked or contradicted:
+        found = f"The run stopped, because {', '.join(wrong)} may still start with another timestamp source."
+        raise Refusal("proof-missing", found, "Nothing needs fixing: the printed command cancels that start.")
+
+    # Rule 3: a new permit needs every node to be held, or on the permit's source.
+    record = Sources(nodes, used=(), permitted={}, retired=after.get("retired", ()))
+    for source in sorted({source for name, source in permitted.items() if name not in still_valid}):
+        starts.require_one_source(record, source)
