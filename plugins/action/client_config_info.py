@@ -19,6 +19,7 @@ from ..module_utils.operations.client_config_info import ARGUMENT_SPEC, CONFIG, 
 from ..module_utils.operations.kvs_login_info import check_login_from_node
 from ..module_utils.operations.start_trial import NodeCalls, try_starts
 from ..module_utils.planning.reachability_request import build_default_reachability_request, get_or_retest_reachability
+from ..module_utils.planning.timelock_use import list_endpoints_to_resolve
 from ..module_utils.printable import key_name
 from ..module_utils.proofs import stamp_now
 from ..module_utils.refusal import Refusal
@@ -180,6 +181,10 @@ class ActionModule(Rendering, NodeAction):
         if params["ask_leader"] and (local_server := (look["config"] or {}).get("local_server")):
             asked = self.on_node("node_info", {**target, "local_server": local_server}, task_vars)
             look["probe"]["leads"] = bool(asked.get("leads"))
+        servers = params["timelock"]["servers"] if params["timelock"] else []
+        if endpoints := list_endpoints_to_resolve(look, servers):
+            resolved = self.on_node("node_info", {**target, "timelock_endpoints": endpoints}, task_vars)
+            look["probe"]["timelock_addresses"] = resolved.get("timelock_addresses", [])
         config = {key: params[key] for key in CONFIG}
         is_refused = self._is_refused(look["problems"], task_vars)
         tries_change = is_workload(params) and not (is_refused or self._is_refused(probe["objections"], task_vars))
@@ -208,7 +213,7 @@ class ActionModule(Rendering, NodeAction):
             "changed": False,
             "ports": [int(port) for port in check_type_list(params["service"].get("ports") or [])],
             "unit": params["service"].get("unit") or "",
-            "servers": params["timelock"]["servers"] if params["timelock"] else [],
+            "servers": servers,
             "reach": None if is_refused else get_or_retest_reachability(
                 params, config, look, rendered, lambda question: look_at_node(question).get("reach")
             ),

@@ -404,6 +404,7 @@ class NodeInfo(ConfigContents, StopConsequences, JarAndKeyStoreInfo, total=False
     restarted_at: float | None  # When the process began that they have led to. [0.5.0]
     ended: str | None  # How its last process ended, if that is known. [0.5.0]
     answered: bool  # Whether its health URL says 200 or, without one, its process answers at a port. [1.1.0]
+    timelock_addresses: list[str]  # Only if that was asked: TimeLock's servers as it resolves them. [1.2.0]
     obstacle: str | None  # Why its process does not serve, whatever its health URL and ports show. [1.0.0]
 
 

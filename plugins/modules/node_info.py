@@ -31,6 +31,12 @@ options:
     description: The C(localServer) of the node's leader block, for RV(leads).
     type: str
     version_added: 0.4.0
+  timelock_endpoints:
+    description: TimeLock's servers as C(host:port), for RV(timelock_addresses).
+    type: list
+    elements: str
+    default: []
+    version_added: 1.2.0
   log_path:
     description:
       - The service's log, for RV(cause). A file, a folder, or a pattern with C(*).
@@ -148,6 +154,12 @@ leads:
   returned: success, with O(local_server)
   type: bool
   version_added: 0.4.0
+timelock_addresses:
+  description: Each C(ip:port) of O(timelock_endpoints), as the service resolves them. Unknown names are left out.
+  returned: success, with O(timelock_endpoints)
+  type: list
+  elements: str
+  version_added: 1.2.0
 seen_before:
   description:
     - Whether the proof of M(atlasdb.timelock.node_offline) that the process is gone would have C(seen_before).

@@ -18,6 +18,7 @@ import time
 
 from ..findings import NOTE, FindingData
 from ..refusal import Refusal
+from ..serving_state import Serving, ServingSigns, judge_serving
 from ..snapshot import (
     ChangedConfigFile,
     ConfigFileInfo,
@@ -34,7 +35,7 @@ from ..snapshot import (
 )
 from . import staging
 from .commands.launch import predict_stop_consequences
-from .failed_start.kinds import NOT_SERVING, PROCESS_EXITED, FailureCause, classify_health_failure
+from .failed_start.kinds import name_cause
 from .failed_start.restarts import estimate_restarts
 from .files import disk, hold, plain_file, switching
 from .files.config_in_use import find_config_path_mismatches
@@ -80,6 +81,17 @@ def look(
     version = node.service.atlasdb_version or (jars["atlasdb_version"] or {}).get("version") or ""
     evidence = weigh_evidence(node, seen, health, log_path, version) if seen.running else Evidence()
     obstacle = evidence.obstacle or _describe_missing_ports(node, seen, process)
+    signs = ServingSigns(
+        is_running=seen.running,
+        manager_state=seen.state.words,
+        is_suspended=bool(process.get("suspended")),
+        named_ports=node.service.ports,
+        own_ports=process["listening_own"],
+        listens_anywhere=process["listening_anywhere"],
+        is_port_in_use=bool(set(process["listening"]) - set(lost)),
+        obstacle=obstacle,
+        health=health,
+    )
     last_change = None
     with contextlib.suppress(Refusal):  # A kept file that cannot be read costs only the patch.
         last_change = _read_last_change(node, record, marker, files)
@@ -121,11 +133,20 @@ def look(
         "health": health,
         "answered": evidence.answered,
         "obstacle": obstacle,
-        **_course(node, seen, process, health, obstacle, log_path, bool(not marker or seen.running or holders)),
+        **_course(node, seen, judge_serving(signs), health, log_path, bool(not marker or seen.running or holders)),
         **jars,
         "reach": _reach(node, seen, marker or record, timelock) if timelock else None,
         "python": platform.python_version(),
     }
+
+
+def resolve_as_service(node: LocalNode, endpoints: list[str]) -> list[str]:
+    """Return each ``ip:port`` to which the service would connect for these ``host:port``."""
+    # A node compiles what it imports at each call, and few calls ask this.
+    from .commands.as_service import resolve_hosts_as_service
+
+    marker = hold.read_marker(node.install)
+    return sorted(resolve_hosts_as_service(node, node.probe.look(marker["seen"] if marker else None), endpoints))
 
 
 def _describe_missing_ports(node: LocalNode, seen: Look, process: ProcessSnapshot) -> str | None:
@@ -143,26 +164,15 @@ def _describe_missing_ports(node: LocalNode, seen: Look, process: ProcessSnapsho
 def _course(
     node: LocalNode,
     seen: Look,
-    process: ProcessSnapshot,
+    serving: Serving,
     health: HealthCheckResult | None,
-    obstacle: str | None,
     log_path: str,
     is_told: bool,
 ) -> NodeInfo:
     """``cause``, why the node does not serve, if it ``is_told``; how its last process ``ended``; and its restarts."""
-    closed = sorted(set(node.service.ports) - set(process["listening_own"]))
-    kind, what = NOT_SERVING, ""
-    if not seen.running:
-        kind, what = PROCESS_EXITED, f"it has no process: {seen.state.words}"
-    elif closed:
-        what = f"it does not listen on port {', '.join(map(str, closed))}"
-    elif obstacle:
-        what = obstacle
-    elif health is not None and not health["ok"]:
-        kind, what = classify_health_failure(health)
     restarts, began = estimate_restarts(node, seen, log_path)
     course: NodeInfo = {"restarts": restarts, "restarted_at": began if restarts else None}
-    if not (what and is_told):
+    if serving.is_proved_to_serve or not is_told:
         return {**course, "cause": None, "ended": seen.state.ended.words if seen.state.ended else None}
     from .failed_start.cause import (
         StartDiagnoser,  # A node compiles what it imports at each call, and most nodes serve.
@@ -173,8 +183,8 @@ def _course(
     # Where the manager restarts it, an earlier process has logged why.
     told = cause.diagnose(seen, began=0.0 if seen.state.restarts else began or 0.0)
     taken = describe_port_holders(node.probe.port_holders(seen))
-    kind, line = told.choose_cause(FailureCause(kind, what), taken)
-    what = f"{what}, and {taken}" if taken else what
+    kind, line = told.choose_cause(name_cause(serving, health), taken)
+    what = f"{serving.reason}, and {taken}" if taken else serving.reason
     evidence = f"{node.service.name} does not serve: {what}. {told.evidence}"
     return {**course, "cause": {"kind": kind, "line": line, "evidence": evidence}, "ended": told.ended or None}
 

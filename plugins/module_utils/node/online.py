@@ -9,10 +9,11 @@ from __future__ import annotations
 import time
 from collections.abc import Mapping
 from functools import partial
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, NoReturn
 
 from ..gate.epochs import OWN, STAGED, require_permit
 from ..refusal import FailedStart, Refusal
+from ..serving_state import Serving, ServingSigns, ServingState, judge_serving
 from ..snapshot import (
     ConfigHashes,
     ConfigRewrittenAtStart,
@@ -26,7 +27,7 @@ from .commands import launch, logind
 from .commands.as_service import resolve_hosts_as_service
 from .commands.command import Command, Outcome
 from .failed_start import kinds
-from .failed_start.cause import StartDiagnoser
+from .failed_start.cause import StartDiagnoser, StartDiagnosis
 from .files import disk, hold, switching
 from .files.epoch import Run
 from .files.lock import is_wanted
@@ -58,6 +59,8 @@ _REPLACED = 2
 # server_login_retry (15 s by default), and refuses that client too. So it takes that wait, and up to two more starts.
 _STALE_REFUSAL_SECONDS = 15.0
 _STARTS_AFTER_FENCE = 2
+# A command that could not be launched has no status. A shell ends with 126 or 127 if it cannot run a program.
+_UNRUNNABLE_STATUSES = (None, 126, 127)
 _WHO_CHANGED_IT = "Find what changed the file, usually configuration management, and pause it."
 _SEE_LOG = "Fix the error in the node's log, on the node or in the inventory."
 _CHECK_COMMAND = "Fix the error in the node's log. If the log shows no start, correct atlasdb_start_command."
@@ -81,6 +84,48 @@ class _Missing(NamedTuple):
 
 
 _stuck = partial(_Missing, do=_MAY_BE_SLOW, may_hang=True)
+
+
+class _Poll(NamedTuple):
+    """One look at a service that starts."""
+
+    look: Look
+    taken: float
+    """The time.monotonic from before the look."""
+    has_strays: bool
+    """Whether it has processes that began while the node was held. They have been told to end."""
+    is_last: bool
+    """Whether the wait for this start is over."""
+
+    @property
+    def has_candidate(self) -> bool:
+        """Whether a process runs that may turn out to be the new service."""
+        return self.look.running and not self.has_strays
+
+
+class _StartWait:
+    """The wait for one start. ``command`` is the start command, or None for a process that was there already."""
+
+    def __init__(self, command: Command | None, timeout: float) -> None:
+        self.command = command
+        self.outcome: Outcome | None = None
+        """How the command has ended; None while it runs."""
+        self.began = time.monotonic()
+        self.deadline = self.began + timeout
+        self.last_alive = self.began
+        """When the service last had a process, or was about to get one."""
+        self.last_intact = self.began
+        """When its configuration was last seen as the run has left it."""
+        self.owes_start = command is None
+        """Whether the start command is due if the service ends: this wait has not given it a fair start yet."""
+
+    @property
+    def is_command_running(self) -> bool:
+        return self.command is not None and self.outcome is None
+
+    def is_over(self, now: float) -> bool:
+        """Return whether the timeout has passed, or the service has been without a process or its file for too long."""
+        return now > self.deadline or now > min(self.last_alive, self.last_intact) + _GONE_SECONDS
 
 
 def switch_in(
@@ -235,6 +280,18 @@ def _pause(began: float) -> None:
     time.sleep(min(max(seconds, _FIRST_POLL_SECONDS), _LAST_POLL_SECONDS))
 
 
+def _explain(serving: Serving, seen: ProcessSnapshot, answer: HealthCheckResult | None) -> _Missing:
+    """Return what keeps a new process from serving, with the advice for it."""
+    if set(serving.missing_ports) & set(seen["listening"]):
+        return _stuck(serving.reason, kind=kinds.PORT_TAKEN)
+    if serving.missing_ports:
+        return _stuck(serving.reason, do=f"{_MAY_BE_SLOW} If it has no such port, correct atlasdb_service_ports.")
+    kind = kinds.name_cause(serving, answer).kind
+    # A service that refuses a login has got through its start, and a suspended one would not obey a stop.
+    may_hang = kind != kinds.HEALTH_LOGIN_REFUSED and serving.state is not ServingState.SUSPENDED
+    return _stuck(serving.reason, kind=kind, may_hang=may_hang)
+
+
 class Starting:
     """Starts a node's service and waits until it serves.
 
@@ -331,63 +388,106 @@ class Starting:
         config-rewritten if the start has undone the configuration, whether the service serves or not. Raises
         operator-lock-lost if a later run wants the node: the process may be waiting for a quorum that nobody starts.
         """
-        began = last_alive = last_intact = time.monotonic()
-        deadline = began + self._node.service.start_timeout
-        outcome = None
-        # A process that was there already may end of what it met before, and a stray may have kept ours from starting.
-        owes_start = command is None
+        wait = _StartWait(command, self._node.service.start_timeout)
         while True:
-            looked_at = time.monotonic()
-            look = self._node.probe.look(self._seen)
-            self._cause.observe_processes(look)
-            self._mains |= {look.main} if look.main else set()
-            has_strays = self._end_strays(look)
-            owes_start = owes_start or has_strays
-            outcome = outcome or (command.poll(0) if command else None)
-            if look.running or look.state.coming or (command and outcome is None):
-                last_alive = looked_at
-            if not self._undone():  # a file that is being written looks undone for a moment
-                last_intact = looked_at
-            given_up = looked_at > min(deadline, min(last_alive, last_intact) + _GONE_SECONDS)
-            if len(self._mains - set(look.pids)) >= _REPLACED and self._node.probe.lost_ports(look):
-                given_up, owes_start = True, False  # its manager would try until the timeout
-            if command and outcome and not look.running and (given_up or outcome.status != 0):
-                printed = None if outcome.status is None else command.printed()
-                if launch.start_needs_root(self._node, command.launch, printed):
-                    self._as_login = True
-                    return self.await_service(self.start())
-            is_idle = given_up and looked_at < deadline and not look.running and (command is None or outcome)
-            if owes_start and is_idle and not self._undone():
+            poll = self._poll(wait)
+            if self._has_command_lacked_root(wait, poll):
+                self._as_login = True
+                return self.await_service(self.start())
+            if self._is_start_due(wait, poll):
                 self.mark_logs()
                 return self.await_service(self.start())
-            answer = self._health(look, is_last=given_up) if look.running and not has_strays else None
-            well = look.running and not has_strays and (answer is None or answer["ok"])
-            # The kernel's sockets cost more to look at than anything else here.
-            if well or given_up:
-                proof, missing = self._prove(look, answer, given_up)
-                if missing is None or given_up or (answer and self._undone()):
-                    try:
-                        self._conclude(command, missing, look, outcome)
-                    except FailedStart as failure:
-                        if not look.running and self._outwait_fence(failure):
-                            return self._start_again()
-                        return self._start_as_by_hand(failure, command, look, bool(missing and missing.may_hang))
-                    finally:
-                        _leave(command)
-                    self._keep_sight(look)
-                    return proof, looked_at
-            if look.running and not has_strays and is_wanted(self._node.install, self._epoch):
-                _leave(command)
-                self._conclude(command, None, look, outcome)
-                raise Refusal("operator-lock-lost", f"A newer run took over while {self._node.service.name} started.")
-            # A look reads every process of the host, and so slows the service's start. A health check is cheap.
-            if well:
-                time.sleep(min(_REST_SHARE * (time.monotonic() - looked_at), _LOOK_SECONDS))
-            _pause(began)
-            while answer and not answer["ok"] and time.monotonic() < looked_at + _LOOK_SECONDS:
-                answer = self._health(look)
-                if not answer["ok"]:
-                    _pause(began)
+
+            answer = self._health(poll.look, is_last=poll.is_last) if poll.has_candidate else None
+            seems_well = poll.has_candidate and (answer is None or answer["ok"])
+            # A proof reads the kernel's sockets, which costs more than anything else here.
+            if seems_well or poll.is_last:
+                proof, missing = self._prove(poll.look, answer, poll.is_last)
+                # A service that is healthy with an undone file may be issuing timestamps from the wrong source.
+                if missing is None or poll.is_last or (answer and self._undone()):
+                    return self._end_wait(wait, poll, proof, missing)
+
+            if poll.has_candidate and is_wanted(self._node.install, self._epoch):
+                self._give_way_to_later_run(wait, poll)
+            self._rest(wait, poll, answer, seems_well)
+
+    def _poll(self, wait: _StartWait) -> _Poll:
+        """Look at the service, end its strays, and bring the ``wait`` up to date."""
+        taken = time.monotonic()
+        look = self._node.probe.look(self._seen)
+        self._cause.observe_processes(look)
+        if look.main:
+            self._mains.add(look.main)
+        has_strays = self._end_strays(look)
+        if has_strays:
+            wait.owes_start = True  # A stray may have kept our process from starting.
+        if wait.command and wait.outcome is None:
+            wait.outcome = wait.command.poll(0)
+        if look.running or look.state.coming or wait.is_command_running:
+            wait.last_alive = taken
+        # A file that is being written looks undone for a moment, so one such look does not end the wait.
+        if not self._undone():
+            wait.last_intact = taken
+        # Its manager would restart it until the timeout, and no start can succeed while another program has its port.
+        if self._count_ended_processes(look) >= _REPLACED and self._node.probe.lost_ports(look):
+            wait.owes_start = False
+            return _Poll(look, taken, has_strays, is_last=True)
+        return _Poll(look, taken, has_strays, is_last=wait.is_over(taken))
+
+    def _count_ended_processes(self, look: Look) -> int:
+        """Return how many main processes the service has had during this start, and has no more."""
+        return len(self._mains - set(look.pids))
+
+    def _has_command_lacked_root(self, wait: _StartWait, poll: _Poll) -> bool:
+        """Return whether the start command has failed because it ran as the service's user, and needs root."""
+        if wait.command is None or wait.outcome is None or poll.look.running:
+            return False
+        # After a command that has succeeded, the process may take a moment to appear.
+        if wait.outcome.status == 0 and not poll.is_last:
+            return False
+        printed = None if wait.outcome.status is None else wait.command.printed()
+        return launch.start_needs_root(self._node, wait.command.launch, printed)
+
+    def _is_start_due(self, wait: _StartWait, poll: _Poll) -> bool:
+        """Return whether the service has ended before the timeout, and is still owed a start of its own.
+
+        A process that was there already may have ended of a fault that is gone by now.
+        """
+        has_ended = poll.is_last and not poll.look.running and not wait.is_command_running
+        has_time_left = poll.taken < wait.deadline
+        # With an undone file it would start on the wrong source.
+        return wait.owes_start and has_ended and has_time_left and not self._undone()
+
+    def _end_wait(self, wait: _StartWait, poll: _Poll, proof: dict, missing: _Missing | None) -> tuple[dict, float]:
+        """Return the ``proof`` and its time, or those of a second start if that may help. Raises Refusal otherwise."""
+        try:
+            self._conclude(wait.command, missing, poll.look, wait.outcome)
+        except FailedStart as failure:
+            if not poll.look.running and self._outwait_fence(failure):
+                return self._start_again()
+            may_hang = missing is not None and missing.may_hang
+            return self._start_as_by_hand(failure, wait.command, poll.look, may_hang)
+        finally:
+            _leave(wait.command)
+        self._keep_sight(poll.look)
+        return proof, poll.taken
+
+    def _give_way_to_later_run(self, wait: _StartWait, poll: _Poll) -> NoReturn:
+        """Leave the process running, unless its start has undone the configuration. Raises Refusal in either case."""
+        _leave(wait.command)
+        self._conclude(wait.command, None, poll.look, wait.outcome)
+        raise Refusal("operator-lock-lost", f"A newer run took over while {self._node.service.name} started.")
+
+    def _rest(self, wait: _StartWait, poll: _Poll, answer: HealthCheckResult | None, has_tried_proof: bool) -> None:
+        """Wait until the next look is due. A look reads every process of the host, and so slows the service's start."""
+        if has_tried_proof:
+            time.sleep(min(_REST_SHARE * (time.monotonic() - poll.taken), _LOOK_SECONDS))
+        _pause(wait.began)
+        # A health check is cheap, so it is repeated in place of a look.
+        while answer and not answer["ok"] and time.monotonic() < poll.taken + _LOOK_SECONDS:
+            answer = self._health(poll.look)
+            if not answer["ok"]:
+                _pause(wait.began)
 
     def _outwait_fence(self, failure: FailedStart) -> bool:
         """Return whether a service that has ended gets another start, and first wait until its login may work."""
@@ -412,11 +512,15 @@ class Starting:
 
         Raises the ``failure`` if that does not help.
         """
-        if command is None or self._doubt_limit != launch.Doubt.CERTAIN or failure.cause_kind in kinds.NODE_LOCAL_KINDS:
+        is_second_start = self._doubt_limit != launch.Doubt.CERTAIN
+        if command is None or is_second_start or failure.cause_kind in kinds.NODE_LOCAL_KINDS:
+            raise failure
+        # A process that still runs must be stopped first, which only a likely cause is worth.
+        if look.running and not may_hang:
             raise failure
         limit = launch.Doubt.LIKELY if look.running else launch.Doubt.POSSIBLE
         suspects = [name for name, doubt in command.launch.supplied if doubt >= limit]
-        if not suspects or (look.running and not may_hang) or is_wanted(self._node.install, self._epoch):
+        if not suspects or is_wanted(self._node.install, self._epoch):
             raise failure
         if look.running:
             try:
@@ -433,36 +537,35 @@ class Starting:
         raise _with_advice(failure, f"A second start without {launch.list_names(suspects)} failed too.")
 
     def _prove(self, look: Look, answer: HealthCheckResult | None, is_last: bool) -> tuple[dict, _Missing | None]:
+        """Return the proof that the new process serves, as far as it goes, and what it lacks to be complete."""
         seen = self._node.probe.sight(look)
         listening = seen["listening_own"]
         proof = {"kind": "serving", "since_ticks": self._since, "pids": seen["pids"], "listening": listening}
-        if not look.running:
-            do = _CHECK_COMMAND if self._node.service.manager == "command" else _SEE_LOG
-            return proof, _Missing("it has no process", do, kind=kinds.PROCESS_EXITED)
-        if self._end_strays(look):
-            return proof, _Missing("something else started it while the node was held", offline.PAUSE_IT)
-        if self._older(look):
-            return proof, _Missing("its process is older than its configuration", "Stop that process by hand.")
-        if not look.state.main | look.state.others:
-            # The process was found only by its likeness, which the next run may not know.
-            do = "Check that the start command writes a pid file, and that atlasdb_pid_file names that file."
-            return proof, _Missing("its service manager does not see its process", do, may_hang=True)
-        closed = sorted(set(self._node.service.ports) - set(listening))
-        if closed:
-            kind = kinds.PORT_TAKEN if set(closed) & set(seen["listening"]) else kinds.NOT_SERVING
-            return proof, _stuck(f"it does not listen on port {', '.join(map(str, closed))}", kind=kind)
+        if missing := self._check_process_is_new(look):
+            return proof, missing
+
+        signs = ServingSigns(
+            is_running=look.running,
+            is_suspended=bool(self._node.probe.suspended(look)),
+            named_ports=self._node.service.ports,
+            own_ports=listening,
+        )
+        # To ask its ports and read its log takes time. That is spared while the cheap signs already speak against it.
+        serving = judge_serving(signs)
+        if not serving.is_proved_to_serve:
+            return proof, _explain(serving, seen, answer)
+
         evidence = weigh_evidence(self._node, look, answer, self._log_path, self._node.service.atlasdb_version)
         if not evidence.is_conclusive and (awaited := self._list_awaited_ports(look, seen, is_last)):
             what = f"it does not listen on port {', '.join(map(str, awaited))}, which it used before the stop"
             return proof, _stuck(what, do=f"{_MAY_BE_SLOW} If its ports have changed, set atlasdb_service_ports.")
         proof.update(health=answer, answered=evidence.answered)
-        if evidence.obstacle:
-            return proof, _stuck(evidence.obstacle)
+        serving = judge_serving(signs._replace(obstacle=evidence.obstacle, health=answer))
+        if not serving.is_proved_to_serve:
+            return proof, _explain(serving, seen, answer)
         if evidence.is_early and not is_last:
             return proof, _stuck("its application does not answer yet")
-        if answer is not None and not answer["ok"]:
-            kind = kinds.classify_health_failure(answer).kind
-            return proof, _stuck(answer["detail"], kind=kind, may_hang=kind != kinds.HEALTH_LOGIN_REFUSED)
+
         if self._endpoints:
             proof["timelock"] = self._list_connected_servers(look, seen)
             if not proof["timelock"]:
@@ -470,6 +573,21 @@ class Starting:
                 do = "Check the node's log and configuration file, and fix the cause on the node or in the inventory."
                 return proof, _Missing(what, do, "node-not-on-timelock")
         return proof, None
+
+    def _check_process_is_new(self, look: Look) -> _Missing | None:
+        """Return what is missing unless a process runs that has read the present file, and that its manager knows."""
+        if not look.running:
+            do = _CHECK_COMMAND if self._node.service.manager == "command" else _SEE_LOG
+            return _Missing("it has no process", do, kind=kinds.PROCESS_EXITED)
+        if self._end_strays(look):
+            return _Missing("something else started it while the node was held", offline.PAUSE_IT)
+        if self._older(look):
+            return _Missing("its process is older than its configuration", "Stop that process by hand.")
+        if not look.state.main | look.state.others:
+            # The process was found only by its likeness, which the next run may not know.
+            do = "Check that the start command writes a pid file, and that atlasdb_pid_file names that file."
+            return _Missing("its service manager does not see its process", do, may_hang=True)
+        return None
 
     def _list_connected_servers(self, look: Look, seen: ProcessSnapshot) -> list[str]:
         addresses = resolve_hosts_as_service(self._node, look, self._endpoints) if self._endpoints else set()
@@ -509,28 +627,52 @@ class Starting:
                 missing = _Missing("systemd-logind will kill it when Ansible logs out", do)
         if missing is None and not undone:
             return
-        name = self._node.service.name
-        ended = f" Start command: {outcome or 'still running'}." if command else ""
         told = self._cause.diagnose(look, command.printed() if command else "", outcome.status if outcome else None)
-        paths = " and ".join(one["path"] for one in self.rewritten if one["how"] != SAME)
         if missing is None or undone:
-            found = f"The start of {name} has rewritten {paths}, which undid this run's change."
-            raise Refusal("config-rewritten", f"{found} {self._take_down()} {told.evidence if missing else ''}".strip())
-        taken = describe_port_holders(self._node.probe.port_holders(look))
-        kind, line = told.choose_cause(kinds.FailureCause(missing.kind, missing.what), taken)
-        if outcome is not None and outcome.status in (None, 126, 127) and not look.running and not taken:
-            kind, line = kinds.START_COMMAND_UNRUNNABLE, line if told.reason else f"the start command {outcome}"
-        lacks = "" if line.startswith(missing.what) else f": {missing.what}"
-        found, do = f"{line}. {name} does not serve after its start{lacks}.", missing.do
-        found += f" Its last process {told.ended}." if told.ended and told.ended not in line else ""
-        if len(replaced := self._mains - set(look.pids)) >= _REPLACED:
-            found += f" Something keeps restarting it: {len(replaced)} of its processes have ended."
+            found = f"The start of {self._node.service.name} has rewritten {self._list_changed_paths()}"
+            found += f", which undid this run's change. {self._take_down()}"
+            raise Refusal("config-rewritten", f"{found} {told.evidence if missing else ''}".strip())
+        raise self._describe_failure(missing, told, look, command, outcome)
+
+    def _list_changed_paths(self) -> str:
+        """Return the files to which the start has given other content, as words; empty if there are none."""
+        return " and ".join(one["path"] for one in self.rewritten if one["how"] != SAME)
+
+    def _describe_failure(
+        self, missing: _Missing, told: StartDiagnosis, look: Look, command: Command | None, outcome: Outcome | None
+    ) -> FailedStart:
+        """Return the refusal for a failed start: its cause first, then all else that was seen, and what to do."""
+        cause = self._choose_cause(missing, told, look, outcome)
+        symptom = "" if cause.line.startswith(missing.what) else f": {missing.what}"
+        found = [f"{cause.line}. {self._node.service.name} does not serve after its start{symptom}."]
+        do = missing.do
+        if told.ended and told.ended not in cause.line:
+            found.append(f"Its last process {told.ended}.")
+        if (ended := self._count_ended_processes(look)) >= _REPLACED:
+            found.append(f"Something keeps restarting it: {ended} of its processes have ended.")
             do = f"{_SEE_LOG} {offline.PAUSE_IT}"
-        found += f" The start has rewritten {paths}." if paths else ""
-        do = kinds.ADVICE_BY_KIND.get(kind, do)
-        do += launch.describe_supplied(command.launch) if command and kind not in kinds.NODE_LOCAL_KINDS else ""
-        found = f"{found} Service manager: {look.state.words}.{ended} {told.evidence}".rstrip()
-        raise FailedStart(missing.code, found, do, kind, line)
+        if paths := self._list_changed_paths():
+            found.append(f"The start has rewritten {paths}.")
+        found.append(f"Service manager: {look.state.words}.")
+        if command:
+            found.append(f"Start command: {outcome or 'still running'}.")
+        found.append(told.evidence)
+
+        do = kinds.ADVICE_BY_KIND.get(cause.kind, do)
+        if command and cause.kind not in kinds.NODE_LOCAL_KINDS:
+            do += launch.describe_supplied(command.launch)
+        return FailedStart(missing.code, " ".join(found).rstrip(), do, cause.kind, cause.line)
+
+    def _choose_cause(
+        self, missing: _Missing, told: StartDiagnosis, look: Look, outcome: Outcome | None
+    ) -> kinds.FailureCause:
+        taken = describe_port_holders(self._node.probe.port_holders(look))
+        cause = told.choose_cause(kinds.FailureCause(missing.kind, missing.what), taken)
+        is_unrunnable = outcome is not None and outcome.status in _UNRUNNABLE_STATUSES
+        if not is_unrunnable or look.running or taken:
+            return cause
+        line = cause.line if told.reason else f"the start command {outcome}"
+        return kinds.FailureCause(kinds.START_COMMAND_UNRUNNABLE, line)
 
     def _outlive_login(self, how: launch.LaunchOptions, look: Look) -> bool:
         """Take the service out of any session that it is still in, and return whether it outlives that."""

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Weighs the evidence on whether a running process serves. Starts, rolling restarts and the status all ask here.
+"""Weighs the evidence on whether a running process serves, for the judgement in serving_state.py.
 
 From the strongest to the weakest:
 

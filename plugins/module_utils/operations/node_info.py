@@ -10,7 +10,7 @@ from typing import Any
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..node.info import look
+from ..node.info import look, resolve_as_service
 from ..node.module_base import Operation, node_arguments
 from ..node.node import LocalNode
 from ..node.processes.health import leads
@@ -21,6 +21,7 @@ ARGUMENT_SPEC = {
     "required_files": {"type": "list", "elements": "path", "default": []},
     "log_path": {"type": "path"},
     "local_server": {"type": "str"},
+    "timelock_endpoints": {"type": "list", "elements": "str", "default": []},
     "timelock": {
         "type": "dict",
         "options": {
@@ -40,6 +41,8 @@ def node_info(module: AnsibleModule, result: dict[str, Any]) -> None:
     result.update(look(node, *files, parameters["timelock"], parameters["log_path"] or ""))
     if parameters["local_server"]:
         result["leads"] = leads(parameters["local_server"], node.service.health_timeout)
+    if parameters["timelock_endpoints"]:
+        result["timelock_addresses"] = resolve_as_service(node, parameters["timelock_endpoints"])
 
 
 OPERATION = Operation(ARGUMENT_SPEC, node_info)

@@ -24,7 +24,7 @@ from .nodes import EMBEDDED_MODES, TIMELOCK, Node
 
 def mark_nodes_that_cannot_serve(service: ServiceFacts) -> ServiceFacts:
     """Return the ``service`` with an ``obstacle`` on each node that would otherwise be taken to serve, and cannot."""
-    assumed = [node for node in service.readable_nodes if node.up and not node.has_health_check]
+    assumed = [node for node in service.readable_nodes if node.serving.is_up and not node.has_health_check]
     obstacles = {node.name: obstacle for node in assumed if (obstacle := _find_obstacle(service, node))}
     if not obstacles:
         return service

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
+from ..serving_state import ServingState
 from .grouping import group_by_text
 from .nodes import HELD, TIMELOCK, Node
 from .service_plan import ServicePlan
@@ -30,7 +31,7 @@ class NodeState(NamedTuple):
     hold_undone: bool = False
     """Whether somebody has rewritten the file of a node that a run had held."""
     on_timelock: bool = False
-    """Whether the node's own file is for TimeLock, and its process has read that file."""
+    """Whether the node's own file is for TimeLock, and it is held or no process of it may be embedded still."""
     up_for: float | None = None
     read_at: float | None = None
     """When the node was read, by the controller's clock."""
@@ -60,19 +61,19 @@ class NodeState(NamedTuple):
 
     @classmethod
     def from_node(cls, node: Node) -> NodeState:
-        if not node.process.seen or node.serves_unseen:
+        state = _name_state(node)
+        if state == UNKNOWN:
             return cls()
         # The configuration of a node whose disk is full or read-only is not read, and its hold is seen all the same.
         has_hold = node.mode == HELD if node.config else bool(node.hold)
         is_hold_intact = bool(node.probe.get("hold_intact"))
         cause = node.probe.get("cause")
         ready, restarted_at = node.workload.get("ready"), node.probe.get("restarted_at")
-        unhealthy_state = PARTLY_SERVING if ready else NOT_SERVING
         return cls(
-            state=DOWN if not node.running else unhealthy_state if node.is_down else SERVING,
+            state=state,
             held=has_hold and is_hold_intact,
             hold_undone=has_hold and not is_hold_intact,
-            on_timelock=node.own_mode == TIMELOCK and (has_hold or not node.process.older_than_file),
+            on_timelock=node.own_mode == TIMELOCK and (has_hold or not node.timelock_use.may_use_former_file),
             up_for=node.up_for,
             read_at=taken["wall"] if (taken := node.facts.get("taken")) else None,
             cause=cause["line"] if cause else None,
@@ -86,7 +87,7 @@ class NodeState(NamedTuple):
             health_timeout=(node.probe.get("health") or {}).get("timeout"),
             pods=None if ready is None else [ready, node.replicas],
             is_unverified=node.running and not node.is_verified,
-            obstacle=node.obstacle,
+            obstacle=node.probe.get("obstacle"),
             has_newer_file=node.process.older_than_file,
         )
 
@@ -118,6 +119,18 @@ class NodeState(NamedTuple):
     def has_restarted_within(self, seconds: float) -> bool:
         """Return whether the node's process began within the last ``seconds``, during which it should have served."""
         return self.up_for is not None and self.up_for < seconds - PROCESS_AGE_TOLERANCE_SECONDS
+
+
+def _name_state(node: Node) -> str:
+    """Return the node's state in the words of the status and of its JSON, which tell fewer states apart."""
+    serving = node.serving
+    if serving.is_up:
+        return SERVING
+    if not serving.is_down:
+        return UNKNOWN
+    if serving.state is ServingState.NO_PROCESS:
+        return DOWN
+    return PARTLY_SERVING if serving.state is ServingState.SOME_PODS_READY else NOT_SERVING
 
 
 def get_node_states(plan: ServicePlan) -> dict[str, NodeState]:

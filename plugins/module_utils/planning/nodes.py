@@ -11,11 +11,11 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Any, NamedTuple, TypedDict
 
-from ..addresses import split
 from ..findings import NAMED_NODE, Finding, FindingData
 from ..node.files import switching
 from ..readings import NodeReading
 from ..refusal import Refusal
+from ..serving_state import UNREAD, Serving, ServingSigns, ServingState, judge_serving
 from ..snapshot import (
     HoldMarker,
     LastConfigSwitch,
@@ -27,8 +27,8 @@ from ..snapshot import (
     WorkloadInfo,
 )
 from ..sources import EMBEDDED, HELD as HELD, format_timelock_source
-from ..timelock.servers import places
 from ..voters import LeaderBlock, Voter
+from .timelock_use import TimelockUse, judge_timelock_use
 
 EMBEDDED_MODES = ("embedded", "leader")
 TIMELOCK = "timelock"
@@ -228,27 +228,39 @@ class Node:
         """Whether its state rests on an answer, and not only on a process or an open port."""
         return self.has_health_check or self.probe.get("answered", False)
 
-    @property
-    def obstacle(self) -> str | None:
-        """What else shows that its process does not serve: see node/serving.py and cannot_serve.py."""
-        return self.probe.get("obstacle")
+    @cached_property
+    def serving(self) -> Serving:
+        """Whether it serves, and why not."""
+        if not self.process.seen:
+            return UNREAD
+        ports_of_strangers = self.probe["process"].get("lost_ports") or ()
+        signs = ServingSigns(
+            is_running=self.running,
+            manager_state=self.probe.get("manager_state", ""),
+            is_suspended=bool(self.process.suspended),
+            named_ports=self.facts.get("ports") or (),
+            own_ports=self.process.listening_own,
+            listens_anywhere=self.process.listening_anywhere,
+            is_port_in_use=bool(set(self.process.listening) - set(ports_of_strangers)),
+            obstacle=self.probe.get("obstacle"),
+            health=self.probe.get("health"),
+            ready_pods=self.workload.get("ready", 0),
+        )
+        return judge_serving(signs)
 
     @property
-    def up(self) -> bool | None:
-        """Whether the node runs, and nothing shows that it is unwell; None if the process was not inspected."""
-        return self.running and self.healthy is not False and not self.obstacle if self.process.seen else None
+    def up(self) -> bool:
+        return self.serving.is_up
 
     @property
     def serves(self) -> bool:
-        """Whether the node is up, is not suspended, and listens on all its ports."""
-        closed = set(self.facts.get("ports") or ()) - set(self.process.listening_own)
-        return bool(self.up) and not closed and not self.process.suspended
+        """Whether it is proved to serve. One that is not may serve all the same: see ``serving``."""
+        return self.serving.is_proved_to_serve
 
     @property
     def is_down(self) -> bool:
-        """Whether the node is seen not to serve. One that listens on other ports may be named wrongly, and serve."""
-        hangs = self.process.suspended or not (self.serves or self.healthy or self.process.listening_anywhere)
-        return self.process.seen and not self.serves_unseen and bool(not self.up or hangs)
+        """Whether it is seen to have a fault. That does not make a stop harmless: see ``serving``."""
+        return self.serving.is_down
 
     @property
     def was_seen(self) -> bool:
@@ -271,17 +283,22 @@ class Node:
     @property
     def serves_unseen(self) -> bool:
         """Whether it serves although its service manager shows no process of it."""
-        listening = set(self.process.listening) - set(self.probe.get("process", {}).get("lost_ports") or ())
-        return self.process.seen and not self.running and bool(listening or self.healthy)
+        return self.serving.state is ServingState.UNMANAGED
+
+    @property
+    def answers_without_port(self) -> bool:
+        """Whether it answers, although it lacks a port of the inventory. No restart is likely to give it that port."""
+        return self.serving.state is ServingState.PORT_IN_DOUBT and self.is_verified and not self.may_be_starting
 
     @property
     def is_stuck(self) -> bool:
-        """A node that does not serve is stuck if its process runs, is past its start, and has no ready pod.
+        """Whether a restart may help a node that is not proved to serve: its process is past its start.
 
-        Nor may a workload with the same file have one, since that would be stopped along.
+        No pod of it may be ready, nor one of a workload with the same file, since that would be stopped along.
         """
-        has_ready_pod = self.workload.get("ready") or self.workload.get("ready_beside")
-        return self.running and not self.may_be_starting and not has_ready_pod
+        if not self.running or self.may_be_starting or self.answers_without_port:
+            return False
+        return not (self.workload.get("ready") or self.workload.get("ready_beside"))
 
     @property
     def is_held_and_down(self) -> bool:
@@ -294,15 +311,27 @@ class Node:
         held_old = self.mode == HELD and self.own_mode != TIMELOCK
         return self.running and (self.mode in EMBEDDED_MODES or held_old)
 
+    @cached_property
+    def timelock_use(self) -> TimelockUse:
+        """Whether it is on TimeLock, and what shows that."""
+        return judge_timelock_use(self.facts)
+
+    @property
+    def serves_on_timelock(self) -> bool:
+        """Whether it is proved both to serve and to be on TimeLock."""
+        return self.serving.is_proved_to_serve and self.timelock_use.is_proved
+
     @property
     def runs_on_timelock(self) -> bool:
-        """Whether its process runs with a configuration for TimeLock."""
-        return self.running and self.own_mode == TIMELOCK
+        """Whether its process may be on TimeLock, as its file says. For a proof, see ``timelock_use``."""
+        return self.timelock_use.is_possible
 
     @property
     def may_be_on_timelock(self) -> bool:
-        """Whether the node runs on TimeLock, or that cannot be ruled out."""
-        return not self.config or self.runs_on_timelock or (self.own_mode == TIMELOCK and self.serves_unseen)
+        """Whether nothing rules out that it is on TimeLock, not even with a file or a process that was not seen."""
+        if self.timelock_use is TimelockUse.NO_PROCESS:
+            return self.serves_unseen
+        return self.timelock_use is not TimelockUse.OTHER_FILE
 
     @property
     def anew(self) -> PlannedConfigChange:
@@ -339,41 +368,51 @@ class Node:
         """Whether it is a workload whose file for TimeLock a deployment has replaced with an embedded one."""
         return self.was_switched_back and bool(self.workload.get("replaced"))
 
-    @property
-    def is_connected_to_timelock(self) -> bool:
-        """Whether it has a connection to one of TimeLock's ports. Its own list may have other names for the hosts."""
-        ports = {port for _host, port, _path in places(self.facts.get("servers") or [])}
-        return any(split(pair["remote"])[1] in ports for pair in self.process.sockets)
-
     @cached_property
     def reading(self) -> NodeReading:
         """What the gate gets to know of it. No plan has a part in that."""
-        is_unread = (
-            bool(self.probe) and not self.is_held_and_down and (not self.config or (self.hold and self.is_absent))
-        )
-        seen = NodeReading(
-            obeyed_epoch=self.obeyed_epoch, has_marker=bool(self.hold), is_held_and_down=self.is_held_and_down,
-            is_running=self.running or self.serves_unseen, is_down=self.is_down and not self.running,
-            serves=self.serves, is_absent=self.is_absent, has_unread_file=bool(is_unread), has_no_file=self.has_no_file,
+        of_process = NodeReading(
+            obeyed_epoch=self.obeyed_epoch,
+            has_marker=bool(self.hold),
+            is_held_and_down=self.is_held_and_down,
+            is_running=self.running or self.serves_unseen,
+            is_down=self.serving.state is ServingState.NO_PROCESS,
+            serves=self.serving.is_proved_to_serve,
+            is_absent=self.is_absent,
+            has_unread_file=self._has_unread_file,
+            has_no_file=self.has_no_file,
             taken=self.facts.get("taken"),
-        )  # fmt: skip
+        )
         if not self.config:
-            return seen
-        is_for_timelock, switched = self.own_mode == TIMELOCK, self.switched
+            return of_process
         install = self.facts.get("content", {}).get("files", {}).get("install", {})
-        return seen._replace(
-            source=format_timelock_source(self.namespace) if is_for_timelock else EMBEDDED,
+        return of_process._replace(
+            source=format_timelock_source(self.namespace) if self.own_mode == TIMELOCK else EMBEDDED,
             sha256=(self.hold if self.mode == HELD else install).get("sha256"),
             voter=self.voter.as_data(),
             is_held=self.mode == HELD,
-            may_use_former_file=is_for_timelock and self.process.older_than_file and not self.is_connected_to_timelock,
+            may_use_former_file=self.timelock_use.may_use_former_file,
             is_reverted=self.has_old_file_deployed,
-            was_on_timelock=is_for_timelock
-            or bool(switched.get("embedded"))
-            or switched.get("how") not in (None, switching.PUT_BACK),
+            was_on_timelock=self._has_or_had_timelock_file,
             is_adopted=self.adopts_namespace,
             was_running=self.running or bool(self.hold.get("was_running")),
         )
+
+    @property
+    def _has_unread_file(self) -> bool:
+        """Whether its host was reached, and it could run with a file that was not read or that no run can hold."""
+        if not self.probe or self.is_held_and_down:
+            return False
+        return not self.config or (bool(self.hold) and self.is_absent)
+
+    @property
+    def _has_or_had_timelock_file(self) -> bool:
+        if self.own_mode == TIMELOCK:
+            return True
+        # The embedded files are kept at a switch to TimeLock, and outlast later changes.
+        if self.switched.get("embedded"):
+            return True
+        return self.switched.get("how") not in (None, switching.PUT_BACK)
 
     def refusal(self, finding: Finding) -> Refusal:
         """Return a ``finding`` of its look as a refusal that names it."""

@@ -78,7 +78,7 @@ def get_or_retest_reachability(
         timelock = params["timelock"] if params["new_list"] else config["timelock"]
         request = _build_reachability_request(params, timelock["servers"] if timelock else [], connection.ssl)
         if request != build_default_reachability_request(params):
-            may_start = params["new_list"] or not Node.of({"name": "", "look": facts}).up
+            may_start = params["new_list"] or not Node.of({"name": "", "look": facts}).serving.is_up
             answer = ask_node(request) if request and connection.ssl and may_start else None
     if answer is None:
         return None

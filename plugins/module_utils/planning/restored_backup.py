@@ -76,7 +76,7 @@ def can_read_highest(service: ServiceFacts) -> bool:
         return bool(is_in_store) or (is_in_namespace and not is_embedded(service))
     # Only the nodes know where the lost runs have left the service.
     return is_in_namespace and all(
-        node.probe.get("as_switched") or node.switched.get("was_migration") or (node.runs_on_timelock and node.serves)
+        node.probe.get("as_switched") or node.switched.get("was_migration") or node.serves_on_timelock
         for node in service.readable_nodes
         if node.obeyed_epoch > service.record.epoch
     )
@@ -105,7 +105,7 @@ def choose_repair(service: ServiceFacts) -> str | None:
     is_as_left = service.is_bound_invalidated and not service.record.document
     if service.all_configs_use_timelock and lacks_invalidation(service) and not is_as_left:
         was_there = is_restored or not service.no_run_left_it_on_timelock
-        serves = any(node.serves and not node.reading.may_use_former_file for node in service.nodes)
+        serves = any(node.serves_on_timelock for node in service.nodes)
         if (was_there or (serves and service.is_bound_live)) and not has_run_to_finish(service):
             return INVALIDATE
     if service.is_bound_invalidated and is_timelock_behind(service) and not service.required_repair_kind:

@@ -14,12 +14,14 @@ from ..node.files.epoch import SERVER_LIST
 from ..timelock.servers import in_order
 from .action_plan import MIGRATE, NEW_SERVER_LIST, RENAME, ROLL_BACK
 from .checks.first_start import has_migration_finished
+from .checks.node_checks import note_ports_in_doubt
 from .checks.timelock_checks import find_proven_highest_timestamp
 from .facts import ServiceFacts
 from .nodes import HELD
 from .procedure import ROLLBACK, Procedure, select_procedure
 from .service_state import ServiceState
 from .timestamp_sources import check_way_back
+from .turns import needs_start
 
 RESUME, ABORT = "resume", "abort"
 
@@ -99,7 +101,7 @@ def _to_resume(service: ServiceFacts, highest_issued: str | None) -> Choice | No
     # The inventory's list may be one that no run has begun to bring.
     if _list_begun(service) == in_order(list(service.request.servers)):
         return Choice(NEW_SERVER_LIST)
-    has_node_to_start = service.state is ServiceState.MIGRATED and not all(node.serves for node in service.nodes)
+    has_node_to_start = service.state is ServiceState.MIGRATED and any(map(needs_start, service.nodes))
     return START_NODES if has_node_to_start else None
 
 
@@ -125,7 +127,7 @@ def _to_abort(service: ServiceFacts, highest_issued: str | None) -> Choice | Non
     if not _list_begun(service):
         return None
     # A node that has its new file has no kept one to be given back.
-    is_switched_and_down = any(node.mode != HELD and not node.serves for node in service.nodes)
+    is_switched_and_down = any(node.mode != HELD and needs_start(node) for node in service.nodes)
     return START_NODES if is_switched_and_down else Choice(NEW_SERVER_LIST, puts_back=True)
 
 
@@ -183,7 +185,9 @@ def _list_begun(service: ServiceFacts) -> list[str] | None:
 
 def note_on_choice(way_out: str, service: ServiceFacts, choice: Choice | None) -> list[Finding]:
     """Return notes on what an operator may not expect of the ``choice``."""
-    return [build_note(text) for text in _describe_choice(way_out, service, choice)]
+    notes = [build_note(text) for text in _describe_choice(way_out, service, choice)]
+    # Without a choice there is no plan, which would have these notes.
+    return notes + note_ports_in_doubt(service, ()) if choice is None else notes
 
 
 def _describe_choice(way_out: str, service: ServiceFacts, choice: Choice | None) -> list[str]:

@@ -89,6 +89,7 @@ def plan_service(service: ServiceFacts, inventory_refusals: Iterable[Finding]) -
     notes += node_checks.note_held_but_running(service) + timelock_checks.note_unresponsive_servers(service)
     notes += timelock_checks.note_too_few_servers(service) + note_config_rewritten_at_start(service)
     notes += wall_clock_checks.note_punches_of_waiting_nodes(service)
+    notes += node_checks.note_ports_in_doubt(service, refusals)
     todo = REFUSED if refusals else _todo(service.request, course)
     if todo == NEW:
         notes.append(new_service.NEW_SERVICE_NOTE)
@@ -171,7 +172,7 @@ def _seen(service: ServiceFacts) -> ServicePlan:
         use_unseen=wall_clock_checks.explain_why_no_write_was_seen(service),
         timelock=timelock_checks.describe_namespace_status(service),
         fresh_timestamp=service.fresh_timestamp,
-        up={node.name: node.up for node in service.nodes},
+        up={node.name: node.serving.is_up if node.process.seen else None for node in service.nodes},
         node_states={node.name: NodeState.from_node(node)._asdict() for node in service.nodes},
         rollback_needs=store_checks.list_rollback_prerequisites(service),
         down=service.is_down and not service.request.is_new,

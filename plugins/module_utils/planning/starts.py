@@ -19,7 +19,8 @@ Each one may cost a start's whole timeout.
 class NodeStartFacts(NamedTuple):
     """What has become of one node in a run."""
 
-    serves: bool = False
+    has_started: bool = False
+    """Whether its start in this run has ended with the proof that it serves."""
     fault: str | None = None
     """What keeps this node down, as a sentence that names it."""
     symptom: str | None = None
@@ -43,7 +44,7 @@ def decide_nodes_to_start(nodes: Mapping[str, NodeStartFacts], canary_first: boo
     """
     sound = [name for name, node in nodes.items() if not node.fault]
     symptoms = [node.symptom for node in nodes.values() if node.symptom]
-    awaits_canary = canary_first and not any(node.serves for node in nodes.values())
+    awaits_canary = canary_first and not any(node.has_started for node in nodes.values())
     now, reason = [], ""
     if in_doubt := [name for name, node in nodes.items() if node.is_in_doubt]:
         reason = f"{', '.join(in_doubt)} may take timestamps from another source."
@@ -55,6 +56,6 @@ def decide_nodes_to_start(nodes: Mapping[str, NodeStartFacts], canary_first: boo
         now = sound[:1]
         reason = f"No node serves with the new configuration yet, and {''.join(now)} starts first to test it."
     else:
-        now = [name for name in sound if not nodes[name].serves]
-    waiting = {name: node.fault or reason for name, node in nodes.items() if not node.serves and name not in now}
+        now = [name for name in sound if not nodes[name].has_started]
+    waiting = {name: node.fault or reason for name, node in nodes.items() if not node.has_started and name not in now}
     return StartDecision(now, waiting)

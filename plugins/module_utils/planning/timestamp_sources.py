@@ -22,6 +22,7 @@ from .checks.record_checks import check_no_other_unfinished_run
 from .facts import ServiceFacts
 from .nodes import HELD, NOT_WRITABLE, Node
 from .procedure import Procedure
+from .turns import needs_start, plan_turns
 
 
 def get_target_source(service: ServiceFacts) -> str:
@@ -141,14 +142,15 @@ def plan_without_absent_nodes(
         return service, full_plan
     nodes = tuple(node for node in service.nodes if node.name not in absent)
     present = replace(service, nodes=nodes, absent={name: service.readings[name] for name in absent})
-    down, target = [node.name for node in present.nodes if not node.serves], get_target_source(service)
+    to_start = [node for node in present.nodes if needs_start(node)]
+    target = get_target_source(service)
     # Unless a run has ended from this bound, an absent node may have a block of the store still.
     has_arrived = _only_restarts_migrated_nodes(service) and service.was_handed_over
-    if has_arrived and down and service.sources.find_elsewhere(target).keys().isdisjoint(absent):
+    if has_arrived and to_start and service.sources.find_elsewhere(target).keys().isdisjoint(absent):
         # No node that serves is stopped while another one is missing.
         action_plan = plan_actions(present)
-        stop = tuple(name for name in action_plan.stop if name in down)
-        return present, replace(action_plan, stop=stop, turns=(down,), left_out=absent)
+        stop = tuple(node.name for node in to_start if node.name in action_plan.stop)
+        return present, replace(action_plan, stop=stop, turns=plan_turns(to_start, stop), left_out=absent)
     if _continues_earlier_run(service) and not service.request.procedure.keeps_namespace:
         action_plan = plan_actions(present)
         goes_forward = action_plan.todo in RUN_ACTIONS and not service.request.puts_back

@@ -300,8 +300,12 @@ def _summarize_node_probe(probe: Result, variables: HostVariables) -> Result:
         return dict(probe)
     snapshot = cast(NodeSnapshot, {"probe": probe, "ports": variables["atlasdb_look"].get("ports")})
     node = Node.of({"name": "", "look": snapshot})
-    state = probe["health"]["detail"] if node.running and node.healthy is False else probe["manager_state"]
-    return {"serves": node.serves, "state": node.obstacle or state, "node": NodeState.from_node(node)._asdict()}
+    return {
+        "serves": node.serving.is_proved_to_serve,
+        "may_be_stopped": node.serving.may_be_stopped,
+        "state": node.serving.reason if node.running and not node.serves else probe["manager_state"],
+        "node": NodeState.from_node(node)._asdict(),
+    }
 
 
 def collect_database_host_sockets(

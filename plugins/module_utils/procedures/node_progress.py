@@ -148,7 +148,7 @@ def choose_nodes_to_start(inputs: StepInput) -> StartDecision:
     for node, result in zip(context.nodes, fill_in_earlier_failures(inputs, inputs.online)):
         failure = check_node_result(node, result) if went_wrong(result) else None
         nodes[node] = NodeStartFacts(
-            serves=was_task_sent(result) and not failure,
+            has_started=was_task_sent(result) and not failure,
             fault=failure.summary if failure else None,
             symptom=_normalize_start_failure(result),
             is_in_doubt=is_in_doubt(configured[node], started[node]),

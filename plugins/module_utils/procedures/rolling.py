@@ -52,16 +52,35 @@ def prepare_server_list_change(caller: StepModuleCaller, inputs: StepInput, inte
 def turn(caller: StepModuleCaller, inputs: StepInput) -> RollingRestartTurnResult:
     """Allow the next group of nodes in a rolling restart to stop, provided that the earlier groups serve again.
 
-    No node that serves is stopped while another one does not serve.
+    The nodes have been probed anew, since any of them may have come up or gone down after the plan.
     """
     turns = inputs.plan.turns
     probed = _verify_finished_restarts(caller, inputs, turns[: inputs.turn])
-    if any(probed[node]["serves"] for node in turns[inputs.turn]):
-        _require_nodes_serving(probed)
-        _require_nodes_answering(inputs, probed)
     nodes = list(turns[inputs.turn])
+    _require_harmless_stop(inputs, probed, [node for node in nodes if node in inputs.plan.nodes_to_stop])
     permits = request_permits(caller, inputs, Start(inputs.context.target_source, nodes))["permits"]
     return RollingRestartTurnResult(nodes, permits, inputs.turn)
+
+
+def _require_harmless_stop(inputs: StepInput, probed: Mapping[str, Result], to_stop: Sequence[str]) -> None:
+    """Refuse a turn that would stop two nodes that may serve, or one that the service cannot spare."""
+    may_serve = [node for node in to_stop if not _may_be_stopped(probed[node])]
+    if not may_serve:
+        return
+    if any(probed[node]["serves"] for node in may_serve):
+        _require_nodes_serving(probed)
+        _require_nodes_answering(inputs, probed)
+    else:
+        # Others may be in the same doubt, as with a wrong health URL. This node's start will show whether they serve.
+        _require_nodes_serving({node: probe for node, probe in probed.items() if _may_be_stopped(probe)})
+    if len(may_serve) > 1:
+        found = f"{', '.join(may_serve)} did not serve when the run was planned, but may now, and would stop together."
+        raise Refusal("plan-stale", found, "No node was stopped. The next run takes these nodes one at a time.")
+
+
+def _may_be_stopped(probe: Result) -> bool:
+    """Return whether the probed node is proved to serve nobody."""
+    return bool(probe.get("may_be_stopped"))
 
 
 def permit_former_list(caller: StepModuleCaller, inputs: StepInput) -> PermittedNodes:

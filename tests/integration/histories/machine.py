@@ -7,13 +7,18 @@ from __future__ import annotations
 
 import base64
 import contextlib
+import dataclasses
 import errno
 import functools
 import json
 from types import SimpleNamespace
 
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import info, offline, online, staging
-from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands import launch, saved_environment
+from ansible_collections.atlasdb.timelock.plugins.module_utils.node.commands import (
+    as_service,
+    launch,
+    saved_environment,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start import cause as failure_cause
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.cause import StartDiagnosis
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node.failed_start.kinds import LOGGED_ERROR, FailureCause
@@ -64,7 +69,6 @@ class Machine(Manager):
 
     def replacements(self):
         """Return each name by which the node modules reach the operating system, with what stands in for it."""
-        node = LocalNode(_Beside(CONFIG), None, _SERVICE, self, self, self, {})
         cause = SimpleNamespace(
             observe_processes=_nothing,
             ignore_previous_exit=_nothing,
@@ -74,7 +78,7 @@ class Machine(Manager):
         jars = {"atlasdb_version": None, "missing_files": [], "unreadable_files": []}
         of_disk = ("read", "read_json", "write_json", "changed_at", "prepare", "move", "discard")
         return [
-            (LocalNode, "from_parameters", lambda _parameters: node),
+            (LocalNode, "from_parameters", self.describe_node),
             *((disk, name, getattr(self, name)) for name in of_disk),
             (disk.Ownership, "of", lambda _path: _OWNERSHIP),
             *((module, "require_plain", _nothing) for module in (hold, staging)),
@@ -97,7 +101,10 @@ class Machine(Manager):
                 lambda _node: SimpleNamespace(find_rewritten_files=_none_of, record_rewrites=_nothing),
             ),
             (online, "is_wanted", _nothing),
-            (online, "resolve_hosts_as_service", lambda _node, _look, endpoints: set(endpoints)),
+            *(
+                (module, "resolve_hosts_as_service", lambda _node, _look, endpoints: set(endpoints))
+                for module in (online, as_service)
+            ),
             (info, "_file", self.describe_file),
             (info, "_which_file", lambda *_: str(self.host.number)),
             (info, "list_config_override_options", lambda *_: {}),
@@ -106,6 +113,11 @@ class Machine(Manager):
             (info, "estimate_restarts", lambda *_: (0, None)),
             (info, "inspect_jars_and_tls_stores", lambda *_: jars),
         ]
+
+    def describe_node(self, parameters):
+        """Return the node of a module's ``parameters``. Its process listens on PORT, whichever ports they name."""
+        service = dataclasses.replace(_SERVICE, ports=parameters["service"]["ports"])
+        return LocalNode(_Beside(CONFIG), None, service, self, self, self, {})
 
     # The disk.
 

@@ -113,11 +113,12 @@ GUARDS = {
         "if False:",
     ),
     "a_node_serves_on_its_ports": Guard(
-        "node/online.py", "if closed:", f"{SWITCHING}::test_that_a_node_has_started_proves_nothing", "if False:",
+        "node/online.py", "named_ports=self._node.service.ports,",
+        f"{SWITCHING}::test_that_a_node_has_started_proves_nothing", "",
     ),
     "a_node_serves_in_health": Guard(
-        "node/online.py", 'answer is not None and not answer["ok"]',
-        f"{SWITCHING}::test_a_node_whose_health_check_fails_does_not_serve",
+        "node/online.py", "obstacle=evidence.obstacle, health=answer",
+        f"{SWITCHING}::test_a_node_whose_health_check_fails_does_not_serve", "obstacle=evidence.obstacle",
     ),
     "a_node_serves_with_a_connection_to_timelock": Guard(
         "node/online.py", 'not proof["timelock"]', f"{SWITCHING}::test_that_a_node_has_started_proves_nothing",
@@ -311,7 +312,10 @@ GUARDS = {
     ),
     # The plan: no probe is blind
     "the_probe_of_the_ports_must_see_the_node": Guard(
-        "planning/checks/node_checks.py", "if silent:", f"{PLAN}/test_fleet_plan.py", "if False:",
+        "serving_state.py", "if missing_ports:", f"{PLAN}/test_fleet_plan.py", "if False:",
+    ),
+    "an_older_process_is_on_timelock_only_with_a_connection_to_its_address": Guard(
+        "planning/timelock_use.py", " & _find_timelock_addresses(look)", f"{PLAN}/test_timelock_use.py", "",
     ),
     "the_probe_of_the_sessions_must_see_the_node": Guard(
         "planning/sessions/visibility.py", "[_refuse_nodes_without_session(service, hidden)] if hidden else []",

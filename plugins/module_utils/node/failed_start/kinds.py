@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from ...serving_state import Serving, ServingState
 from ...snapshot import HealthCheckResult
 from ..files.disk import FREE_SPACE
 
@@ -30,6 +31,8 @@ NOT_SERVING = "not-serving"
 NODE_LOCAL_KINDS = (PORT_TAKEN, DISK_FULL)
 """The causes of a failed start that imply nothing about the service's other nodes, even if two fail alike."""
 
+_STATES_OF_FAILED_HEALTH = (ServingState.UNHEALTHY, ServingState.HEALTH_IN_DOUBT)
+
 ADVICE_BY_KIND = {
     PORT_TAKEN: "Another process uses the service's port. Stop that process, or give it another port.",
     DISK_FULL: FREE_SPACE,
@@ -51,13 +54,13 @@ class FailureCause(NamedTuple):
     line: str
 
 
-def classify_health_failure(answer: HealthCheckResult) -> FailureCause:
-    """Classify a failed health check as a refused login, a timeout, or a node that does not serve."""
-    kind = (
-        HEALTH_LOGIN_REFUSED
-        if answer.get("login_refused")
-        else HEALTH_TIMEOUT
-        if answer.get("timeout")
-        else NOT_SERVING
-    )
-    return FailureCause(kind, answer["detail"])
+def name_cause(serving: Serving, health: HealthCheckResult | None) -> FailureCause:
+    """Return the cause for a node that is not proved to serve, as far as it shows without the node's logs."""
+    if serving.state in (ServingState.NO_PROCESS, ServingState.UNMANAGED):
+        return FailureCause(PROCESS_EXITED, serving.reason)
+    is_health_the_reason = serving.state in _STATES_OF_FAILED_HEALTH and not serving.missing_ports
+    if health and is_health_the_reason and health.get("login_refused"):
+        return FailureCause(HEALTH_LOGIN_REFUSED, serving.reason)
+    if health and is_health_the_reason and health.get("timeout"):
+        return FailureCause(HEALTH_TIMEOUT, serving.reason)
+    return FailureCause(NOT_SERVING, serving.reason)

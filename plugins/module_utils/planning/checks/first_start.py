@@ -11,6 +11,7 @@ from ..action_plan import ActionPlan
 from ..facts import Findings, ServiceFacts
 from ..nodes import HELD, TIMELOCK, Node
 from ..service_state import is_above_bound
+from ..timelock_use import has_reached_timelock
 
 
 def has_served_on_timelock(service: ServiceFacts) -> bool:
@@ -20,7 +21,7 @@ def has_served_on_timelock(service: ServiceFacts) -> bool:
     if service.never_ran_embedded or has_migration_finished(service) or has_written:
         return True
     return any(
-        node.mode == TIMELOCK and node.serves and node.is_connected_to_timelock for node in service.readable_nodes
+        node.mode == TIMELOCK and node.serves and has_reached_timelock(node.facts) for node in service.readable_nodes
     )
 
 

@@ -9,10 +9,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from ...bound import ACTIVE
-from ...findings import DRY_RUN, Finding, build_note
+from ...findings import DRY_RUN, MISSING_PORT, Finding, build_note
 from ...node.failed_start.kinds import ADVICE_BY_KIND, HEALTH_TIMEOUT
 from ...node.files.hold import GIVE_BACK
 from ...refusal import Refusal
+from ...serving_state import ServingState
 from ...snapshot import ConfigPathMismatch
 from ...stores.clients.sessions import NODES
 from ..action_plan import RENAME, ROLL_BACK, ActionPlan
@@ -149,30 +150,66 @@ def _check_node_is_visibly_serving(
     if _is_starting(service, node):
         found = f"{node.name} is still starting: its process began {node.up_for:.0f} s ago, and does not serve yet."
         return [Refusal(UNHEALTHY_CODE, found, "Wait until it serves.")]
-    state, ports = node.probe["manager_state"], node.facts["ports"]
-    silent = [str(port) for port in ports if port not in node.process.listening_own]
-    if node.serves_unseen:
+    return _refuse_by_serving_state(service, node, store_ok)
+
+
+def _refuse_by_serving_state(service: ServiceFacts, node: Node, store_ok: bool) -> list[Refusal]:
+    """Return the refusal for a node that is not proved to serve, with the advice for its state."""
+    serving = node.serving
+    if serving.is_proved_to_serve:
+        return []
+    if serving.state is ServingState.UNMANAGED:
         return [_refuse_unmanaged_process(node)]
-    if not node.running:
-        return _refuse_not_serving(service, node, f"{node.name} is not running: {state}.", store_ok, _START_ADVICE)
-    if node.process.suspended:
+    if serving.state is ServingState.SUSPENDED:
         return [_refuse_suspended_process(node)]
-    if silent:
-        found = f"{node.name} runs, but does not listen on port {', '.join(silent)}."
-        return [Refusal("probe-blind", found, _SERVICE_PORTS_ADVICE)]
-    if node.obstacle:
-        found = f"{node.name} runs, but does not serve: {node.obstacle}."
+    if serving.missing_ports:
+        return [_refuse_missing_ports(node)]
+    if not node.running:
+        found = f"{node.name} is not running: {node.probe['manager_state']}."
+        return _refuse_not_serving(service, node, found, store_ok, _START_ADVICE)
+    if serving.state is ServingState.BLOCKED:
+        found = f"{node.name} runs, but does not serve: {serving.reason}."
         return _refuse_not_serving(service, node, found, store_ok, _OBSTACLE_ADVICE)
-    if (health := node.probe.get("health")) and health["ok"] is False:
-        found = f"{node.name} runs, but is not healthy: {health['detail']}."
-        return _refuse_not_serving(
-            service,
-            node,
-            found,
-            store_ok,
-            ADVICE_BY_KIND[HEALTH_TIMEOUT] if health.get("timeout") else _UNHEALTHY_ADVICE,
+    found = f"{node.name} runs, but is not healthy: {serving.reason}."
+    is_slow = "timeout" in (node.probe["health"] or {})
+    do = ADVICE_BY_KIND[HEALTH_TIMEOUT] if is_slow else _UNHEALTHY_ADVICE
+    return _refuse_not_serving(service, node, found, store_ok, do)
+
+
+def _refuse_missing_ports(node: Node) -> Refusal:
+    found = f"{node.name} runs, but does not listen on port {_list_missing_ports(node)}."
+    return Refusal("probe-blind", found, _SERVICE_PORTS_ADVICE, MISSING_PORT)
+
+
+def _list_missing_ports(node: Node) -> str:
+    return ", ".join(map(str, node.serving.missing_ports))
+
+
+def check_ports_of_rolling_restart(service: ServiceFacts, action_plan: ActionPlan) -> list[Refusal]:
+    """Refuse a rolling restart if a node answers without a port of the inventory.
+
+    The run could never prove that this node serves, so it would fail, perhaps after it has stopped the node.
+    """
+    if not action_plan.turns:
+        return []
+    return [_refuse_missing_ports(node) for node in service.readable_nodes if node.answers_without_port]
+
+
+def note_ports_in_doubt(service: ServiceFacts, refusals: Sequence[Refusal]) -> list[Finding]:
+    """Return notes on the nodes that count as up without a port of the inventory, unless the ``refusals`` say that."""
+    if any(refusal.concerns == MISSING_PORT for refusal in refusals):
+        return []
+    in_doubt = [
+        node for node in service.nodes if node.serving.state is ServingState.PORT_IN_DOUBT and not node.may_be_starting
+    ]
+    names_by_ports = group_by_key((_list_missing_ports(node), node.name) for node in in_doubt)
+    return [
+        build_note(
+            f"{', '.join(names)} runs, but does not listen on port {ports}. Correct atlasdb_service_ports. If the "
+            "service should listen there, read its log, and restart one node at a time"
         )
-    return []
+        for ports, names in names_by_ports.items()
+    ]
 
 
 def check_down_nodes_once_seen_running(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
@@ -224,8 +261,7 @@ def _is_starting(service: ServiceFacts, node: Node) -> bool:
     """Return whether ``node`` started a moment ago, and is not yet seen to serve."""
     if not node.may_be_starting:
         return False
-    closed = set(node.facts["ports"]) - set(node.process.listening_own)
-    return bool(closed) or not node.up or node.name in list_nodes_without_session(service)
+    return not node.serves or node.name in list_nodes_without_session(service)
 
 
 def _refuse_suspended_process(node: Node) -> Refusal:

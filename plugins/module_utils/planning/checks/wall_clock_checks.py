@@ -144,7 +144,7 @@ def _explain_missing_punch(service: ServiceFacts, node: Node) -> str | None:
         return f"has a punchIntervalMillis that is not a number ({node.config['punch_interval']})"
     if node.runs_on_timelock and service.timelock.refusals:
         return "cannot write while TimeLock gives it no timestamps"
-    if node.up is False:
+    if node.is_down:
         return "is not healthy"
     if node.runs_on_timelock and service.record.has_unfinished_run and node.probe.get("as_switched"):
         return "was started by an unfinished run, and may not serve yet"

@@ -17,6 +17,7 @@ from ..nodes import TIMELOCK
 from ..service_plan import ServicePlan
 from ..service_state import ServiceState
 from ..sessions import visibility as session_visibility
+from ..timelock_use import TimelockUse
 from ..timestamp_sources import may_start_on_target_source
 from .migrate import NODE_CHECKS, RECORD_CHECKS
 
@@ -72,7 +73,8 @@ def _serving_renamed(service: ServiceFacts) -> list[str]:
     renamed = [
         node for node in service.readable_nodes if node.name in service.renamed_node_names and node.mode == TIMELOCK
     ]
-    serving = [node.name for node in renamed if node.serves and not node.process.older_than_file]
+    # A connection to TimeLock does not tell which namespace an older process has read.
+    serving = [node.name for node in renamed if node.serves and node.timelock_use is TimelockUse.STARTED_WITH_FILE]
     return serving if may_start_on_target_source(service) else []
 
 

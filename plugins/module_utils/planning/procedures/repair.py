@@ -136,7 +136,7 @@ def _check_raise(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
 def _check_running_nodes(service: ServiceFacts) -> Findings:
     """Refuse to repair a namespace or its store under a node whose timestamps may be going back."""
     running = ", ".join(node.name for node in service.nodes if node.running)
-    if stale := ", ".join(node.name for node in service.nodes if node.reading.may_use_former_file):
+    if stale := ", ".join(node.name for node in service.nodes if node.timelock_use.may_use_former_file):
         return [Refusal("node-on-old-service", f"{stale} started before its file for TimeLock.", RESTART_ADVICE)]
     if running and (backup.is_timelock_behind(service, _get_named_number(service)) or needs_number(service)):
         do = "Stop every node now. If one has served since, see 'Timestamps went back' in the runbook before a repair."

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from ...refusal import Refusal
 from ...timelock.servers import in_common, in_order
-from ..action_plan import NEW_SERVER_LIST, NOTHING, ActionPlan, group_into_restart_batches
+from ..action_plan import NEW_SERVER_LIST, NOTHING, ActionPlan
 from ..checks import (
     configuration_checks,
     node_checks,
@@ -19,6 +19,7 @@ from ..checks import (
 )
 from ..facts import ServiceFacts
 from ..nodes import HELD
+from ..turns import plan_turns
 from .migrate import TIMELOCK_CHECKS
 
 
@@ -33,10 +34,9 @@ def plan_actions(service: ServiceFacts) -> ActionPlan:
         if in_order(used) != in_order(listed)
     ]
     outdated = [] if service.request.starts_only else outdated
-    down = [node.name for node in service.readable_nodes if not node.serves]
-    hanging = [node.name for node in service.readable_nodes if node.name in down and node.is_stuck]
+    hanging = [node.name for node in service.readable_nodes if not node.serves and node.is_stuck]
     stop = [node.name for node in service.readable_nodes if node.name in (*outdated, *hanging) or node.mode == HELD]
-    turns = group_into_restart_batches(down, stop)
+    turns = plan_turns(service.readable_nodes, stop)
     todo = NEW_SERVER_LIST if turns else NOTHING
     return ActionPlan(todo=todo, stop=tuple(stop), watched=(), changes_store=False, held=True, down=True, turns=turns)
 
@@ -76,6 +76,7 @@ _MIGRATE_FIRST_ADVICE = "Migrate the service first. That also gives its nodes th
 
 CHECKS = (
     node_checks.check_no_unmanaged_process,
+    node_checks.check_ports_of_rolling_restart,
     configuration_checks.check_node_configs_agree,
     configuration_checks.check_namespace_matches_record,
     check_same_cluster,

@@ -13,7 +13,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.starts i
 )
 from hypothesis import given, strategies as st
 
-HELD, SERVES, FULL = NodeStartFacts(), NodeStartFacts(serves=True), NodeStartFacts(fault="Its disk is full.")
+HELD, SERVES, FULL = NodeStartFacts(), NodeStartFacts(has_started=True), NodeStartFacts(fault="Its disk is full.")
 HANGS, DIES = NodeStartFacts(fault="It hangs.", symptom="hangs"), NodeStartFacts(fault="It dies.", symptom="dies")
 IN_DOUBT = NodeStartFacts(fault="It is lost.", is_in_doubt=True)
 
@@ -48,7 +48,7 @@ _NODES = st.dictionaries(st.text("abc{}"), st.sampled_from([HELD, SERVES, FULL, 
 @given(_NODES, st.booleans(), st.integers(1, 3))
 def test_no_node_starts_beside_one_that_may_live_elsewhere_and_each_is_told_of(nodes, one_first, quorum):
     starts = decide_nodes_to_start(nodes, one_first, quorum)
-    assert sorted([*starts.now, *starts.waiting]) == sorted(name for name, node in nodes.items() if not node.serves)
+    assert sorted([*starts.now, *starts.waiting]) == sorted(name for name, node in nodes.items() if not node.has_started)
     if starts.now:
         assert IN_DOUBT not in nodes.values()
         assert not any(nodes[name].fault for name in starts.now)
@@ -57,7 +57,7 @@ def test_no_node_starts_beside_one_that_may_live_elsewhere_and_each_is_told_of(n
 @given(st.lists(st.sampled_from([SERVES, FULL, HANGS, DIES]), min_size=1, max_size=9))
 def test_however_many_nodes_fail_at_most_three_starts_take_their_time_out_one_after_the_other(fates):
     nodes, slow_rounds = {str(number): HELD for number in range(len(fates))}, 0
-    while not any(node.serves for node in nodes.values()) and (now := decide_nodes_to_start(nodes, True, 1).now):
+    while not any(node.has_started for node in nodes.values()) and (now := decide_nodes_to_start(nodes, True, 1).now):
         nodes.update({name: fates[int(name)] for name in now})
         slow_rounds += any(nodes[name].symptom for name in now)
     assert slow_rounds <= 3

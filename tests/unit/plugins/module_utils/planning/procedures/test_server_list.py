@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks import timestamp_source_checks
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import instructions, status_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
@@ -88,10 +87,10 @@ def _down_beside(first, store):
     return fleets.orders(nodes, store, LISTED, direction="new list")
 
 
-def test_no_node_is_started_beside_a_process_from_before_its_file_for_timelock(monkeypatch):
-    monkeypatch.setattr(timestamp_source_checks, "_is_connected_to_timelock", lambda _service, _node: False)
+def test_no_node_is_started_beside_a_process_from_before_its_file_for_timelock():
     old = fleets.look(1, "timelock")
     old["probe"]["process"]["older_than_file"] = True
+    old["probe"]["timelock_addresses"] = ["10.9.9.1:8421"]
     assert fleets.codes(_down_beside(old, fleets.invalidated())) == ["node-on-old-service"]
 
 
