@@ -48,7 +48,8 @@ _NODES = st.dictionaries(st.text("abc{}"), st.sampled_from([HELD, SERVES, FULL, 
 @given(_NODES, st.booleans(), st.integers(1, 3))
 def test_no_node_starts_beside_one_that_may_live_elsewhere_and_each_is_told_of(nodes, one_first, quorum):
     starts = decide_nodes_to_start(nodes, one_first, quorum)
-    assert sorted([*starts.now, *starts.waiting]) == sorted(name for name, node in nodes.items() if not node.has_started)
+    not_started = [name for name, node in nodes.items() if not node.has_started]
+    assert sorted([*starts.now, *starts.waiting]) == sorted(not_started)
     if starts.now:
         assert IN_DOUBT not in nodes.values()
         assert not any(nodes[name].fault for name in starts.now)
