@@ -39,7 +39,7 @@ from ..module_utils.planning.outputs import document, status, steadiness, time_e
 from ..module_utils.planning.outputs.plan_lines import format_plan_lines
 from ..module_utils.planning.service_plan import ExpectedDurations, FleetPlan, RunPlan, ServicePlan, parse_service_plans
 from ..module_utils.planning.waves import Waves
-from ..module_utils.playbook_command import PlaybookCommand
+from ..module_utils.playbook_command import PlaybookCommand, Variable
 from ..module_utils.procedures import arguments as step_arguments
 from ..module_utils.procedures.arguments import collect_socket_snapshots
 from ..module_utils.procedures.results import select_registered_results
@@ -55,15 +55,16 @@ from ..module_utils.report.outcome import ends_of
 from ..module_utils.run import journal
 from ..module_utils.server import configuration
 from ..module_utils.snapshot import NodeSnapshot
+from ..module_utils.stored_command import read_command
 from ..plugin_utils.inventory.options import refuse_options, unread
 from ..plugin_utils.inventory.task_variables import add_task_variables, read_without_task
 from ..plugin_utils.output.call_secrets import mask_secrets_in_result
 from ..plugin_utils.output.command_line import (
     add_omitted_options_field,
-    append_plan_file_option,
     build_playbook_command,
     describe_options_to_add,
     format_command_hint,
+    list_plan_file_options,
 )
 from ..plugin_utils.output.maker import made_by, now
 
@@ -411,7 +412,7 @@ def failed_services(facts, services, lost, wave=()):
     return sorted(failed - {f"timelock_failed_{one.number}" for one in plans if one.coordinator in wave})
 
 
-def run_verdict(plan: RunPlan, hostvars, journal_path, check_mode, playbook="migrate.yml"):
+def run_verdict(plan: RunPlan, hostvars, journal_path, check_mode, playbook="migrate.yml", called_with=None):
     """How the run ended for each service."""
     voices = {name: _voice(service, hostvars) for name, service in parse_service_plans(plan["services"]).items()}
     lines = []
@@ -421,15 +422,29 @@ def run_verdict(plan: RunPlan, hostvars, journal_path, check_mode, playbook="mig
     times = ends_of(journal.by_service(lines), plan["services"], os.path.dirname(journal_path))
     seen = add_task_variables(hostvars)
     terminal = verdict.Terminal(
-        append_plan_file_option(playbook), build_playbook_command, format_command_hint, describe_options_to_add(),
-        lambda service: _text(_Readable(seen[service.coordinator]), "timelock_rename_to"),
+        _build_own_command(playbook, called_with or {}), build_playbook_command, format_command_hint,
+        describe_options_to_add(), lambda service: _text(_Readable(seen[service.coordinator]), "timelock_rename_to"),
     )  # fmt: skip
     return verdict.verdict(plan, voices, times, check_mode, _reading(plan, hostvars), terminal)
 
 
-def _format_command_of_plan(do: str, purpose: str) -> list[str]:
-    playbook, options = PlaybookCommand.parse(do)
-    return format_command_hint(append_plan_file_option(playbook) + options, purpose)
+def _build_own_command(playbook: str, called_with: Mapping[str, object]) -> PlaybookCommand:
+    """Return the command that repeats this run. A variable in ``called_with`` that is None is not part of it."""
+    variables = [Variable(name, str(value)) for name, value in called_with.items() if value is not None]
+    command = (read_command(playbook) or PlaybookCommand(playbook)).with_options(*variables)
+    # A plan file is for a plain migration.
+    return command if command.options else command.with_options(*list_plan_file_options(command.playbook))
+
+
+def _format_command_of_plan(command: PlaybookCommand, purpose: str) -> list[str]:
+    options = (*list_plan_file_options(command.playbook), *command.options)
+    return format_command_hint(PlaybookCommand(command.playbook, options), purpose)
+
+
+def to_type(playbook: str, purpose: str) -> list[str]:
+    """The two lines that tell the operator to type a ``playbook``, which may have options, for a ``purpose``."""
+    command = read_command(playbook)
+    return format_command_hint(command, purpose) if command else [f"{purpose}, type:", playbook]
 
 
 def last_reading(plan: RunPlan, hostvars: Mapping) -> dict:
@@ -489,7 +504,7 @@ class FilterModule:
         by_own_name = (
             server_urls, base_urls, beside_inventory, endpoints, fleet_nodes, fleet_stores, released_locks, host_looks,
             known_so_far, node_results, service_waves, expected_times, failed_services, run_verdict, last_reading,
-            fleet_status, run_document, server_configuration,
+            fleet_status, run_document, server_configuration, to_type,
         )  # fmt: skip
         return {
             **{function.__name__: function for function in by_own_name},
@@ -499,5 +514,4 @@ class FilterModule:
             "called_as": get_playbook_name,
             "get_procedure": get_procedure_attributes,
             "plan_lines": partial(format_plan_lines, to_type=_format_command_of_plan),
-            "to_type": format_command_hint,
         }

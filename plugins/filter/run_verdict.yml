@@ -9,7 +9,7 @@ DOCUMENTATION:
   description:
     - Returns the outcome of each service in a plan, with its numbers and times. The numbers come from the service's
       coordinator, and the times from the run's journal. The last reading decides the outcome, and the next command.
-  positional: hostvars, journal_path, check_mode, playbook
+  positional: hostvars, journal_path, check_mode, playbook, called_with
   options:
     journal_path:
       description: The path of the run's journal. If the file is missing, the result has no times.
@@ -24,6 +24,10 @@ DOCUMENTATION:
       type: str
       default: migrate.yml
       version_added: 0.4.0
+    called_with:
+      description: The variables that a command needs to repeat the run. One that is null is left out.
+      type: dict
+      version_added: 1.2.0
   extends_documentation_fragment:
     [atlasdb.timelock.roles_only, atlasdb.timelock.roles_only.plan, atlasdb.timelock.roles_only.hostvars]
 RETURN:

@@ -7,8 +7,6 @@
 from __future__ import annotations
 
 import re
-import shlex
-from collections.abc import Iterable
 
 _LONGEST = 400
 
@@ -23,12 +21,6 @@ def printable(text: str) -> str:
 def brief(text: str) -> str:
     """A server's response, truncated to fit into a sentence."""
     return text if len(text) <= _LONGEST else f"{text[:_LONGEST]}..."
-
-
-def limit_to(hosts: Iterable[str]) -> str:
-    """The option --limit for these ``hosts``, to be pasted into a shell. A name may begin as an option does."""
-    pattern = ",".join(hosts)
-    return f"--limit{'=' if pattern.startswith('-') else ' '}{shlex.quote(pattern)}"
 
 
 def key_name(key: object) -> str:

@@ -9,9 +9,20 @@ from __future__ import annotations
 from typing import Any, Mapping
 
 from .findings import REFUSAL, Finding
+from .playbook_command import Variable, format_words
 from .printable import printable
 
 _AWAIT_HOLDER = "Check whether ansible-playbook still runs on that run's machine. If it does, wait for it to end."
+
+TAKE_OVER_OPTION = "timelock_take_over_run"
+
+
+def _advise_take_over(run_id: str) -> str:
+    return (
+        f"{_AWAIT_HOLDER} If that run has died, add {format_words([Variable(TAKE_OVER_OPTION, run_id)])} to the"
+        " command. To only release the lock, see 'A dead run left its lock' in the runbook."
+    )
+
 
 # The usual advice for each code.
 CODES = {
@@ -266,10 +277,7 @@ CODES = {
         " would not notice such a process."
     ),
     "reason-missing": "Set the variable to a few words that say why the risk is acceptable, or leave it out.",
-    "operator-locked": (
-        f"{_AWAIT_HOLDER} If that run has died, add -e timelock_take_over_run=RUN to the command. To only release the"
-        " lock, see 'A dead run left its lock' in the runbook."
-    ),
+    "operator-locked": _advise_take_over("RUN"),
     "operator-lock-lost": "Another run has taken over the service, so this run has stopped. Let the other run finish.",
     "window-too-long": "Find the slow step in the output and fix the cause, or raise timelock_window_limit.",
     "hook-missing": "Set those variables to the task files in this message, or to '' with -e to skip the hooks.",
@@ -364,7 +372,7 @@ CODES = {
 
 def advise_on_lock(holder: Mapping[str, Any] | None) -> str:
     """Return the advice of ``operator-locked``. Pass no ``holder`` if the command to take its lock over is printed."""
-    return CODES["operator-locked"].replace("RUN", str(holder.get("run_id"))) if holder else _AWAIT_HOLDER
+    return _advise_take_over(str(holder.get("run_id"))) if holder else _AWAIT_HOLDER
 
 
 class Refusal(Finding, Exception):

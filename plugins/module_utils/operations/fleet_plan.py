@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import os
 import time
 from collections.abc import Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -155,6 +156,7 @@ def fleet_plan(caller: Caller, **params: Any) -> Result:
         "refuse_suspended": refuse_suspended,
         "is_automatic": params["automatic"],
         "resolve": lru_cache(maxsize=None)(get_current_route().resolve_host),
+        "is_task_file_absent": lru_cache(maxsize=None)(partial(_is_task_file_absent, params["nodes"])),
     }
     shared = any(view.get("view", {}).get("kind", STORE) != STORE for view in stores.values())
     nodes = _located(params["nodes"]) if shared else params["nodes"]
@@ -163,6 +165,19 @@ def fleet_plan(caller: Caller, **params: Any) -> Result:
         planned = ServicePlan.from_result(plan["services"].get(store["service"]))
         record_timestamps_used_by_plans(store["kvs"], planned, fresh, timelock["fresh"])
     return {"changed": False, "boot_id": boot_id(), **plan}
+
+
+def _is_task_file_absent(nodes: list, path: str) -> bool:
+    """Return whether the controller is known to have no file at ``path`` that it can read.
+
+    That is unknown if timelock_delegate makes the plan on another machine than the one that has looked at the
+    ``nodes``. It is unknown for a relative path too, which Ansible seeks in the folders of the next run's playbook.
+    """
+    is_on_controller = any((node["look"] or {}).get("taken", {}).get("boot_id") == boot_id() for node in nodes)
+    file = os.path.expanduser(os.path.expandvars(path)) if path.isprintable() else path
+    if not (is_on_controller and os.path.isabs(file)):
+        return False
+    return not (os.path.isfile(file) and os.access(file, os.R_OK))
 
 
 def _located(nodes: list) -> list:

@@ -10,7 +10,7 @@ that has moved to another database has a copy too, but its nodes show that the r
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any, cast
 
 from ..findings import Finding, FindingData, build_accepted_risk_note, build_note
@@ -21,6 +21,7 @@ from ..stores.cassandra.row import RECORD_KEYSPACE, quoted
 from ..stores.postgres.record import SCHEMA
 from ..timelock.servers import in_common
 from .facts import ServiceFacts
+from .next_advice import NextCommandAdvice
 from .nodes import TIMELOCK, Node
 from .service_plan import ServicePlan
 from .service_state import REPAIR_HANDOVER
@@ -85,10 +86,8 @@ def explain_copy(service: ServiceFacts, plan: ServicePlan) -> ServicePlan:
         notes = _note_signs_of_copy(service, is_amiss)
         # Only timestamps in _punch show that no client has used TimeLock, which a repair relies on.
         if notes and service.required_repair_kind == REPAIR_HANDOVER and not service.store["corroboration"]:
-            step: Any = plan.next
-            plan = plan._replace(
-                refusals=_warn_of_copy(plan.refusals), next={**step, "refusals": _warn_of_copy(step["refusals"])}
-            )
+            advice = plan.next._replace(refusals=_warn_of_copy(plan.next.refusals))
+            plan = plan._replace(refusals=_warn_of_copy(plan.refusals), next=advice)
         return _add_notes(plan, notes)
     record, found = service.record, _describe_foreign_record(service)
     if service.request.accept_identity:
@@ -101,7 +100,7 @@ def explain_copy(service: ServiceFacts, plan: ServicePlan) -> ServicePlan:
         drifted = [one for one in plan.drifted if one["code"] not in _CODES_OF_A_COPY]
         plan = plan._replace(
             record=None, rehearsed=None, resuming=False, unlisted=[], in_place=[], drifted=drifted,
-            next={"refusals": refusals},
+            next=NextCommandAdvice(refusals=refusals),
         )  # fmt: skip
         return plan.copy_as_refused(refusals).copy_with_notes([])
     plan = plan._replace(rehearsed=None, record={**record.document, "released": None})
@@ -111,7 +110,7 @@ def explain_copy(service: ServiceFacts, plan: ServicePlan) -> ServicePlan:
     )
 
 
-def _warn_of_copy(refusals: Sequence[FindingData]) -> list[FindingData]:
+def _warn_of_copy(refusals: Sequence[Mapping[str, Any]]) -> list[FindingData]:
     do = f"If the database is a copy from another installation, follow only {_SECTION}. Otherwise: "
     return [cast(FindingData, Refusal(one["code"], one["found"], do + one["do"]).result()) for one in refusals]
 

@@ -18,6 +18,7 @@ from ..gate.locking import begin
 from ..gate.reconcile import get_recorded_sources, get_trusted_entry
 from ..gate.recording import after_stop
 from ..node.files import switching
+from ..playbook_command import Variable
 from ..readings import Observations, Readings, StoreReading
 from ..refusal import Refusal
 from ..snapshot import NodeConfigSummary
@@ -111,7 +112,7 @@ class OperatorRequest:
     """Whether the rehearsal is to leave the store closed."""
     limit: str = ""
     """The pattern for --limit that selects the service's nodes."""
-    task_file_options: str = ""
+    task_file_options: tuple[Variable, ...] = ()
     """The -e options that a printed command for the service needs: see checks/task_files.py."""
     hosts: Mapping[str, str] = field(default_factory=dict)
     """The host of each node, as the inventory has it."""

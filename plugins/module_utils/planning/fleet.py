@@ -24,7 +24,8 @@ from .copied_store import explain_copy
 from .facts import OperatorRequest, ServiceFacts, TimelockSnapshot
 from .next_command import choose_next_command
 from .nodes import FleetNode, Node, config_of
-from .outputs.status import no_command, status_of, trouble
+from .outputs.instructions import no_command
+from .outputs.status import status_of, trouble
 from .outputs.table import format_diff_lines, format_plan_table, format_rehearsal_lines
 from .plan_file import SavedPlan, get_saved_service_plan
 from .procedures.rename import wrong_request
@@ -74,6 +75,7 @@ class Settings(TypedDict, total=False):
     is_young: Callable[[RunLockHolder], bool]
     refuse_suspended: Callable[[RunLockHolder, str], Refusal | None]
     resolve: Callable[[str], list[str]]
+    is_task_file_absent: task_files.IsAbsent
 
 
 def plan_fleet(nodes: list[FleetNode], stores: StoreSnapshots, timelock: dict, settings: Settings) -> FleetPlan:
@@ -127,6 +129,7 @@ def _plan_services(nodes: list[FleetNode], stores: StoreSnapshots, timelock: dic
     )
     clients = collect_store_clients(read, stores, kept)
     shared = find_shared_runtime_files(services)
+    is_absent = settings["is_task_file_absent"]
 
     def plan_one(name: str) -> ServicePlan:
         members, store, choice = services[name], stores.get(name) or {}, choices[name]
@@ -140,11 +143,10 @@ def _plan_services(nodes: list[FleetNode], stores: StoreSnapshots, timelock: dic
         found += astray
         reasons, without = inventory.reasons_of(members[0])
         found += without
+        record = StoredRunHistory(store.get("record") or {})
         request = _request(members[0], settings, choice, reasons, {
             "limit": _limit(members, binding),
-            "task_file_options": task_files.format_task_file_options(
-                members, StoredRunHistory(store.get("record") or {})
-            ),
+            "task_file_options": task_files.list_task_file_options(members, record, is_absent),
             "hosts": {member["name"]: member["host"] for member in members},
             "known_clients": tuple(settings["known_clients"] + store.get("known_clients", [])),
             "other_clients": find_services_sharing_store(clients, name),
@@ -167,12 +169,13 @@ def _plan_services(nodes: list[FleetNode], stores: StoreSnapshots, timelock: dic
         if begins_outage and (unread := inventory.refuse_unread_safeguards(members, service.is_bound_live)):
             found += unread
             plan = plan.copy_as_refused([refusal.result() for refusal in unread])
-        plan = plan._replace(next=choose_next_command(service, plan, found)._asdict())
+        advice = choose_next_command(service, plan, found)
+        plan = plan._replace(next=task_files.require_files_of_advice(advice, members, record, is_absent))
         plan = _as_way_out(service, plan, settings) if way_out else plan
         plan = plan._replace(
             task_files=task_files.collect_task_files(members), task_file_options=request.task_file_options
         )
-        plan = task_files.check_no_task_file_missing(plan, members, is_resume_or_abort=bool(way_out))
+        plan = task_files.check_no_task_file_missing(plan, members, bool(way_out), is_absent)
         plan = explain_copy(service, plan)
         plan = plan if binding is None else kept_plan.hold_to(binding, name, plan)
         if plan.todo == MIGRATE:

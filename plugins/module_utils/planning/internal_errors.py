@@ -16,7 +16,7 @@ from ..refusal import Refusal
 from ..snapshot import NodeSnapshot
 from .action_plan import REFUSED
 from .checks.inventory import services_of
-from .next_command import NextCommandAdvice
+from .next_advice import NextCommandAdvice
 from .nodes import FleetNode
 from .service_plan import ServicePlan
 from .store_snapshot import StoreSnapshots
@@ -41,7 +41,7 @@ def build_refused_plan(members: list[FleetNode], refusal: Refusal) -> ServicePla
     return ServicePlan(
         service=members[0]["service"], nodes=names, coordinator=names[0], limit=",".join(names), timelock="unknown",
         modes=dict.fromkeys(names), up=dict.fromkeys(names), todo=REFUSED, refusals=refusals,
-        next=NextCommandAdvice(refusals=refusals)._asdict(),
+        next=NextCommandAdvice(refusals=refusals),
     )  # fmt: skip
 
 

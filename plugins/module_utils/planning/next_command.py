@@ -6,7 +6,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Callable, NamedTuple
@@ -16,8 +15,7 @@ from ..findings import Finding
 from ..gate.second_service import SECOND_SERVICE_CODE, UNKNOWN_CLIENT
 from ..gate.starts import list_nodes_that_may_run
 from ..node.failed_start.kinds import PROCESS_EXITED
-from ..playbook_command import format_option
-from ..printable import limit_to
+from ..playbook_command import Limit, PlaybookCommand, Variable
 from ..refusal import Refusal
 from ..sources import list_namespaces
 from .action_plan import ACCEPT, NEW_SERVER_LIST, RAISE, RENAME, ROLL_BACK, ROLLING, RUN_ACTIONS
@@ -26,6 +24,7 @@ from .checks.record_checks import refuse_locked_service
 from .checks.second_service import find_second_timestamp_service, suppose_client_stopped
 from .confirmation import find_nodes_confirmed_down_earlier, list_nodes_to_confirm_down, mark_nodes_confirmed_down
 from .facts import ServiceFacts
+from .next_advice import NextCommandAdvice
 from .nodes import EMBEDDED_MODES, HELD, Node
 from .outputs.stops import describe_effect
 from .procedures import repair
@@ -36,45 +35,23 @@ from .service_plan import ServicePlan
 from .service_state import ServiceState
 from .timestamp_sources import check_way_back, get_original_source
 
-MIGRATE_FLEET_COMMAND = "migrate.yml"
+MIGRATE_FLEET_COMMAND = PlaybookCommand("migrate.yml")
 """The next command of a service that no run has begun with. It is the same for the whole fleet."""
 
 NUMBER_PLACEHOLDER = "NUMBER"
 """The placeholder, in a printed command, for a lost TimeLock's highest timestamp. Only the operator can name it."""
-CONFIRMED_DOWN_OPTION, REPAIR_OPTION = "timelock_confirmed_down", "timelock_repair_action"
+CONFIRMED_DOWN_OPTION = "timelock_confirmed_down"
+HIGHEST_ISSUED_OPTION = "timelock_highest_issued"
+RENAME_OPTION = "timelock_rename_to"
+REPAIR_OPTION = "timelock_repair_action"
 _SINGLE_NODE_CODES = ("node-unreachable", "config-not-writable", "proof-missing", "inventory-changed", UNHEALTHY_CODE)
 """The refusal codes that concern a single node, and say nothing against the store or the other nodes."""
-
-
-class NextCommandAdvice(NamedTuple):
-    """The commands that the operator should run next for a service. Each command is a playbook with its options."""
-
-    do: str | None = None
-    """The command that finishes the unfinished run, starts the nodes that are down, or migrates the service."""
-    refusals: Sequence[Mapping[str, Any]] = ()
-    """The refusals that must be fixed before the plan accepts the command ``do``."""
-    otherwise: str | None = None
-    """Another command that the plan accepts now. It undoes the run, or goes on with nodes confirmed to be down."""
-    again: str | None = None
-    """The command that repeats what the last run has tried in vain, if the service needs nothing."""
-    start: Sequence[str] = ()
-    """The nodes to start by hand: they have the right file, and no run would start them."""
-    stay_held: Sequence[Mapping[str, Any]] = ()
-    """The reasons why the command ``do`` would not start some of the nodes that it reaches."""
-    otherwise_effect: str = ""
-    """What the command ``otherwise`` does and which nodes it stops, as words that follow "to"."""
-    take_over: str | None = None
-    """The run whose lock each command must take over, if the operator finds that it has died."""
-    client: str | None = None
-    """The unknown client that a command must confirm to be down, unless it locks that client out."""
-    repair: str | None = None
-    """The repair that the service needs. Unless it only accepts what has happened, it is also ``do``."""
 
 
 class CandidateCommand(NamedTuple):
     """A command that might be recommended: a playbook with its options, and the procedure to plan for it."""
 
-    do: str
+    do: PlaybookCommand
     choice: Choice
 
 
@@ -84,9 +61,23 @@ _Planner = Callable[[ServiceFacts, Choice], ServicePlan]
 class _Prospect(NamedTuple):
     """A command that the plan accepts, and how many nodes would serve after it."""
 
-    do: str | None = None
+    do: PlaybookCommand | None = None
     serving: int = -1
     effect: str = ""
+
+
+class _Outlook(NamedTuple):
+    """What the ``plan`` of the ``preferred`` command foresees: its ``refusals``, and how many nodes would serve."""
+
+    preferred: CandidateCommand
+    plan: ServicePlan
+    refusals: Sequence[Mapping[str, Any]]
+    serving: int
+
+    @property
+    def waits_for_node(self) -> bool:
+        """Whether the command is refused, and only because of single nodes."""
+        return bool(self.refusals) and all(refusal["code"] in _SINGLE_NODE_CODES for refusal in self.refusals)
 
 
 def choose_next_command(service: ServiceFacts, plan: ServicePlan, findings: Sequence[Finding]) -> NextCommandAdvice:
@@ -122,70 +113,150 @@ def _advise(service: ServiceFacts, plan: ServicePlan, findings: Sequence[Finding
 
 def _plan_repair_command(
     service: ServiceFacts, action: str, findings: Sequence[Finding]
-) -> tuple[str, Sequence[Mapping[str, Any]]]:
+) -> tuple[PlaybookCommand, Sequence[Mapping[str, Any]]]:
     """Return the command for a repair, with the number and the confirmations that it needs; and what refuses it."""
-    choice, options = Choice(repair=True, repair_action=action), format_option(REPAIR_OPTION, action)
+    choice = Choice(repair=True, repair_action=action)
+    options = [Variable(REPAIR_OPTION, action)]
     if repair.needs_number(asking(service, choice)):
         choice = choice._replace(highest_issued=str(service.store_reading.highest + 1))
-        options += format_option("timelock_highest_issued", NUMBER_PLACEHOLDER)
+        options.append(Variable(HIGHEST_ISSUED_OPTION, NUMBER_PLACEHOLDER))
     down = list_nodes_to_confirm_down(service)
     unread = [name for name in down if name not in [node.name for node in service.readable_nodes]]
     variants = [mark_nodes_confirmed_down(service, names) for names in ([], unread, down)]
     planned = [(plan_service(asking(variant, choice), findings).refusals, variant) for variant in variants]
     refusals, variant = min(planned, key=lambda one: len(one[0]))
-    return _format_command_for_service(variant, "repair.yml") + options, refusals
+    return _build_command(variant, "repair.yml").with_options(*options), refusals
 
 
 def _advise_on_runs(service: ServiceFacts, plan: ServicePlan, findings: Sequence[Finding]) -> NextCommandAdvice:
+    """Return the advice that the ordinary playbooks allow, without the repairs of a restored backup."""
+
     def build_plan(variant: ServiceFacts, choice: Choice) -> ServicePlan:
         asked = asking(variant, choice)
-        return plan if variant is service and asked.request == service.request else plan_service(asked, findings)
+        is_planned_already = variant is service and asked.request == service.request
+        return plan if is_planned_already else plan_service(asked, findings)
 
     if service.store_state is None:
-        is_held = any(node.mode == HELD for node in service.nodes)
-        resume = _format_command_for_service(service, f"{RESUME}.yml")
-        # No confirmation of a lost host helps while the store itself does not answer.
-        refusals_in_order = sorted(plan.refusals, key=lambda refusal: refusal["code"] == "proof-missing")
-        return NextCommandAdvice(resume if is_held else None, refusals_in_order)
+        return _advise_without_store(service, plan)
+
     preferred = _choose_preferred_command(service)
     if preferred is None:
+        # The service needs nothing. The operator may still want what its last run has tried in vain.
         return NextCommandAdvice(again=_find_best_command(service, _list_retry_commands(service), build_plan).do)
-    preferred_plan = build_plan(service, preferred.choice)
-    refusals: Sequence[Mapping[str, Any]]
-    refusals = preferred_plan.refusals or _explain_why_no_node_starts(service, preferred_plan)
-    if second := [refusal for refusal in refusals if refusal.get("concerns") == UNKNOWN_CLIENT]:
+
+    outlook = _foresee(service, preferred, build_plan)
+    if second := [refusal for refusal in outlook.refusals if refusal.get("concerns") == UNKNOWN_CLIENT]:
+        # No node may start beside an unknown client, so the advice is for the time after its end.
         return _advise_for_after_client(service, second, findings)
-    waits_for_node = bool(refusals) and all(refusal["code"] in _SINGLE_NODE_CODES for refusal in refusals)
-    starts_no_more = waits_for_node or (not refusals and (preferred.choice.puts_back or preferred.choice.rehearsal))
-    stopped_nodes = _list_restartable_nodes(service) if starts_no_more else []
-    # If one of them needs a start by hand, all get one: its start may fail, and must keep no other down.
-    needs_hand = refusals or not all(node.is_put_back_to_run for node in stopped_nodes)
-    by_hand = _list_down_nodes_blocking_plan(service, refusals) or [node.name for node in stopped_nodes if needs_hand]
-    serving = _count_serving_after(service, preferred.choice, preferred_plan)
-    is_stuck = bool(refusals) or service.is_down or serving < len(_list_sound_nodes(service))
-    fallbacks = (one for one in _list_other_commands(service, is_stuck) if one and one.choice != preferred.choice)
-    other = _find_best_command(service, fallbacks, build_plan)
-    if (refusals and not other.do) or max(serving, other.serving) < len(_list_sound_nodes(service)):
-        confirming = _find_command_if_nodes_are_down(service, build_plan)
-        other = confirming if confirming.serving > max(-1 if refusals else serving, other.serving) else other
-    # The preferred command would have locked that client out. Every other one has to wait for its end.
-    if refusals and not other.do and (unknown := find_second_timestamp_service(service)):
+
+    other = _find_alternative(service, outlook, build_plan)
+    is_without_command = bool(outlook.refusals) and not other.do
+    if is_without_command and (unknown := find_second_timestamp_service(service)):
+        # The preferred command would have locked that client out. Every other one has to wait for its end.
         return _advise_for_after_client(service, [refusal.result() for refusal in unknown], findings)
-    advice = NextCommandAdvice(otherwise=other.do, otherwise_effect=other.effect)
-    # Only a run can put the confirmation of an unknown client on record.
+
+    by_hand = _list_nodes_to_start_by_hand(service, outlook)
+    # Nodes that are split must not start as they are. And only a run can put an unknown client's end on record.
     if by_hand and not (service.split_of_embedded_nodes or service.confirmed_client):
-        can_elect = len(_list_sound_nodes(service)) >= service.quorum or not service.is_bound_live
-        return advice._replace(start=by_hand, otherwise=None if can_elect or other.serving < 1 else other.do)
-    if waits_for_node and not other.do:  # The operator is told what would block the command after a confirmation, too.
-        later = build_plan(mark_nodes_confirmed_down(service, list_nodes_to_confirm_down(service)), preferred.choice)
+        return _advise_start_by_hand(service, by_hand, other)
+
+    left_out = outlook.plan.nodes_left_out
+    return NextCommandAdvice(
+        do=preferred.do,
+        refusals=_list_what_to_fix(service, outlook, other, build_plan),
+        stay_held=[reason for name, reason in left_out.items() if name not in outlook.plan.absent] or (),
+        otherwise=other.do,
+        otherwise_effect=other.effect,
+    )
+
+
+def _advise_without_store(service: ServiceFacts, plan: ServicePlan) -> NextCommandAdvice:
+    """Return the advice for a service whose store was not read, so that no command can be planned."""
+    # No confirmation of a lost host helps while the store itself does not answer.
+    refusals = sorted(plan.refusals, key=lambda refusal: refusal["code"] == "proof-missing")
+    if any(node.mode == HELD for node in service.nodes):
+        # Only a run holds a node, so there is a run to go on with when the store is back.
+        return NextCommandAdvice(_build_command(service, f"{RESUME}.yml"), refusals)
+    return NextCommandAdvice(refusals=refusals)
+
+
+def _foresee(service: ServiceFacts, preferred: CandidateCommand, build_plan: _Planner) -> _Outlook:
+    """Plan the ``preferred`` command. One that would start none of the nodes that are down counts as refused."""
+    plan = build_plan(service, preferred.choice)
+    refusals = plan.refusals or _explain_why_no_node_starts(service, plan)
+    return _Outlook(preferred, plan, refusals, _count_serving_after(service, preferred.choice, plan))
+
+
+def _find_alternative(service: ServiceFacts, outlook: _Outlook, build_plan: _Planner) -> _Prospect:
+    """Return the best command beside the preferred one.
+
+    Nothing can check a confirmation that a node is down, so a command asks for one only if that brings up more nodes.
+    """
+    sound = len(_list_sound_nodes(service))
+    is_stuck = bool(outlook.refusals) or service.is_down or outlook.serving < sound
+    others = (one for one in _list_other_commands(service, is_stuck) if one and one.choice != outlook.preferred.choice)
+    proved = _find_best_command(service, others, build_plan)
+
+    has_accepted_command = not outlook.refusals or proved.do is not None
+    if has_accepted_command and max(outlook.serving, proved.serving) >= sound:
+        return proved
+
+    # A command that is refused brings up no node.
+    most_serving = proved.serving if outlook.refusals else max(outlook.serving, proved.serving)
+    confirming = _find_command_if_nodes_are_down(service, build_plan)
+    return confirming if confirming.serving > most_serving else proved
+
+
+def _list_nodes_to_start_by_hand(service: ServiceFacts, outlook: _Outlook) -> list[str]:
+    """Return the stopped nodes that have the right file, if the preferred command would not start them all."""
+    if blocking := _list_down_nodes_blocking_plan(service, outlook.refusals):
+        return blocking
+    if outlook.waits_for_node:
+        # The command is refused until some node is back, and the others need not stay down for that.
+        return [node.name for node in _list_restartable_nodes(service)]
+    if outlook.refusals:
+        # More is wrong than single nodes, and that decides whether any may start.
+        return []
+
+    choice = outlook.preferred.choice
+    if not (choice.puts_back or choice.rehearsal):
+        # A run that goes forward starts the stopped nodes itself.
+        return []
+    # A restore starts only the nodes that a run has stopped. If another one needs a start by hand, all get one: its
+    # start may fail, and must keep no other down.
+    stopped = _list_restartable_nodes(service)
+    if all(node.is_put_back_to_run for node in stopped):
+        return []
+    return [node.name for node in stopped]
+
+
+def _advise_start_by_hand(service: ServiceFacts, names: list[str], other: _Prospect) -> NextCommandAdvice:
+    """Return the advice to start these nodes by hand, with the ``other`` command if only that can end the outage."""
+    advice = NextCommandAdvice(start=names, otherwise_effect=other.effect)
+    lacks_quorum = service.is_bound_live and len(_list_sound_nodes(service)) < service.quorum
+    if lacks_quorum and other.serving >= 1:
+        return advice._replace(otherwise=other.do)
+    return advice
+
+
+def _list_what_to_fix(
+    service: ServiceFacts, outlook: _Outlook, other: _Prospect, build_plan: _Planner
+) -> Sequence[Mapping[str, Any]]:
+    """Return the refusals that must be fixed before the preferred command brings the service up."""
+    if outlook.waits_for_node and not other.do:
+        # Not even a confirmation gets past the node, so the operator is told what else would block the command.
+        confirmed = mark_nodes_confirmed_down(service, list_nodes_to_confirm_down(service))
+        later = build_plan(confirmed, outlook.preferred.choice).refusals
         # A node that is only supposed to be down would pass for a second timestamp service.
         ignored = (*_SINGLE_NODE_CODES, SECOND_SERVICE_CODE)
-        refusals = [*refusals, *(one for one in later.refusals if one["code"] not in ignored)]
-    if not refusals and serving < 1 <= other.serving:
+        return [*outlook.refusals, *(one for one in later if one["code"] not in ignored)]
+
+    is_accepted_in_vain = not outlook.refusals and outlook.serving < 1
+    if is_accepted_in_vain and other.serving >= 1:
+        # The command would leave the service down, and so must not look better than the other one.
         found = f"Too few nodes of {service.name} can start to elect a leader."
-        refusals = [Refusal(UNHEALTHY_CODE, found, "Repair the other nodes, so that they can start.").result()]
-    stay_held = [reason for name, reason in preferred_plan.nodes_left_out.items() if name not in preferred_plan.absent]
-    return advice._replace(do=preferred.do, refusals=refusals, stay_held=stay_held or ())
+        return [Refusal(UNHEALTHY_CODE, found, "Repair the other nodes, so that they can start.").result()]
+    return outlook.refusals
 
 
 def _advise_for_after_client(
@@ -285,28 +356,42 @@ def _find_command_if_nodes_are_down(service: ServiceFacts, build_plan: _Planner)
 
 
 def _choose_preferred_command(service: ServiceFacts) -> CandidateCommand | None:
+    """Return the command that takes the service where its last run was going; None if it is there."""
     record = service.record
     resume = _build_resume_or_abort_command(service, ABORT if record.is_being_restored else RESUME)
     if record.has_unfinished_run:
-        repairs = bool(service.required_repair_kind)
-        command = _format_command_for_service(service, "repair.yml" if repairs else "migrate.yml")
-        return resume or CandidateCommand(command, Choice(repair=repairs))
+        return resume or _build_command_in_place_of_resume(service)
     if resume:
+        # No run is unfinished, so resume.yml is needed only to start nodes.
         may_be_down = any(node.is_down or node.mode == HELD or node.is_absent for node in service.nodes)
         return resume if may_be_down else None
-    if record.incomplete_rehearsal_kind and service.store_state == ACTIVE and _was_restored_after_failure(service):
-        rolling = f"-e timelock_rehearse_rolling={str(record.incomplete_rehearsal_kind == ROLLING).lower()}"
-        command = f"{_format_command_for_service(service, 'rehearse.yml')} {rolling}"
-        return CandidateCommand(command, Choice(rehearsal=record.incomplete_rehearsal_kind))
+
+    rehearsal = record.incomplete_rehearsal_kind
+    if rehearsal and service.store_state == ACTIVE and _was_restored_after_failure(service):
+        # A rehearsal that has failed is to be repeated before the migration.
+        rolling = Variable("timelock_rehearse_rolling", "true" if rehearsal == ROLLING else "false")
+        command = _build_command(service, "rehearse.yml").with_options(rolling)
+        return CandidateCommand(command, Choice(rehearsal=rehearsal))
+
     has_confirmation = service.confirmed_down or service.confirmed_hosts
     if service.state is ServiceState.NEEDS_REPAIR:
-        command = _format_command_for_service(service, "repair.yml") if has_confirmation else "repair.yml"
+        command = _build_command(service, "repair.yml") if has_confirmation else PlaybookCommand("repair.yml")
         return CandidateCommand(command, Choice(repair=True))
+    if service.is_fully_on_timelock or service.request.is_new:
+        return None
+
     # The command for the whole fleet keeps the --limit of this call, which may have left a node out.
-    is_special = has_confirmation or service.workloads_with_reverted_config
-    needs_own = is_special or not all(node.facts for node in service.nodes)
-    command = _format_command_for_service(service, MIGRATE_FLEET_COMMAND) if needs_own else MIGRATE_FLEET_COMMAND
-    return None if service.is_fully_on_timelock or service.request.is_new else CandidateCommand(command, Choice())
+    may_lack_node = not all(node.facts for node in service.nodes)
+    if has_confirmation or service.workloads_with_reverted_config or may_lack_node:
+        return CandidateCommand(_build_command(service, "migrate.yml"), Choice())
+    return CandidateCommand(MIGRATE_FLEET_COMMAND, Choice())
+
+
+def _build_command_in_place_of_resume(service: ServiceFacts) -> CandidateCommand:
+    """Return the command for an unfinished run that cannot be resumed, since another has invalidated its store."""
+    if service.required_repair_kind:
+        return CandidateCommand(_build_command(service, "repair.yml"), Choice(repair=True))
+    return CandidateCommand(_build_command(service, "migrate.yml"), Choice())
 
 
 def _was_restored_after_failure(service: ServiceFacts) -> bool:
@@ -320,7 +405,7 @@ def _list_retry_commands(service: ServiceFacts) -> Iterator[CandidateCommand | N
     if resume and not resume.choice.starts_only:
         yield resume
     elif record.document.get("new_list"):
-        yield CandidateCommand(_format_command_for_service(service, "server_list.yml"), Choice(NEW_SERVER_LIST))
+        yield CandidateCommand(_build_command(service, "server_list.yml"), Choice(NEW_SERVER_LIST))
     elif record.document.get("renames_back"):
         yield _build_rename_command(service, record.document.get("renamed_from"))
     elif _was_restored_after_failure(service) and record.procedure.enters_new_namespace:
@@ -338,7 +423,7 @@ def _list_ordinary_commands(service: ServiceFacts) -> Iterator[CandidateCommand 
     if service.is_bound_invalidated and not is_at_its_goal:
         yield _build_rollback_command(service)
     if service.record.has_unfinished_run or service.is_bound_invalidated:
-        yield CandidateCommand(_format_command_for_service(service, MIGRATE_FLEET_COMMAND), Choice())
+        yield CandidateCommand(_build_command(service, "migrate.yml"), Choice())
 
 
 def _list_other_commands(service: ServiceFacts, is_stuck: bool) -> Iterator[CandidateCommand | None]:
@@ -384,17 +469,19 @@ def _build_resume_or_abort_command(service: ServiceFacts, resume_or_abort: str) 
     choice = choose(resume_or_abort, service, highest_issued)
     if choice is None:
         return None
-    command = _format_command_for_service(service, f"{resume_or_abort}.yml")
-    return CandidateCommand(command + format_lost_timelock_options(highest_issued), choice)
+    command = _build_command(service, f"{resume_or_abort}.yml")
+    return CandidateCommand(command.with_options(*list_lost_timelock_options(highest_issued)), choice)
 
 
-def format_lost_timelock_options(highest_issued: str | None) -> str:
-    """Return the -e options that declare TimeLock lost, with its ``highest_issued`` timestamp if that is not empty.
+def list_lost_timelock_options(highest_issued: str | None) -> list[Variable]:
+    """Return the options that declare TimeLock lost, with its ``highest_issued`` timestamp if that is not empty.
 
     With None, TimeLock is not lost, and there are no options.
     """
-    number = f" -e timelock_highest_issued={shlex.quote(highest_issued)}" if highest_issued else ""
-    return "" if highest_issued is None else f" -e timelock_lost=true{number}"
+    if highest_issued is None:
+        return []
+    lost = Variable("timelock_lost", "true")
+    return [lost, Variable(HIGHEST_ISSUED_OPTION, highest_issued)] if highest_issued else [lost]
 
 
 def _build_rollback_command(service: ServiceFacts, lost_number: str | None = None) -> CandidateCommand | None:
@@ -402,26 +489,32 @@ def _build_rollback_command(service: ServiceFacts, lost_number: str | None = Non
 
     ``lost_number`` is given for a lost TimeLock: NUMBER_PLACEHOLDER, or empty where the record has what is needed.
     """
-    lost_options = format_lost_timelock_options(lost_number)
+    lost_options = list_lost_timelock_options(lost_number)
     highest = str(LARGEST_BOUND) if lost_number else lost_number
     if not service.record.has_unfinished_run or service.state is ServiceState.JOINING:
-        command = _format_command_for_service(service, "reverse.yml") + lost_options
+        command = _build_command(service, "reverse.yml").with_options(*lost_options)
         return CandidateCommand(command, Choice(ROLL_BACK, highest_issued=highest))
     is_under_way = service.state is ServiceState.ROLLING_BACK and not service.record.is_being_restored
     resume_or_abort = RESUME if is_under_way else ABORT
     choice = choose(resume_or_abort, service, highest)
     if choice is None or not choice.procedure.reactivates_bound:
         return None
-    return CandidateCommand(_format_command_for_service(service, f"{resume_or_abort}.yml") + lost_options, choice)
+    return CandidateCommand(_build_command(service, f"{resume_or_abort}.yml").with_options(*lost_options), choice)
 
 
 def _build_rename_command(service: ServiceFacts, namespace: str | None) -> CandidateCommand:
-    playbook = "rename_namespace.yml" + format_option("timelock_rename_to", str(namespace))
-    return CandidateCommand(_format_command_for_service(service, playbook), Choice(RENAME, rename_to=namespace))
+    command = _build_command(service, "rename_namespace.yml", Variable(RENAME_OPTION, str(namespace)))
+    return CandidateCommand(command, Choice(RENAME, rename_to=namespace))
 
 
-def _format_command_for_service(service: ServiceFacts, playbook: str) -> str:
+def _build_command(service: ServiceFacts, playbook: str, *leading: Variable) -> PlaybookCommand:
+    """Return the command that runs a ``playbook`` for this service alone, with its confirmations and task files."""
     confirmed = [name for name in service.confirmed_down if name not in find_nodes_confirmed_down_earlier(service)]
     confirmed += filter(None, [service.confirmed_client, *service.confirmed_hosts])
-    options = format_option(CONFIRMED_DOWN_OPTION, *confirmed) + service.request.task_file_options
-    return f"{playbook} {limit_to([service.request.limit])}{options}"
+    command = PlaybookCommand(playbook, (*leading, Limit(service.request.limit)))
+    return command.with_options(*list_confirming_options(confirmed), *service.request.task_file_options)
+
+
+def list_confirming_options(names: Sequence[str]) -> list[Variable]:
+    """Return the option that confirms these nodes, hosts or clients to be down; none if there are no ``names``."""
+    return [Variable.of_names(CONFIRMED_DOWN_OPTION, names)] if names else []

@@ -14,12 +14,15 @@ from typing import Any, Literal, Mapping, NamedTuple, Sequence, TypedDict, Union
 
 from ..findings import Finding, FindingData
 from ..identity import Identity
+from ..playbook_command import Option, format_words
 from ..run.journal_line import IssuedTimestampEvidence
 from ..snapshot import ConfigSharingWorkload
+from ..stored_command import read_options
 from ..stores.clients.sessions import View
 from ..stores.record import FenceOldAndNewLogins, FlatHandoverRecord, RecordedRunState, RehearsalTimings, TaskFiles
 from ..stores.session_names import StoreSession, TableLockHolder
 from .action_plan import REFUSED
+from .next_advice import STATUS_COMMAND, NextCommandAdvice
 from .old_texts import classify_legacy_note_text
 from .procedure import Procedure, get_procedure
 from .service_record import StoredRunHistory
@@ -204,8 +207,8 @@ class ServicePlan(NamedTuple):
     """0.3.0: The kind of the rehearsal, if the run is one."""
     renames_back: bool | None = None
     """0.4.0: Whether the rename undoes an unfinished one. Only the result for a rename has this key."""
-    next: Mapping[str, Any] = EMPTY_DICT
-    """0.4.0: The fields of next_command.NextCommandAdvice."""
+    next: NextCommandAdvice = NextCommandAdvice(do=STATUS_COMMAND)
+    """0.4.0: What to type next. The plan in the journal of an earlier release does not say, but the status will."""
     choice: Mapping[str, Any] | None = None
     """0.5.0: The fields of resume_abort.Choice, if resume.yml or abort.yml has something to do."""
     nodes_left_out: Mapping[str, dict[str, Any]] = EMPTY_DICT
@@ -219,7 +222,7 @@ class ServicePlan(NamedTuple):
     """0.6.0: Whether the run abandons a rollback or a rename back that waits for an absent node."""
     task_files: TaskFiles = EMPTY_DICT
     """0.6.0: The hooks and the clean-up that the run has."""
-    task_file_options: str = ""
+    task_file_options: tuple[Option, ...] = ()
     """0.6.0: The -e options that give a printed command the ``task_files``, and those of the unfinished run."""
     quorum: int = 1
     """0.5.0: How many nodes it takes for the run to go on."""
@@ -238,15 +241,21 @@ class ServicePlan(NamedTuple):
 
         Keys are missing if a service has failed before it was planned again, or if an earlier release planned it.
         """
-        return cls(
-            **{key: value for key, value in (plan or {}).items() if key in _SERVICE_PLAN_FIELDS and value is not None}
-        )
+        given = (plan or {}).items()
+        fields = {key: value for key, value in given if key in _SERVICE_PLAN_FIELDS and value is not None}
+        if advice := fields.pop("next", None):
+            fields["next"] = NextCommandAdvice.from_result(advice)
+        fields["task_file_options"] = read_options(fields.get("task_file_options", ""))
+        return cls(**fields)
 
     def result(self) -> PlanResult:
         """Return the plan as the dictionary that fleet_plan returns, with null for what was not read."""
         unread = {"identity": self.identity or None, "view": self.view or None}
         unset = {"start_first": not self.start_first, "renames_back": self.renames_back is None}
-        return {key: value for key, value in {**self._asdict(), **unread}.items() if not unset.get(key)}
+        # Since 0.6.0 this text can be appended to a command, so each option begins with a blank.
+        task_file_options = "".join(f" {format_words([option])}" for option in self.task_file_options)
+        as_text = {"next": self.next.result(), "task_file_options": task_file_options}
+        return {key: value for key, value in {**self._asdict(), **unread, **as_text}.items() if not unset.get(key)}
 
     def copy_as_refused(self, refusals: Sequence[FindingData]) -> ServicePlan:
         """Return a copy of the plan that is marked as refused, with these ``refusals`` in place of its own."""

@@ -20,6 +20,7 @@ from ansible.plugins.connection import ConnectionBase
 from ansible.utils.display import Display
 
 from ...module_utils.masking import mask_known_secrets
+from ...module_utils.playbook_command import PlaybookCommand
 from ..ansible_insides.patches import install_display_filter
 from ..memory_files import append_json_line, open_memory_file, read_json_lines
 from .command_line import build_playbook_command, find_possibly_secret_variables
@@ -70,7 +71,8 @@ def register_secrets(connection: ConnectionBase, variables: Mapping[str, Any]) -
         # A word that the run prints anyway cannot be hidden, and its commands must stay whole.
         groups = variables.get("groups", {})
         names = [*groups, *groups.get("all", ()), variables.get("atlasdb_service_name"), os.getcwd()]
-        public = " ".join(map(str, [*names, build_playbook_command("resume.yml"), "abort status migrate"]))
+        command = build_playbook_command(PlaybookCommand("resume.yml"))
+        public = " ".join(map(str, [*names, command, "abort status migrate"]))
         new.update(
             (word, SecretLikelihood.PUBLIC) for word in list(new) if mask_known_secrets(public, [word]) != public
         )

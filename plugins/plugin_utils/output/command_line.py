@@ -6,23 +6,34 @@
 
 from __future__ import annotations
 
-import json
 import os
 import re
-import shlex
 import shutil
 import sys
 from collections.abc import Iterator, Mapping
 from functools import cache
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, cast
 
 from ansible import constants, context
 from ansible.errors import AnsibleError
 from ansible.parsing.dataloader import DataLoader
 from ansible.parsing.splitter import parse_kv
+from ansible.template import is_trusted_as_template, trust_as_template
 
-from ...module_utils.playbook_command import PlaybookCommand
-from ...module_utils.printable import limit_to
+from ...module_utils.planning.outputs.instructions import ToType, format_to_type
+from ...module_utils.playbook_command import (
+    Launcher,
+    Limit,
+    Option,
+    PlaybookCommand,
+    Template,
+    Value,
+    Variable,
+    format_command,
+    format_words,
+    list_option_words,
+    may_be_template,
+)
 from ..ansible_insides.objects import find_playbook_options
 from ..inventory.internal_variables import COLLECTION
 from .call_environment import find_ansible_environment
@@ -57,33 +68,37 @@ Only tags on an import let a run go on despite these, and the suggested playbook
 """
 _PROCESS_LOCAL_PATH = re.compile(r"(^|@)/(dev/(fd/|stdin)|proc/)")
 """Matches a path that is valid only in this process, such as a shell makes of ``<(pass show vault)``."""
-_NEEDS_NO_QUOTES = re.compile(r"[\w@%+:,./-]+")
 _read_playbook_options = cache(find_playbook_options)
 
 
 class _KeptAndOmittedOptions(NamedTuple):
-    """Options for a command suggested to the operator: the shell words to print, and the names of those left out."""
+    """Options for a command suggested to the operator: those to print, and the names of those left out."""
 
-    words: list[str]
+    words: list[Option]
     omitted: list[str]
 
 
-def build_playbook_command(invocation: str) -> str | None:
-    """Return the full ansible-playbook command for ``invocation``, with the options of the current run.
+class _Environment(NamedTuple):
+    """The environment of a suggested command: the ``settings`` to print, and the names of those left out."""
 
-    ``invocation`` is like ``migrate.yml --limit orders-1``. Return None if it names no playbook.
-    """
-    return build_command_from_cli_args(invocation, context.CLIARGS)
-
-
-def format_command_hint(playbook: str, purpose: str) -> list[str]:
-    """Return two lines that tell the operator what to type for a ``purpose``: a lead-in, and the playbook command."""
-    command, missing = build_playbook_command(playbook), describe_options_to_add()
-    return [f"{purpose}, type{f' this, and add {missing}' if command and missing else ''}:", command or playbook]
+    settings: list[tuple[str, str]]
+    omitted: list[str]
 
 
-def append_plan_file_option(invocation: str) -> str:
-    """Append this run's ``-e timelock_plan_file`` option to a suggested command, if that is a bare ``migrate.yml``.
+def build_playbook_command(command: PlaybookCommand) -> str:
+    """Return the whole ansible-playbook line for a ``command``, with the options of the current run."""
+    return build_command_from_cli_args(command, context.CLIARGS)
+
+
+def format_command_hint(do: ToType, purpose: str) -> list[str]:
+    """Return two lines that tell the operator what to type for a ``purpose``: a lead-in, and the command."""
+    missing = describe_options_to_add() if isinstance(do, PlaybookCommand) else ""
+    lead_in = f"{purpose}, type this, and add {missing}:" if missing else f"{purpose}, type:"
+    return [lead_in, format_to_type(do, build_playbook_command)]
+
+
+def list_plan_file_options(playbook: str) -> list[Variable]:
+    """Return this run's option timelock_plan_file, if it has one and the suggested ``playbook`` is migrate.yml.
 
     Use it only for a plan that no run has begun to carry out.
     """
@@ -93,11 +108,7 @@ def append_plan_file_option(invocation: str) -> str:
         if given
     ]
     path = next((path for path in reversed(paths) if path is not None), None)
-    return (
-        f"{invocation} -e {shlex.quote(_format_extra_var(_PLAN_FILE_VARIABLE, path))}"
-        if path and invocation == "migrate.yml"
-        else invocation
-    )
+    return [Variable(_PLAN_FILE_VARIABLE, _as_given(path))] if path and playbook == "migrate.yml" else []
 
 
 def describe_options_to_add() -> str:
@@ -127,7 +138,7 @@ def describe_omitted_options(cli_args: Mapping[str, Any]) -> str:
         _build_inventory_options(cli_args),
         *_build_non_default_options(cli_args),
         variables,
-        _build_env_assignments(cli_args),
+        _build_environment(cli_args),
     )
     names = dict.fromkeys(name for part in parts for name in part.omitted)
     return f"{', '.join(names)} as before" if names else ""
@@ -144,30 +155,27 @@ def find_possibly_secret_variables(cli_args: Mapping[str, Any]) -> Iterator[tupl
     yield from ((name, value) for name, value, is_public in find_ansible_environment(()) if not is_public)
 
 
-def build_command_from_cli_args(invocation: str, cli_args: Mapping[str, Any]) -> str | None:
-    """Return the ansible-playbook command for ``invocation``, repeating the options in ``cli_args``.
+def build_command_from_cli_args(command: PlaybookCommand, cli_args: Mapping[str, Any]) -> str:
+    """Return the whole ansible-playbook line for a ``command``, repeating the options in ``cli_args``.
 
-    Return None if ``invocation`` names no playbook. Options that ``describe_omitted_options`` names are left out. The
-    options in ``invocation`` must be quoted for a shell already.
+    Options that ``describe_omitted_options`` names are left out.
     """
-    file, options = PlaybookCommand.parse(invocation)
-    if not file:
-        return None
-    name = file.removesuffix(".yml")
-    playbook, (access, tuning) = _locate_playbook(name, cli_args), _build_non_default_options(cli_args)
-    words = [
+    name = command.playbook.removesuffix(".yml")
+    playbook = _locate_playbook(name, cli_args)
+    access, tuning = _build_non_default_options(cli_args)
+    excluded = _PER_PLAYBOOK_VARIABLES + (() if name in _PLAYBOOKS_KEEPING_PLAN_FILE else (_PLAN_FILE_VARIABLE,))
+    # The command's own variables come after these, and so outrank them.
+    before = [
         _locate_ansible_program("ansible-playbook"),
         *_build_inventory_options(cli_args).words,
         *access.words,
         playbook,
+        *_build_extra_vars_options(cli_args, excluded).words,
     ]
-    words += _build_extra_vars_options(
-        cli_args, _PER_PLAYBOOK_VARIABLES + (() if name in _PLAYBOOKS_KEEPING_PLAN_FILE else (_PLAN_FILE_VARIABLE,))
-    ).words
-    if cli_args.get("subset") and "--limit" not in options:
-        options = f" {limit_to([cli_args['subset']])}{options}"
-    last = shlex.join([*_build_tag_options(cli_args, playbook), *tuning.words])
-    return " ".join([*_build_env_assignments(cli_args, playbook).words, shlex.join(words) + options, last]).rstrip()
+    if cli_args.get("subset") and not command.has_limit:
+        before.append(Limit(cli_args["subset"]))
+    after = [*_build_tag_options(cli_args, playbook), *tuning.words]
+    return format_command(command, Launcher(before, after, _build_environment(cli_args, playbook).settings))
 
 
 def build_ad_hoc_command(host: str, command: str) -> str:
@@ -178,7 +186,7 @@ def build_ad_hoc_command(host: str, command: str) -> str:
         word for part in (*parts, _build_extra_vars_options(cli_args, _PER_PLAYBOOK_VARIABLES)) for word in part.words
     ]
     words = [_locate_ansible_program("ansible"), *options, host, "-m", "ansible.builtin.raw", "-a", command]
-    return " ".join([*_build_env_assignments(cli_args).words, shlex.join(words)])
+    return format_words(words, _build_environment(cli_args).settings)
 
 
 def _locate_ansible_program(name: str) -> str:
@@ -189,15 +197,15 @@ def _locate_ansible_program(name: str) -> str:
     return os.path.join(_shorten_path(folder), name)
 
 
-def _build_env_assignments(cli_args: Mapping[str, Any], playbook: str = "") -> _KeptAndOmittedOptions:
-    """Return the shell-quoted NAME=VALUE environment assignments that precede a command for ``playbook``."""
+def _build_environment(cli_args: Mapping[str, Any], playbook: str = "") -> _Environment:
+    """Return the environment variables that precede a command for ``playbook``."""
     folders = [os.path.dirname(path) for path in cli_args.get("args") or () if os.path.isfile(path)]
     if os.path.isfile(playbook):
         folders = [folder for folder in folders if folder != os.path.dirname(playbook)]
-    found = _KeptAndOmittedOptions([], [])
+    found = _Environment([], [])
     for name, value, is_public in find_ansible_environment(folders):
         if is_public and _is_reusable_in_new_shell(value):
-            found.words.append(f"{name}={shlex.quote(value)}")
+            found.settings.append((name, value))
         else:
             found.omitted.append(name)
     return found
@@ -207,10 +215,10 @@ def _build_inventory_options(cli_args: Mapping[str, Any]) -> _KeptAndOmittedOpti
     sources = list(cli_args.get("inventory") or ())
     if sources == list(constants.DEFAULT_HOST_LIST):
         return _KeptAndOmittedOptions([], [])
-    words = [
+    words: list[Option] = [
         word
         for source in filter(_is_reusable_in_new_shell, sources)
-        for word in _format_option("-i", _shorten_path(source))
+        for word in list_option_words("-i", _shorten_path(source))
     ]
     return _KeptAndOmittedOptions(words, [] if all(map(_is_reusable_in_new_shell, sources)) else ["-i"])
 
@@ -227,8 +235,8 @@ def _build_tag_options(cli_args: Mapping[str, Any], playbook: str) -> list[str]:
         # The tasks have inherited a tag from the import. That has selected each, even one with the tag never.
         selected = {"all", *selected} if "tagged" in selected else {"all", "never"}
     skipped -= _CATCH_ALL_TAGS
-    words = _format_option("--tags", ",".join(sorted(selected))) if selected != {"all"} else []
-    return words + (_format_option("--skip-tags", ",".join(sorted(skipped))) if skipped else [])
+    words = list_option_words("--tags", ",".join(sorted(selected))) if selected != {"all"} else []
+    return words + (list_option_words("--skip-tags", ",".join(sorted(skipped))) if skipped else [])
 
 
 def _build_non_default_options(cli_args: Mapping[str, Any]) -> tuple[_KeptAndOmittedOptions, _KeptAndOmittedOptions]:
@@ -249,18 +257,10 @@ def _build_non_default_options(cli_args: Mapping[str, Any]) -> tuple[_KeptAndOmi
             elif _is_reusable_in_new_shell(str(value)) and (
                 key not in _SSH_OPTIONS or are_ssh_options_safe_to_print(value)
             ):
-                found.words.extend(_format_option(option, _shorten_path(str(value))))
+                found.words.extend(list_option_words(option, _shorten_path(str(value))))
             else:
                 found.omitted.append(option)
     return access, tuning
-
-
-def _format_option(option: str, value: str) -> list[str]:
-    """Return the command-line words for ``option`` with ``value``, joined by ``=`` if the value begins with a dash.
-
-    Ansible would take such a value for another option.
-    """
-    return [f"{option}={value}"] if value.startswith("-") else [option, value]
 
 
 def _is_reusable_in_new_shell(value: str) -> bool:
@@ -284,16 +284,22 @@ def _build_extra_vars_options(cli_args: Mapping[str, Any], excluded: tuple[str, 
             if name in excluded:
                 continue
             if is_variable_safe_to_print(name, value):
-                found.words.extend(["-e", _format_extra_var(name, value)])
+                found.words.append(Variable(name, _as_given(value)))
             else:
                 found.omitted.append(f"-e {name}")
     return found
 
 
-def _format_extra_var(name: str, value: object) -> str:
-    return (
-        f"{name}={value}" if isinstance(value, str) and _NEEDS_NO_QUOTES.fullmatch(value) else json.dumps({name: value})
-    )
+def _as_given(value: Any) -> Value:
+    """Return the ``value`` of one of this run's variables, so that the next run renders just what this one does.
+
+    This run may have been typed from a printed command, whose text must not become a template by being repeated.
+    """
+    if isinstance(value, list):
+        return tuple(_as_given(item) for item in value)
+    if isinstance(value, str) and is_trusted_as_template(value) and may_be_template(value):
+        return Template(value)
+    return cast(Value, value)
 
 
 def _parse_extra_vars(given: str) -> Mapping[str, Any] | None:
@@ -301,8 +307,10 @@ def _parse_extra_vars(given: str) -> Mapping[str, Any] | None:
 
     That may be a file, or the second word of a password.
     """
+    # Ansible trusts its command line. The mark shows which values it would render; nothing is rendered here.
+    trusted = trust_as_template(given)
     try:
-        variables = DataLoader().load(given) if given[0] in "[{" else parse_kv(given)
+        variables = DataLoader().load(trusted) if given[0] in "[{" else parse_kv(trusted)
     except AnsibleError:
         return None
     is_whole = isinstance(variables, Mapping) and "_raw_params" not in variables and given[0] != "@"

@@ -25,9 +25,11 @@ from ansible import constants
 from ansible.plugins.loader import callback_loader
 from ansible.utils.display import Display
 
+from ...module_utils.planning.next_advice import STATUS_COMMAND
 from ...module_utils.planning.outputs.failed_services import MAX_SCREEN_LINES, list_commands_after_interruption
 from ...module_utils.planning.outputs.status import STATUS
 from ...module_utils.planning.service_plan import ServicePlan
+from ...module_utils.playbook_command import PlaybookCommand
 from ...module_utils.printable import printable
 from ...module_utils.report.outage import SUCCESS_OUTCOMES
 from ...module_utils.report.outcome import left_down
@@ -39,7 +41,6 @@ from .exit_hook import register_exit_callback
 from .run_reports import write_report_from_journal
 
 _UNFINISHED_HEADLINE = "The run ended before it was finished."
-_STATUS_HINT = "To see the state of the services"
 _WIDEST_LINE = 900
 _WHOLE_SENTENCES = re.compile("|".join(f".{{1,{_WIDEST_LINE}}}{end}" for end in ("$", "[.;] ", " ", "")))
 _SERVERS_PLAYBOOK = "timelock_servers.yml"
@@ -151,11 +152,15 @@ def _print_final_message(was_interrupted: bool) -> None:
     elif state.get("servers") and (was_interrupted or (state.get("failed") and uses_default_stdout_callback())):
         _print_error_lines(describe_unfinished_server_change(find_invoked_playbook(), "failed" in state))
     elif not state and was_interrupted and (playbook := find_invoked_playbook()):
-        status = [] if playbook in _PLAYBOOKS_WITHOUT_STATUS_HINT else format_command_hint(STATUS, _STATUS_HINT)
+        status = [] if playbook in _PLAYBOOKS_WITHOUT_STATUS_HINT else _format_status_hint()
         _print_error_lines(["The run was interrupted. It has not stopped or started any node.", *status])
 
 
 register_exit_callback(_print_final_message)
+
+
+def _format_status_hint() -> list[str]:
+    return format_command_hint(STATUS_COMMAND, "To see the state of the services")
 
 
 def _write_report_and_describe_result(folder: str, lines: list[JournalLine]) -> list[str]:
@@ -204,7 +209,7 @@ def describe_unfinished_server_change(playbook: str | None, has_failed: bool = F
     """
     purpose = "When the failure above is fixed" if has_failed else "To continue"
     again = (
-        format_command_hint(_SERVERS_PLAYBOOK, purpose)
+        format_command_hint(PlaybookCommand(_SERVERS_PLAYBOOK), purpose)
         if playbook == _SERVERS_PLAYBOOK
         else [f"{purpose}, type the same command."]
     )
@@ -228,7 +233,7 @@ def build_interruption_message(lines: list[JournalLine], playbook: str) -> list[
         plans = [line["plan"]["services"][name] for line in service_lines if "plan" in line]
         unfinished.append(ServicePlan.from_result(plans[-1]) if plans else ServicePlan(limit=name))
     if not summaries:
-        return ["The run ended before its final check of the services.", *format_command_hint(STATUS, _STATUS_HINT)]
+        return ["The run ended before its final check of the services.", *_format_status_hint()]
     hints = [
         line
         for purpose, do in list_commands_after_interruption(unfinished, playbook)

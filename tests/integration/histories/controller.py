@@ -37,6 +37,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.action_p
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.failed_services import (
     format_plain_command_hint,
 )
+from ansible_collections.atlasdb.timelock.plugins.module_utils.playbook_command import format_command
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.arguments import (
     collect_database_host_sockets,
     gather_step_arguments,
@@ -236,7 +237,7 @@ def simulating():
         (fleet, "add_task_variables", lambda hostvars: hostvars),
         (fleet, "_Readable", lambda variables: variables),
         (fleet, "format_command_hint", format_plain_command_hint),
-        (fleet, "build_playbook_command", lambda do: do if ".yml" in do else None),
+        (fleet, "build_playbook_command", format_command),
     ]
     with contextlib.ExitStack() as stack:
         for holder, name, replacement in replacements:

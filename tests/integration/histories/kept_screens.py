@@ -20,6 +20,7 @@ from ansible import context
 from ansible_collections.atlasdb.timelock.plugins.filter import fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.patches import leave_patches
 from ansible_collections.atlasdb.timelock.plugins.module_utils.run import journal
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stored_command import read_command
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions import journalled
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output import command_line, last_screen
 
@@ -100,7 +101,7 @@ def make_screen(name):
                 patches = leave_patches(_REPORTS, run.hostvars["localhost"]["timelock_plan"], looks.get)
                 lines += [] if verdict["last_screen"] else patches
         lines = lines or last_screen.build_interruption_message(journal.read(_journal_of(run)), command)
-        return "\n".join([f"$ {command_line.build_playbook_command(command)}", *lines, ""])
+        return "\n".join([f"$ {command_line.build_playbook_command(read_command(command))}", *lines, ""])
 
 
 def cut_examples(page):

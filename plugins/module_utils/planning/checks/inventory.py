@@ -15,7 +15,7 @@ from typing import Dict, List
 from ...addresses import unusable_host_names
 from ...client_config.reading import LEADER
 from ...findings import build_note
-from ...printable import limit_to
+from ...playbook_command import Limit, format_words
 from ...proofs import REASONS, require_reason
 from ...refusal import Refusal
 from ...timelock.servers import in_order
@@ -136,7 +136,8 @@ def split_services(name: str, nodes: list[FleetNode], playing: list) -> list:
     found, do = f"This run leaves out {', '.join(missing)} of the service {name}.", None
     if hiding := [node["name"] for node in nodes if node.get("hides_group") and node["name"] in playing]:
         found += f" {hiding[0]} is the name of a host and of a group, and --limit selects the host."
-        do = f"Rename one of them, or name every node: {limit_to(node['name'] for node in nodes)}"
+        every_node = Limit.of_hosts(node["name"] for node in nodes)
+        do = f"Rename one of them, or name every node: {format_words([every_node])}"
     return [Refusal("inventory-service-split", found, do)]
 
 

@@ -13,7 +13,8 @@ from typing import Any, Mapping
 
 from ...findings import FindingData
 from ..service_plan import RunPlan
-from .status import CommandFor, fleet_status, no_command
+from .instructions import CommandFor, no_command
+from .status import fleet_status
 
 JsonDocument = Mapping[str, Any]
 """A plan, a status or a report in this format."""

@@ -8,13 +8,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 
-from ...playbook_command import format_option
+from ...playbook_command import PlaybookCommand
 from ...printable import printable
 from ..action_plan import MIGRATE, REFUSED, RUN_ACTIONS
 from ..grouping import group_by_key
-from ..next_command import CONFIRMED_DOWN_OPTION
+from ..next_command import list_confirming_options
 from ..nodes import FleetNode
-from ..service_plan import FleetPlan, PlanResult, RunPlan, parse_service_plans
+from ..service_plan import FleetPlan, PlanResult, RunPlan, ServicePlan, parse_service_plans
 from .stops import describe_stops
 from .table import format_plan_table, list_services_with_other_clients
 
@@ -53,7 +53,7 @@ def format_plan_lines(
     validate_certs: bool,
     is_applied: bool,
     with_diff: bool,
-    to_type: Callable[[str, str], list[str]],
+    to_type: Callable[[PlaybookCommand, str], list[str]],
 ) -> list[str]:
     """Return all lines that a run prints for its plan: the table, the expected outages, warnings and diffs.
 
@@ -79,11 +79,8 @@ def format_plan_lines(
             " a store's validate_certs, is off). The run trusts any server that answers at that address."
         )
     if not (is_applied or plan["refused"]) and (moving := [one for one in services.values() if one.todo == MIGRATE]):
-        task_files = {service.task_file_options for service in moving}
-        options = format_option(CONFIRMED_DOWN_OPTION, *(node for service in moving for node in service.confirmations))
-        options += task_files.pop() if len(task_files) == 1 else ""
         purpose = "When the other clients have left" if list_services_with_other_clients(services) else "To migrate"
-        lines += to_type(("repair.yml" if any(one.repairing for one in moving) else "migrate.yml") + options, purpose)
+        lines += to_type(_build_command_to_apply(moving), purpose)
     if with_diff:
         lines += plan["diff_lines"]
     if plan["left_out"]:
@@ -91,3 +88,13 @@ def format_plan_lines(
     elif not plan["refused"]:
         lines += plan["reasons"]
     return lines
+
+
+def _build_command_to_apply(moving: Sequence[ServicePlan]) -> PlaybookCommand:
+    """Return the command that carries out the plan of the ``moving`` services."""
+    playbook = "repair.yml" if any(service.repairing for service in moving) else "migrate.yml"
+    confirmed = [name for service in moving for name in service.confirmations]
+    command = PlaybookCommand(playbook).with_options(*list_confirming_options(confirmed))
+    # An option holds for all services, so it can name only the task files that they share.
+    task_files, *others = {service.task_file_options for service in moving}
+    return command if others else command.with_options(*task_files)

@@ -7,18 +7,18 @@
 from __future__ import annotations
 
 import re
-from typing import Any, Callable, Mapping, NamedTuple, Optional, Sequence
+from typing import Any, Mapping
 
 from ...bound import ABSENT, ACTIVE, INVALIDATED
 from ...gate.second_service import UNKNOWN_CLIENT
-from ...playbook_command import PlaybookCommand, format_option
+from ...playbook_command import PlaybookCommand, format_command
 from ...printable import printable
 from ...stores.record import FlatHandoverRecord
-from ..action_plan import ACCEPT, NEW, RAISE, REPAIRS, describe_outcome
+from ..action_plan import NEW, describe_outcome
 from ..checks.node_checks import UNHEALTHY_CODE
-from ..grouping import abbreviate_names, group_by_text
+from ..grouping import abbreviate_names
 from ..internal_errors import INTERNAL_ERROR
-from ..next_command import CONFIRMED_DOWN_OPTION, NUMBER_PLACEHOLDER, REPAIR_OPTION, NextCommandAdvice
+from ..next_advice import STATUS_COMMAND
 from ..node_state import (
     DOWN as IS_DOWN,
     NOT_SERVING,
@@ -39,6 +39,7 @@ from .conditions import (
     format_condition_lines,
     format_log_causes,
 )
+from .instructions import CommandFor, Instruction, WayOut, add_take_over, format_to_type, list_instructions, no_command
 from .table import align_columns, count_modes, format_note_lines
 
 MUST_NOT_BE = (
@@ -78,16 +79,7 @@ _COLUMNS = {
 }  # fmt: skip
 
 
-STATUS = "status.yml"
-LOCK_CODES = ("operator-locked", "operator-lock-lost")
-
-CommandFor = Callable[[str], Optional[str]]
-"""Gives the command to type for a ``do`` that names a playbook, and None for any other."""
-
-
-def no_command(_do: str) -> str | None:
-    """The default for callers that do not know how the playbook was invoked."""
-    return None
+STATUS = STATUS_COMMAND.playbook
 
 
 class ShownCommands:
@@ -96,7 +88,7 @@ class ShownCommands:
     def __init__(self, command_for: CommandFor, lacking_options: str) -> None:
         self._command_for, self._lacking_options, self._has_shown_one = command_for, lacking_options, False
 
-    def command_for(self, do: str) -> str | None:
+    def command_for(self, do: PlaybookCommand) -> str | None:
         """Return the command for ``do``, as a CommandFor does, and remember that there was one."""
         command = self._command_for(do)
         self._has_shown_one |= bool(command)
@@ -120,8 +112,9 @@ def fleet_status(plan: FleetPlan, command_for: CommandFor = no_command, lacking_
     """
     plans, commands = parse_service_plans(plan["services"]), ShownCommands(command_for, lacking_options)
     services = {name: status_of(service) for name, service in plans.items()}
-    for now in services.values():
-        now["command"] = commands.command_for(now["do"])
+    for name, now in services.items():
+        due = _find_due_command(plans[name], find_way_out(plans[name]))
+        now["command"] = commands.command_for(due) if due else None
     rows = [("SERVICE", *_COLUMNS)]
     shown = {name: _shown(plans[name], now) for name, now in services.items()}
     rows += [(name, *(now[key] for key in _COLUMNS.values())) for name, now in shown.items()]
@@ -164,17 +157,12 @@ def _shown(service: ServicePlan, now: dict) -> dict:
 _ROLLING_BACK = "on the way back"
 
 
-def _next(service: ServicePlan) -> NextCommandAdvice:
-    """The plan in the journal of an earlier release has no next command."""
-    return NextCommandAdvice(**(service.next or {"do": STATUS}))
-
-
 def _findings(service: ServicePlan, waits: bool) -> list:
     """What is wrong with a service. That a migration would be refused does not matter while another run is to go on,
     or while the service ``waits`` for nodes that start.
     """
     own = [one for one in service.refusals if not service.resuming or _must_not_be(one["code"], service)]
-    found = service.drifted if waits else (*own, *_next(service).refusals, *_next(service).stay_held, *service.drifted)
+    found = service.drifted if waits else (*own, *service.next.refusals, *service.next.stay_held, *service.drifted)
     return list({one["msg"]: one for one in found}.values())
 
 
@@ -188,14 +176,14 @@ def trouble(service: ServicePlan, now: dict, command_for: CommandFor) -> list:
     if service.todo == NEW:
         return []
     conditions = format_condition_lines(classify_nodes(service))
-    if service.in_place and (do := _next(service).do):
-        when = "When the refusals are fixed" if _next(service).refusals else "To do that"
-        ((when, do),) = add_take_over(service, [Instruction(when, do)])
+    if service.in_place and service.next.do:
+        when = "When the refusals are fixed" if service.next.refusals else "To do that"
+        (restore,) = add_take_over(service, [Instruction(when, service.next.do)])
         advice = "Stop no pod. Restore the file for TimeLock, which costs no outage."
-        return [f"{advice} {when}, type: {command_for(do) or do}"]
+        return [f"{advice} {restore.purpose}, type: {format_to_type(restore.do, command_for)}"]
     if now["do"] == WAIT:
         return [f"{describe_service_nodes(service)}.", *conditions]
-    if not (is_amiss or now["again"] or _next(service).repair):
+    if not (is_amiss or now["again"] or service.next.repair):
         return conditions
     lines = (
         [f"{describe_service_nodes(service)}.", *conditions, *format_log_causes(states).values()]
@@ -203,100 +191,8 @@ def trouble(service: ServicePlan, now: dict, command_for: CommandFor) -> list:
         else conditions
     )
     lines += [f"down since {min(held.values())}."] if held and service.down else []
-    commands = add_take_over(service, instructions(service, now, after_failure=False))
-    return lines + [f"{purpose}, type: {command_for(do) or do}" for purpose, do in commands]
-
-
-class Instruction(NamedTuple):
-    """What to type, and the beginning of the sentence that says when."""
-
-    purpose: str
-    do: str
-
-
-_TO_CONFIRM = (
-    "Or make sure that {} is stopped, stays stopped until the run has finished, and never starts with an outdated"
-    " file. Nothing can check that, and a running node corrupts the data. Then, to {}"
-)
-
-
-def describe_client_condition(command: str | None, client: str | None) -> str:
-    """Return the words that a ``command`` needs if it confirms an unknown ``client`` to be down."""
-    named = PlaybookCommand.parse(command).extra_vars.get(CONFIRMED_DOWN_OPTION, "").split(",")
-    return ", and you are sure that no such client runs (nothing can check that)" if client in named else ""
-
-
-def instructions(service: ServicePlan, status: Mapping[str, Any], after_failure: bool) -> list[Instruction]:
-    """What to type for a ``service`` with this ``status``. The first is the one to try first."""
-    other, advice = status["otherwise"], _next(service)
-    otherwise = [Instruction(_purpose_of(other, advice, service.view.get("lost_nodes", [])), other)] if other else []
-    if advice.repair:
-        repair = Instruction(_purpose_of_repair(advice), advice.repair)
-        if advice.do in (None, advice.repair):
-            return [repair, *otherwise]
-        otherwise.append(repair)
-    if status["start"]:
-        of_workloads = {command for node, command in status["start"].items() if get_node_states(service)[node].pods}
-        return [
-            Instruction(f"To start {nodes}" if command in of_workloads else f"On the host of {nodes}", command)
-            for command, nodes in group_by_text(status["start"])
-        ] + otherwise
-    purpose = "When that is fixed" if status["first"] or after_failure else "To continue"
-    purpose += describe_client_condition(status["then"], advice.client)
-    if status["again"] and not status["first"]:
-        return [Instruction(purpose if after_failure else "Its last run has failed. To try again", status["again"])]
-    return [Instruction(purpose, status["then"] or STATUS), *otherwise]
-
-
-def add_take_over(service: ServicePlan, commands: list[Instruction], codes: Sequence[str] = ()) -> list[Instruction]:
-    """Return the ``commands`` so that they work if the run that has the service's lock has died.
-
-    ``codes`` are those with which the caller's own run has failed.
-    """
-    advice, steps = _next(service), [one for one in commands if one.do != STATUS]
-    if not (advice.take_over and steps):
-        return commands
-    to_fix = [code for code in (*codes, *(one["code"] for one in advice.refusals)) if code not in LOCK_CODES]
-    rest = f", and {to_fix[0]} is fixed" if to_fix else ""
-    (purpose, do), by_hand = steps[0], service.start_commands.values()
-    has_died = f"if run {advice.take_over} has died"
-    first = Instruction(f"{purpose}, only {has_died}" if do in by_hand else f"Only {has_died}{rest}", do)
-    others = [one._replace(purpose=f"{one.purpose}, if that run has died") for one in steps[1:]]
-    option = format_option("timelock_take_over_run", advice.take_over)
-    return [one if one.do in by_hand else one._replace(do=one.do + option) for one in (first, *others)]
-
-
-def _purpose_of_repair(advice: NextCommandAdvice) -> str:
-    options = PlaybookCommand.parse(advice.repair).extra_vars
-    action, first = options[REPAIR_OPTION], []
-    if action == ACCEPT:
-        first.append("check that no embedded node has served beside one on TimeLock")
-    if named := options.get(CONFIRMED_DOWN_OPTION):
-        first.append(f"make sure that {named} is stopped")
-    if "timelock_highest_issued" in options:
-        first.append(f"find a {NUMBER_PLACEHOLDER} above every timestamp (see 'A safe number' in the runbook)")
-    goal = (
-        REPAIRS[action] + " (this stops every node)" * (action == RAISE) + " once that is fixed" * bool(advice.refusals)
-    )
-    return f"First {', and '.join(first)}. Nothing can check that. Then, to {goal}" if first else f"To {goal}"
-
-
-def _purpose_of(fallback: str, advice: NextCommandAdvice, lost_hosts: list[str]) -> str:
-    command, effect = PlaybookCommand.parse(fallback), advice.otherwise_effect
-    if any(refusal.get("concerns") == UNKNOWN_CLIENT for refusal in advice.refusals):
-        effect += " once that is fixed" + describe_client_condition(fallback, advice.client)
-    if command.extra_vars.get("timelock_highest_issued") == NUMBER_PLACEHOLDER:
-        return (
-            f"If TimeLock is lost for good, find a {NUMBER_PLACEHOLDER} above every timestamp that it has issued (see"
-            " 'TimeLock is lost' in the runbook). Nothing can check it, and one that is too low corrupts the data."
-            f" Then, to {effect}"
-        )
-    named = [name for name in command.extra_vars.get(CONFIRMED_DOWN_OPTION, "").split(",") if name]
-    if hosts := ", ".join(name for name in named if name in lost_hosts):
-        effect += f", without a check of {hosts} (be sure that it is down, or has no client of the service)"
-    if set(named) - {advice.client, *lost_hosts}:
-        return _TO_CONFIRM.format(",".join(name for name in named if name not in lost_hosts), effect)
-    return f"Or, to {effect}"
+    commands = add_take_over(service, list_instructions(service, find_way_out(service), after_failure=False))
+    return lines + [f"{purpose}, type: {format_to_type(do, command_for)}" for purpose, do in commands]
 
 
 def status_of(service: ServicePlan) -> dict:
@@ -306,21 +202,23 @@ def status_of(service: ServicePlan) -> dict:
     cause that cannot be fixed; ``again``, what the last run has tried in vain; ``start``, the commands by hand.
     """
     codes = [refusal["code"] for refusal in service.refusals_and_drift_findings]
-    wrong = [code for code in (*MUST_NOT_BE, *VANISHED) if code in codes and _must_not_be(code, service)]
+    wrong = _list_alarm_codes(service)
     record: FlatHandoverRecord = service.record or {}
     holder = record.get("holder")
-    waits = are_unready_nodes_all_starting(service) and not (wrong or service.resuming or service.repair)
-    state, way_out = _state(service, wrong, codes), _way_out(service, wrong)
-    if waits:
-        way_out = {**dict.fromkeys(way_out), "start": {}}
+    state = _state(service, wrong, codes)
+    way_out = find_way_out(service)
     conditions = {node: one.name for node, one in classify_nodes(service).items()}
     up = list(service.up.values())
     unread = service.store is None and not record
     no_lock = UNKNOWN if unread else "free"
     return {
         "state": state,
-        "do": WAIT if waits else _do(service, way_out, RESTARTING in conditions.values()),
-        **way_out,
+        "do": _do(service, way_out, RESTARTING in conditions.values()),
+        "first": way_out.first,
+        "then": way_out.then and format_command(way_out.then),
+        "otherwise": way_out.otherwise and format_command(way_out.otherwise),
+        "again": way_out.again and format_command(way_out.again),
+        "start": {node: service.start_commands[node] for node in way_out.start},
         "nodes": {node: one.state for node, one in get_node_states(service).items()},
         "conditions": conditions,
         "unverified": [node for node, one in get_node_states(service).items() if one.serves and one.is_unverified],
@@ -334,6 +232,19 @@ def status_of(service: ServicePlan) -> dict:
         "alarming": bool(wrong),
         "codes": codes,
     }
+
+
+def _list_alarm_codes(service: ServicePlan) -> list[str]:
+    """Return the codes of the states that must never be, and in which the service is. The worst comes first."""
+    codes = [refusal["code"] for refusal in service.refusals_and_drift_findings]
+    return [code for code in (*MUST_NOT_BE, *VANISHED) if code in codes and _must_not_be(code, service)]
+
+
+def _only_waits(service: ServicePlan) -> bool:
+    """Return whether nothing is wrong with the service but that some of its nodes are still starting."""
+    if service.resuming or service.repair or _list_alarm_codes(service):
+        return False
+    return are_unready_nodes_all_starting(service)
 
 
 def _must_not_be(code: str, service: ServicePlan) -> bool:
@@ -379,9 +290,12 @@ def _state(service: ServicePlan, wrong: list, codes: list) -> str:
     return "invalidated" if service.store == INVALIDATED else "unclear"
 
 
-def _way_out(service: ServicePlan, wrong: list) -> dict:
+def find_way_out(service: ServicePlan) -> WayOut:
     """What must never be comes first. A node that is down comes last: the rest decides whether it may be started."""
-    step = _next(service)
+    if _only_waits(service):
+        return WayOut()
+    step = service.next
+    wrong = _list_alarm_codes(service)
     alarms = [one for code in wrong for one in service.refusals_and_drift_findings if one["code"] == code]
     # A command that the plan accepts outranks what refuses a migration, such as a list that only some nodes have.
     command = step.do or (step.again if service.refusals else None)
@@ -393,21 +307,30 @@ def _way_out(service: ServicePlan, wrong: list) -> dict:
     is_open = bool(unforeseen and step.refusals and not step.repair)
     # The way back from a TimeLock that has lost its data is the rollback without it. The other alarm is of the past.
     has_other_way = all(alarm["code"] in (BEHIND, "invalidated-after-rollback") for alarm in unforeseen)
-    return {
-        "first": first and {key: first[key] for key in ("code", "found", "do")},
-        "then": None if is_open else command,
-        "otherwise": step.otherwise if has_other_way else None,
-        "again": step.again,
-        "start": {} if alarms else {node: service.start_commands[node] for node in step.start},
-    }
+    return WayOut(
+        first=first and {key: first[key] for key in ("code", "found", "do")},
+        then=None if is_open else command,
+        otherwise=step.otherwise if has_other_way else None,
+        again=step.again,
+        start=() if alarms else step.start,
+    )
 
 
-def _do(service: ServicePlan, way_out: dict, is_restarting: bool) -> str:
-    if way_out["first"]:
-        return f"see {way_out['first']['code']}"
+def _find_due_command(service: ServicePlan, way_out: WayOut) -> PlaybookCommand | None:
+    """Return the command that is the next thing to do. There is none before a fix, or for a new service."""
+    return None if way_out.first or service.todo == NEW else way_out.then
+
+
+def _do(service: ServicePlan, way_out: WayOut, is_restarting: bool) -> str:
+    if _only_waits(service):
+        return WAIT
+    if due := _find_due_command(service, way_out):
+        return format_command(due)
+    if way_out.first:
+        return f"see {way_out.first['code']}"
     if service.todo == NEW:
         return "configure it for TimeLock before its first start"
-    return way_out["then"] or (SEE_THE_LOG if is_restarting else "nothing")
+    return SEE_THE_LOG if is_restarting else "nothing"
 
 
 def _configuration(service: ServicePlan) -> str:
@@ -450,3 +373,9 @@ def _last_run(record: FlatHandoverRecord, state: str) -> str:
     if not record.get("holder") and record.get("freed") == record["released"]:
         return f"{run} (died, lock released)"
     return f"{run} ({record['outcome']})" if record.get("outcome") and not record.get("holder") else run
+
+
+def instructions(service: ServicePlan, _status: Mapping[str, Any], after_failure: bool) -> list[Any]:
+    """Return the instructions with their commands as text, for a caller that does not take values yet."""
+    listed: list[Any] = list_instructions(service, find_way_out(service), after_failure)
+    return [one._replace(do=format_to_type(one.do)) for one in listed]

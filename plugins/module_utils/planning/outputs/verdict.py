@@ -10,8 +10,8 @@ from typing import Callable, Mapping, NamedTuple, Optional
 
 from ...bound import ACTIVE
 from ...findings import CLOSED_STORE
-from ...playbook_command import PlaybookCommand, format_option
-from ...printable import limit_to, printable
+from ...playbook_command import Limit, PlaybookCommand, Variable
+from ...printable import printable
 from ...refusal import Refusal
 from ..action_plan import (
     LEFT_ALONE,
@@ -28,7 +28,8 @@ from ..action_plan import (
     describe_outcome,
 )
 from ..confirmation import describe_confirmed_client, describe_confirmed_down, describe_confirmed_hosts
-from ..next_command import MIGRATE_FLEET_COMMAND
+from ..next_advice import STATUS_COMMAND
+from ..next_command import MIGRATE_FLEET_COMMAND, RENAME_OPTION
 from ..node_state import UNKNOWN, describe_availability, get_node_states
 from ..procedure import CHECK_MODE_OUTCOMES, OUTCOMES
 from ..resume_abort import ABORT
@@ -41,23 +42,14 @@ from .failed_services import (
     DetailLine,
     FailedService,
     build_report_commands,
+    build_way_out_command,
     format_failed_service,
     format_failure_summary,
     format_plain_command_hint,
-    list_commands_after_interruption,
 )
+from .instructions import LOCK_CODES, CommandFor, Instruction, no_command
 from .partial_outcome import describe_partial_success, explain_nodes_not_serving
-from .status import (
-    LOCK_CODES,
-    STATUS,
-    CommandFor,
-    Instruction,
-    ShownCommands,
-    describe_unverified,
-    no_command,
-    status_of,
-    trouble,
-)
+from .status import ShownCommands, describe_unverified, status_of, trouble
 from .steadiness import check_stayed_up, get_uptime_if_too_short
 from .table import count_modes
 
@@ -106,9 +98,9 @@ Reading = Mapping[str, Optional[PlanResult]]
 
 
 class Terminal(NamedTuple):
-    """How the run was called: its own ``playbook`` with options, and the commands that go with that call."""
+    """How the run was called: its ``own_command``, and the commands that go with that call."""
 
-    playbook: str = "migrate.yml"
+    own_command: PlaybookCommand = MIGRATE_FLEET_COMMAND
     command_for: CommandFor = no_command
     to_type: CommandHintFormatter = format_plain_command_hint
     lacking_options: str = ""
@@ -149,10 +141,10 @@ def verdict(
         else:
             now = None if outcome(service, voices[name]) in (FAILED, *_done(service)) else service
         ends[name] = {**end, **_as_read(now), **_in_part(service, voices[name], end, now)}
-        now = now and _without_unasked_migration(service, now, terminal.playbook)
+        now = now and _without_unasked_migration(service, now, terminal.own_command)
         lines += _lines(service, ends[name], now, commands.command_for)
         if end["outcome"] not in _GOOD:
-            summary = _failed(plan, service, ends[name], voices[name], now, terminal.playbook)
+            summary = _failed(plan, service, ends[name], voices[name], now, terminal.own_command)
             failed.append(_correct_selection(summary, plan, service, terminal))
     lines += describe_unverified({name: end["now"] for name, end in ends.items() if end["now"]})
     # These come last, so that all that a chart must get stands beside the name of its patch.
@@ -169,18 +161,19 @@ def verdict(
     }
 
 
-def _without_unasked_migration(service: ServicePlan, now: ServicePlan, playbook: str) -> ServicePlan:
-    """The planner's next step for an embedded service is to migrate the fleet. Only that ``playbook`` asks for it."""
-    if _migrates(playbook) or now.resuming or not _migrates(now.next.get("do")):
+def _without_unasked_migration(service: ServicePlan, now: ServicePlan, own_command: PlaybookCommand) -> ServicePlan:
+    """The planner's next step for an embedded service is to migrate the fleet. Only a migration has asked for that."""
+    if _migrates(own_command) or now.resuming or not _migrates(now.next.do):
         return now
-    do = f"{MIGRATE_FLEET_COMMAND} {limit_to([now.limit])}" if service.todo == MIGRATE else STATUS
-    otherwise = now.next["otherwise"]
-    is_unasked = do == STATUS and _migrates(otherwise)
-    return now._replace(next={**now.next, "do": do, "otherwise": None if is_unasked else otherwise})
+    if service.todo == MIGRATE:
+        # The run was to migrate this service, and no other.
+        return now._replace(next=now.next._replace(do=MIGRATE_FLEET_COMMAND.with_options(Limit(now.limit))))
+    otherwise = None if _migrates(now.next.otherwise) else now.next.otherwise
+    return now._replace(next=now.next._replace(do=STATUS_COMMAND, otherwise=otherwise))
 
 
-def _migrates(command: str | None) -> bool:
-    return PlaybookCommand.parse(command).playbook == MIGRATE_FLEET_COMMAND
+def _migrates(command: PlaybookCommand | None) -> bool:
+    return command is not None and command.playbook == MIGRATE_FLEET_COMMAND.playbook
 
 
 def _done(service: ServicePlan) -> tuple:
@@ -268,7 +261,7 @@ _NOT_FOR_THIS_SERVICE = (
 
 
 def _failed(
-    plan: RunPlan, service: ServicePlan, end: dict, voice: dict, now: ServicePlan | None, playbook: str
+    plan: RunPlan, service: ServicePlan, end: dict, voice: dict, now: ServicePlan | None, own_command: PlaybookCommand
 ) -> FailedService:
     """What the last screen says of a service that has not gone its way."""
     goal, refusals = service.procedure.participle, [*service.refusals, *plan["refusals"]]
@@ -296,12 +289,12 @@ def _failed(
         causes.append({**second, "cause": f"Rolling it back has failed {why}"})
     elif not causes and end["left"]:
         causes.append(_told({"code": "node-lost", "msg": f"{end['left']}."}))
-    again = None if any(one["code"] in _NOT_FOR_THIS_SERVICE for one in causes) else playbook
+    again = None if any(one["code"] in _NOT_FOR_THIS_SERVICE for one in causes) else own_command
     was_touched = bool((voice.get("timelock_intent") or {}).get("document"))
     needs = service.rollback_needs if (voice.get("timelock_restored") or {}).get("bound") else []
     needs = [*_describe_closed(end, now), *needs, *end["warnings"]]
-    if again == f"{ABORT}.yml":
-        again = list_commands_after_interruption([service], again)[0].do
+    if again == PlaybookCommand(f"{ABORT}.yml"):
+        again = build_way_out_command(ABORT, [service])
     return FailedService.from_final_state(
         service.service, result, causes, needs, now, None if was_touched else again, end["missing"]
     )
@@ -310,18 +303,19 @@ def _failed(
 def _correct_selection(failed: FailedService, plan: RunPlan, service: ServicePlan, terminal: Terminal) -> FailedService:
     """Return the summary of a ``failed`` service, with a command that selects just its nodes if the call did not."""
     reasons = {one["code"]: one for one in (*service.refusals, *plan["refusals"])}
-    playbook, limit = PlaybookCommand.parse(terminal.playbook).playbook, limit_to([service.limit])
+    limit = Limit(service.limit)
     if (split := reasons.get("inventory-service-split")) and None in service.modes.values():
         return failed._replace(
             headline=f"--limit selects only a part of {service.service}. {_REFUSED}",
             details=[DetailLine.from_text(f"Cause ({split['code']})", f"{split['found']} {split['do']}")],
-            instructions=[Instruction("To select all its nodes", f"{terminal.playbook} {limit}")],
+            instructions=[Instruction("To select all its nodes", terminal.own_command.with_options(limit))],
         )
     if "rename-unclear" in reasons:
         others = [one for name, one in parse_service_plans(plan["services"]).items() if name != service.service]
         target = terminal.get_rename_target(service)
         is_own = target and target not in map(terminal.get_rename_target, others)
-        do = f"{playbook} {limit}{format_option('timelock_rename_to', target if is_own else 'NAME')}"
+        rename_to = Variable(RENAME_OPTION, target if is_own else "NAME")
+        do = PlaybookCommand(terminal.own_command.playbook, (limit, rename_to))
         return failed._replace(instructions=[Instruction("To rename it" + ("" if is_own else " to NAME"), do)])
     return failed
 

@@ -57,7 +57,9 @@ class ActionModule(ActionBase):
                 "moved": {title: feature.find_missing_names() for title, feature in FEATURES.items()},
                 "service": node["service"],
                 "hosts": sorted(places.inventory.hosts),
-                "command": commands.build_playbook_command("resume.yml"),
+                "command": commands.build_playbook_command(
+                    _import("module_utils.playbook_command").PlaybookCommand("resume.yml")
+                ),
                 "to_add": commands.describe_omitted_options(context.CLIARGS),
             }
         except Exception:

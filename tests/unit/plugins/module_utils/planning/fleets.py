@@ -201,6 +201,7 @@ def settings(**more) -> dict:
         "take_over": None,
         "holder_gone": lambda holder: True,
         "holder_lives": lambda holder: False,
+        "is_task_file_absent": lambda path: False,
         "is_young": lambda holder: True,
         "refuse_suspended": lambda holder, found: None,
         "resolve": lambda host: {"orders.example.org": ["10.0.0.1"]}.get(host, [host]),

@@ -15,6 +15,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.verdict import Terminal, verdict
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.resume_abort import Choice
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
+from ansible_collections.atlasdb.timelock.plugins.module_utils.playbook_command import PlaybookCommand
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning.fleets import codes
@@ -370,7 +371,7 @@ def test_no_command_is_named_while_the_run_that_has_the_lock_is_seen_to_live(sta
 
 def ending(way_out, planned):
     run = {"run_id": "r", "services": {"orders": planned}, "left_out": [], "refusals": []}
-    return verdict(run, {"orders": {}}, {}, False, None, Terminal(f"{way_out}.yml"))
+    return verdict(run, {"orders": {}}, {}, False, None, Terminal(PlaybookCommand(f"{way_out}.yml")))
 
 
 @pytest.mark.parametrize("store", [ACTIVE, INVALIDATED])

@@ -18,8 +18,9 @@ from ansible.cli.playbook import PlaybookCLI
 from ansible.parsing.dataloader import DataLoader
 from ansible.parsing.splitter import parse_kv
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import ShownCommands
+from ansible_collections.atlasdb.timelock.plugins.module_utils.playbook_command import PlaybookCommand, Variable
+from ansible_collections.atlasdb.timelock.plugins.module_utils.stored_command import read_command
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.command_line import (
-    append_plan_file_option,
     build_ad_hoc_command,
     build_command_from_cli_args,
     build_playbook_command,
@@ -27,8 +28,13 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output.command_li
     describe_options_to_add,
     find_invoked_playbook,
     format_command_hint,
+    list_plan_file_options,
 )
 from hypothesis import given, strategies as st
+
+MIGRATE = PlaybookCommand("migrate.yml")
+RESUME = PlaybookCommand("resume.yml")
+STATUS = PlaybookCommand("status.yml")
 
 
 @pytest.mark.parametrize(
@@ -54,17 +60,15 @@ from hypothesis import given, strategies as st
             "repair.yml",
             "ansible-playbook atlasdb.timelock.repair -e @vault.yml",
         ),
-        ({"args": ("playbooks/status.yml",)}, "see kvs-unreachable", None),
-        ({"args": ("playbooks/status.yml",)}, "nothing", None),
     ],
-    ids=["installed", "a checkout", "its own limit", "a playbook of the user's", "a refusal", "nothing"],
+    ids=["installed", "a checkout", "its own limit", "a playbook of the user's"],
 )
 def test_the_command_is_that_of_the_playbook_which_was_called(monkeypatch, tmp_path, called, do, expected):
     (tmp_path / "playbooks").mkdir()
     for name in ("migrate", "reverse", "repair"):
         (tmp_path / f"playbooks/{name}.yml").touch()
     monkeypatch.chdir(tmp_path)
-    assert build_command_from_cli_args(do, called) == expected
+    assert build_command_from_cli_args(read_command(do), called) == expected
 
 
 @pytest.mark.parametrize(
@@ -80,21 +84,21 @@ def test_the_command_gets_into_hosts_and_vaults_as_the_call_did(options):
     parser = option_helpers.create_base_parser("ansible-playbook")
     for add in (option_helpers.add_connect_options, option_helpers.add_runas_options, option_helpers.add_vault_options):
         add(parser)
-    command = build_command_from_cli_args("migrate.yml", vars(parser.parse_args(options.split())))
+    command = build_command_from_cli_args(MIGRATE, vars(parser.parse_args(options.split())))
     assert command.split() == ["ansible-playbook", *options.split(), "atlasdb.timelock.migrate"]
 
 
 def test_the_configured_inventory_is_left_out_only_if_it_is_the_only_one(monkeypatch):
     monkeypatch.setattr(constants, "DEFAULT_HOST_LIST", ["/srv/hosts"])
-    assert "-i" not in build_command_from_cli_args("migrate.yml", {"inventory": ("/srv/hosts",)})
+    assert "-i" not in build_command_from_cli_args(MIGRATE, {"inventory": ("/srv/hosts",)})
     assert "-i /srv/hosts -i /srv/more" in build_command_from_cli_args(
-        "migrate.yml", {"inventory": ("/srv/hosts", "/srv/more")}
+        MIGRATE, {"inventory": ("/srv/hosts", "/srv/more")}
     )
 
 
 def test_a_migrate_yml_beside_the_users_own_playbook_is_not_taken_for_ours(tmp_path):
     (tmp_path / "migrate.yml").touch()
-    assert build_command_from_cli_args("migrate.yml", {"args": (str(tmp_path / "site.yml"),)}).endswith(
+    assert build_command_from_cli_args(MIGRATE, {"args": (str(tmp_path / "site.yml"),)}).endswith(
         " atlasdb.timelock.migrate"
     )
 
@@ -187,7 +191,7 @@ def test_a_shell_gives_ansible_the_options_of_the_call_again_but_for_secrets_whi
     arguments += as_extra_variables({**second, **secrets, "timelock_lost": "true"}, as_pairs)
     called = parsed([*arguments, "atlasdb.timelock.reverse"])
 
-    command, to_add = build_command_from_cli_args("migrate.yml", called), describe_omitted_options(called)
+    command, to_add = build_command_from_cli_args(MIGRATE, called), describe_omitted_options(called)
 
     assert SECRET not in command + to_add and command.isprintable()
     words = subprocess.run(["/bin/sh", "-c", f"printf '%s\\0' {command}"], capture_output=True, text=True, check=True)
@@ -212,7 +216,7 @@ def test_a_shell_gives_ansible_the_options_of_the_call_again_but_for_secrets_whi
 )
 def test_the_line_above_a_command_says_what_to_add_to_it(monkeypatch, options, to_add):
     monkeypatch.setattr(context, "CLIARGS", parsed([*shlex.split(options), "atlasdb.timelock.migrate"]))
-    assert format_command_hint("status.yml", "To see") == [
+    assert format_command_hint(STATUS, "To see") == [
         f"To see, type this, and add {to_add} as before:",
         "ansible-playbook atlasdb.timelock.status",
     ]
@@ -223,15 +227,15 @@ def test_a_plan_file_is_kept_only_for_the_playbooks_that_are_not_held_to_it():
     kept = [
         name
         for name in ("resume", "abort", "migrate")
-        if "plan.json" in build_command_from_cli_args(f"{name}.yml", called)
+        if "plan.json" in build_command_from_cli_args(PlaybookCommand(f"{name}.yml"), called)
     ]
     assert kept == ["resume", "abort"]
 
 
 def test_a_migration_that_has_not_begun_is_held_to_the_plan_file_of_the_call(monkeypatch):
     monkeypatch.setattr(context, "CLIARGS", {"extra_vars": ("@a.yml", "timelock_plan_file='my plan.json' b=c")})
-    assert json.loads(shlex.split(append_plan_file_option("migrate.yml"))[-1]) == {"timelock_plan_file": "my plan.json"}
-    assert append_plan_file_option("reverse.yml") == "reverse.yml"
+    assert list_plan_file_options("migrate.yml") == [Variable("timelock_plan_file", "my plan.json")]
+    assert list_plan_file_options("reverse.yml") == []
 
 
 def variables_in_new_shell(command: str) -> dict[str, str]:
@@ -260,7 +264,7 @@ def test_a_new_shell_gets_the_variables_that_ansible_has_read_but_for_secrets_wh
     others = {"ANSIBLE_FORCE_COLOR": "1", "ANSIBLE_STDOUT_CALLBACK": "json", "EDITOR": "vi", "OTHER": "a"}
     for name, value in {**CHOOSING, **SECRET_SETTINGS, **others}.items():
         monkeypatch.setenv(name, value)
-    assert variables_in_new_shell(build_command_from_cli_args("resume.yml", {})) == CHOOSING
+    assert variables_in_new_shell(build_command_from_cli_args(RESUME, {})) == CHOOSING
     assert describe_omitted_options({}) == f"{', '.join(sorted(SECRET_SETTINGS))} as before"
     assert "ANSIBLE_CONFIG='my env/chosen.cfg' " in build_ad_hoc_command("jump", "true")
 
@@ -272,7 +276,7 @@ def test_so_it_gets_those_that_an_inventory_plugin_or_a_path_in_the_configuratio
     constants.config.initialize_plugin_configuration_definitions("inventory", "cloud", options)
     for name in ("STAGE", "OTHER", "CLOUD_PROFILE", "CLOUD_TOKEN"):
         monkeypatch.setenv(name, "prod")
-    assert variables_in_new_shell(build_command_from_cli_args("resume.yml", {})) == {
+    assert variables_in_new_shell(build_command_from_cli_args(RESUME, {})) == {
         "CLOUD_PROFILE": "prod",
         "STAGE": "prod",
     }
@@ -286,7 +290,7 @@ def test_collections_and_plugins_beside_a_teams_playbook_are_found_without_that_
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(constants, "COLLECTIONS_PATHS", ["installed", "absent"])
     monkeypatch.setattr(constants, "DEFAULT_FILTER_PLUGIN_PATH", [])
-    assert variables_in_new_shell(build_command_from_cli_args("resume.yml", {"args": ("team/site.yml",)})) == {
+    assert variables_in_new_shell(build_command_from_cli_args(RESUME, {"args": ("team/site.yml",)})) == {
         "ANSIBLE_COLLECTIONS_PATH": "team/collections:installed",
         "ANSIBLE_FILTER_PLUGINS": "team/filter_plugins",
     }
@@ -294,7 +298,7 @@ def test_collections_and_plugins_beside_a_teams_playbook_are_found_without_that_
 
 def test_a_program_that_is_not_the_one_in_the_path_is_named_with_its_folder(monkeypatch):
     monkeypatch.setattr(sys, "argv", ["venv/bin/ansible-playbook"])
-    assert build_command_from_cli_args("resume.yml", {}) == "venv/bin/ansible-playbook atlasdb.timelock.resume"
+    assert build_command_from_cli_args(RESUME, {}) == "venv/bin/ansible-playbook atlasdb.timelock.resume"
 
 
 @pytest.mark.parametrize(
@@ -310,7 +314,7 @@ def test_a_program_that_is_not_the_one_in_the_path_is_named_with_its_folder(monk
 )
 def test_tags_select_the_same_tasks_of_a_hook_and_the_whole_of_the_printed_playbook(monkeypatch, options, repeated):
     monkeypatch.setenv("ANSIBLE_RUN_TAGS", "timelock")
-    command = build_command_from_cli_args("resume.yml", parsed([*options.split(), "site.yml"]))
+    command = build_command_from_cli_args(RESUME, parsed([*options.split(), "site.yml"]))
     assert command == f"ansible-playbook atlasdb.timelock.resume{repeated}"
 
 
@@ -319,17 +323,15 @@ def test_no_playbook_of_the_team_is_printed_with_other_tags_than_it_was_called_w
         (tmp_path / name).touch()
     monkeypatch.chdir(tmp_path)
     called = parsed(["migrate.yml", "--tags", "timelock"])
-    assert build_command_from_cli_args("migrate.yml", called) == "ansible-playbook migrate.yml --tags timelock"
-    assert (
-        build_command_from_cli_args("resume.yml", called) == "ansible-playbook atlasdb.timelock.resume --tags all,never"
-    )
+    assert build_command_from_cli_args(MIGRATE, called) == "ansible-playbook migrate.yml --tags timelock"
+    assert build_command_from_cli_args(RESUME, called) == "ansible-playbook atlasdb.timelock.resume --tags all,never"
 
 
 def test_lines_say_what_to_add_only_if_they_have_a_command(monkeypatch):
     monkeypatch.setattr(context, "CLIARGS", {"extra_vars": ("token=hunter2",)})
     commands = ShownCommands(build_playbook_command, describe_options_to_add())
-    assert commands.command_for("nothing") is None and commands.remind_of_options() == []
-    assert commands.command_for("resume.yml")
+    assert commands.remind_of_options() == []
+    assert commands.command_for(RESUME)
     assert commands.remind_of_options() == ["To each command, add -e token as before."]
 
 

@@ -29,6 +29,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.
     verdict,
 )
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
+from ansible_collections.atlasdb.timelock.plugins.module_utils.playbook_command import PlaybookCommand, format_command
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.failure.messages import describe_left
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
@@ -67,7 +68,7 @@ def run_of(services):
 def ended(voice, now):
     plan = run_of({"orders": read(LEADERS, EMBEDDED)})
     reading = {"orders": now}
-    return verdict(plan, {"orders": voice}, {}, False, reading, Terminal(command_for=lambda do: do))
+    return verdict(plan, {"orders": voice}, {}, False, reading, Terminal(command_for=format_command))
 
 
 def probe(**changes):
@@ -198,7 +199,8 @@ UNFINISHED = fleets.invalidated(record=fleets.record())
 def test_a_run_that_has_left_a_service_embedded_and_then_lost_a_node_does_not_say_to_migrate(todo):
     plan = run_of({"orders": {**read(LEADERS, EMBEDDED), "todo": todo}})
     now = read(LEADERS, EMBEDDED, STEADY, dict.clear)
-    told = verdict(plan, {"orders": DONE}, {}, False, {"orders": now}, Terminal(f"{todo}.yml", lambda do: do))
+    terminal = Terminal(PlaybookCommand(f"{todo}.yml"), format_command)
+    told = verdict(plan, {"orders": DONE}, {}, False, {"orders": now}, terminal)
     assert told["services"]["orders"]["command"] == told["last_screen"][-1].strip() == "status.yml"
 
 

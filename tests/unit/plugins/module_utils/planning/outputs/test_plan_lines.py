@@ -16,6 +16,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.table import format_diff_lines
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.verdict import Terminal, verdict
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
+from ansible_collections.atlasdb.timelock.plugins.module_utils.playbook_command import PlaybookCommand
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
 
@@ -40,7 +41,8 @@ def test_a_limit_that_splits_a_service_is_named_and_no_node_is_called_down():
 @pytest.mark.parametrize(("targets", "printed"), [("ab", "ab"), ("aa", ["NAME"] * 2)])
 def test_a_rename_of_two_services_prints_a_command_for_each_with_its_own_target(targets, printed):
     planned = plan([fleets.node(1), fleets.node(2, "users")], direction="rename", rename_to="a")
-    terminal = Terminal("rename_namespace.yml", get_rename_target=lambda service: targets[service.number])
+    rename = PlaybookCommand("rename_namespace.yml")
+    terminal = Terminal(rename, get_rename_target=lambda service: targets[service.number])
     assert [line for line in last_screen(planned, terminal) if line.startswith("rename_namespace.yml")] == [
         f"rename_namespace.yml --limit {node} -e timelock_rename_to={target}"
         for node, target in zip(("orders-1", "users-2"), printed, strict=True)
