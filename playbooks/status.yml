@@ -38,9 +38,9 @@
         tasks_from: first_plan.yml
         rolespec_validate: false
       vars:
-        timelock_plan_takes_timestamps: "{{ timelock_fresh }}"
+        timelock_plan_takes_timestamps: "{{ 'timelock_fresh' | atlasdb.timelock.typed }}"
         timelock_starts_nodes: false
-        timelock_plan_history: "{{ timelock_history_hours }}"
+        timelock_plan_history: "{{ 'timelock_history_hours' | atlasdb.timelock.typed }}"
 
     - name: Show
       ansible.builtin.import_role:

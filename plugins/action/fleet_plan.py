@@ -28,6 +28,7 @@ from ..plugin_utils.actions.operation_action import OperationAction
 from ..plugin_utils.ansible_insides.features import SIDE_BY_SIDE, describe_missing_private_apis
 from ..plugin_utils.inventory.internal_variables import refuse_internal, refuse_left_in_the_inventory
 from ..plugin_utils.inventory.misspelt_options import find_non_option_variables
+from ..plugin_utils.inventory.option_types import convert_option
 from ..plugin_utils.inventory.options import (
     OF_THE_PLAN,
     file_warnings,
@@ -97,8 +98,9 @@ class ActionModule(OperationAction):
         is_first_plan = "timelock_direction" in task_vars and "timelock_step" not in task_vars
         if not (is_first_plan and self._value_of(task_vars.get("timelock_starts_nodes", True))):
             return plan
-        moved, wanted = SIDE_BY_SIDE.find_missing_names(), self._value_of(task_vars.get("timelock_side_by_side", 1))
-        if not moved or waves(plan["services"], 1, int(wanted), task_vars.get("ansible_forks"))["at_once"] == 1:
+        moved = SIDE_BY_SIDE.find_missing_names()
+        wanted = convert_option("timelock_side_by_side", self._value_of(task_vars.get("timelock_side_by_side")))
+        if not moved or waves(plan["services"], 1, wanted, task_vars.get("ansible_forks"))["at_once"] == 1:
             return plan
         found = f"timelock_side_by_side cannot be used, since {describe_missing_private_apis(moved)}."
         if self._task.args.get("way_out"):

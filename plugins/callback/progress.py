@@ -37,6 +37,7 @@ from ansible.template import Templar
 
 from ..module_utils.printable import printable
 from ..module_utils.procedures.table import RECOVERY_STEP, SHORT_TITLES
+from ..module_utils.typed_values import to_number
 from ..plugin_utils.output.failed_tasks import list_failure_lines
 from ..plugin_utils.output.progress import LONG_SECONDS, Progress, Task
 
@@ -194,9 +195,10 @@ class CallbackModule(CallbackBase):
             variables = manager.get_vars(play=self._play, host=host, task=task)
             templar = Templar(loader=self._play.get_loader(), variables=variables)
             try:
-                return float(templar.resolve_variable_expression(variable))
+                seconds = to_number(templar.resolve_variable_expression(variable))
             except AnsibleError:
                 return None  # the role timelock_server has none of these variables
+            return seconds if isinstance(seconds, (int, float)) else None
 
         self._lane_of(task).progress.begins(host.get_name(), value)
 

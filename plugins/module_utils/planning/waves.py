@@ -10,6 +10,7 @@ import os
 from collections.abc import Mapping, Sequence
 from typing import TypedDict
 
+from ..typed_values import is_count, to_numbers
 from .action_plan import RUN_ACTIONS
 from .service_plan import PlanResult, ServicePlan, parse_service_plans
 
@@ -25,9 +26,8 @@ class Waves(TypedDict):
 
 def sizes_of(said: list | int | str) -> list:
     """The number of services in each wave. With -e the numbers may come as text, such as "1,5". Raises ValueError."""
-    parts = said.strip("[] ").split(",") if isinstance(said, str) else said if isinstance(said, list) else [said]
-    sizes = [int(part) if str(part).strip().isdecimal() else 0 for part in parts]
-    if not sizes or min(sizes) < 1:
+    sizes = to_numbers(said)
+    if not (isinstance(sizes, list) and sizes and all(map(is_count, sizes))):
         raise ValueError(f"timelock_waves must be numbers of services, each 1 or more, not {said}.")
     return sizes
 

@@ -100,7 +100,8 @@ class ServiceContext(NamedTuple):
     def from_dict(cls, context: Result) -> ServiceContext:
         """Build the context from the dictionary that the filter known_so_far returns.
 
-        Numbers are converted, since an extra variable (-e) gives them as text.
+        A task may give a context of its own, which no argument spec checks. A limit in it that is no number must fail
+        here, before the step acts.
         """
         values = {key: context[key] for key in cls._fields if key in context}
         numbers = ("max_proof_age", "window_limit", "store_timeout", "steady_seconds", "idle_seconds")

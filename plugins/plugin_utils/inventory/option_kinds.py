@@ -5,7 +5,7 @@
 """The checks for the value of each option of the collection's roles.
 
 An option's type is declared in its role's ``meta/argument_specs.yml``, and Ansible's own validator checks it. Here is
-only what that validator cannot say. The specs are read on import, which is once a run: see preload.py.
+only what that validator cannot say.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ import re
 from collections.abc import Callable, Mapping
 from functools import lru_cache
 from math import isfinite
-from typing import Any, Dict, NamedTuple
+from typing import Any, NamedTuple
 
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 from ansible.module_utils.common.validation import check_type_list
@@ -24,11 +24,9 @@ from ...module_utils.node.validation import parse_validate_command
 from ...module_utils.planning.waves import sizes_of
 from ...module_utils.refusal import Refusal
 from ...module_utils.stores.postgres.parameters import parse_kvs_hosts
-from .internal_variables import COLLECTION, read_yaml
+from .option_types import HANDOVER_OPTIONS, OPTIONS, OptionSpec
 
 ValueCheck = Callable[[Any], bool]
-OptionSpec = Dict[str, Any]
-"""The declaration of one option in a role's argument spec."""
 
 
 class ValueKind(NamedTuple):
@@ -40,13 +38,7 @@ class ValueKind(NamedTuple):
     is_nested: bool = False
 
 
-def _read_role_options(*roles: str) -> dict[str, OptionSpec]:
-    specs = [read_yaml(COLLECTION / "roles" / role / "meta/argument_specs.yml")["argument_specs"] for role in roles]
-    return {name: option for spec in specs for entry in spec.values() for name, option in entry["options"].items()}
-
-
-_HANDOVER_OPTIONS = _read_role_options("atlasdb", "timelock")
-OPTION_NAMES = frozenset({*_HANDOVER_OPTIONS, *_read_role_options("timelock_server", "timelock_workflow")})
+OPTION_NAMES = frozenset(OPTIONS)
 
 
 @lru_cache(maxsize=None)
@@ -241,6 +233,6 @@ def build_value_kind(name: str, option: OptionSpec) -> ValueKind:
 
 KINDS_BY_OPTION = {
     name: build_value_kind(name, option)
-    for name, option in _HANDOVER_OPTIONS.items()
+    for name, option in HANDOVER_OPTIONS.items()
     if name not in _OPTIONS_CHECKED_ELSEWHERE
 }

@@ -7,7 +7,8 @@ timelock_port: 8421
 timelock_context_path: ""
 timelock_server_urls: >-
   {{ groups['timelock_servers'] | default([])
-     | atlasdb.timelock.server_urls(hostvars, timelock_protocol, timelock_port, timelock_context_path) }}
+     | atlasdb.timelock.server_urls(
+       hostvars, timelock_protocol, 'timelock_port' | atlasdb.timelock.typed, timelock_context_path) }}
 timelock_server_version: ""
 timelock_client_ssl: {}
 timelock_reach_unchecked: ""

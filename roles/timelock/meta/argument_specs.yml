@@ -114,7 +114,8 @@ argument_specs:
         elements: str
         default: >-
           {{ groups['timelock_servers'] | default([])
-             | atlasdb.timelock.server_urls(hostvars, timelock_protocol, timelock_port, timelock_context_path) }}
+             | atlasdb.timelock.server_urls(
+               hostvars, timelock_protocol, 'timelock_port' | atlasdb.timelock.typed, timelock_context_path) }}
         description: The base URL of every server of the TimeLock cluster. By default the collection builds the URLs
           from the hosts in the group C(timelock_servers), using C(timelock_server_address) or else C(ansible_host). If
           somebody else runs TimeLock, name the URLs yourself.

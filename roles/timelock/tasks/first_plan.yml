@@ -44,7 +44,8 @@
 - name: Save the plan for the later plays
   ansible.builtin.set_fact:
     timelock_plan: "{{ timelock_now | combine({'run_id': timelock_run_name, 'expected': timelock_times}) }}"
-    timelock_procedures: "{{ timelock_now.services | atlasdb.timelock.service_ways(timelock_repair | bool) }}"
+    timelock_procedures: >-
+      {{ timelock_now.services | atlasdb.timelock.service_ways('timelock_repair' | atlasdb.timelock.typed) }}
     timelock_order: "{{ timelock_batches.order }}"
     timelock_sizes: "{{ timelock_batches.sizes }}"
     timelock_at_once: "{{ timelock_batches.at_once }}"
@@ -59,7 +60,9 @@
   vars:
     timelock_batches: >-
       {{ timelock_now.services | atlasdb.timelock.service_waves(
-         timelock_waves, 1 if timelock_now.in_waves is defined else timelock_side_by_side, ansible_forks) }}
+         'timelock_waves' | atlasdb.timelock.typed,
+         1 if timelock_now.in_waves is defined else 'timelock_side_by_side' | atlasdb.timelock.typed,
+         ansible_forks) }}
     timelock_times: >-
       {{ timelock_now.services | atlasdb.timelock.expected_times(timelock_batches, timelock_report_dir, hostvars) }}
     timelock_run_name: >-

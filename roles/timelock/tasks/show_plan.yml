@@ -13,7 +13,7 @@
       at_once: "{{ hostvars['localhost'].timelock_at_once }}"
       widest: "{{ hostvars['localhost'].timelock_widest }}"
       forks: "{{ ansible_forks }}"
-      validate_certs: "{{ timelock_validate_certs | bool }}"
+      validate_certs: "{{ 'timelock_validate_certs' | atlasdb.timelock.typed }}"
       is_applied: "{{ timelock_applied_plan is defined }}"
   run_once: true
 

@@ -6,7 +6,7 @@
 - name: Run the services side by side
   atlasdb.timelock.service_play:
     plan: "{{ timelock_planned }}"
-    max_failed: "{{ timelock_max_failed_services }}"
+    max_failed: "{{ 'timelock_max_failed_services' | atlasdb.timelock.typed }}"
   throttle: "{{ hostvars['localhost'].timelock_at_once }}"
   register: timelock_played
   # The recap counts the changes of the steps themselves.

@@ -26,8 +26,8 @@ timelock_request: >-
   {{ timelock_choices.get(atlasdb_service_name | default('') | string)
        or {'direction': 'migrate', 'repair': false, 'rehearsal': none}
      if timelock_direction in ['resume', 'abort']
-     else {'direction': timelock_direction, 'repair': timelock_repair | bool,
-           'rehearsal': ('rolling' if timelock_rehearse_rolling | bool else 'whole')
+     else {'direction': timelock_direction, 'repair': 'timelock_repair' | atlasdb.timelock.typed,
+           'rehearsal': ('rolling' if 'timelock_rehearse_rolling' | atlasdb.timelock.typed else 'whole')
                         if timelock_rehearsing | default(false) else none} }}
 timelock_reversing: >-
   {{ (timelock_request.direction | atlasdb.timelock.get_procedure(timelock_is_rolling_back)).reactivates_bound }}
@@ -53,8 +53,9 @@ timelock_called: >-
           ~ (' -e timelock_highest_issued=' ~ timelock_highest_issued | quote if timelock_highest_issued else '')
        if timelock_is_lost or timelock_asked_repair else '') }}
 timelock_asked_repair: >-
-  {{ timelock_repair_action if timelock_repair | bool and timelock_direction == 'migrate' else '' }}
-timelock_is_lost: "{{ timelock_lost | bool and timelock_direction in ['reverse', 'resume', 'abort'] }}"
+  {{ timelock_repair_action if 'timelock_repair' | atlasdb.timelock.typed and timelock_direction == 'migrate' else '' }}
+timelock_is_lost: >-
+  {{ 'timelock_lost' | atlasdb.timelock.typed and timelock_direction in ['reverse', 'resume', 'abort'] }}
 
 # TimeLock, as the controller and the nodes reach it.
 timelock_urls: "{{ timelock_server_urls | atlasdb.timelock.base_urls(timelock_protocol) }}"
@@ -64,8 +65,8 @@ timelock_connection: >-
     'ca_path': timelock_ca_path or none,
     'client_cert': timelock_client_cert or none,
     'client_key': timelock_client_key or none,
-    'validate_certs': timelock_validate_certs,
-    'timeout': timelock_timeout,
+    'validate_certs': 'timelock_validate_certs' | atlasdb.timelock.typed,
+    'timeout': 'timelock_timeout' | atlasdb.timelock.typed,
   } }}
 timelock_client_block:
   servers: "{{ timelock_urls }}"
@@ -90,17 +91,17 @@ timelock_settings: >-
     'accept_unproven': timelock_accept_unproven or none,
     'confirmed_down': timelock_confirmed_down,
     'highest_issued': timelock_highest_issued | string if timelock_is_lost else none,
-    'session_wait': timelock_session_wait,
-    'store_timeout': timelock_store_timeout,
-    'steady_seconds': timelock_steady_seconds,
-    'max_proof_age': timelock_max_proof_age,
-    'window_limit': timelock_window_limit,
-    'quiet_seconds': timelock_quiet_seconds,
-    'idle_seconds': timelock_idle_seconds,
-    'reverse_on_failure': timelock_reverse_on_failure | bool,
-    'reverse_opens_store': timelock_reverse_opens_store | bool,
-    'start_together': timelock_start_together | bool,
-    'margin': timelock_reverse_margin | string,
+    'session_wait': 'timelock_session_wait' | atlasdb.timelock.typed,
+    'store_timeout': 'timelock_store_timeout' | atlasdb.timelock.typed,
+    'steady_seconds': 'timelock_steady_seconds' | atlasdb.timelock.typed,
+    'max_proof_age': 'timelock_max_proof_age' | atlasdb.timelock.typed,
+    'window_limit': 'timelock_window_limit' | atlasdb.timelock.typed,
+    'quiet_seconds': 'timelock_quiet_seconds' | atlasdb.timelock.typed,
+    'idle_seconds': 'timelock_idle_seconds' | atlasdb.timelock.typed,
+    'reverse_on_failure': 'timelock_reverse_on_failure' | atlasdb.timelock.typed,
+    'reverse_opens_store': 'timelock_reverse_opens_store' | atlasdb.timelock.typed,
+    'start_together': 'timelock_start_together' | atlasdb.timelock.typed,
+    'margin': 'timelock_reverse_margin' | atlasdb.timelock.typed | string,
   } }}
 
 # The service during its steps. Only these read other nodes' results: see module_utils/procedures/arguments.py.

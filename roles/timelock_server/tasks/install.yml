@@ -81,7 +81,7 @@
 
 - name: Set the limit of open files for init.sh
   ansible.builtin.copy:
-    content: "{{ timelock_server_user }} - nofile {{ timelock_server_open_files }}\n"
+    content: "{{ timelock_server_user }} - nofile {{ 'timelock_server_open_files' | atlasdb.timelock.typed }}\n"
     dest: "/etc/security/limits.d/{{ timelock_server_unit }}.conf"
     owner: root
     group: root

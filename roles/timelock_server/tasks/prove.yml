@@ -24,7 +24,7 @@
     timelock_server_seen.leader is defined
     and timelock_server_seen.nodes | map(attribute='leader_seen') | unique | list == [timelock_server_seen.leader]
     or timelock_server_is_overdue
-  retries: "{{ (timelock_server_start_timeout | int / 2) | int }}"
+  retries: "{{ ('timelock_server_start_timeout' | atlasdb.timelock.typed / 2) | int }}"
   delay: 2
   failed_when: false
 

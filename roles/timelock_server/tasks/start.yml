@@ -46,7 +46,7 @@
     timelock_server_seen.nodes | default([]) | selectattr('url', 'eq', timelock_server_base_url)
     | selectattr('reachable') | list | length > 0
     or timelock_server_is_overdue
-  retries: "{{ (timelock_server_start_timeout | int / 2) | int }}"
+  retries: "{{ ('timelock_server_start_timeout' | atlasdb.timelock.typed / 2) | int }}"
   delay: 2
   failed_when: false
 

@@ -11,7 +11,9 @@
 
 - name: Stop by init.sh
   ansible.builtin.command:
-    argv: "{{ ['timeout', timelock_server_stop_timeout | string] + timelock_server_init + ['stop'] }}"
+    argv: >-
+      {{ ['timeout', 'timelock_server_stop_timeout' | atlasdb.timelock.typed | string]
+         + timelock_server_init + ['stop'] }}
   environment: "{{ timelock_server_environment }}"
   changed_when: true
   when:
@@ -23,4 +25,4 @@
     host: "{{ timelock_server_host }}"
     port: "{{ timelock_server_port }}"
     state: stopped
-    timeout: "{{ timelock_server_stop_timeout }}"
+    timeout: "{{ 'timelock_server_stop_timeout' | atlasdb.timelock.typed }}"

@@ -60,5 +60,5 @@
          + (['TLS uses a private certificate authority, for labs only, in ' ~ timelock_server_lab_ca_directory]
             if timelock_server_is_lab else [])
          + (['The certificates of the servers are not verified: timelock_validate_certs is false']
-            if timelock_server_tls and not timelock_server_connection.validate_certs | bool else []) }}
+            if timelock_server_tls and not timelock_server_connection.validate_certs else []) }}
   run_once: true

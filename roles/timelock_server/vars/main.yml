@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 timelock_server_plan: "{{ hostvars['localhost'].timelock_server_planned }}"
-timelock_server_port: "{{ timelock_port | default(8421) }}"
+timelock_server_port: "{{ 'timelock_port' | atlasdb.timelock.typed | default(8421) }}"
 timelock_server_host: "{{ timelock_server_address | trim('[]') }}"
 timelock_server_member: >-
   {{ '[' ~ timelock_server_host ~ ']' if ':' in timelock_server_host else timelock_server_host
@@ -15,7 +15,7 @@ timelock_server_members: >-
 timelock_server_first: >-
   {{ groups['timelock_servers'] | map('extract', hostvars) | map(attribute='timelock_server_looked')
      | sort(attribute='member') | first }}
-timelock_server_is_lab: "{{ timelock_server_lab_ca | bool }}"
+timelock_server_is_lab: "{{ 'timelock_server_lab_ca' | atlasdb.timelock.typed }}"
 timelock_server_tls: "{{ timelock_server_is_lab or timelock_server_keystore | length > 0 }}"
 # The URLs are in lower case, as timelock_info returns them.
 timelock_server_base_url: >-
@@ -30,11 +30,14 @@ timelock_server_connection:
        or (timelock_server_lab_ca_directory ~ '/ca.pem' if timelock_server_is_lab else omit) }}
   client_cert: "{{ timelock_client_cert | default('') or omit }}"
   client_key: "{{ timelock_client_key | default('') or omit }}"
-  validate_certs: "{{ timelock_validate_certs | default(true) }}"
-  timeout: "{{ [timelock_server_start_timeout | float, timelock_timeout | default(30) | float] | max }}"
+  validate_certs: "{{ 'timelock_validate_certs' | atlasdb.timelock.typed | default(true) }}"
+  timeout: >-
+    {{ ['timelock_server_start_timeout' | atlasdb.timelock.typed,
+        'timelock_timeout' | atlasdb.timelock.typed | default(30)] | select('number') | max }}
 # A wait ends with the look after which its pause of two seconds would pass the start timeout.
 timelock_server_is_overdue: >-
-  {{ now(fmt='%s') | int - timelock_server_started | int + 2 >= timelock_server_start_timeout | int }}
+  {{ now(fmt='%s') | int - timelock_server_started | int + 2
+     >= 'timelock_server_start_timeout' | atlasdb.timelock.typed }}
 timelock_server_home: "{{ timelock_server_root }}/versions/{{ timelock_server_version }}"
 timelock_server_package: "{{ timelock_server_root }}/packages/{{ timelock_server_version }}.tgz"
 timelock_server_temporary_directory: "{{ timelock_server_root }}/var/data/tmp"
@@ -60,9 +63,9 @@ timelock_server_cluster:
   data_directory: "{{ timelock_server_data_directory }}"
   sqlite_directory: "{{ timelock_server_sqlite_directory }}"
   temporary_directory: "{{ timelock_server_temporary_directory }}"
-  admin_port: "{{ timelock_server_admin_port | int }}"
+  admin_port: "{{ 'timelock_server_admin_port' | atlasdb.timelock.typed }}"
   context_path: "{{ timelock_context_path | default('') | trim('/') }}"
-  dangerous_topology: "{{ timelock_server_dangerous_topology | bool }}"
+  dangerous_topology: "{{ 'timelock_server_dangerous_topology' | atlasdb.timelock.typed }}"
   settings: "{{ timelock_server_settings }}"
   tls: "{{ timelock_server_stores if timelock_server_tls else {} }}"
 timelock_server_stores:

@@ -19,8 +19,8 @@
       job_template: "{{ timelock_workflow_job_template }}"
       plan_path: "{{ timelock_workflow_plan_path }}"
       canary: "{{ timelock_workflow_canary }}"
-      group_size: "{{ timelock_workflow_group_size }}"
-      jobs_at_once: "{{ timelock_workflow_jobs_at_once }}"
+      group_size: "{{ 'timelock_workflow_group_size' | atlasdb.timelock.typed }}"
+      jobs_at_once: "{{ 'timelock_workflow_jobs_at_once' | atlasdb.timelock.typed }}"
 
 - name: Show the workflow
   atlasdb.timelock.say:

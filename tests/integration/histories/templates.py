@@ -9,9 +9,11 @@ import functools
 import shlex
 from collections.abc import Mapping
 from datetime import UTC, datetime
+from types import SimpleNamespace
 
 import jinja2
 from ansible.plugins.filter import core, mathstuff
+from ansible_collections.atlasdb.timelock.plugins.filter.options import typed
 from jinja2 import compiler, nodes
 
 OMIT = object()
@@ -23,7 +25,7 @@ class Undefined(jinja2.ChainableUndefined, jinja2.StrictUndefined):
 
 ENVIRONMENT = jinja2.Environment(undefined=Undefined)
 ENVIRONMENT.filters.update(
-    bool=lambda value: str(value).lower() in ("true", "yes", "1"), combine=lambda one, other: {**one, **other},
+    combine=lambda one, other: {**one, **other},
     flatten=core.flatten, regex_replace=core.regex_replace, quote=shlex.quote, zip=zip, difference=mathstuff.difference,
     intersect=lambda one, other: [item for item in one if item in other],
 )  # fmt: skip
@@ -38,6 +40,8 @@ GLOBALS = {
 ASSIGNED = {"hostvars", "ansible_play_hosts", "ansible_play_hosts_all", "ansible_play_batch", "item"}
 """The variables that change during a run. What depends on none of them is worked out once for each host."""
 _MISSING = Undefined(hint="a key is missing")
+_TYPED = "atlasdb.timelock.typed"
+"""The filter that looks a variable up by its name, for which it needs a context."""
 
 
 def _item(holder, key):
@@ -53,6 +57,14 @@ class _Generator(compiler.CodeGenerator):
     def visit_Name(self, node, frame):
         self.write(f"value_of({node.name!r})")
 
+    def visit_Filter(self, node, frame):
+        if node.name != _TYPED:
+            super().visit_Filter(node, frame)
+            return
+        self.write("typed(Context(resolve=value_of), ")
+        self.visit(node.node, frame)
+        self.write(")")
+
     def visit_Call(self, node, frame):
         self.write("call(")
         self.visit(node.node, frame)
@@ -64,6 +76,7 @@ _NAMES = {
     "environment": ENVIRONMENT, "context": ENVIRONMENT.from_string("").new_context(), "item": _item,
     "filters": ENVIRONMENT.filters, "tests": ENVIRONMENT.tests, "str_join": jinja2.runtime.str_join,
     "call": lambda function, *arguments, **named: function(*arguments, **named),
+    "typed": typed, "Context": SimpleNamespace,
 }  # fmt: skip
 
 

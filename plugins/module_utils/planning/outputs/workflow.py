@@ -12,6 +12,7 @@ import os
 from typing import Any, Mapping, TypedDict
 
 from ...refusal import Refusal
+from ...typed_values import is_count, to_number
 from ..action_plan import MIGRATE
 from ..checks.workflow_job import JOB_VARIABLE
 from ..confirmation import parse_node_names
@@ -118,10 +119,10 @@ def _choose_canary_services(option: object, moving: list[str]) -> list[str]:
 
 
 def _read_positive_int(settings: WorkflowSettings, name: str) -> int:
-    text = str(settings[name])
-    if not text.isdecimal() or int(text) < 1:
-        raise Refusal("inventory-vars-invalid", f"timelock_workflow_{name} is {text}, but must be 1 or more.")
-    return int(text)
+    number = to_number(settings[name])
+    if not is_count(number):
+        raise Refusal("inventory-vars-invalid", f"timelock_workflow_{name} is {number}, but must be 1 or more.")
+    return int(number)
 
 
 def _build_job_node(identifier: str, services: list[str], plan: SavedPlan, settings: WorkflowSettings) -> AwxObject:

@@ -35,8 +35,9 @@
     timelock_plan_hosts: "{{ groups['atlasdb_services'] }}"
     timelock_plan_playing: "{{ timelock_first_plan.services.values() | map(attribute='nodes') | flatten }}"
     timelock_plan_kept:
-    timelock_plan_takes_timestamps: "{{ timelock_fresh }}"
-    timelock_plan_store_timeout: "{{ 0 if timelock_to_read.is_urgent else timelock_store_timeout }}"
+    timelock_plan_takes_timestamps: "{{ 'timelock_fresh' | atlasdb.timelock.typed }}"
+    timelock_plan_store_timeout: >-
+      {{ 0 if timelock_to_read.is_urgent else 'timelock_store_timeout' | atlasdb.timelock.typed }}
     timelock_plan_own_run: "{{ timelock_run_id }}"
   run_once: true
 

@@ -11,7 +11,7 @@
     playbook: "{{ timelock_playbook }}"
     verdict: "{{ timelock_verdict }}"
     server_version: "{{ timelock_server_version | string or omit }}"
-    validate_certs: "{{ timelock_validate_certs }}"
+    validate_certs: "{{ 'timelock_validate_certs' | atlasdb.timelock.typed }}"
   register: timelock_report
   failed_when: false
   run_once: true

@@ -8,7 +8,8 @@
   vars:
     timelock_gates_second_wave: >-
       {{ timelock_can_continue and not timelock_is_rolling_back
-         and timelock_steady_seconds | float > 0 and hostvars['localhost'].timelock_sizes | length > 1
+         and 'timelock_steady_seconds' | atlasdb.timelock.typed > 0
+         and hostvars['localhost'].timelock_sizes | length > 1
          and timelock_coordinator in hostvars['localhost'].timelock_order[:hostvars['localhost'].timelock_sizes[0]] }}
   run_once: "{{ timelock_is_only_service and not timelock_gates_second_wave }}"
   when: timelock_gates_second_wave

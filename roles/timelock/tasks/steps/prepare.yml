@@ -20,7 +20,8 @@
     - name: Check the store's hosts again
       ansible.builtin.include_tasks: plan/probe_store_hosts.yml
       vars:
-        timelock_store_wait: "{{ timelock_session_wait if hostvars['localhost'].timelock_at_once > 1 else 0 }}"
+        timelock_store_wait: >-
+          {{ timelock_settings.session_wait if hostvars['localhost'].timelock_at_once > 1 else 0 }}
         timelock_serving_addresses: "{{ timelock_planned.addresses }}"
       run_once: "{{ timelock_is_only_service and not (timelock_settings.view.kind == 'hosts') }}"
       when: timelock_settings.view.kind == 'hosts'

@@ -10,7 +10,7 @@
     timelock_plan_known_clients: "{{ timelock_settings.other_clients }}"
     timelock_plan_hosts: "{{ timelock_settings.nodes }}"
     timelock_plan_playing: "{{ timelock_settings.nodes }}"
-    timelock_plan_store_timeout: "{{ timelock_store_timeout }}"
+    timelock_plan_store_timeout: "{{ 'timelock_store_timeout' | atlasdb.timelock.typed }}"
     # TimeLock is asked for a fresh timestamp below, under the lock. If it has just failed, the plan must know whether
     # it still does.
     timelock_plan_takes_timestamps: "{{ timelock_first_attempt.timelock_failure.step | default('') == 'read_back' }}"

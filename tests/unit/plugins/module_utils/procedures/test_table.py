@@ -154,8 +154,9 @@ def test_only_side_by_side_a_services_turn_waits_for_connections_that_are_not_of
     of_role, [step], [look] = (DataLoader().load_from_file(str(TASKS / one), trusted_as_template=True) for one in files)
     (own,) = [task["vars"] for task in step["block"] if task.get("ansible.builtin.include_tasks") == files[-1]]
     given = {
-        "hostvars": {"localhost": {"timelock_at_once": at_once}}, "timelock_session_wait": 60,
-        "timelock_settings": {"other_clients": ["10.0.7.1"]}, "timelock_planned": {"addresses": ["10.0.0.1"]},
+        "hostvars": {"localhost": {"timelock_at_once": at_once}},
+        "timelock_settings": {"other_clients": ["10.0.7.1"], "session_wait": 60},
+        "timelock_planned": {"addresses": ["10.0.0.1"]},
     }  # fmt: skip
     templar, asked = Templar(DataLoader(), of_role | own | given), look["atlasdb.timelock.kvs_sockets_info"]
     assert templar.template([asked["wait"], asked["known"]]) == [wait, ["10.0.7.1", "10.0.0.1"]]
