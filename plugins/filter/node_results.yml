@@ -17,8 +17,8 @@ RETURN:
   _value:
     description:
       - C(staged), C(stopped) and C(configured) have a result for each node that has to stop. C(all) has the same for
-        every node, with C(started), C(tried), C(put_back), and in C(sights) whether it served when last seen. The
-        result of a task that has not run is empty.
+        every node, with C(started), C(tried), C(put_back), and in C(sights) whether it served when last seen, and
+        whether it could have been stopped without harm. The result of a task that has not run is empty.
       - C(started_first) has the latest start result of each node that starts first. C(started_later) has those of the
         other nodes.
       - C(host_looks) has the connections seen on the store's hosts. C(proof_age) is the age of the oldest stop, in

@@ -53,7 +53,7 @@ options:
       reverse_report: Records the outcome, and releases the lock. Returns RV(epoch).
       rename_read: Takes the last timestamp of the old namespace, and records it. Returns RV(ts) and RV(left).
       rename_read_back: Reads the store and both namespaces, and returns RV(handover).
-      turn: Lets the next node restart, unless it serves while another one does not. Returns RV(turn).
+      turn: Lets the next node restart, unless it may serve and the service cannot spare it. Returns RV(turn).
       permit_former_list: Renews RV(permits) for a node that has staged its former list of servers again.
       list_report: Checks that every node serves, records the list, and releases the lock. Returns RV(epoch).
       as_before: Checks in a rehearsal that no held node could start, and that the store is unchanged. Returns

@@ -13,7 +13,7 @@ import pytest
 import yaml
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.punch import decode_time_from_punch_key
 
-from lab import by_hand
+from lab import by_hand, ports
 from lab.callback.breakpoints import moment_of
 from lab.service import Node
 from support.faults import failed_starts
@@ -126,6 +126,29 @@ def migrated(lab, tmp_path, urls):
         services.migrate()
         services.set(timelock_quiet_seconds=1)
         yield services
+
+
+@pytest.mark.long("faults")
+def test_a_port_too_many_in_the_inventory_stops_no_node_and_is_named(lab, tmp_path, urls):
+    with fleet(lab, tmp_path, 3, rate=2) as services:
+        services.migrate()
+        processes, wrong = [node.process() for node in services.nodes], ports.free_port()
+        for node in services.nodes:
+            node.config_path.touch()  # The node must then show that it is on TimeLock by its connections.
+
+        def name_a_port_too_many(everything):
+            hosts = everything["children"]["atlasdb_services"]["children"][services.services[0].name]["hosts"]
+            for node in services.nodes:
+                hosts[node.name]["atlasdb_service_ports"] = [node.port, wrong]
+
+        services.write(name_a_port_too_many)
+        new_list = ("-e", f"timelock_server_urls={','.join(urls)}")
+        for command in (["status.yml"], ["resume.yml"], ["server_list.yml"], ["server_list.yml", *new_list]):
+            run = services.play(*command)
+            said = " ".join(run.output.split())
+            assert f"port {wrong}" in said and "atlasdb_service_ports" in said, run.tail
+            assert run.ok == (len(command) == 1), run.tail
+            assert [node.process() for node in services.nodes] == processes
 
 
 @pytest.mark.long("faults")

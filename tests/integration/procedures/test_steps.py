@@ -538,6 +538,12 @@ def test_no_turn_is_given_and_no_rolling_restart_ends_beside_a_node_that_does_no
     assert_refuses(run, step, "node-unhealthy")
 
 
+def test_no_turn_is_given_to_two_nodes_that_have_come_up_since_the_plan(world):
+    run = begun(world, "new_list", "turn")
+    run.plan["turns"] = [list(run.plan["nodes"])]
+    assert_refuses(run, "turn", "plan-stale")
+
+
 def test_a_rehearsal_starts_no_node_on_a_store_that_was_invalidated_meanwhile(world):
     run = begun(world, "rehearse", "as_before")
     open_store(world.kvs).invalidate(V, run.guard)
