@@ -205,8 +205,8 @@ def note_ports_in_doubt(service: ServiceFacts, refusals: Sequence[Refusal]) -> l
     names_by_ports = group_by_key((_list_missing_ports(node), node.name) for node in in_doubt)
     return [
         build_note(
-            f"{', '.join(names)} runs, but does not listen on port {ports}. Correct atlasdb_service_ports. If the "
-            "service should listen there, read its log, and restart one node at a time"
+            f"on {', '.join(names)} the service runs, but does not listen on port {ports}. Correct "
+            "atlasdb_service_ports. If it should listen there, read its log, and restart one node at a time"
         )
         for ports, names in names_by_ports.items()
     ]
