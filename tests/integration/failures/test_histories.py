@@ -885,7 +885,7 @@ def test_the_command_that_moves_a_further_node_confirms_the_lost_host_of_cassand
 
 def test_a_node_whose_clone_serves_in_its_place_is_warned_of_and_its_old_file_is_an_alarm():
     simulation = after(MIGRATE, Event("rebuild", ONE), Event("add_embedded"), Command("reverse.yml" + VOUCHING))
-    assert "a localServer that none of them has" in simulation.screen.text
+    assert f"no free place for it. Shut {ONE} down for good" in simulation.screen.text
 
     simulation.replay([Event("reimage", ONE), Command("status.yml")])
     assert "have the same localServer" in simulation.screen.text

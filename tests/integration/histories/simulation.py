@@ -34,6 +34,10 @@ from .world import (
 PRINTED_COMMANDS = 2
 VOUCHING = " -e timelock_accept_unproven=checked"
 _REPEATED = re.compile(r"( -e timelock_(?:accept_unproven|take_over_run)=)(\S+)")
+_ADVICE_TO_RETIRE = (
+    "Keep one node|no election for a second node|no free place|down for good, take|Do not start a node that stays held"
+)
+_ADVICE_TO_GIVE_FILE = "that the others have|configuration files of|(the file for TimeLock|their embedded file) again"
 _READ_ONLY = ("plan.yml", "status.yml")
 _FOURTH_SERVER = "https://127.0.9.4:8421"
 
@@ -110,6 +114,11 @@ class Simulation:
         self.story.append(f"{'  ' * bool(run)}{event.tell()}")
         FAULTS[event.fault].happen(self.world, self.world.host(event.host), run)
         self.world.work()
+
+    def note_manual_step(self, words):
+        """Tell of a step that the operator has taken by hand. The last screen may no longer be true then."""
+        self._is_as_shown = False
+        self.story.append(f"  The operator follows: {words}")
 
     def _confirmed_in(self, text):
         return [host for host in self.world.hosts if not set(_named_as_down(text)).isdisjoint(host.names)]
@@ -397,7 +406,7 @@ class Simulation:
             self._stop_unread_clients()
         if re.search("stop any job|or has no client of the service", text):  # The run sees no session of it.
             self.happen(Event("stop_stray"))
-        if re.search("Keep one node|no election for a second node|Do not start a node that stays held", text):
+        if re.search(_ADVICE_TO_RETIRE, text):
             for host in (host for host in self.world.listed if host.number > self.world.size):
                 self.happen(Event("retire", host.name))
         if "kvs-identity" in text:
@@ -421,7 +430,7 @@ class Simulation:
             return "repair"
         if "copy the kept file over it" in said:
             return "give_kept_file"
-        if "Write the old login" in said and "give it an embedded file" not in said:
+        if "Write the old login" in said and "add the leader block" not in said:
             return "give_old_login"
         if "no copy of the configuration file" in said:
             return "give_embedded_file"
@@ -429,7 +438,7 @@ class Simulation:
         is_outvoted = re.search("differ in (namespace|mode|leader_count)", said) and is_any_in_doubt
         is_stale = host.has_foreign_file or host.is_confirmed_down or host.was_unlisted or is_outvoted
         is_blamed = re.search("config-(?!not-writable)|rename-not-migrated|store-reactivated", said)
-        is_asked_for = re.search("that the others have|(the file for TimeLock|their embedded file) again", said)
+        is_asked_for = re.search(_ADVICE_TO_GIVE_FILE, said)
         if (is_stale and own != right and is_blamed) or is_asked_for:
             return "repair" if host.has_full_disk else "give_right_file"
         is_suspect = not self.world.stray.client and re.search(rf"If you find none, stop [^.]*{host.name}\b", said)

@@ -77,14 +77,14 @@ _LEADER = """\
 _ITSELF = "http://localhost:8080"
 
 
-def _url_of(number):
+def url_of(number):
     return f"http://127.0.1.{number}:8080"
 
 
 def leader_block(number, size):
     """Return the leader block of the node with this ``number``, in a service of ``size`` nodes."""
-    leaders = [_url_of(other) for other in range(1, size + 1)] if size > 1 else [_ITSELF]
-    return _LEADER.format(size // 2 + 1, json.dumps(leaders), _url_of(number) if size > 1 else _ITSELF)
+    leaders = [url_of(other) for other in range(1, size + 1)] if size > 1 else [_ITSELF]
+    return _LEADER.format(size // 2 + 1, json.dumps(leaders), url_of(number) if size > 1 else _ITSELF)
 
 
 class Violation(BaseException):
@@ -435,7 +435,7 @@ class World:
     def _list_voters(self, client, connected):
         """Return the ``client`` itself, and the embedded clients that answer at the other URLs of its leader block."""
         own = client.configuration
-        others = [host for host in connected if own.local_server != _url_of(host.number) in own.leaders]
+        others = [host for host in connected if own.local_server != url_of(host.number) in own.leaders]
         return [
             client,
             *(host.client for host in others if host.client.configuration.leaders and host.client is not client),

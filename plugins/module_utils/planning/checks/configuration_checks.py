@@ -20,18 +20,12 @@ from ..nodes import HELD, TIMELOCK, Node
 from ..service_record import StoredRunHistory
 from ..service_state import ServiceState
 from .first_start import find_nodes_to_reconfigure, has_served_on_timelock
+from .rejoining import advise_on_node_left_held
 
 _KEYS_SHARED_BY_ALL = ("namespace", "store", "kvs")
 """The configuration keys in which all nodes of a service must agree, even while only some are on TimeLock."""
 _KEYS_OF_A_NAMESPACE = ("namespace", "timelock_client")
 """The keys in which nodes differ while only some are renamed."""
-
-COPY_PEER_CONFIG_ADVICE = (
-    "Do not follow the steps in the held file: the node's kept file may be outdated. Give the node the configuration "
-    "file that the others have, and remove its hold by deleting the .timelock-held file beside it. An embedded file "
-    "needs a leader block that lists all nodes, with this node's own localServer. See 'A node is gone for good' in "
-    "the runbook."
-)
 
 
 def check_node_configs_agree(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
@@ -49,9 +43,27 @@ def check_node_configs_agree(service: ServiceFacts, _action_plan: ActionPlan) ->
     for key, group in compared:
         shared: dict[str, Mapping[str, object]] = {node.name: node.config["shared"] for node in group}
         if key not in ignored and (found := describe_difference(key, {name: shared[name][key] for name in shared})):
-            do = _SERVICE_MIXUP_ADVICE if key in ("namespace", "kvs") else None
-            refusals.append(Refusal("config-nodes-disagree", found, do))
+            refusals.append(Refusal("config-nodes-disagree", found, _advise_on_difference(service, key)))
     return refusals
+
+
+def _advise_on_difference(service: ServiceFacts, key: str) -> str | None:
+    """Return what to do about nodes that differ in ``key``; None for the usual advice."""
+    if key in _KEYS_OF_A_NAMESPACE and _has_node_missed_rename(service):
+        # Files that "agree" on the old namespace would repeat its timestamps.
+        renamed_to = service.record.document.get("namespace")
+        return f"Leave the nodes with the namespace {renamed_to} as they are: the service was renamed to it."
+    return _SERVICE_MIXUP_ADVICE if key in ("namespace", "kvs") else None
+
+
+def _has_node_missed_rename(service: ServiceFacts) -> bool:
+    """Return whether the nodes have just the two namespaces of a rename that has finished."""
+    record = service.record
+    may_be_stale = any(node.obeyed_epoch > record.epoch for node in service.readable_nodes)
+    if may_be_stale or record.has_unfinished_run:
+        return False
+    namespaces = {node.namespace for node in service.readable_nodes}
+    return namespaces == {record.document.get("renamed_from"), record.document.get("namespace")}
 
 
 _SERVICE_MIXUP_ADVICE = (
@@ -197,9 +209,8 @@ def check_namespace_matches_record(service: ServiceFacts, _action_plan: ActionPl
     is_migrated = service.was_handed_over or has_let_start
     if service.state is ServiceState.RENAMING or (record.has_unfinished_run and not is_migrated):
         return []
-    return _refuse_pre_rename_namespace(service.readable_nodes, record) + _refuse_unknown_namespace(
-        service.readable_nodes, record, is_migrated
-    )
+    unknown = _refuse_unknown_namespace(service.readable_nodes, record, is_migrated)
+    return _refuse_pre_rename_namespace(service) + unknown
 
 
 def has_config_from_unrecorded_run(node: Node, record: StoredRunHistory) -> bool:
@@ -215,14 +226,15 @@ def _drop_nodes_with_unrecorded_config(record: StoredRunHistory, nodes: Sequence
     return [node for node in nodes if not has_config_from_unrecorded_run(node, record)]
 
 
-def _refuse_pre_rename_namespace(nodes: Sequence[Node], record: StoredRunHistory) -> list[Refusal]:
+def _refuse_pre_rename_namespace(service: ServiceFacts) -> list[Refusal]:
     """Return refusals for nodes whose configuration has gone back to the namespace from before a rename."""
-    left, now = record.document.get("renamed_from"), record.document.get("namespace")
-    reverted = [
-        node for node in _drop_nodes_with_unrecorded_config(record, nodes) if left and node.namespace == left != now
-    ]
-    down = [node.name for node in reverted if node.mode == HELD and not node.running]
-    names = [node.name for node in reverted if node.name not in down]
+    record = service.record
+    left = record.document.get("renamed_from")
+    now = record.document.get("namespace")
+    judged = _drop_nodes_with_unrecorded_config(record, service.readable_nodes)
+    reverted = [node for node in judged if left and node.namespace == left != now]
+    held = [node for node in reverted if node.mode == HELD and not node.running]
+    names = [node.name for node in reverted if node not in held]
     refusals = []
     if names:
         found = f"{', '.join(names)} has the old namespace {left} again. The service's namespace was renamed to {now}."
@@ -231,12 +243,12 @@ def _refuse_pre_rename_namespace(nodes: Sequence[Node], record: StoredRunHistory
             "node the file with the namespace"
         )
         refusals.append(Refusal("config-drifted", found, _choose_namespace_advice(f"{do} {now}.", reverted, record)))
-    if down:
+    for node in held:
         found = (
-            f"{', '.join(down)} is held and stopped, and its kept file has the old namespace {left}. The service's "
+            f"{node.name} is held and stopped, and its kept file has the old namespace {left}. The service's "
             f"namespace was renamed to {now}."
         )
-        refusals.append(Refusal("config-nodes-disagree", found, COPY_PEER_CONFIG_ADVICE))
+        refusals.append(Refusal("config-nodes-disagree", found, advise_on_node_left_held(service, node)))
     return refusals
 
 

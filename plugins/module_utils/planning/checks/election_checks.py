@@ -14,12 +14,13 @@ from ...gate.second_service import SECOND_SERVICE_CODE
 from ...readings import NodeReading
 from ...refusal import Refusal
 from ...sources import EMBEDDED
-from ...voters import LeaderBlock, Voter
+from ...voters import LeaderBlock, Voter, strip_scheme
 from ..action_plan import MIGRATE, ActionPlan
 from ..facts import Findings, ServiceFacts
-from ..nodes import HELD, Node
+from ..nodes import EMBEDDED_MODES, HELD, Node
 from ..service_state import ServiceState
 from ..timestamp_sources import find_sources_of_removed_nodes
+from .rejoining import SEE_LEADER_BLOCKS
 
 _ROLLBACK_CODE, _WORKLOAD_CODE = "reverse-multi-node", "workload-unsupported"
 _SEE_RUNBOOK = "see 'Several elections' in the runbook."
@@ -35,9 +36,14 @@ _REPLACED_POD_ADVICE = (
     "An old pod runs beside the pod that replaces it. Wait until the old pod has ended. While the service is embedded, "
     f"delete or evict no pod, and deploy only with the strategy Recreate. To assess the damage, {_SEE_RUNBOOK}"
 )
+_SHRINK_ADVICE = (
+    "Bring the other nodes back. If they are gone for good, give the rest an election of their own: for the steps,"
+    f" {SEE_LEADER_BLOCKS}."
+)
+_DEPLOY_MISSING_ADVICE = "Deploy the missing replicas or workloads again, with the same leader block."
 _STAYS_HELD_ADVICE = (
-    "Do not start a node that stays held, or release its hold. Take it out of the service's group, and name it in"
-    f" timelock_confirmed_down: {_SEE_RUNBOOK}"
+    "Do not start a node that stays held, or release its hold. Stop it if it runs, take it out of the service's group,"
+    f" and name it in timelock_confirmed_down: {_SEE_RUNBOOK}"
 )
 
 
@@ -51,7 +57,7 @@ def find_split_election(service: ServiceFacts) -> list[Refusal]:
     if not (reason := service.split_of_embedded_nodes):
         return []
     found = f"{reason} Timestamps go back whenever two of them run."
-    return [Refusal(SECOND_SERVICE_CODE, found, _advise_scaling(service.embedded_clients) or _STOP_ADVICE, ELECTION)]
+    return [Refusal(SECOND_SERVICE_CODE, found, advise_scaling(service.embedded_clients) or _STOP_ADVICE, ELECTION)]
 
 
 def list_voters_of_restore(service: ServiceFacts) -> list[Voter]:
@@ -101,8 +107,49 @@ def check_rollback_has_one_election(service: ServiceFacts, voters: Sequence[Vote
     """Refuse a rollback after which one election would not cover the ``voters``."""
     if reason := judge_election(voters).split:
         nodes = [node for node in service.readable_nodes if node.name in [voter.name for voter in voters]]
-        return [Refusal(_ROLLBACK_CODE, reason, _advise_scaling(nodes) or _KEEP_ONE_ADVICE)]
+        return [Refusal(_ROLLBACK_CODE, reason, advise_scaling(nodes) or _advise_on_surplus(voters))]
     return _check_autoscalers(service, voters) + _note_doubt(voters)
+
+
+def _advise_on_surplus(voters: Sequence[Voter]) -> str:
+    """Return which of the ``voters`` must leave, so that one election covers the rest.
+
+    All others stay, since a single node cannot win an election of three.
+    """
+    # Of a node and its clone, the one to keep is the one that the others reach under their localServer.
+    in_order = sorted(voters, key=lambda voter: not _is_at_its_local_server(voter))
+    surplus = choose_one_election(in_order, ())
+    if not surplus or len(surplus) == len(voters):
+        return _KEEP_ONE_ADVICE
+    return (
+        f"Shut {', '.join(surplus)} down for good, take it out of the service's group, and name it in"
+        " timelock_confirmed_down."
+    )
+
+
+def _is_at_its_local_server(voter: Voter) -> bool:
+    """Return whether the localServer of ``voter`` has the node's name, or its address in the inventory."""
+    if voter.block is None:
+        return False
+    host = strip_scheme(voter.block.local_server).rpartition(":")[0]
+    return host in (voter.machine.lower(), voter.name.lower())
+
+
+def check_nodes_can_elect(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
+    """Refuse a run that needs embedded nodes to serve, if all of them run and are too few to elect a leader.
+
+    No start helps them, and their logs do not say what would.
+    """
+    needs_them_to_serve = service.requires_healthy_nodes or service.state is ServiceState.ROLLING_BACK
+    are_all_started = all(node.mode in EMBEDDED_MODES and node.running for node in service.nodes)
+    if not (needs_them_to_serve and are_all_started and service.is_bound_live and service.is_down):
+        return []
+    votes = sum(node.replicas for node in service.nodes)
+    if votes >= service.quorum:
+        return []
+    found = f"An election of {service.name} needs {service.quorum} nodes, and only {votes} can take part."
+    has_workload = any(node.workload for node in service.nodes)
+    return [Refusal("inventory-node-missing", found, _DEPLOY_MISSING_ADVICE if has_workload else _SHRINK_ADVICE)]
 
 
 def check_restore_has_one_election(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
@@ -115,7 +162,7 @@ def check_restore_has_one_election(service: ServiceFacts, action_plan: ActionPla
     if not reason:
         return _check_autoscalers(service, voters) + _note_doubt(voters)
     nodes = service.embedded_clients
-    scale, left_out = _advise_scaling(nodes), find_nodes_outside_election(service, voters, action_plan.stop)
+    scale, left_out = advise_scaling(nodes), find_nodes_outside_election(service, voters, action_plan.stop)
     starts_none = all(name in left_out for name in action_plan.stop)
     if service.is_restored_by(action_plan):
         if starts_none:
@@ -131,7 +178,7 @@ def check_restore_has_one_election(service: ServiceFacts, action_plan: ActionPla
     ]
 
 
-def _advise_scaling(nodes: Sequence[Node]) -> str | None:
+def advise_scaling(nodes: Sequence[Node]) -> str | None:
     """Return how to be left with fewer pods, if the ``nodes`` are workloads or one of them has too many."""
     for node in nodes:
         voter = node.voter._replace(processes=max(node.replicas, node.issuing_processes))

@@ -16,7 +16,7 @@ from ..facts import Findings, ServiceFacts
 from ..nodes import HELD
 from ..procedure import get_procedure
 from ..service_state import ServiceState
-from .configuration_checks import COPY_PEER_CONFIG_ADVICE
+from .rejoining import advise_on_node_left_held
 
 OLDER_STORE_ADVICE = "Nodes on TimeLock can keep running. See 'Somebody restored a backup' in the runbook"
 _UNFINISHED_RUN_REFUSALS = {
@@ -118,7 +118,8 @@ def check_no_orphaned_holds(service: ServiceFacts) -> list[Refusal]:
             left = Refusal("config-nodes-disagree", f"{held}, which has ended without releasing it.", _RELEASE_ADVICE)
             refusals += [] if service.request.puts_back else [left]
         elif is_on_record:
-            do = _FINISH_SERVER_LIST_ADVICE if node.hold.get("playbook") == SERVER_LIST else COPY_PEER_CONFIG_ADVICE
+            is_of_server_list = node.hold.get("playbook") == SERVER_LIST
+            do = _FINISH_SERVER_LIST_ADVICE if is_of_server_list else advise_on_node_left_held(service, node)
             refusals.append(Refusal("config-nodes-disagree", f"{held}, which finished without this node.", do))
         else:
             refusals.append(Refusal("kvs-identity", f"{held}, but the store has no record of that run."))

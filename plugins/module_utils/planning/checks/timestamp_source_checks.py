@@ -23,6 +23,7 @@ from .closed_store import find_unrecorded_invalidation, is_closed_mid_rollback, 
 from .configuration_checks import is_on_another_timelock
 from .manual_migration import CONFIRM_ADVICE, refuse_nodes_never_seen_running
 from .record_checks import check_no_node_epoch_above_record
+from .rejoining import advise_on_joining_embedded_nodes
 
 
 def check_restarted_since_switch(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
@@ -134,12 +135,25 @@ def check_store_invalidated_for_timelock(service: ServiceFacts, _action_plan: Ac
         node for node in service.readable_nodes if node.mode == TIMELOCK and node.serves and node.name not in stale
     ]
     if was_timelock_blocked_since_rollback(service) and not (check_no_node_epoch_above_record(service) or may_serve):
-        return [refuse_live_bound_with_timelock(service, _CLOSED_STORE_ADVICE)]
+        return [refuse_live_bound_with_timelock(service, _advise_on_closed_store(service))]
     refusals: Findings = [_refuse_unrestarted_nodes(service, stale)] if stale else []
     refusal = _refuse_active_store(service)
     if refusal is None:
         return refusals
     return [*refusals, service.request.refuse_unless_accepted(refusal) if service.store_lost_invalidation else refusal]
+
+
+def _advise_on_closed_store(service: ServiceFacts) -> str:
+    """Return the advice for nodes that have a file for TimeLock, and that the closed store keeps from serving.
+
+    A host that the rollback has missed may have no embedded file, or one whose place in the election is gone.
+    """
+    last_run = max(node.obeyed_epoch for node in service.readable_nodes)
+    hosts = [node for node in service.readable_nodes if node.mode == TIMELOCK and not node.workload]
+    missed = [node for node in hosts if node.obeyed_epoch < last_run]
+    if missed and (steps := advise_on_joining_embedded_nodes(service, missed[0])):
+        return f"A run has closed the store, so {missed[0].name} cannot serve with this file. {steps}"
+    return _CLOSED_STORE_ADVICE
 
 
 def report_lost_store_invalidation(service: ServiceFacts) -> list[Refusal]:

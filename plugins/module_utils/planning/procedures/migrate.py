@@ -52,6 +52,8 @@ RECORD_CHECKS = (
 TIMELOCK_CHECKS = (timelock_checks.check_timelock_ready, reach_checks.check_nodes_reach_timelock)
 
 CHECKS = (
+    # The first refusal is the one on the screen, and no change of the inventory helps nodes without a quorum.
+    election_checks.check_nodes_can_elect,
     *NODE_CHECKS,
     election_checks.check_restore_has_one_election,
     first_start.check_regenerated_configs,

@@ -13,8 +13,8 @@ from ...findings import Finding, build_note
 from ...refusal import Refusal
 from ...sources import list_namespaces
 from ..action_plan import LEFT_ALONE, MIGRATE, ROLLING, ActionPlan, group_into_restart_batches
-from ..checks.configuration_checks import COPY_PEER_CONFIG_ADVICE
 from ..checks.fence import check_no_service_behind_fence
+from ..checks.rejoining import advise_on_node_left_held
 from ..facts import Findings, ServiceFacts
 from . import migrate
 from .migrate import TIMELOCK_CHECKS
@@ -106,8 +106,11 @@ def check_saved_configs_are_embedded(service: ServiceFacts, action_plan: ActionP
     ):
         return []
     found = "{} is held, and its kept file is for TimeLock, but the store is active."
-    switched = [node.name for node in service.readable_nodes if node.name not in service.embedded_node_names]
-    return [Refusal("config-nodes-disagree", found.format(name), COPY_PEER_CONFIG_ADVICE) for name in switched]
+    return [
+        Refusal("config-nodes-disagree", found.format(node.name), advise_on_node_left_held(service, node))
+        for node in service.readable_nodes
+        if node.name not in service.embedded_node_names
+    ]
 
 
 def check_closing(service: ServiceFacts, action_plan: ActionPlan) -> Findings:

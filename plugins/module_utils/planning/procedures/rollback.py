@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from dataclasses import replace
 
 from ...bound import ACTIVE, out_of_range, parse_number
@@ -15,12 +16,20 @@ from ...findings import build_accepted_risk_note, build_note
 from ...refusal import Refusal
 from ...stores.clients.sessions import list_gaps
 from ..action_plan import NOTHING, ROLL_BACK, ROLLED_BACK, ActionPlan
-from ..checks import election_checks, fence, store_checks, timelock_checks, timestamp_source_checks, wall_clock_checks
+from ..checks import (
+    election_checks,
+    fence,
+    rejoining,
+    store_checks,
+    timelock_checks,
+    timestamp_source_checks,
+    wall_clock_checks,
+)
 from ..checks.first_start import has_served_on_timelock
 from ..checks.numbers import issued
 from ..checks.timelock_checks import find_proven_highest_timestamp
 from ..facts import Findings, ServiceFacts
-from ..nodes import HELD, TIMELOCK
+from ..nodes import HELD, TIMELOCK, Node
 from ..service_plan import ServicePlan
 from ..service_state import ServiceState
 from ..sessions import visibility as session_visibility
@@ -43,6 +52,7 @@ def plan_actions(service: ServiceFacts) -> ActionPlan:
     # The start of these nodes on TimeLock may hang. The probes saw them before the unfinished run stopped them.
     seen = service.record.document.get("sessions_seen", []) if resuming else []
     stop = tuple(service.node_names if all_stop else held)
+    outside = _outside_election(service, stop)
     return ActionPlan(
         todo=NOTHING if is_back(service) else ROLL_BACK,
         stop=stop,
@@ -52,7 +62,7 @@ def plan_actions(service: ServiceFacts) -> ActionPlan:
         changes_store=not is_back(service),
         held=resuming or lost,
         down=resuming or lost,
-        left_out={**_to_stay_held(service), **_outside_election(service, stop)},
+        left_out={**_to_stay_held(service, outside), **outside},
     )
 
 
@@ -67,13 +77,23 @@ def _without_former_file(service: ServiceFacts) -> list[str]:
     return [node.name for node in several if node.own_mode == TIMELOCK and not node.config["former"]]
 
 
-def _to_stay_held(service: ServiceFacts) -> dict[str, Refusal]:
-    """The nodes without a former file, if the others can elect a leader or the bound is live already."""
+def _list_nodes_with_embedded_file(service: ServiceFacts) -> list[Node]:
+    """Return the nodes that have an embedded file, or have kept one."""
     lacking = _without_former_file(service)
+    return [node for node in service.readable_nodes if node.name not in lacking]
+
+
+def _to_stay_held(service: ServiceFacts, outside_election: Collection[str]) -> dict[str, Refusal]:
+    """The nodes without a former file, if the others can elect a leader or the bound is live already."""
+    lacking = [node for node in service.nodes if node.name in _without_former_file(service)]
     if not service.is_bound_live and len(service.nodes) - len(lacking) < service.quorum:
         return {}
-    do = _TAKE_IT_OUT if service.has_node_that_leads_alone else _GIVE_IT_ONE
-    return {name: Refusal("config-missing", _NO_COPY.format(name), do) for name in lacking}
+    models = [node for node in _list_nodes_with_embedded_file(service) if node.name not in outside_election]
+    reasons = {}
+    for node in lacking:
+        steps = rejoining.advise_on_node_held_by_rollback(service, node, models)
+        reasons[node.name] = Refusal("config-missing", _NO_COPY.format(node.name), f"It stays held. {steps}")
+    return reasons
 
 
 def _outside_election(service: ServiceFacts, stop: tuple[str, ...]) -> dict[str, Refusal]:
@@ -151,7 +171,9 @@ def timestamp_source(service: ServiceFacts, course: ActionPlan) -> list:
         return []
     going_on = service.state is ServiceState.ROLLING_BACK
     if service.is_bound_invalidated:
-        return [] if service.is_restored_by(course) else _old_configuration(service, course)
+        if service.is_restored_by(course):
+            return []
+        return [*_check_quorum_is_left(service), *_check_former_files(service, course)]
     if service.is_bound_live and service.timelock_node_names:
         return [timestamp_source_checks.refuse_live_bound_with_timelock(service, None if going_on else _AS_STATUS_SAYS)]
     if service.store_state == ACTIVE and service.all_nodes_readable and not (is_back(service) or going_on):
@@ -161,30 +183,50 @@ def timestamp_source(service: ServiceFacts, course: ActionPlan) -> list:
     return []
 
 
-def _old_configuration(service: ServiceFacts, course: ActionPlan) -> list:
-    """Findings on whether the nodes will elect a leader."""
-    count, needed = service.replica_count, service.quorum
-    found: list = []
+def _check_quorum_is_left(service: ServiceFacts) -> Findings:
+    """Return a finding if too few nodes are left for the election that their former files describe."""
+    count = service.replica_count
     awaited = [] if service.has_node_that_leads_alone else service.awaited_node_names
-    if awaited and count < max(needed, (count + len(awaited)) // 2 + 1):
-        said = f"Without {', '.join(awaited)}, too few nodes of {service.name} are left to elect a leader."
-        found.append(Refusal("node-unreachable", said))
-    elif needed > count:
-        found.append(
-            build_note(
-                f"an election needs {needed} nodes, and the service has {count}. After the rollback no node serves "
-                "until you change the leader blocks: see 'A node is gone for good' in the runbook"
-            )
-        )
-    for node in service.readable_nodes if _count_nodes(service) > 1 else []:
+    majority = (count + len(awaited)) // 2 + 1
+    if awaited and count < max(service.quorum, majority):
+        # Smaller leader blocks are no way out while these may come back: they would elect a second leader.
+        found = f"Without {', '.join(awaited)}, too few nodes of {service.name} are left to elect a leader."
+        return [Refusal("node-unreachable", found, _BRING_BACK_OR_DESTROY)]
+    if count < service.quorum:
+        found = f"an election needs {service.quorum} nodes, and the service has {count}."
+        outcome = "After the rollback no node serves until you change the leader blocks"
+        return [build_note(f"{found} {outcome}: {rejoining.SEE_LEADER_BLOCKS}")]
+    return []
+
+
+def _check_former_files(service: ServiceFacts, course: ActionPlan) -> list[Refusal]:
+    """Refuse the nodes of a service with several, if they cannot get a leader block with which they would start."""
+    if _count_nodes(service) <= 1:
+        return []
+    count = service.replica_count
+    refusals = []
+    for node in service.readable_nodes:
         version = node.config.get("version")
-        if count > 1 and version and parse_version(version) >= ONE_NODE_ONLY:
-            words = f"The node {node.name} has AtlasDB {version}, and the service {service.name} has {count} nodes."
-            found.append(Refusal("reverse-multi-node", words))
-        elif node.name in _without_former_file(service) and node.name not in course.left_out:
-            has_model = len(_without_former_file(service)) < len(service.readable_nodes)
-            found.append(Refusal("config-missing", _NO_COPY.format(node.name), _COPY_ONE if has_model else _NO_FORMER))
-    return found
+        allows_one_node_only = version and parse_version(version) >= ONE_NODE_ONLY
+        is_needed_without_file = node.name in _without_former_file(service) and node.name not in course.left_out
+        if allows_one_node_only and count > 1:
+            found = f"The node {node.name} has AtlasDB {version}, and the service {service.name} has {count} nodes."
+            refusals.append(Refusal("reverse-multi-node", found))
+        elif is_needed_without_file:
+            refusals.append(Refusal("config-missing", _NO_COPY.format(node.name), _advise_on_no_copy(service, node)))
+    return refusals
+
+
+def _advise_on_no_copy(service: ServiceFacts, node: Node) -> str:
+    """Return the steps for a ``node`` without a former file, without which the others cannot roll back."""
+    models = _list_nodes_with_embedded_file(service)
+    if node.workload:
+        # The one to keep is one without a former file. It gets no leader block, and so needs no other's vote.
+        lacking = [other for other in service.readable_nodes if other not in models]
+        return election_checks.advise_scaling([*lacking, *models]) or _NO_FORMER
+    if models:
+        return rejoining.advise_on_node_needed_by_rollback(service, node, models)
+    return _NO_FORMER
 
 
 def _logins_that_would_stay(service: ServiceFacts, course: ActionPlan) -> list[Refusal]:
@@ -282,20 +324,13 @@ _BRING_IT_ABOVE = (
 _AS_STATUS_SAYS = "Do not roll back yet: the store may be outdated. First fix what the status reports."
 _GIVE_UP = "The service's migration is unfinished. Finish that first, or abort it."
 _NO_COPY = "There is no copy of the configuration file that the node {} had before it was switched to TimeLock."
-_GIVE_IT_ONE = (
-    "It stays held. When the others serve, give it a file like theirs with a localServer that none of them has, or take"
-    " it out of the service's group: see 'Back to embedded timestamps' in the runbook."
-)
-_TAKE_IT_OUT = (
-    "It stays held: the other node runs alone, with no election for a second node. Take it out of the service's group."
-)
-_COPY_ONE = (
-    "Stop it, give it an embedded file like the one that another node has kept, with its own localServer, and do not"
-    " start it: see 'Back to embedded timestamps' in the runbook."
+_BRING_BACK_OR_DESTROY = (
+    "Bring them back. If they are gone for good, destroy their machines, take them out of the service's group, and"
+    " name them in timelock_confirmed_down."
 )
 _NO_FORMER = (
     "Without that copy, only a single node can be rolled back to embedded timestamps. Keep any one node, and add the "
-    "others afterwards: for the steps, see 'Back to embedded timestamps' in the runbook."
+    "others afterwards: for the steps, see 'Roll back one node first' in the runbook."
 )
 
 CHECKS = (
@@ -308,6 +343,7 @@ CHECKS = (
     timestamp_source,
     _logins_that_would_stay,
     check_one_election,
+    election_checks.check_nodes_can_elect,
     timelock,
     fence.lets_the_old_login_in,
 )

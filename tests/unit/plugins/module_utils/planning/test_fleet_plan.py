@@ -295,7 +295,7 @@ def test_a_held_node_that_comes_back_after_its_run_has_ended_gets_what_the_other
     planned = plan(back, fleets.store(record=record))
     assert codes(planned) == ["config-nodes-disagree"]
     (refusal,) = planned["services"]["orders"]["refusals"]
-    assert "orders-3" in refusal["found"] and "remove its hold" in refusal["do"]
+    assert "orders-3" in refusal["found"] and "delete the .timelock-held file" in refusal["do"]
     back[2]["look"]["probe"]["hold_intact"] = False
     assert codes(plan(back, fleets.store(record=record))) == ["config-nodes-disagree"]
     later = plan(back, fleets.store(record={**record, "epoch": 2}))

@@ -263,4 +263,4 @@ def test_a_node_that_is_held_with_the_namespace_that_was_left_alarms_only_where_
     told = [one for one in service["refusals"] if one["found"].startswith("orders-3 is held and stopped")]
     assert len(told) == (not running)
     if told:
-        assert told[0]["do"].startswith("Do not follow") and "remove its hold" in told[0]["do"]
+        assert told[0]["do"].startswith("Do not follow") and "delete the .timelock-held file" in told[0]["do"]

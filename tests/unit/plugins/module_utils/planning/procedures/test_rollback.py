@@ -119,7 +119,7 @@ def test_only_one_node_gets_an_embedded_file_if_that_has_no_leader_block(count, 
     made[1]["look"]["config"]["former"] = second_has_former
     planned = plan(made[:count], MIGRATED)
     assert (codes(planned), list(planned[1]["nodes_left_out"])) == (code, left_out)
-    assert not any("a file like theirs" in why["do"] for why in planned[1]["nodes_left_out"].values())
+    assert not any("its configuration files" in why["do"] for why in planned[1]["nodes_left_out"].values())
 
 
 @pytest.mark.parametrize("began", ["reverse", "migrate"])

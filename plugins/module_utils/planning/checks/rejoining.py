@@ -1,0 +1,148 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Advises on a node whose file does not fit the others', because it was added or replaced, or has missed a run.
+
+No gate judges a start by hand. So a node is told to take an embedded file only for a place in the others' leader block
+that is its own, and that nobody else has taken. With any other file it could become a second leader.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from ...readings import NodeReading
+from ...voters import PLACEHOLDER, LeaderBlock, is_loopback
+from ..facts import ServiceFacts
+from ..nodes import EMBEDDED_MODES, HELD, TIMELOCK, Node
+
+SEE_LEADER_BLOCKS = "see 'Change the leader blocks' in the runbook"
+
+_DISTRUST_HELD_FILE = "Do not follow the steps in the held file: the node's kept file may be outdated."
+_DELETE_MARKER = "Then delete the .timelock-held file beside its configuration."
+_DO_NOT_START = "Do not start it."
+_AWAIT_MODEL = (
+    "Bring the other nodes back. If they are gone for good, destroy their machines, take them out of the service's"
+    " group, and name them in timelock_confirmed_down."
+)
+_WITHOUT_MODEL = (
+    "Give the node the configuration files that the others have. If those are embedded, their leaders must list its"
+    f" address, and only its own file may have that as localServer. {_DELETE_MARKER} See 'A node is gone for good' in"
+    " the runbook."
+)
+
+
+def advise_on_node_left_held(service: ServiceFacts, node: Node) -> str:
+    """Return the steps for a ``node`` that is still held, and whose kept file is not to be used."""
+    if service.is_bound_invalidated:
+        steps = _advise_on_file_for_timelock(service, node)
+    else:
+        steps = advise_on_joining_embedded_nodes(service, node)
+    return f"{_DISTRUST_HELD_FILE} {steps or _WITHOUT_MODEL}"
+
+
+def advise_on_joining_embedded_nodes(service: ServiceFacts, node: Node) -> str | None:
+    """Return the steps by which ``node`` joins the nodes that have an embedded file now; None if there are none."""
+    models = [other for other in service.readable_nodes if other.mode in EMBEDDED_MODES]
+    if not models:
+        return None
+    steps = [f"give it the configuration files of {models[0].name}, with its own address as localServer."]
+    if node.hold:
+        steps.append(_DELETE_MARKER)
+    # An unfinished run starts the node, and asks the gate first. No run starts a node of an embedded service at rest.
+    steps.append(_DO_NOT_START if service.record.has_unfinished_run else "Then restart it.")
+    return _advise_on_place(service, node, models, steps)
+
+
+def advise_on_node_held_by_rollback(service: ServiceFacts, node: Node, models: Sequence[Node]) -> str:
+    """Return the steps for a ``node`` without an embedded file, which a rollback leaves held.
+
+    ``models`` are the nodes that have an embedded file, or get one from the rollback.
+    """
+    if not models:
+        return _AWAIT_MODEL
+    copy = f"wait until {models[0].name} serves, and give {node.name} its configuration files"
+    steps = [f"{copy}, with its own address as localServer.", _DELETE_MARKER, _DO_NOT_START]
+    return _advise_on_place(service, node, models, steps)
+
+
+def advise_on_node_needed_by_rollback(service: ServiceFacts, node: Node, models: Sequence[Node]) -> str:
+    """Return the steps for a ``node`` without an embedded file, if the ``models`` are too few to elect a leader."""
+    if node.hold:
+        return f"Abort the unfinished run first: {node.name} is held, so its file cannot be edited."
+    # Its own file is edited, since a kept file has the namespace of its time, which a rename may have changed.
+    steps = [
+        "stop it, remove timelock and timelockRuntime from its files, and add the leader block that"
+        f" {models[0].name} has kept, with its own address as localServer.",
+    ]
+    if service.record.document.get("fence"):
+        steps.append("Take the database login from that kept file too.")
+    steps.append(_DO_NOT_START)
+    if not service.record.has_unfinished_run:
+        steps.append("Run the playbook migrate, which starts it and keeps that file for the rollback.")
+    return _advise_on_place(service, node, models, steps)
+
+
+def _advise_on_file_for_timelock(service: ServiceFacts, node: Node) -> str | None:
+    """TimeLock takes any number of nodes, so the node needs only a file with the service's present namespace."""
+    namespace = service.record.document.get("namespace")
+    models = [other for other in service.readable_nodes if other.mode == TIMELOCK and other.namespace == namespace]
+    if node.workload:
+        return _advise_removal(node)
+    if not models:
+        return None
+    return f"Give {node.name} the configuration files of {models[0].name}. {_DELETE_MARKER} {_DO_NOT_START}"
+
+
+def _advise_on_place(service: ServiceFacts, node: Node, models: Sequence[Node], steps: Sequence[str]) -> str:
+    """Return the ``steps`` on the condition that a free place is the node's own; without one, how it leaves."""
+    if node.workload:
+        # A workload's hold is in its file, its replicas and a Secret. Only a run can release all of those.
+        return _advise_removal(node)
+    blocks = [model.voter.block for model in models if model.voter.block and not model.voter.leads_alone]
+    if len(blocks) < len(models):
+        return f"The service's embedded node runs alone, with no election for a second node. {_advise_removal(node)}"
+    if not _can_be_copied(blocks):
+        return f"The others' leader blocks differ, so none can be copied. {_advise_removal(node)}"
+    if not all(map(_is_known, blocks)):
+        lacks_place = f"the others' leaders lack the address of {node.name}, or another node has that as localServer"
+    elif places := _list_free_places(service, node, blocks[0]):
+        lacks_place = f"the address of {node.name} is not {' or '.join(places)}"
+    else:
+        return f"The others' leader block has no free place for it. {_advise_removal(node)}"
+    leave = "shut it down for good, and take it out of the service's group"
+    return f"If {lacks_place}, {leave}. Otherwise {' '.join(steps)}"
+
+
+def _advise_removal(node: Node) -> str:
+    if node.workload:
+        return f"Delete the workload {node.name}, also from its chart, and take it out of the service's group."
+    return (
+        f"Shut {node.name} down for good, and take it out of the service's group. To keep it instead,"
+        f" {SEE_LEADER_BLOCKS} once the others serve with embedded timestamps."
+    )
+
+
+def _can_be_copied(blocks: Sequence[LeaderBlock]) -> bool:
+    """Return whether the leader ``blocks`` list the same nodes, under names that mean the same on another machine."""
+    leaders = set(blocks[0].leaders)
+    if any(set(block.leaders) != leaders for block in blocks):
+        return False
+    # A node that calls itself localhost has a list of its own. In a copy, that entry would be a second vote for the
+    # new node. Only nodes that share one machine have nothing but such addresses.
+    loopbacks = {url for url in leaders if is_loopback(url)}
+    return loopbacks in (set(), leaders)
+
+
+def _is_known(block: LeaderBlock) -> bool:
+    """Return whether the ``block`` shows its places and its owner's, which a placeholder would hide."""
+    return block.local_server in block.leaders and PLACEHOLDER not in "".join(block.leaders)
+
+
+def _list_free_places(service: ServiceFacts, node: Node, block: LeaderBlock) -> list[str]:
+    """Return the leaders of ``block`` that are the localServer of no other node, whether it was read or runs unread."""
+    voters = {name: service.sources.get_voter(name, NodeReading()) for name in service.sources.find_elsewhere(HELD)}
+    voters.update({other.name: other.voter for other in service.readable_nodes})
+    taken = {voter.block.local_server for name, voter in voters.items() if voter.block and name != node.name}
+    return [url for url in block.leaders if url not in taken]
