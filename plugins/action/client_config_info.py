@@ -9,8 +9,6 @@ from __future__ import annotations
 from functools import partial
 from typing import cast
 
-from ansible.module_utils.common.validation import check_type_list
-
 from ..module_utils.client_config.node_facts import NodeConfig, describe
 from ..module_utils.client_config.reading import TIMELOCK
 from ..module_utils.client_config.transform import SSL_OPTIONS
@@ -26,6 +24,7 @@ from ..module_utils.refusal import Refusal
 from ..module_utils.route import VIA_KUBERNETES_VARIABLE
 from ..module_utils.run.operation import went_wrong
 from ..module_utils.snapshot import NodeInfo, NodeSnapshot, RenderedTemplate
+from ..module_utils.typed_values import to_numbers
 from ..plugin_utils.actions.login_attempts import try_login_sparingly
 from ..plugin_utils.actions.node_action import NodeAction, call_workload, is_workload
 from ..plugin_utils.actions.preload import note_cassandra_in_use, preload_plugins
@@ -211,7 +210,7 @@ class ActionModule(Rendering, NodeAction):
             look["start_trials"], look["content"]["logins"] = try_starts(look, node, params, calls)
         return {
             "changed": False,
-            "ports": [int(port) for port in check_type_list(params["service"].get("ports") or [])],
+            "ports": to_numbers(params["service"].get("ports") or []),
             "unit": params["service"].get("unit") or "",
             "servers": servers,
             "reach": None if is_refused else get_or_retest_reachability(

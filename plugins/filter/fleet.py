@@ -21,7 +21,6 @@ from urllib.parse import urlsplit
 
 import yaml
 from ansible.errors import AnsibleError, AnsibleFilterError
-from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.parsing.dataloader import DataLoader
 from ansible.parsing.yaml.dumper import AnsibleDumper
 from ansible.utils.vars import load_extra_vars
@@ -56,6 +55,7 @@ from ..module_utils.run import journal
 from ..module_utils.server import configuration
 from ..module_utils.snapshot import NodeSnapshot
 from ..module_utils.stored_command import read_command
+from ..plugin_utils.inventory.option_types import TYPED_OPTIONS, convert_option, read_option
 from ..plugin_utils.inventory.options import refuse_options, unread
 from ..plugin_utils.inventory.task_variables import add_task_variables, read_without_task
 from ..plugin_utils.output.call_secrets import mask_secrets_in_result
@@ -106,7 +106,8 @@ def server_urls(hosts, hostvars, protocol, port, context_path):
         address = str(said("timelock_server_address", None) or said("ansible_host", host)).strip("[]")
         address = f"[{address}]" if ":" in address else address
         path = str(said("timelock_context_path", context_path) or "").strip("/")
-        base = f"{said('timelock_protocol', protocol)}://{address}:{said('timelock_port', port)}"
+        own_port = convert_option("timelock_port", said("timelock_port", port))
+        base = f"{said('timelock_protocol', protocol)}://{address}:{own_port}"
         urls.append(f"{base}/{path}" if path else base)
     return urls
 
@@ -174,16 +175,16 @@ def fleet_nodes(hosts, hostvars) -> list[FleetNode]:
                 "runtime_path": _text(variables, "atlasdb_runtime_config_path"),
                 "unit": _text(variables, "atlasdb_service_unit"),
                 **_of_manager(variables),
-                "adopt_namespace": _said(variables, "timelock_adopt_namespace"),
+                "adopt_namespace": read_option(variables, "timelock_adopt_namespace"),
                 "accept_unproven": str(variables.get("timelock_accept_unproven") or ""),
                 "accept_identity": str(variables.get("timelock_accept_identity") or ""),
                 "accept_start_risk": str(variables.get("timelock_accept_start_risk") or ""),
                 "confirmed_down": parse_node_names(variables.get("timelock_confirmed_down")),
                 "migration": str(variables.get("timelock_migration", "manual")),
-                "is_new": _said(variables, "atlasdb_service_is_new"),
+                "is_new": read_option(variables, "atlasdb_service_is_new"),
                 **_task_files(host, given, hostvars),
                 "variables": {
-                    **{name: str(variables.get(name, "")) for name in SERVICE_VARIABLES},
+                    **{name: _spell(variables, name) for name in SERVICE_VARIABLES},
                     "atlasdb_kvs_new_login": str(_Readable(_new_login(variables)).get("username", "")),
                 },
                 "look": _without_secrets(_look(variables, given)),
@@ -304,9 +305,11 @@ def _text(variables, name):
     return "" if value is None or isinstance(value, (bool, list, Mapping)) else str(value)
 
 
-def _said(variables, name):
-    """A variable as a boolean. Strings are parsed, since -e name=false gives a string."""
-    return boolean(variables.get(name) or False, strict=False)
+def _spell(variables: Mapping, name: str) -> str:
+    """Return a variable as text in which nodes can be compared: yes on one and true on another are the same."""
+    if name in TYPED_OPTIONS and name in variables:
+        return str(read_option(variables, name))
+    return str(variables.get(name, ""))
 
 
 def _new_login(variables):
@@ -370,7 +373,7 @@ def node_results(settings: Mapping, hostvars: Mapping) -> dict:
 def service_waves(services, per_wave, side_by_side=1, forks=None):
     """The order of the hosts and the sizes of the batches, in whole services."""
     try:
-        return waves.waves(services, per_wave, int(side_by_side), forks)
+        return waves.waves(services, per_wave, convert_option("timelock_side_by_side", side_by_side), forks)
     except ValueError as error:
         raise AnsibleFilterError(str(error)) from error
 
@@ -379,14 +382,14 @@ def expected_times(services: dict, batches: Waves, folder: str, hostvars: Mappin
     """The expected durations, from the reports in ``folder`` and the restart times in the inventory."""
     seen, plans = add_task_variables(hostvars), parse_service_plans(services)
     restarts = {
-        name: float(seen[plan.coordinator].get("atlasdb_restart_seconds", 0))
+        name: read_option(seen[plan.coordinator], "atlasdb_restart_seconds")
         for name, plan in plans.items()
         if plan.todo == MIGRATE
     }
     together = {
         name
         for name, way in choose_service_procedures(services, repair=False).items()
-        if way == MIGRATE and _said(seen[plans[name].coordinator], "timelock_start_together")
+        if way == MIGRATE and read_option(seen[plans[name].coordinator], "timelock_start_together")
     }
     probes = {name: seen[plan.coordinator].get("atlasdb_look", {}).get("probe") for name, plan in plans.items()}
     workloads = {

@@ -9,8 +9,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TypedDict, cast
 
-from ansible.module_utils.parsing.convert_bool import boolean
-
 from ..planning.action_plan import MIGRATE, RESTORE_NODES, ROLLING
 from ..planning.checks.client_migration import AUTOMATED
 from ..planning.confirmation import parse_node_names
@@ -24,6 +22,7 @@ from ..run.operation import Result
 from ..snapshot import NodeSnapshot
 from ..stores.clients.poolers import POOLER_GROUP as POOLERS, HostSocketSnapshot
 from ..stores.clients.sessions import HOSTS, View, list_gaps
+from ..typed_values import to_boolean, to_number
 from .results import (
     NODE_RESULT_NAMES,
     RESULT_CLASSES,
@@ -91,7 +90,7 @@ def gather_readings(settings: RoleSettings, nodes: Sequence[HostVariables]) -> R
 
 def _read_node(name: str, variables: HostVariables) -> Result:
     host = "localhost" if is_local_connection(variables) else str(variables.get("ansible_host", name))
-    adopts = boolean(variables.get("timelock_adopt_namespace") or False, strict=False)
+    adopts = to_boolean(variables.get("timelock_adopt_namespace"), default=False)
     node = Node.of({"name": name, "look": _get_node_snapshot(variables), "host": host, "adopt_namespace": adopts})
     return node.reading._asdict()
 
@@ -242,13 +241,13 @@ def _build_session_check_rules(settings: RoleSettings, plan: ServicePlan, seen: 
     shows_all = not (list_gaps(view) or (view["kind"] == HOSTS and settings["other_clients"]))
     may_miss_clients = all_are_down and not (all_were_seen and shows_all and not plan.sessions_recalled)
     # A run that goes on beside nodes that may serve can be the first to have a TimeLock to watch.
-    idle_wait = float(settings["idle_seconds"]) if may_miss_clients or not shows_all else 0
+    idle_wait = to_number(settings["idle_seconds"]) if may_miss_clients or not shows_all else 0
     return {
         "all_are_down": all_are_down,
         "all_were_seen": all_were_seen,
         "may_miss_clients": may_miss_clients,
         "session_wait": settings["session_wait"] if all_are_down else 0,
-        "quiet_wait": max(float(settings["quiet_seconds"]), idle_wait),
+        "quiet_wait": max(to_number(settings["quiet_seconds"]), idle_wait),
     }
 
 
