@@ -10,7 +10,7 @@ that is enough.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, NamedTuple, cast
 
 from .bound import ACTIVE
@@ -162,6 +162,56 @@ class StoreReading(NamedTuple):
     def highest(self) -> int:
         """The highest number that the store or its record knows."""
         return max([self.highest_on_record, *self.witnesses])
+
+
+PUNCH_TABLE = "punch table"
+"""The source of a Witness that clients write to, whichever timestamp service they use."""
+
+
+class Witness(NamedTuple):
+    """A timestamp that is known to have been issued, and the ``source`` in which it was found."""
+
+    source: str
+    number: int
+
+    @property
+    def is_punch(self) -> bool:
+        return self.source == PUNCH_TABLE
+
+
+def read_witnesses(corroboration: Iterable[Mapping[str, Any]]) -> list[Witness]:
+    """Return the timestamps in a store's ``corroboration``, which is how modules and plans have them."""
+    return [Witness(entry["source"], int(entry["number"])) for entry in corroboration]
+
+
+class KnownNumbers(NamedTuple):
+    """The numbers that a store and its record show, each with its origin, so that a refusal can name it."""
+
+    state: str | None
+    bound: int | None
+    backup: int | None
+    """The bound at which the store was invalidated."""
+    witnesses: Sequence[Witness]
+    """The other timestamps in the store."""
+    recorded: Mapping[str, int]
+    """The numbers that runs have recorded, by name: see HighestSeenTimestamps in stores/record.py."""
+
+    @classmethod
+    def from_result(cls, store: Mapping[str, Any], record: Mapping[str, Any] | None) -> KnownNumbers:
+        """Take the numbers from a result of timestamp_info, and from a ``record``."""
+        recorded = {name: int(number) for name, number in ((record or {}).get("numbers") or {}).items()}
+        witnesses = read_witnesses(store["corroboration"])
+        return cls(store["state"], store.get("bound"), store.get("backup"), witnesses, recorded)
+
+    @property
+    def issued(self) -> list[Witness]:
+        """All these numbers but a live bound. Each may have been issued as a timestamp."""
+        recorded = [Witness(f"the recorded number '{name}'", number) for name, number in self.recorded.items()]
+        return [Witness("the backup of the bound", self.backup or 0), *self.witnesses, *recorded]
+
+    def without_punches(self) -> KnownNumbers:
+        """Return the numbers for a comparison with one source, when nodes may be writing another's into _punch."""
+        return self._replace(witnesses=[witness for witness in self.witnesses if not witness.is_punch])
 
 
 class Observations(NamedTuple):

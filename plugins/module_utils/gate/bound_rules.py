@@ -19,6 +19,7 @@ from ..refusal import Refusal
 from ..sources import EMBEDDED, Sources, format_timelock_source, list_namespaces
 from . import second_service, starts
 from .epochs import Record
+from .numbers import covers, is_below_final_bound
 from .proof_rules import ANY_TIMESTAMP, Proofs, require_offline, require_timelock, require_unconnected
 from .recording import after_stop, list_proved_stopped
 
@@ -139,17 +140,6 @@ def require_all_on_timelock(store: StoreReading, proofs: Proofs) -> Guard | None
     return guard
 
 
-def require_above_record(store: StoreReading, fresh: int | None) -> None:
-    """Rule 5: refuse to invalidate a bound that has fallen below a number on record, as in a restored backup.
-
-    Such a bound does not cover what was issued. That does no harm if TimeLock's ``fresh`` timestamp does.
-    """
-    recorded = store.highest_on_record
-    if max(store.number, fresh or 0) < recorded:
-        found = f"The store's bound is {store.number}, but an earlier run has recorded the higher timestamp {recorded}."
-        raise Refusal("bound-below-record", found)
-
-
 def is_renewal(store: StoreReading, at_least: int) -> bool:
     """Return whether a task only raises a restored store by one, in order to invalidate it again.
 
@@ -159,7 +149,7 @@ def is_renewal(store: StoreReading, at_least: int) -> bool:
     if at_least != store.number + 1:
         return False
     # A restored store is live again, or has an older number than the final bound on record.
-    return store.is_live or store.number < store.get_recorded("bound")
+    return store.is_live or is_below_final_bound(store)
 
 
 def has_moved_to_timelock(store: StoreReading) -> bool:
@@ -190,7 +180,7 @@ def require_above_issued(store: StoreReading, at_least: int) -> None:
         issued = max([0, *store.witnesses])
 
     new_bound = max(at_least, store.number)  # The bound is never lowered.
-    if new_bound < issued:
+    if not covers(new_bound, issued):
         found = f"{what_happened}, and its timestamps have reached {issued}."
         found += f" The task asks for a bound of only {at_least}."
         do = "Check that the task names the right service. Then set at_least as in 'A safe number' in the runbook."
@@ -222,7 +212,7 @@ def require_reactivation(store: StoreReading, proofs: Proofs, at_least: int, is_
     # Rule 5. A lost TimeLock has no last timestamp, so only the store's own numbers are compared then.
     askable = sources._replace(used=()) if is_timelock_lost else sources
     issued = starts.require_last_timestamps(askable, store, proofs, EMBEDDED)
-    if at_least < issued:
+    if not covers(at_least, issued):
         found = f"The rollback would set the bound to {at_least}, but TimeLock has already issued {issued}."
         raise Refusal("reverse-timelock-lost", found, "Start nothing. The next run sets a higher bound.")
     return guard

@@ -24,6 +24,7 @@ from ..identity import Identity, later_identity
 from ..proofs import NAME_NODES, NODE_KINDS, ONE_RUN, SERVICE_KIND, TAKE_AGAIN, UNCONNECTED, Guard, Stamp, age, name_of
 from ..readings import BoundReading, Observations, Readings, StoreReading
 from ..refusal import Refusal
+from .numbers import require_above_bound
 
 Proof = Mapping[str, Any]
 
@@ -287,8 +288,7 @@ def require_timelock(proofs: Proofs, identity: Identity, above: int) -> Proof:
     except (KeyError, TypeError, ValueError):
         raise Refusal("proof-missing", "The check of TimeLock returned no fresh timestamp.", TAKE_AGAIN) from None
 
-    if fresh <= above:
-        raise Refusal("timelock-behind", f"TimeLock's fresh timestamp {fresh} is not above the bound {above}.")
+    require_above_bound(fresh, above)
     _require_recent(proof, proofs)
     # A proof that was taken for another store is about another service's namespace.
     later_identity(proof.get("kvs_identity") or {}, identity)

@@ -14,6 +14,7 @@ from ..readings import NOT_READ, Observations, Readings, StoreReading
 from ..refusal import Refusal
 from ..sources import EMBEDDED, HELD, UNKNOWN, Sources, format_timelock_source, get_namespace, list_namespaces
 from .election import choose_one_election
+from .numbers import covers
 from .proof_rules import (
     ANY_TIMESTAMP,
     Proofs,
@@ -105,7 +106,7 @@ def _check_store_in_use(sources: Sources, store: StoreReading, nodes: Readings) 
         return Refusal("reverse-not-migrated", found, do, LEFT_SOURCE)
 
     highest = max(store.highest, sources.bound)
-    if store.number < highest:
+    if not covers(store.number, highest):
         # The bound has fallen, by a restored backup or a failover.
         found = f"The store's bound is {store.number}, but the timestamp {highest} may have been issued."
         return Refusal("bound-contradicted", found, None, OLDER_STORE)

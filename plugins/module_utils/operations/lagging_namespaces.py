@@ -12,7 +12,6 @@ from __future__ import annotations
 from collections.abc import Mapping
 from contextlib import closing, suppress
 
-from ..planning.checks.numbers import issued
 from ..planning.service_plan import ServicePlan
 from ..planning.service_record import StoredRunHistory
 from ..planning.store_snapshot import StoreSnapshot
@@ -52,7 +51,7 @@ def record_timestamps_used_by_plans(
         finding["code"] in _TIMELOCK_BEHIND_CODES for finding in plan.refusals_and_drift_findings
     ):
         return
-    known = [number for _source, number in issued(plan.backup, plan.corroboration, plan.record)]
+    known = [issued.number for issued in plan.known_numbers.issued]
     highest = max(*known, int(plan.record.get("highest_issued") or 0))
     own_namespaces = StoredRunHistory(plan.record).namespaces
     lagging = {

@@ -12,20 +12,14 @@ from dataclasses import replace
 
 from ..arguments import KVS, PROOFS
 from ..bound import ACTIVE, INVALIDATED, StoreState, another_number, parse_number
-from ..gate.bound_rules import (
-    require_above_record,
-    require_all_on_timelock,
-    require_handover_of_bound,
-    require_restorable,
-    require_usable,
-)
+from ..gate.bound_rules import require_all_on_timelock, require_handover_of_bound, require_restorable, require_usable
 from ..gate.epochs import require_guard
+from ..gate.numbers import check_witnesses, is_below_final_bound, require_above_bound, require_above_record
 from ..gate.proof_rules import Proofs
 from ..identity import later_identity
-from ..planning.checks.numbers import witness_above
 from ..planning.service_record import StoredRunHistory
 from ..proofs import stamp_now
-from ..refusal import Refusal
+from ..readings import read_witnesses
 from ..run.operation import Caller, Result, operation
 from ..stores.bound_changes import already_made, change_result, read_for_gate, require_in_time, require_standbys
 from ..stores.interface import Change, Store
@@ -89,7 +83,7 @@ def timestamp_invalidate(
         reading = read_for_gate(store, before)
         guard = require_handover_of_bound(reading, proofs)
         fresh = None if misplaced else _given_out(store, before, fresh_timestamp, timelock_proof, expected)
-        wrong = witness_above(expected, store.corroboration(), fresh)
+        wrong = check_witnesses(expected, read_witnesses(store.corroboration()), fresh)
         if wrong:
             raise wrong
         if not misplaced:
@@ -105,7 +99,7 @@ def _invalidate_again(store: Store, before: StoreState, expected: int, proofs: P
     """Invalidate a restored store. If it has no number, or one below the final bound, it first gets a higher one."""
     require_restorable(before)
     reading = read_for_gate(store, before)
-    is_too_low = reading.number < reading.get_recorded("bound")
+    is_too_low = is_below_final_bound(reading)
     if before.state == INVALIDATED and not is_too_low:
         return already_made(store, before, check_mode)
     if reading.number != expected and not reading.is_as_repaired:
@@ -127,9 +121,7 @@ def _given_out(
     """
     if declared:
         fresh = parse_number(declared, "fresh_timestamp")
-        if fresh <= expected:
-            found = f"TimeLock's fresh timestamp {fresh} is not above the bound {expected}."
-            raise Refusal("timelock-behind", found)
+        require_above_bound(fresh, expected)
         return fresh
     record = store.record()
     may_have_punched = state.guarded or (record and StoredRunHistory(record.flatten()).client_may_self_migrate)

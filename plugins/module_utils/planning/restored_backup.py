@@ -10,6 +10,7 @@ A repair leaves the nodes' files as they are, and brings the source that they na
 from __future__ import annotations
 
 from ..bound import ABSENT, LEAP
+from ..gate.numbers import covers, is_above, is_below_final_bound
 from ..refusal import Refusal
 from ..sources import list_namespaces
 from .action_plan import ACCEPT, FAST_FORWARD, INVALIDATE, RAISE
@@ -47,7 +48,7 @@ def is_timelock_behind(service: ServiceFacts, number: int = 0) -> bool:
         return not service.timelock.refusals
     used = service.record.namespaces if service.unfinished_rename_target else {service.namespace}
     fresh = max(service.timelock.get_fresh_timestamp(name) or 0 for name in used)
-    return 0 < fresh <= max(number, service.store_reading.highest)
+    return fresh > 0 and not is_above(fresh, max(number, service.store_reading.highest))
 
 
 def is_bound_too_low(service: ServiceFacts) -> bool:
@@ -58,13 +59,14 @@ def is_bound_too_low(service: ServiceFacts) -> bool:
     if count_lost_runs(service) or not service.is_bound_live:
         return bool(count_lost_runs(service)) or has_number_of_repair(service)
     was_left_on_timelock = record.outcome and not (record.last_run_ended_embedded or record.has_unfinished_run)
-    return store.number < max(store.highest, (service.fresh_timestamp or 0) if was_left_on_timelock else 0)
+    of_timelock = (service.fresh_timestamp or 0) if was_left_on_timelock else 0
+    return not covers(store.number, max(store.highest, of_timelock))
 
 
 def lacks_invalidation(service: ServiceFacts) -> bool:
     """Return whether the store or its record is not as the service's migration has left it."""
     store = service.store_reading
-    is_older = count_lost_runs(service) or store.number < store.get_recorded("bound")
+    is_older = count_lost_runs(service) or is_below_final_bound(store)
     return bool(is_older) or not service.is_bound_invalidated
 
 

@@ -15,6 +15,7 @@ from typing import Any, Literal, Mapping, NamedTuple, Sequence, TypedDict, Union
 from ..findings import Finding, FindingData
 from ..identity import Identity
 from ..playbook_command import Option, format_words
+from ..readings import KnownNumbers
 from ..run.journal_line import IssuedTimestampEvidence
 from ..snapshot import ConfigSharingWorkload
 from ..stored_command import read_options
@@ -283,6 +284,17 @@ class ServicePlan(NamedTuple):
         """The nodes that a migration leaves held, and is complete without, since they are confirmed to be down."""
         left_out = self.nodes_left_out if self.procedure.starts_embedded else ()
         return [name for name in left_out if name in self.confirmed_down and name not in self.absent]
+
+    @property
+    def known_numbers(self) -> KnownNumbers:
+        """The numbers that the store and its record showed when the plan was made."""
+        store = {"state": self.store, "bound": self.bound, "backup": self.backup, "corroboration": self.corroboration}
+        return KnownNumbers.from_result(store, self.record)
+
+    @property
+    def numbers_of_left_namespace(self) -> KnownNumbers:
+        """Those that show how far the present namespace has counted. Renamed nodes punch with the new one's."""
+        return self.known_numbers.without_punches() if self.renamed else self.known_numbers
 
     @property
     def procedure(self) -> Procedure:

@@ -9,6 +9,7 @@ from __future__ import annotations
 from typing import Any
 
 from ..bound import ACTIVE, another_number
+from ..gate.numbers import require_above_bound
 from ..gate.proof_rules import Proofs, require_offline
 from ..gate.starts import check_source_in_use, require_above
 from ..planning.checks.client_migration import require_done, require_told, said_since
@@ -94,7 +95,7 @@ def _renamed(plan: ServicePlan, params: dict) -> dict:
     """
     fresh, ts = _fresh(params), params["earlier"]["fresh_timestamp"]
     start = _prove_start(plan, params, True, ts)
-    migration.require_above_handover_bound(fresh, ts)
+    require_above_bound(fresh, ts, "final bound")
     require_namespace_idle(params["earlier"], params["later"])
     return start
 

@@ -12,8 +12,8 @@ from __future__ import annotations
 from typing import Any
 
 from ..gate.changes import Start
+from ..gate.numbers import highest_of_rename
 from ..operations.timestamp_info import timestamp_info
-from ..planning.checks.numbers import highest_of_rename
 from ..run.operation import Result
 from ..timelock.cluster import get_clock_offsets, is_namespace_idle
 from .checks.migration import are_proofs_recent

@@ -31,9 +31,6 @@ STORE_AWAY = "kvs-unreachable"
 REJECTED = "kvs-rejected"
 """The code of an error with which the store has answered, and would answer again."""
 
-PUNCH_TABLE = "punch table"
-"""The source in ``Store.corroboration`` that clients write to, whichever timestamp service they use."""
-
 MANUAL_BACKUP = "column 0x7472 of the timestamp table"
 """The source there that is the backup of a migration by hand on Cassandra."""
 

@@ -11,6 +11,7 @@ from collections.abc import Callable, Mapping
 from typing import Any, TypedDict
 
 from ..bound import out_of_range
+from ..gate.numbers import is_above
 from ..proofs import Stamp, since, stamp_now
 from ..refusal import Refusal
 from .client import ServerState, TimeLock
@@ -107,13 +108,13 @@ def fast_forward_past_timestamp(
         return {"changed": True, "leader": inspect_cluster(timelock)["leader"], "asked": False, **unknown}
     leader = timelock.ping(namespace)["leader"]
     before = timelock.fresh_timestamp(namespace)
-    changed = before <= timestamp
+    changed = not is_above(before, timestamp)
     if changed:
         timelock.fast_forward(namespace, timestamp)
     taken = stamp_now()
     for _reading in range(2):
         fresh = timelock.fresh_timestamp(namespace)
-        if fresh <= timestamp:
+        if not is_above(fresh, timestamp):
             raise Refusal(
                 "timelock-behind",
                 f"TimeLock issued {fresh} in namespace {namespace} after the fast-forward to {timestamp}. It must"

@@ -102,7 +102,7 @@ CASES = {
     ),
     "a rename goes on when the only renamed node is lost": _case(
         [MIGRATE, killed(RENAME, "restart_others"), Event("wait"), Event("die", ONE), RESUME],
-        Edit("planning/checks/numbers.py", "max(own, other)", "own"),
+        Edit("gate/numbers.py", "max(old, new)", "old"),
     ),
     "a run goes on with a host that has replaced another": _case(
         [killed("migrate.yml", "read_back"), Event("replace", THREE)],

@@ -40,8 +40,8 @@ RULES = {
         Edit(_PROOFS, "require_proof(proofs, SERVICE_KIND)", "None"),
     ),
     "5: the new counter is above": (
-        Edit(_PROOFS, "fresh <= above"),
-        Edit(_BOUND, "at_least < issued"),
+        Edit(_PROOFS, "require_above_bound(fresh, above)", "pass"),
+        Edit(_BOUND, "not covers(at_least, issued)"),
         Edit(_STARTS, "in _list_namespaces_left(sources, source):", "in ():"),
     ),
     "5: no way back to a source that was left": (
@@ -63,7 +63,7 @@ PLANTED = {
     "a record is trusted after a failover": (
         Edit("gate/reconcile.py", 'entry.get("timeline") != store.identity.get("timeline")'),
     ),
-    "nodes start on a fallen bound": (Edit(_STARTS, "store.number < highest"),),
+    "nodes start on a fallen bound": (Edit(_STARTS, "not covers(store.number, highest)"),),
     "an old process is judged by its new file": (Edit("gate/reconcile.py", "node.may_use_former_file"),),
 }
 """Bugs that a hostile search must find, by any of its oracles."""

@@ -11,6 +11,7 @@ from dataclasses import replace
 from ansible_collections.atlasdb.timelock.plugins.module_utils import bound
 from ansible_collections.atlasdb.timelock.plugins.module_utils.gate import bound_rules
 from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.epochs import require_guard
+from ansible_collections.atlasdb.timelock.plugins.module_utils.readings import PUNCH_TABLE
 from ansible_collections.atlasdb.timelock.plugins.module_utils.refusal import Refusal
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores import interface, lock
 from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.cassandra import row
@@ -53,7 +54,7 @@ class Store(interface.Store):
         return bound.StoreState(bound.ACTIVE, bound=world.bound, guarded=world.store == CLOSED)
 
     def corroboration(self):
-        return [{"source": interface.PUNCH_TABLE, "number": max(number for _at, number in self._world.punches)}]
+        return [{"source": PUNCH_TABLE, "number": max(number for _at, number in self._world.punches)}]
 
     def punches(self, times):
         return [

@@ -508,7 +508,7 @@ GUARDS = {
         "timelock/cluster.py", "if taken:", f"{UNITS}/timelock/test_timelock_info.py", "if False:"
     ),
     "a_fast_forward_is_read_back": Guard(
-        "timelock/cluster.py", "if fresh <= timestamp:",
+        "timelock/cluster.py", "if not is_above(fresh, timestamp):",
         f"{UNITS}/timelock/test_operations.py::test_a_fast_forward_that_was_agreed_to_and_not_done_is_noticed",
         "if False:",
     ),
@@ -543,7 +543,7 @@ GUARDS = {
         "::test_a_timelock_that_is_lost_is_replaced_by_a_number_above_everything_known",
     ),
     "a_repair_needs_a_timelock_that_nobody_has_used": Guard(
-        "planning/checks/numbers.py", 'reached <= int(source["number"])',
+        "gate/numbers.py", "not is_above(reached, witness.number)",
         f"{PLAN}/checks/test_manual_migration.py"
         "::test_a_repair_is_refused_where_clients_know_timestamps_above_store_and_timelock",
     ),

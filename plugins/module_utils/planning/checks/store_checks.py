@@ -8,7 +8,9 @@ from __future__ import annotations
 
 from ...bound import ACTIVE
 from ...findings import NOTE, Finding, build_note
+from ...gate.numbers import check_bound_is_highest, covers
 from ...printable import printable
+from ...readings import KnownNumbers
 from ...refusal import Refusal
 from ...stores.interface import BOUND_CHANGE, FROZEN_BOUND, THE_STORE, WAY_BACK
 from ..action_plan import ActionPlan
@@ -17,7 +19,6 @@ from ..service_state import MISPLACED_BACKUP_CODE, ServiceState
 from ..store_snapshot import list_replication_findings
 from .closed_store import check_closure_is_from_rollback, is_closed_mid_rollback, note_closed_store
 from .manual_migration import get_requested_repair
-from .numbers import contradiction
 from .record_checks import OLDER_STORE_ADVICE, check_no_other_unfinished_run
 
 
@@ -75,7 +76,7 @@ def check_not_rolled_back_by_hand(service: ServiceFacts, _action_plan: ActionPla
     ):
         return []
     bound, fresh = service.store["bound"] or 0, service.fresh_timestamp
-    if fresh is None or fresh <= bound:
+    if fresh is None or covers(bound, fresh):
         return [build_note(_MANUAL_ROLLBACK_NOTE)]
     found = (
         f"The service {service.name} was on TimeLock, and its store is active again with the bound {bound}. That is"
@@ -165,8 +166,12 @@ def check_no_timestamp_above_bound(service: ServiceFacts, _action_plan: ActionPl
         return []
     store = service.store
     is_leaving = service.state.is_migrating and not (service.request.puts_back or service.request.rehearsal)
-    may_be_timelocks = service.store_lost_invalidation or bool(store.get("guarded") and is_leaving)
-    refusal = contradiction(store, service.record.document, service.fresh_timestamp, may_be_timelocks)
+    may_wait_on_closed_store = bool(store.get("guarded") and is_leaving)
+    may_be_on_timelock = (
+        service.store_lost_invalidation or may_wait_on_closed_store or service.record.client_may_self_migrate
+    )
+    known = KnownNumbers.from_result(store, service.record.document)
+    refusal = check_bound_is_highest(known, service.fresh_timestamp, may_be_on_timelock)
     if refusal is None:
         return []
     if refusal.code == "bound-below-record" and (

@@ -11,6 +11,8 @@ from typing import Callable
 
 from ...bound import INVALIDATED
 from ...findings import WHOLE_FLEET, Finding, build_note
+from ...gate.numbers import check_timelock_is_highest, highest_of_rename
+from ...readings import KnownNumbers
 from ...refusal import Refusal
 from ...run.journal import CHANGED, EFFECTS
 from ...server.configuration import SMALLEST_CLUSTER
@@ -25,7 +27,6 @@ from ..store_snapshot import StoreSnapshot, StoreSnapshots
 from .configuration_checks import has_config_from_unrecorded_run
 from .inventory import services_of
 from .manual_migration import RUN_REPAIR_ADVICE, get_requested_repair
-from .numbers import behind, highest_of_rename, of_left_namespace
 from .record_checks import advise_on_timelock_lost_in_rename
 
 
@@ -166,13 +167,14 @@ def check_timelock_ahead_of_store(service: ServiceFacts) -> Refusal | None:
         other = max(service.timelock.get_fresh_timestamp(name) or 0 for name in service.record.namespaces)
         fresh = highest_of_rename(fresh, other, service.store["backup"])
     unused = bool(service.required_repair_kind) and not any(node.runs_on_timelock for node in service.nodes)
-    store, record = service.store.copy(), service.record.document
+    record = service.record.document
     if service.unfinished_rename_target is not None and service.namespace == service.unfinished_rename_target:
         # The recorded numbers belong to the old namespace.
         record = {}
-    if record or service.record.document.get("renames_back"):
-        store["corroboration"] = of_left_namespace(store["corroboration"], service.renamed_node_names)
-    refusal = behind(store, record, fresh, bool(get_requested_repair(service)) and unused)
+    known = KnownNumbers.from_result(service.store, record)
+    if service.renamed_node_names and (record or service.record.document.get("renames_back")):
+        known = known.without_punches()  # Those nodes write the new namespace's timestamps into _punch.
+    refusal = check_timelock_is_highest(known, fresh, bool(get_requested_repair(service)) and unused)
     return refusal and Refusal(
         refusal.code, refusal.found, RUN_REPAIR_ADVICE if unused else advise_on_timelock_lost_in_rename(service)
     )

@@ -11,6 +11,7 @@ from typing import Iterable
 from ...addresses import Endpoints
 from ...bound import ACTIVE
 from ...findings import Finding, build_note
+from ...gate.numbers import is_above
 from ...node.files.rewriting import REWRITE_ADJECTIVES, UNDONE
 from ...refusal import Refusal
 from ...route import get_current_route
@@ -251,7 +252,7 @@ def _advise_on_repeated_timestamps(service: ServiceFacts) -> str | None:
     left_live = service.record.last_run_ended_embedded and service.no_run_left_it_on_timelock
     if service.fresh_timestamp is None:
         return _STOP_ALL_ADVICE if left_live else None
-    if service.fresh_timestamp <= (service.store["bound"] or 0):
+    if not is_above(service.fresh_timestamp, service.store["bound"] or 0):
         return _STOP_ALL_ADVICE
     return _CHECK_FIRST_TIMESTAMPS_ADVICE if left_live else None
 

@@ -13,6 +13,8 @@ from ...bound import ACTIVE, out_of_range, parse_number
 from ...client_config.reversal import refuse_new_login
 from ...client_config.versions import parse_version
 from ...findings import build_accepted_risk_note, build_note
+from ...gate.numbers import is_above, list_not_below
+from ...readings import KnownNumbers
 from ...refusal import Refusal
 from ...stores.clients.sessions import list_gaps
 from ..action_plan import NOTHING, ROLL_BACK, ROLLED_BACK, ActionPlan
@@ -26,7 +28,6 @@ from ..checks import (
     wall_clock_checks,
 )
 from ..checks.first_start import has_served_on_timelock
-from ..checks.numbers import issued
 from ..checks.timelock_checks import find_proven_highest_timestamp
 from ..facts import Findings, ServiceFacts
 from ..nodes import HELD, TIMELOCK, Node
@@ -267,7 +268,7 @@ def _can_tell(service: ServiceFacts) -> list:
         return [Refusal("reverse-timelock-lost", found)]
     named, fresh = service.recorded_highest_issued, service.fresh_timestamp
     is_settled = service.is_bound_live or service.record.document.get("highest_proved")
-    if named and fresh is not None and fresh <= int(named) and not is_settled:
+    if named and fresh is not None and not is_above(fresh, int(named)) and not is_settled:
         found = f"TimeLock answers again, but its timestamp {fresh} is not above timelock_highest_issued, {named}."
         return [Refusal("reverse-timelock-lost", found, _BRING_IT_ABOVE)]
     wrong = timelock_checks.check_timelock_ahead_of_store(service)
@@ -299,12 +300,10 @@ def _number(service: ServiceFacts) -> list:
     problem = out_of_range(number)
     if problem:
         return [Refusal("bound-out-of-range", problem)]
-    store = service.store
-    known = issued(store["backup"], store["corroboration"], service.record.document)
-    known.append(("the bound", store["bound"] or 0))
-    above = [f"{source} is {value}" for source, value in known if value >= number]
-    if above and not service.is_bound_live:
-        found = f"timelock_highest_issued is {number}, which is too low: {', '.join(above)}."
+    too_high = list_not_below(KnownNumbers.from_result(service.store, service.record.document), number)
+    if too_high and not service.is_bound_live:
+        above = ", ".join(f"{issued.source} is {issued.number}" for issued in too_high)
+        found = f"timelock_highest_issued is {number}, which is too low: {above}."
         return [Refusal("reverse-timelock-lost", found, _NAME_IT)]
     if proved_highest(service):
         known = f"no node has used TimeLock, so the highest timestamp is known: at most {number - 1}"

@@ -11,15 +11,17 @@ from typing import cast
 
 from ...bound import ACTIVE, INVALIDATED
 from ...findings import NAMED_NODE
+from ...gate.numbers import check_bound_is_highest, check_timelock_is_highest, require_above_bound
 from ...identity import later_identity
 from ...planning.action_plan import REFUSED, RESTORE_NODES
 from ...planning.ansible_errors import describe_become_timeout, find_advice_for_error
 from ...planning.checks import manual_migration
-from ...planning.checks.numbers import behind, contradiction, of_left_namespace
 from ...planning.service_plan import ServicePlan
+from ...planning.service_record import StoredRunHistory
 from ...planning.service_state import MISPLACED_BACKUP_CODE
 from ...planning.store_snapshot import StoreSnapshot, is_timestamp_table_empty
 from ...proofs import age, describe, stamp_now
+from ...readings import KnownNumbers
 from ...refusal import CODES, FailedStart, Refusal
 from ...run.operation import Result
 from ...stores.bound_changes import require_in_time
@@ -56,9 +58,7 @@ def _get_bound_or_zero(store: Result, repairing: str | None = None) -> int:
 
 def require_timelock_above_issued(plan: ServicePlan, fresh: int) -> None:
     """Refuse unless TimeLock's ``fresh`` timestamp is above the store's backup and all timestamps known as issued."""
-    witnesses = of_left_namespace(plan.corroboration, plan.renamed)
-    store: StoreSnapshot = {"state": plan.store, "backup": plan.backup, "corroboration": witnesses}
-    refusal = behind(store, plan.record, fresh, bool(plan.repairing))
+    refusal = check_timelock_is_highest(plan.numbers_of_left_namespace, fresh, bool(plan.repairing))
     if refusal:
         raise Refusal(refusal.code, refusal.found, manual_migration.RUN_REPAIR_ADVICE if plan.repair else None)
 
@@ -147,7 +147,8 @@ def verify_handover_bound(plan: ServicePlan, store: Result, fresh: int | None = 
     lost = store["state"] == ACTIVE and (was_any_node_on_timelock(plan) or store.get("guarded", False))
     later_identity(get_stored_lock_and_run_state(store).get("identity") or {}, store["identity"])
     ts = get_bound_or_backup(store, plan.repairing)
-    refusal = contradiction(cast(StoreSnapshot, store), store["record"], fresh, lost)
+    may_be_on_timelock = lost or StoredRunHistory(store["record"] or {}).client_may_self_migrate
+    refusal = check_bound_is_highest(KnownNumbers.from_result(store, store["record"]), fresh, may_be_on_timelock)
     if refusal:
         raise refusal
     return ts
@@ -180,8 +181,8 @@ def prove_timestamp_handover(plan: ServicePlan, store: Result, expected: Result,
         raise Refusal("store-reactivated", f"The store is {store['state']} again, with the bound {number}.")
     if number != ts:
         raise Refusal("bound-moved", f"The store is invalidated at {number}, but this run read the final bound {ts}.")
-    require_above_handover_bound(fresh, ts)
-    refusal = behind(cast(StoreSnapshot, store), None, fresh)
+    require_above_bound(fresh, ts, "final bound")
+    refusal = check_timelock_is_highest(KnownNumbers.from_result(store, record=None), fresh)
     if refusal:
         raise refusal
     record, (run_id, epoch) = get_stored_lock_and_run_state(store), get_lock_holder(store)
@@ -189,12 +190,6 @@ def prove_timestamp_handover(plan: ServicePlan, store: Result, expected: Result,
         found = f"The run has lost the lock since it read the final bound: {describe(record.get('holder'))} has it."
         raise Refusal("operator-lock-lost", found)
     return {"run_id": run_id, "epoch": epoch, "namespace": record.get("namespace"), "ts": str(ts)}
-
-
-def require_above_handover_bound(fresh: int, ts: int) -> None:
-    if fresh <= ts:
-        found = f"TimeLock's fresh timestamp {fresh} is not above the final bound {ts}."
-        raise Refusal("timelock-behind", found)
 
 
 def was_any_node_on_timelock(plan: ServicePlan) -> bool:

@@ -7,8 +7,8 @@
 from __future__ import annotations
 
 from ...bound import ACTIVE, parse_number
+from ...gate.numbers import list_not_below
 from ...planning.action_plan import MIGRATE
-from ...planning.checks.numbers import issued, of_left_namespace
 from ...planning.checks.record_checks import refuse_other_unfinished_run
 from ...planning.service_plan import ServicePlan
 from ...proofs import describe
@@ -56,11 +56,10 @@ def reverse_to(plan: ServicePlan, fresh: int, margin: str) -> int:
 
 def require_above_known(plan: ServicePlan, fresh: int, code: str) -> None:
     """Raise Refusal ``code`` unless the ``fresh`` timestamp is above every timestamp known to be issued."""
-    witnesses = of_left_namespace(list(plan.corroboration), list(plan.renamed))
-    for source, number in issued(plan.backup, witnesses, plan.record):
-        if number >= fresh and not plan.live:
-            found = f"TimeLock's fresh timestamp {fresh} is not above an earlier one: {source} is {number}."
-            raise Refusal(code, found)
+    too_high = list_not_below(plan.numbers_of_left_namespace, fresh)
+    if too_high and not plan.live:
+        source, number = too_high[0]
+        raise Refusal(code, f"TimeLock's fresh timestamp {fresh} is not above an earlier one: {source} is {number}.")
 
 
 def require_given_back(plan: ServicePlan, store: Result, restored: int | str, guard: tuple[str, int]) -> None:

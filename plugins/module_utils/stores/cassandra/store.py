@@ -15,13 +15,13 @@ from ...gate.bound_rules import next_bound, require_openable, require_restorable
 from ...gate.epochs import require_guard
 from ...identity import Identity
 from ...proofs import Guard
+from ...readings import PUNCH_TABLE
 from ...refusal import Refusal
 from .. import lock
 from ..interface import (
     INVALIDATE,
     MANUAL_BACKUP,
     OPEN,
-    PUNCH_TABLE,
     REJECTED,
     RESTORE,
     STORE_AWAY,

@@ -14,11 +14,11 @@ from ...gate.bound_rules import next_bound, require_openable, require_restorable
 from ...gate.epochs import require_guard
 from ...identity import Identity
 from ...proofs import Guard
+from ...readings import PUNCH_TABLE
 from ...refusal import Refusal
 from .. import lock
 from ..interface import (
     ANY_RUN,
-    PUNCH_TABLE,
     Change,
     FateUnknown,
     LoginChange,

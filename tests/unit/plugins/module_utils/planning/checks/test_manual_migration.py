@@ -7,8 +7,9 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.checks.numbers import behind
+from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.numbers import check_timelock_is_highest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import fleet_status
+from ansible_collections.atlasdb.timelock.plugins.module_utils.readings import KnownNumbers
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning.fleets import codes
 
@@ -156,9 +157,10 @@ def test_a_timelock_that_is_behind_must_not_be_under_a_node_that_a_repair_has_st
 def test_a_new_timelock_is_brought_above_what_one_that_was_lost_gave_out_before():
     numbers = {"bound": "2000000", "fresh": "9000000"}
     state = fleets.invalidated(corroboration=[]) | {"backup": 20_000_000}
-    assert behind(state, {"numbers": numbers}, 5, repairing=True) is None
-    assert behind(state | {"backup": 8_000_000}, {"numbers": numbers}, 5, repairing=True)
-    assert behind(state, {"numbers": numbers}, 5)
+    known = KnownNumbers.from_result(state, {"numbers": numbers})
+    assert check_timelock_is_highest(known, 5, is_repair=True) is None
+    assert check_timelock_is_highest(known._replace(backup=8_000_000), 5, is_repair=True)
+    assert check_timelock_is_highest(known, 5)
 
 
 def test_services_of_which_there_is_nothing_to_repair_are_left_alone_whatever_is_wrong_with_them():
@@ -209,4 +211,4 @@ def test_a_migration_that_was_only_begun_by_hand_is_named_and_goes_on_as_ever():
 def test_a_repair_is_refused_where_clients_know_timestamps_above_store_and_timelock(fresh, punched, refused):
     witnesses = [{"source": "punch table", "number": punched}]
     state = {"state": "invalidated", "backup": 2_000_000, "corroboration": witnesses}
-    assert bool(behind(state, None, fresh, repairing=True)) == refused
+    assert bool(check_timelock_is_highest(KnownNumbers.from_result(state, None), fresh, is_repair=True)) == refused
