@@ -27,19 +27,32 @@ class NodeReading(NamedTuple):
     sha256: str | None = None
     voter: Mapping[str, Any] | None = None
     """Its part in an election, with the embedded file that it has or would get."""
+    leader_count: int | None = None
+    """How many nodes the leader block of that file lists: 0 if a placeholder hides them, and None without a block."""
+    quorum: int = 0
+    """The ``quorumSize`` of that block; 0 if it is not known."""
     obeyed_epoch: int = 0
+    """The highest epoch of which it has taken an order."""
     has_marker: bool = False
+    """Whether a run has held it, and has not released it. Somebody may have replaced the hold since."""
     is_held: bool = False
+    """Whether a hold stands in place of its file, so that it cannot start. An older process may still run."""
     is_held_and_down: bool = False
+    """Whether its hold is untouched, and it is seen to have no process."""
+    was_restarted: bool = False
+    """Whether the last run that it has obeyed has held it, and has then given it a file to start with."""
     is_running: bool = False
+    """Whether it is seen to have a process."""
     is_down: bool = False
     """Whether it is seen to have no process."""
     serves: bool = False
+    """Whether it is proved to serve."""
     is_absent: bool = False
     """Whether no run can work on it."""
     has_unread_file: bool = False
     """Whether it could start with a file that was not read, and that no run can hold."""
     has_no_file: bool = False
+    """Whether its file is seen to be gone."""
     may_use_former_file: bool = False
     """Whether its process is older than its file for TimeLock, and nothing shows that it takes timestamps there."""
     is_reverted: bool = False
@@ -49,9 +62,12 @@ class NodeReading(NamedTuple):
     is_adopted: bool = False
     """Whether the operator says that the namespace in its file is the service's own."""
     was_running: bool = False
+    """Whether it runs, or ran before its hold."""
     staged_source: str | None = None
+    """The source that the new file names which this run has put beside its own."""
     staged_sha256: str | None = None
     has_failed_stop: bool = False
+    """Whether this run's last attempt to hold and stop it has failed on the node itself."""
     was_told: bool = False
     """Whether the run has told it to take its new file, or to start with that."""
     is_in_doubt: bool = False

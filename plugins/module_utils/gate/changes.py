@@ -16,6 +16,7 @@ from ..refusal import Refusal
 from ..sources import EMBEDDED, UNKNOWN, Sources, as_entry
 from . import second_service, starts
 from .epochs import OWN, STAGED, Permit
+from .missing_nodes import count_nodes
 from .proof_rules import Proofs, expire_readings
 from .recording import update_sources
 
@@ -46,6 +47,7 @@ def decide_write(
     """
     seen = seen._replace(nodes=expire_readings(seen, now))
     sources = update_sources(store, seen, guard, now)
+    _require_whole_inventory(changes, sources, store, seen)
     allowed = _keep_fenced_service_on_record(changes, sources, store, seen)
 
     left_out: dict[str, str] = {}
@@ -64,6 +66,22 @@ def decide_write(
     # The entry keeps its timeline. If the store has failed over during this run, the next one then distrusts it.
     timeline = store.entry.get("timeline", store.identity.get("timeline"))
     return Grant({**allowed, "sides": as_entry(sources, guard.epoch, timeline)}, permits, left_out)
+
+
+def _require_whole_inventory(
+    changes: Mapping[str, Any], sources: Sources, store: StoreReading, seen: Observations
+) -> None:
+    """Rule 3: refuse to record the beginning of a procedure if the leader block names nodes that the run lacks.
+
+    A run holds no node before this write has succeeded. So the refusal costs no outage, and every unfinished run has
+    passed the check, or had the operator's waiver.
+    """
+    begins_procedure = changes.get("unfinished") and "direction" in changes
+    if not begins_procedure or seen.accept_unproven:
+        return
+    count = count_nodes(changes.get("service", "the service"), changes["direction"], sources, store, seen.nodes)
+    if count.refusal:
+        raise count.refusal
 
 
 def _keep_fenced_service_on_record(

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Any, NamedTuple, TypedDict
 
+from ..client_config.reading import LEADER
 from ..findings import NAMED_NODE, Finding, FindingData
 from ..node.files import switching
 from ..readings import NodeReading
@@ -374,6 +375,7 @@ class Node:
         of_process = NodeReading(
             obeyed_epoch=self.obeyed_epoch,
             has_marker=bool(self.hold),
+            was_restarted=self._was_restarted_by_last_run,
             is_held_and_down=self.is_held_and_down,
             is_running=self.running or self.serves_unseen,
             is_down=self.serving.state is ServingState.NO_PROCESS,
@@ -390,6 +392,8 @@ class Node:
             source=format_timelock_source(self.namespace) if self.own_mode == TIMELOCK else EMBEDDED,
             sha256=(self.hold if self.mode == HELD else install).get("sha256"),
             voter=self.voter.as_data(),
+            leader_count=self._leader_count,
+            quorum=self.config.get("quorum") or 0,
             is_held=self.mode == HELD,
             may_use_former_file=self.timelock_use.may_use_former_file,
             is_reverted=self.has_old_file_deployed,
@@ -397,6 +401,22 @@ class Node:
             is_adopted=self.adopts_namespace,
             was_running=self.running or bool(self.hold.get("was_running")),
         )
+
+    @property
+    def _leader_count(self) -> int | None:
+        """How many nodes its embedded file lists as leaders: 0 for a placeholder, and None without a leader block."""
+        if self.own_mode == LEADER:
+            return self.config["shared"].get("leader_count")
+        if "leaders_back" in self.config:
+            return self.config["leaders_back"]
+        # The status weighs a rollback by the kept file, since no look has planned the new one.
+        block = self.voter.block
+        return len(block.leaders) if block and block.leaders else None
+
+    @property
+    def _was_restarted_by_last_run(self) -> bool:
+        obeyed = self.probe.get("epoch") or {}
+        return bool(self.switched) and self.switched.get("run_id") == obeyed.get("run_id")
 
     @property
     def _has_unread_file(self) -> bool:

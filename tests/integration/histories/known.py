@@ -44,6 +44,7 @@ FORGETTING = (
 )
 _INSISTING_ON_THE_FENCE = Edit("planning/checks/fence.py", 'if state["enabled"] else _KNOWN', "if False else _KNOWN")
 NO_SECOND_SERVICE = Edit(_SECOND, "if not has_unexplained_block(sources, store, seen.nodes):", "if True:")
+NO_HEADCOUNT = Edit("gate/changes.py", "raise count.refusal", "pass")
 STRAY, NO_TIMELOCK = Event("start_stray", None, "fast_forward"), Event("lose_timelock", None, "fast_forward")
 RELEASED = Event("release", TWO, "stop", 2)
 _BELIEVING_OLD_SOCKETS = (
@@ -283,5 +284,20 @@ CASES = {
         [*START_UNDER_WAY, Command("abort.yml", (Event("arrive", None, "quiet_stop"),))],
         Edit("operations/node_online.py", "obey(node.install, run)", "pass"),
         nodes=2,
+    ),
+    "a planner that drops its refusals cannot fence out nodes that the inventory lacks": _case(
+        [Event("drop", TWO), Event("drop", ONE), Command("migrate.yml", (), 715155715),
+         Command("reverse.yml", (), 317558546)],
+        NO_HEADCOUNT,
+        options=(FENCE,), setup=POOLED, is_hostile=True,
+    ),
+    "a killed run that has dropped its refusals leads no later run past nodes that the inventory lacks": _case(
+        [Event("drop", THREE), Event("drop", ONE), killed("rehearse.yml", "stop")._replace(sabotage=673773183),
+         Event("replace", TWO), Event("add_fence"), Event("replace", "orders-104"),
+         Command(f"migrate.yml -e timelock_confirmed_down={TWO},orders-104"),
+         Command(f"reverse.yml -e timelock_confirmed_down={TWO},orders-104", (), 789957512)],
+        NO_HEADCOUNT,
+        Edit("gate/missing_nodes.py", "if not node.serves:", "if True:"),
+        is_hostile=True,
     ),
 }  # fmt: skip

@@ -8,12 +8,11 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from ...bound import ACTIVE, INVALIDATED
-from ...client_config.reading import LEADER
 from ...findings import Finding, build_note, build_unchecked_note
+from ...gate.missing_nodes import count_nodes
 from ...refusal import Refusal
 from ...timelock.servers import in_common, in_order
-from ..action_plan import MIGRATE, ROLL_BACK, ActionPlan
+from ..action_plan import ActionPlan
 from ..facts import Findings, ServiceFacts
 from ..grouping import describe_difference, group_by_key
 from ..nodes import HELD, TIMELOCK, Node
@@ -96,40 +95,15 @@ def check_inventory_has_all_leaders(service: ServiceFacts, action_plan: ActionPl
     That is the present block, or the one that a rollback would bring back. If the list of leaders is a placeholder,
     only its quorum can be compared. The operator can accept with a reason.
     """
-    is_at_origin = (action_plan.todo, service.store_state) in ((MIGRATE, ACTIVE), (ROLL_BACK, INVALIDATED))
-    if service.record.has_unfinished_run or not is_at_origin:
-        return []
-    counts = [(_count_leaders(node, action_plan), node.config["quorum"]) for node in service.readable_nodes]
-    named = max((count or 0 for count, _quorum in counts), default=0)
-    quorums = [quorum for count, quorum in counts if count == 0]
-    accounted_for = service.replica_count + len(service.nodes_dropped_from_record)
-    if named > accounted_for:
-        found = (
-            f"The leader block of {service.name} lists {named} nodes, but the inventory has {service.replica_count}."
-        )
-    elif max(quorums, default=0) > accounted_for:
-        found = f"The leader block of {service.name} has the quorumSize {max(quorums)}."
-        found += f" The inventory has only {service.replica_count} of its nodes."
-    else:
-        return [_UNCOUNTED_NOTE] if quorums else []
-    return [service.request.refuse_unless_accepted(Refusal("inventory-node-missing", found))]
+    count = count_nodes(service.name, action_plan.todo, service.sources, service.store_reading, service.readings)
+    if count.refusal:
+        return [service.request.refuse_unless_accepted(count.refusal)]
+    return [_UNCOUNTED_NOTE] if count.is_partial else []
 
 
 _UNCOUNTED_NOTE = build_unchecked_note(
     "whether the inventory has every node, because the leader block's list is a placeholder. Check that yourself"
 )
-
-
-def _count_leaders(node: Node, action_plan: ActionPlan) -> int | None:
-    """Return how many nodes the ``leader`` block in the AtlasDB configuration of ``node`` lists.
-
-    That is 0 if the list is a placeholder, and None without a block.
-    """
-    if node.own_mode == LEADER:
-        return node.config["shared"].get("leader_count")
-    # The status weighs a rollback by the kept file, since no look has planned the new one.
-    kept = len(block.leaders) if (block := node.voter.block) and block.leaders else None
-    return node.config.get("leaders_back", kept) if action_plan.todo == ROLL_BACK else None
 
 
 def check_same_timelock(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:

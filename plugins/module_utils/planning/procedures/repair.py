@@ -127,7 +127,6 @@ def _check_raise(service: ServiceFacts, action_plan: ActionPlan) -> Findings:
     return [
         *refuse_nodes_never_seen_running(service, unseen),
         *check_sessions_visible(service, action_plan),
-        *configuration_checks.check_inventory_has_all_leaders(service, action_plan),
         *election_checks.check_restore_has_one_election(service, action_plan),
         *second_service.check_no_second_timestamp_service(service, action_plan),
     ]

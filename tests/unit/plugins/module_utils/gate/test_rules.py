@@ -327,6 +327,56 @@ def test_the_sockets_of_some_nodes_prove_nothing_if_the_others_could_elect_a_lea
     assert refusal_of(bound_rules.require_handover_of_bound, store(ACTIVE, sides), proofs) == code
 
 
+# The inventory
+
+SERVES = {"serves": True, "is_running": True}
+BEGINNING = {"unfinished": True, "direction": "migrate", "service": "orders"}
+MISSING = "inventory-node-missing"
+
+
+def of_five(own=EMBEDDED, **third):
+    """Three nodes that serve, whose leader block lists five."""
+    listed = {**SERVES, "leader_count": 5, "quorum": 3}
+    return read(own, **each(listed, n3={**listed, **third}))
+
+
+@pytest.mark.parametrize(
+    ("state", "direction", "own", "code"),
+    [
+        (ACTIVE, "migrate", EMBEDDED, MISSING),
+        (INVALIDATED, "reverse", OLD, MISSING),
+        (INVALIDATED, "rename", OLD, None),
+        (INVALIDATED, "migrate", EMBEDDED, None),
+        (ACTIVE, "reverse", EMBEDDED, None),
+    ],
+)
+def test_no_migration_or_rollback_begins_with_fewer_nodes_than_the_leader_block_lists(state, direction, own, code):
+    reading, changes = store(state, entry(each(own), [own])), {**BEGINNING, "direction": direction}
+    assert refusal_of(write, reading, changes=changes, nodes=of_five(own)) == code
+    assert refusal_of(write, reading, changes=changes, nodes=of_five(own), accept_unproven="Two are scrapped.") is None
+
+
+@pytest.mark.parametrize(("confirmed", "code"), [(["n4", "n5"], None), (["n3", "n4"], MISSING)])
+def test_a_node_that_is_confirmed_down_counts_once_towards_the_leader_block(confirmed, code):
+    reading = store(ACTIVE, entry(each(EMBEDDED), confirmed_down=confirmed))
+    assert refusal_of(write, reading, changes=BEGINNING, nodes=of_five()) == code
+
+
+@pytest.mark.parametrize(
+    ("third", "code"),
+    [
+        ({}, MISSING),
+        ({"has_marker": True}, None),
+        ({"was_restarted": True}, None),
+        ({"serves": False}, None),
+        ({"source": NEW}, None),
+    ],
+)
+def test_an_unfinished_run_is_refused_for_a_missing_node_only_if_it_has_stopped_none(third, code):
+    reading = store(ACTIVE, entry(each(EMBEDDED)), **MIGRATING)
+    assert refusal_of(write, reading, changes=BEGINNING, nodes=of_five(**third)) == code
+
+
 # The fence and the bound
 
 
