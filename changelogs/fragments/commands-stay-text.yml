@@ -9,3 +9,9 @@ bugfixes:
   - >-
     A printed command no longer has a hook or clean-up file that this controller lacks, as after a CI job that was
     killed in another workspace. The status names the file (``hook-missing``), and says which option to add.
+  - >-
+    The plan refuses a ``timelock_cleanup_tasks`` that cannot be loaded. Before, the run changed the services and then
+    failed with "no reason given".
+  - >-
+    A failed task without a message is explained by the rest of its result: a file that could not be included, the
+    failed item of a loop, ``failed_when``, ``until``, or an exit status.

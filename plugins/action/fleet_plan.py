@@ -10,10 +10,12 @@ import os
 from collections.abc import Mapping
 
 from ansible import context
+from ansible.errors import AnsibleError
 from ansible.utils.display import Display
 
 from ..module_utils.findings import NODE_REACH
 from ..module_utils.operations.fleet_plan import fleet_plan, viewpoint_of
+from ..module_utils.planning.checks.task_files import CLEANUP_OPTION
 from ..module_utils.planning.checks.workflow_job import JOB_VARIABLE, check_awx_workflow_job
 from ..module_utils.planning.outputs.plan_lines import format_fleet_plan_table, format_hook_warnings
 from ..module_utils.planning.plan_file import SavedPlan, get_saved_service_plan, parse_plan
@@ -26,6 +28,8 @@ from ..module_utils.route import KubernetesDnsViewpoint
 from ..module_utils.run.operation import Call
 from ..plugin_utils.actions.operation_action import OperationAction
 from ..plugin_utils.ansible_insides.features import SIDE_BY_SIDE, describe_missing_private_apis
+from ..plugin_utils.hooks.clean_up import refuse_unloadable_clean_up
+from ..plugin_utils.hooks.task_files import has_all_variables
 from ..plugin_utils.inventory.internal_variables import refuse_internal, refuse_left_in_the_inventory
 from ..plugin_utils.inventory.misspelt_options import find_non_option_variables
 from ..plugin_utils.inventory.option_types import convert_option
@@ -79,7 +83,9 @@ class ActionModule(OperationAction):
         astray = check_awx_workflow_job(job, self._task.args.get("kept"), result["services"], handed)
         for refusal in filter(None, (*refusals, astray)):
             result = _refused(result, refusal)
-        result = self._check_side_by_side(result, task_vars)
+        if self._is_plan_before_steps(task_vars):
+            result = self._check_side_by_side(result, task_vars)
+            result = self._check_clean_up(result, task_vars)
         warnings += [*version_warnings(given), *file_warnings(task_vars, self._value_of)]
         save_warnings_for_exit(warnings)
         warnings += report_warnings(task_vars, self._value_of)
@@ -90,14 +96,30 @@ class ActionModule(OperationAction):
         """That of the first workload, whichever host runs the task."""
         return viewpoint_of(self._task.args.get("nodes") or []) or super().viewpoint(task_vars)
 
+    def _is_plan_before_steps(self, task_vars: dict) -> bool:
+        """Return whether a run's steps are to follow this plan. The status and the last reading have none."""
+        is_first_plan = "timelock_direction" in task_vars and "timelock_step" not in task_vars
+        return is_first_plan and bool(self._value_of(task_vars.get("timelock_starts_nodes", True)))
+
+    def _check_clean_up(self, plan: dict, task_vars: dict) -> dict:
+        """Return the ``plan``, refused if the run would fail at its end because it cannot load its clean-up."""
+        try:
+            name = self._value_of(task_vars.get(CLEANUP_OPTION, ""))
+        except AnsibleError:
+            return plan  # The look at each node has refused a variable that cannot be read.
+        refusal = refuse_unloadable_clean_up(str(name), self._task, self._loader) if name else None
+        if refusal is None:
+            return plan
+        if has_all_variables(task_vars, self._task):
+            return _refused(plan, refusal)
+        # A later play of the team's may name another file, or find this one in its own folder.
+        return {**plan, "table": [*plan["table"], f"Warning: {refusal.found} {refusal.do}"]}
+
     def _check_side_by_side(self, plan: dict, task_vars: dict) -> dict:
         """Return the ``plan``, refused if services are to move side by side and this ansible-core cannot do that.
 
         resume.yml and abort.yml go on in waves instead, since a service may be down.
         """
-        is_first_plan = "timelock_direction" in task_vars and "timelock_step" not in task_vars
-        if not (is_first_plan and self._value_of(task_vars.get("timelock_starts_nodes", True))):
-            return plan
         moved = SIDE_BY_SIDE.find_missing_names()
         wanted = convert_option("timelock_side_by_side", self._value_of(task_vars.get("timelock_side_by_side")))
         if not moved or waves(plan["services"], 1, wanted, task_vars.get("ansible_forks"))["at_once"] == 1:

@@ -10,6 +10,7 @@ import os
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
+from ..module_utils.failure_reason import describe_failure
 from ..module_utils.planning.grouping import abbreviate_names
 from ..module_utils.planning.plan_file import require_readable_plan_file
 from ..module_utils.refusal import Refusal
@@ -99,7 +100,8 @@ def _require_plan_file(path: str) -> None:
 
 
 class FilterModule:
-    """The Jinja filters that refuse a wrong invocation of a playbook or a role."""
+    """The Jinja filters that refuse a wrong invocation of a playbook or a role, and one that explains a failure."""
 
     def filters(self) -> dict[str, Callable[..., object]]:
-        return {check.__name__: check for check in (call_refusal, failed_before, refusal_for, selection_refusal)}
+        checks = (call_refusal, failed_before, refusal_for, selection_refusal)
+        return {**{check.__name__: check for check in checks}, "failure_reason": describe_failure}

@@ -481,6 +481,7 @@ The run and its lock:
   hook-missing: |
     The unfinished run had a [hook](inventory.md#hooks) or `timelock_cleanup_tasks`, but `resume` or `abort` has none.
     Or the hook would now fail, for example on a missing variable. Nodes could stay out of their load balancer.
+    The status also shows this code if the next run needs such a file, and this controller lacks it.
   plan-stale: |
     *Plan, prepare.* Something other than the bound has changed since the plan. Or the plan file has no plan, or more
     than 64 MiB. Or a [workflow](execution-environment.md#a-workflow-for-a-large-fleet) job does not match its plan. Or

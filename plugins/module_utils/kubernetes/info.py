@@ -160,7 +160,7 @@ def _format_start_command(workload: Workload) -> str:
     if workload.is_gated and not workload.saved.hold:
         patch["spec"]["template"] = {"spec": {"schedulingGates": [{"name": GATE_AND_FINALIZER, "$patch": "delete"}]}}
         patch["metadata"] = {"annotations": {HELD_BY_ANNOTATION: None}}
-    return format_patch_command(workload.kubectl.command, [workload.name], patch)
+    return format_patch_command(workload.kubectl.command, [workload.name], patch, workload.settings.kubeconfig)
 
 
 def _build_file_info(path: str, content: bytes) -> ConfigFileInfo:

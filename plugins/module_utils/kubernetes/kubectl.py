@@ -9,12 +9,12 @@ from __future__ import annotations
 import itertools
 import json
 import re
-import shlex
 from collections.abc import Iterator, Sequence
 from typing import Any, Callable, Dict, List, NamedTuple
 
 from ..findings import NO_PROGRAM
 from ..node.commands.program import ProgramResult
+from ..playbook_command import format_words
 from ..refusal import Refusal
 
 ApiObject = Dict[str, Any]
@@ -82,9 +82,13 @@ def get_kind_and_name(manifest: ApiObject) -> str:
     return f"{manifest['kind'].lower()}/{manifest['metadata']['name']}"
 
 
-def format_patch_command(kubectl: Sequence[str], names: Sequence[str], patch: ApiObject) -> str:
-    """Return the shell command with which an operator applies a strategic merge ``patch`` to the named objects."""
-    return shlex.join([*kubectl, "patch", *names, f"--patch={json.dumps(patch, separators=(',', ':'))}"])
+def format_patch_command(kubectl: Sequence[str], names: Sequence[str], patch: ApiObject, kubeconfig: str = "") -> str:
+    """Return the shell command with which an operator applies a strategic merge ``patch`` to the named objects.
+
+    ``kubeconfig`` is the value of KUBECONFIG, if the command is to set that.
+    """
+    words = [*kubectl, "patch", *names, f"--patch={json.dumps(patch, separators=(',', ':'))}"]
+    return format_words(words, [("KUBECONFIG", kubeconfig)] if kubeconfig else [])
 
 
 class Kubectl:
@@ -148,9 +152,9 @@ class Kubectl:
         call = f"kubectl {write.verb} {' '.join(write.names)}"
         answer = self._run_ignoring_exit_status(call, arguments, write.body, _TIMEOUT_SECONDS)
         if answer.status and answer.words.startswith(("Unable to connect", "The connection to the server")):
-            raise _convert_error_to_refusal(call, answer.words, write.body)
+            raise _convert_error_to_refusal(call, answer, write.body)
         if answer.status:
-            return DryRunRejection(_convert_error_to_refusal(call, answer.words, write.body), answer.words)
+            return DryRunRejection(_convert_error_to_refusal(call, answer, write.body), answer.words)
         if write.verb != "patch":
             return None
         if undone := ", ".join(_find_dropped_fields(write.body or {}, _parse_first_object(call, answer.output))):
@@ -214,7 +218,7 @@ class Kubectl:
         call = f"kubectl {' '.join(word for word in words if not word.startswith('-'))}"
         answer = self._run_ignoring_exit_status(call, arguments, body, seconds)
         if answer.status:
-            raise _convert_error_to_refusal(call, answer.words, body)
+            raise _convert_error_to_refusal(call, answer, body)
         return answer.output
 
     def _run_ignoring_exit_status(
@@ -250,13 +254,14 @@ def _find_dropped_fields(patch: ApiObject, admitted: ApiObject) -> Iterator[str]
             yield key
 
 
-def _convert_error_to_refusal(call: str, printed: str, body: ApiObject | None) -> Refusal:
+def _convert_error_to_refusal(call: str, answer: ProgramResult, body: ApiObject | None) -> Refusal:
     """Return the refusal for a failed kubectl call, classified by its error output and cleared of secrets.
 
     The API and its webhooks may quote the request's ``body``, in any spelling. So if that has data, little of the
     output is shown.
     """
-    lines = printed.strip().splitlines() or ["no reason given"]
+    printed = answer.words
+    lines = printed.strip().splitlines() or [f"it has ended with the status {answer.status}, and printed no error"]
     # A webhook may give its reasons in the lines that follow.
     first = next((number for number, line in enumerate(lines) if _ADMISSION_ERROR_PATTERN.search(line)), -1)
     summary = _QUOTED_OBJECT_PATTERN.sub("...", " ".join(" ".join(lines[first:]).split()))[:400]

@@ -63,6 +63,8 @@ class WorkloadSettings(NamedTuple):
     templates: Mapping[str, str]
     lock_path: str
     """The lock file that serializes this run's calls for workloads with the same configuration."""
+    kubeconfig: str
+    """The run's own KUBECONFIG, which a start by hand needs too."""
     paused: Sequence[str]
     has_checker: bool
     fenced: bool

@@ -13,6 +13,7 @@ from ..addresses import split
 from ..arguments import Kvs
 from ..client_config.known_keys import URL_ONLY_PARAMETERS
 from ..client_config.reading import TIMELOCK
+from ..failure_reason import describe_failure
 from ..node.postgres.login_check import build_untested_result
 from ..run.operation import Result
 from ..snapshot import LoginTestResult, NodeSnapshot, ServicePostgresSettings, SocketEndpoints
@@ -55,7 +56,7 @@ def try_login_by_route(
     process, tls = facts["probe"]["process"], {"sslmode": route["sslmode"], "ca_path": route["ca_path"]}
     result = on_node({"servers": servers, "database": database, "pid": process.get("main"), **login, **tls})
     if "sessions" not in result:
-        return build_untested_result(str(result.get("msg") or "no reason given").rstrip("."))
+        return build_untested_result(describe_failure(result).rstrip("."))
     # An address that the controller does not use may lead each node to another server, such as its own pooler.
     if result.get("is_of_another_node") and parse_kvs_hosts(kvs) != list(zip(route["hosts"], route["ports"])):
         return {**build_untested_result("the same password was rejected on another node"), "wrong_password": True}

@@ -47,6 +47,7 @@ _SERVICE_ARGUMENT_SPEC = {
     "templates": {"type": "dict", "default": {}},
     "siblings": {"type": "list", "elements": "dict", "default": []},
     "lock_path": _STR_OPTION,
+    "kubeconfig": _STR_OPTION,
     "reports": {"type": "path", "default": ""},
 }  # fmt: skip
 """The argument spec of those keys of the option ``service`` that apply to a workload."""

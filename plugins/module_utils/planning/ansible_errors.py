@@ -10,6 +10,7 @@ import re
 from collections.abc import Mapping
 from typing import Any
 
+from ..failure_reason import describe_failure
 from ..findings import NAMED_NODE
 from ..refusal import Refusal
 
@@ -65,7 +66,7 @@ def refuse_failed_or_unreachable_host(name: str, result: Mapping[str, Any]) -> R
     """Return the refusal for a host that could not be inspected, from the ``result`` of its failed first task."""
     if result.get("code"):
         return Refusal.from_data({**result, "concerns": NAMED_NODE}, before=f"{name}: ")
-    message = result.get("msg", "no reason given").rstrip(".")
+    message = describe_failure(result).rstrip(".")
     if become_error := message if result.get(BECOME_ADVICE_KEY) else describe_become_timeout(result):
         return Refusal("node-unreachable", f"{name}: {become_error}.", find_advice_for_error(result), NAMED_NODE)
     problem = "cannot be reached" if result.get("unreachable") else "could not be inspected"

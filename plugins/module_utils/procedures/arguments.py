@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TypedDict, cast
 
+from ..failure_reason import describe_failure
 from ..planning.action_plan import MIGRATE, RESTORE_NODES, ROLLING
 from ..planning.checks.client_migration import AUTOMATED
 from ..planning.confirmation import parse_node_names
@@ -333,7 +334,7 @@ def is_local_connection(variables: HostVariables) -> bool:
 def _build_socket_snapshot(item: Result, variables: HostVariables) -> HostSocketSnapshot:
     host = item["item"]
     has_failed = item.get("failed") or item.get("unreachable") or item.get("skipped")
-    reason = str(item.get("found") or item.get("msg") or "no reason given").rstrip(".") if has_failed else None
+    reason = str(item.get("found") or describe_failure(item)).rstrip(".") if has_failed else None
     snapshot: HostSocketSnapshot = {"host": host, "address": variables.get("ansible_host", host), "failed": reason}
     if not has_failed:
         for key in ("sockets", "listening", "addresses", "taken"):

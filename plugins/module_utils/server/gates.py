@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from ..failure_reason import describe_failure
 from ..findings import CLOSED_PORT
 from ..refusal import CODES, Refusal
 from ..timelock import remedies
@@ -111,7 +112,7 @@ def may_restore(look: dict, version: str) -> bool:
 def refuse_failed_change(name: str, failure: dict, is_restored: bool) -> Refusal:
     """The refusal for a server that has not come back from a change, as the result ``failure`` shows."""
     left = "serves again as before the change" if is_restored else "keeps the change: it has no safe former state"
-    found = f"{(failure.get('found') or failure.get('msg') or 'The change has failed').rstrip('.')}. {name} {left}."
+    found = f"{(failure.get('found') or describe_failure(failure)).rstrip('.')}. {name} {left}."
     return Refusal(failure["code"] if failure.get("code") in CODES else "server-not-serving", found, failure.get("do"))
 
 
@@ -179,4 +180,4 @@ def _require_success(cluster: dict, words: str) -> None:
         if cluster.get("code") in CODES:
             raise Refusal(cluster["code"], f"{words}: {cluster['found']}", _remedy(cluster))
         do = "Fix that error, so that the run can query the TimeLock servers."
-        raise Refusal("server-quorum", f"{words}: {cluster.get('msg', 'no reason given')}.", do)
+        raise Refusal("server-quorum", f"{words}: {describe_failure(cluster)}.", do)

@@ -186,7 +186,9 @@ class KubectlProxy:
         while _READY_MESSAGE not in printed:
             has_more = output and select.select([output], [], [], max(0.0, deadline - time.monotonic()))[0]
             if not (output and has_more and (more := output.read(_MAX_READ_BYTES))):
-                reason = printed.decode(errors="replace").strip().rpartition("\n")[2] or "no reason given"
+                silence = "it has ended" if has_more else f"it has not answered in {API_TIMEOUT_SECONDS} s"
+                last_line = printed.decode(errors="replace").strip().rpartition("\n")[2]
+                reason = last_line or f"{silence}, and has printed nothing"
                 raise ClusterRouteError(
                     f"kubectl proxy has not started: {brief(reason).rstrip('.')}.", _UNREACHABLE_ADVICE
                 )

@@ -11,7 +11,6 @@ import inspect
 import os
 import re
 import secrets
-import shlex
 import subprocess
 from collections.abc import Callable, Mapping
 from functools import partial
@@ -116,11 +115,10 @@ def call_workload(module: str, arguments: Mapping, check_mode: bool) -> dict:
     bound = {**service, "context": context.name, "namespace": namespace, "uid": find_pinned_workload_uid(key)}
     digest = hashlib.sha256(str(arguments.get("service_name")).encode()).hexdigest()
     bound["lock_path"] = os.path.join(constants.DEFAULT_LOCAL_TMP, f"workloads-{digest}")
+    bound["kubeconfig"] = os.environ.get("KUBECONFIG", "")
     result = run_module_on_workload(module, {**arguments, "service": bound}, check_mode, run_kubectl)
     if "workload" in result:
         pin_workload_uid(key, result["workload"]["uid"])
-        if files := os.environ.get("KUBECONFIG"):
-            result["start_command"] = f"KUBECONFIG={shlex.quote(files)} {result['start_command']}"
     return result
 
 

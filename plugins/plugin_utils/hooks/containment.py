@@ -88,7 +88,7 @@ def _build_per_host_fail_task(task: Task, result: str) -> Task:
     """Return a task that fails on each host for which ``task`` has registered a failed ``result``."""
     failing = {
         "name": "Fail if the task before has failed",
-        _FAIL_ACTION: {"msg": trust_as_template(f"{{{{ {result}.msg | default('no reason given') }}}}")},
+        _FAIL_ACTION: {"msg": trust_as_template(f"{{{{ {result} | atlasdb.timelock.failure_reason }}}}")},
         "when": trust_as_template(f"{result} | default({{}}) is failed"),
         "no_log": task.no_log,
         "run_once": False,

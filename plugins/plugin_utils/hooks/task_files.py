@@ -89,7 +89,7 @@ def try_task_files(variables: Mapping, templar: Templar, task: Task, loader: Dat
         try:
             files.load(str(file), task, TaskIteration(variables, WhetherTaskWillRun.SURELY), ())
         except AnsibleError as error:
-            said = f"{option} names {file}, which cannot be loaded: {_words(error)}."
+            said = f"{option} names {file}, which cannot be loaded: {describe_load_error(error)}."
             raise Refusal("inventory-vars-invalid", said, "Correct that option, or the file.") from None
         unseen = (f"{option} includes {printable(name)}" for name in dict.fromkeys(files.unseen))
         found += [Finding("", include, kind=UNCHECKED) for include in unseen]
@@ -100,8 +100,8 @@ def try_task_files(variables: Mapping, templar: Templar, task: Task, loader: Dat
     return found
 
 
-def _words(error: AnsibleError) -> str:
-    """If Ansible cannot split a task's arguments, its error quotes them all, passwords too."""
+def describe_load_error(error: AnsibleError) -> str:
+    """Return the text of an ``error``. If Ansible cannot split a task's arguments, it quotes them, passwords too."""
     before, marker, _arguments = printable(" ".join(str(error).split())).partition(" block or quotes: ")
     return (before + marker.rstrip(": ")).rstrip(".")
 
@@ -185,7 +185,7 @@ class _TaskFiles:
             except AnsibleError as error:
                 if is_required or (turn.runs == WhetherTaskWillRun.SURELY and get_task_role(include) is self._own_role):
                     raise
-                self._trial.record_failure(include, turn.runs, _words(error))
+                self._trial.record_failure(include, turn.runs, describe_load_error(error))
                 self._trial.mark_variables_unknown(None)
 
     def _follow(self, include: TaskInclude, names: list[str], turn: TaskIteration, within: tuple[str, ...]) -> None:

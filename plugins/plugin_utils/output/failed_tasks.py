@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from ansible.utils.display import Display
 
+from ...module_utils.failure_reason import describe_failure
 from ...module_utils.printable import printable
 from ..ansible_insides.features import SHORT_FAILURES
 from ..ansible_insides.names import PrivateApiMissing
@@ -97,7 +98,7 @@ def _omit_repeats(message: str, found: str, cause: str, host: str) -> str:
 
 def list_failure_lines(result: Mapping[str, Any]) -> list[str]:
     """Return why a task has failed: its message and a command's output, or a notice that they are hidden."""
-    texts = [result.get("msg") or result.get("censored") or "no reason given"]
+    texts = [describe_failure(result)]
     texts += [result[key] for key in ("stderr", "module_stderr", "stdout", "module_stdout") if result.get(key)][:1]
     return [line for text in texts for line in str(text).splitlines()]
 

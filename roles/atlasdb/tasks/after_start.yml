@@ -35,7 +35,7 @@
       vars:
         atlasdb_message: >-
           {{ 'what it says is hidden (no_log)' if ansible_failed_task.no_log | default(false)
-             else ansible_failed_result.msg | default('no reason given', true) }}
+             else ansible_failed_result | default(none) | atlasdb.timelock.failure_reason }}
   always:
     - name: Note for the later waves that the hook has ended
       ansible.builtin.set_fact:

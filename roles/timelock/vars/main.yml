@@ -43,15 +43,17 @@ timelock_title: "{{ timelock_steps.titles[timelock_step] }}"
 timelock_reports: "{{ hostvars['localhost'].timelock_report_folder }}"
 timelock_verdict: >-
   {{ timelock_first_plan | atlasdb.timelock.run_verdict(
-     hostvars, timelock_reports ~ '/' ~ timelock_run_id ~ '.jsonl', ansible_check_mode, timelock_called) }}
-timelock_called: >-
-  {{ timelock_playbook ~ (' -e ' ~ ('timelock_rename_to=' ~ timelock_rename_to) | quote
-       if timelock_direction == 'rename'
-     else ' -e timelock_rehearse_rolling=true' if timelock_rehearsal == 'rolling' and not timelock_resume_or_abort
-     else (' -e timelock_lost=true' if timelock_is_lost
-           else ' -e timelock_repair_action=' ~ timelock_asked_repair | quote)
-          ~ (' -e timelock_highest_issued=' ~ timelock_highest_issued | quote if timelock_highest_issued else '')
-       if timelock_is_lost or timelock_asked_repair else '') }}
+     hostvars, timelock_reports ~ '/' ~ timelock_run_id ~ '.jsonl', ansible_check_mode,
+     timelock_playbook, timelock_called_with) }}
+# The variables that a printed command needs to repeat this run. It leaves out those that are none.
+timelock_called_with:
+  timelock_rename_to: "{{ timelock_rename_to if timelock_direction == 'rename' else none }}"
+  timelock_rehearse_rolling: >-
+    {{ 'true' if timelock_rehearsal == 'rolling' and not timelock_resume_or_abort else none }}
+  timelock_lost: "{{ 'true' if timelock_is_lost else none }}"
+  timelock_repair_action: "{{ timelock_asked_repair or none }}"
+  timelock_highest_issued: >-
+    {{ (timelock_highest_issued or none) if timelock_is_lost or timelock_asked_repair else none }}
 timelock_asked_repair: >-
   {{ timelock_repair_action if 'timelock_repair' | atlasdb.timelock.typed and timelock_direction == 'migrate' else '' }}
 timelock_is_lost: >-

@@ -68,7 +68,7 @@
       ansible.builtin.fail:
         msg: >-
           {{ inventory_hostname }} was not restarted, and runs as before with {{ timelock_server_look.version }}:
-          {{ ansible_failed_result.msg | default('no reason given') }}
+          {{ ansible_failed_result | default(none) | atlasdb.timelock.failure_reason }}
 
 - name: Change the server
   block:

@@ -25,7 +25,7 @@
         that: package
         package:
           error: >-
-            {{ [ansible_failed_result.msg | default('no reason given'), ansible_failed_result.response | default('')]
+            {{ [ansible_failed_result | atlasdb.timelock.failure_reason, ansible_failed_result.response | default('')]
                | select | join(': ') }}
 
 - name: Copy the package

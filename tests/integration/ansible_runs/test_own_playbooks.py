@@ -6,7 +6,9 @@
 
 from __future__ import annotations
 
+import json
 import os
+import re
 import signal
 
 import pytest
@@ -53,6 +55,11 @@ def test_a_wrappers_clean_up_runs_once_however_the_run_ends(services, tmp_path, 
 
     assert run.ok != failed and run.begun() == [] and said in run.below_recap, run.tail
     assert done.read_text().split() == [str(failed)]
+
+
+def test_a_clean_up_that_is_gone_is_named_before_the_run(services, tmp_path):
+    run = services.refused("-e", f"timelock_cleanup_tasks={tmp_path / 'gone.yml'}")
+    assert f"timelock_cleanup_tasks names {tmp_path / 'gone.yml'}, which is no file" in run.below_recap, run.tail
 
 
 def test_status_reads_a_service_whose_hook_is_gone(services, tmp_path):
@@ -141,6 +148,39 @@ def test_resume_is_refused_without_the_hooks_of_an_import_and_the_printed_one_ha
         (reason,) = bare.reasons
         assert ": hook-missing: " in reason and all(f"-e {name}={tmp_path}" in reason for name in site[0]["vars"])
         assert all(f"-e {name}={tmp_path}" in printed for name in site[0]["vars"]), printed
+
+
+@pytest.mark.long("faults")
+def test_a_job_in_another_workspace_follows_the_status_whatever_the_killed_run_is_called(lab, tmp_path):
+    first, second, trace = tmp_path / "first", tmp_path / "second", tmp_path / "rendered"
+    first.mkdir()
+    (first / "clean_up.yml").write_text(yaml.safe_dump([{"shell": f"touch {tmp_path}/cleaned"}]))
+    run_id = f"CHG 1234 $(touch {trace}) {{{{ lookup('pipe', 'touch {trace}') }}}}"
+    with fleet(lab, tmp_path / "fleet", 1, rate=2) as services:
+        option = f"timelock_cleanup_tasks={first}/clean_up.yml"
+        killed = services.begin("migrate.yml", "-e", option, breakpoints=("begin-fast_forward",))
+        try:
+            killed.wait_at("begin-fast_forward")
+        finally:
+            killed.kill_with_workers()
+        first.rename(second)
+        holder = {"run_id": run_id, "user": "ci", "host": "another-runner", "since": "2026-01-01T00:00:00Z"}
+        with services.lab.postgres.connect(services.services[0].name) as session:
+            session.execute("UPDATE atlasdb_timelock.record SET holder = %s", [json.dumps(holder)])
+
+        status = services.play("status.yml").below_recap
+        assert f"not on this controller: timelock_cleanup_tasks ({first}/clean_up.yml)" in status, status
+        printed = re.search("and hook-missing is fixed, type: (.*)", status)[1]
+        assert str(first) not in printed
+
+        # Typed too early, the command is refused, and its run prints the lock's name once more.
+        early = services.type(printed)
+        assert not early.ok and early.begun() == [] and f"{first}/clean_up.yml" in early.below_recap, early.tail
+        added = re.search(r"To the command, add (-e \S+)FILE,", status)[1]
+        resumed = services.type(f"{early.commands[0]} {added}{second}/clean_up.yml")
+        assert resumed.ok, resumed.tail
+        services.assert_migrated()
+        assert (tmp_path / "cleaned").exists() and not trace.exists()
 
 
 @pytest.mark.long("faults")

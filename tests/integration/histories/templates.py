@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import functools
-import shlex
 from collections.abc import Mapping
 from datetime import UTC, datetime
 from types import SimpleNamespace
@@ -26,7 +25,7 @@ class Undefined(jinja2.ChainableUndefined, jinja2.StrictUndefined):
 ENVIRONMENT = jinja2.Environment(undefined=Undefined)
 ENVIRONMENT.filters.update(
     combine=lambda one, other: {**one, **other},
-    flatten=core.flatten, regex_replace=core.regex_replace, quote=shlex.quote, zip=zip, difference=mathstuff.difference,
+    flatten=core.flatten, regex_replace=core.regex_replace, zip=zip, difference=mathstuff.difference,
     intersect=lambda one, other: [item for item in one if item in other],
 )  # fmt: skip
 ENVIRONMENT.tests.update(

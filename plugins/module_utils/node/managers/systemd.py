@@ -196,7 +196,7 @@ class Systemd(Manager):
         found = f"The service will stop when the user {account.pw_name} logs out, because lingering is off."
         return [
             *slips,
-            report_slip(found, f"Run on the node: loginctl enable-linger {account.pw_name}.", is_grave=False),
+            report_slip(found, f"Run on the node: {_format_linger_command(account.pw_name)}.", is_grave=False),
         ]
 
     def _of_containers(self) -> list[Finding]:
@@ -269,7 +269,7 @@ class Systemd(Manager):
     def _call(self, *arguments: str) -> str:
         answer = self._client.run(*arguments)
         if answer.status:
-            linger = f"Start that user's systemd with: loginctl enable-linger {self._user}."
+            linger = f"Start that user's systemd with: {_format_linger_command(self._user)}."
             is_down = self._user and not os.path.isdir(f"/run/user/{self._uid}/systemd")
             raise self._client.build_refusal(arguments[0], answer, linger if is_down else None)
         return answer.output
@@ -378,3 +378,7 @@ def _drop_in_text(marker: str) -> bytes:
         "# atlasdb.timelock: keeps the service down while its node is held\n"
         f"[Unit]\nAssertPathExists=!{marker.replace('%', '%%')}\n"
     ).encode()
+
+
+def _format_linger_command(user: str) -> str:
+    return shlex.join(["loginctl", "enable-linger", user])

@@ -213,7 +213,8 @@ class _WireSession:
 
 def _parse_error_response(body: bytes) -> Exception:
     fields = {part[:1]: part[1:] for part in body.decode(errors="replace").split("\0")}
-    state, text = fields.get("C", ""), fields.get("M", "no reason given")
+    state = fields.get("C", "")
+    text = fields.get("M") or f"the server has sent an error without a message (SQLSTATE {state or 'not given'})"
     # PgBouncer has one SQLSTATE for everything.
     is_transient = state.startswith(_TRANSIENT_SQLSTATES) or "no more connections allowed" in text
     return LoginInconclusive(text) if is_transient or fields.get("V") == "ERROR" else LoginDenied(text)

@@ -373,9 +373,3 @@ def _last_run(record: FlatHandoverRecord, state: str) -> str:
     if not record.get("holder") and record.get("freed") == record["released"]:
         return f"{run} (died, lock released)"
     return f"{run} ({record['outcome']})" if record.get("outcome") and not record.get("holder") else run
-
-
-def instructions(service: ServicePlan, _status: Mapping[str, Any], after_failure: bool) -> list[Any]:
-    """Return the instructions with their commands as text, for a caller that does not take values yet."""
-    listed: list[Any] = list_instructions(service, find_way_out(service), after_failure)
-    return [one._replace(do=format_to_type(one.do)) for one in listed]

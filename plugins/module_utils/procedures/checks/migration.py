@@ -10,6 +10,7 @@ from collections.abc import Sequence
 from typing import cast
 
 from ...bound import ACTIVE, INVALIDATED
+from ...failure_reason import describe_failure
 from ...findings import NAMED_NODE
 from ...gate.numbers import check_bound_is_highest, check_timelock_is_highest, require_above_bound
 from ...identity import later_identity
@@ -87,7 +88,7 @@ def check_node_result(node: str, result: Result) -> Refusal | None:
     """Return a refusal that explains why a task has not succeeded on ``node``, or None if it has succeeded."""
     if not result or result.get("skipped"):
         return Refusal("node-lost", f"The node {node} was left out of this step.")
-    message = result.get("msg", "no reason given")
+    message = describe_failure(result)
     if result.get("unreachable"):
         found = f"{node} does not answer: {describe_become_timeout(result) or message}."
         return Refusal("node-lost", found, find_advice_for_error(result))

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 from ...bound import ACTIVE, parse_number
+from ...failure_reason import describe_failure
 from ...gate.numbers import list_not_below
 from ...planning.action_plan import MIGRATE
 from ...planning.checks.record_checks import refuse_other_unfinished_run
@@ -24,7 +25,7 @@ SEE_LOG_OR_WAIT_LONGER = (
 def require_answer(result: Result, key: str, code: str) -> None:
     """Raise a Refusal if a look's ``result`` lacks ``key``, with the result's own code or else ``code``."""
     if key not in result:
-        found = result.get("found") or result.get("msg") or "No reason given."
+        found = result.get("found") or describe_failure(result)
         raise Refusal(result.get("code") or code, found, result.get("do"))
 
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from itertools import zip_longest
 
+from ...failure_reason import describe_failure
 from ...planning.action_plan import WAS_RESTORED
 from ...printable import printable
 from ...run.operation import Result, went_wrong
@@ -58,7 +59,7 @@ def describe_left(
 def _not_put_back(result: Result, stop: Result) -> str | None:
     """Why a node was not put back, from the ``result`` of that attempt and from its ``stop``; None if it was."""
     if went_wrong(result):
-        why = (result.get("found") or result.get("msg", "no reason given")).rstrip(".")
+        why = (result.get("found") or describe_failure(result)).rstrip(".")
         # A node that still runs is held, and goes down later.
         return f"{why}. {result['do'].rstrip('.')}" if result.get("code") == "node-still-running" else why
     left_out = result.get("skipped") and stop and not stop.get("skipped")

@@ -24,6 +24,6 @@
          + timelock_report.patch_lines | default([])
          + ([] if timelock_report is skipped
             else ['The report of this run: ' ~ timelock_report.page] if timelock_report.summary is defined
-            else ['The report could not be written: ' ~ timelock_report.msg | default('no reason given')]) }}
+            else ['The report could not be written: ' ~ timelock_report | atlasdb.timelock.failure_reason]) }}
     is_good_verdict: "{{ not timelock_first_plan.refused and timelock_verdict.not_migrated | length == 0 }}"
   run_once: true

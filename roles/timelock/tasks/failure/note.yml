@@ -28,7 +28,7 @@
     timelock_is_failed_start: "{{ timelock_is_refusal and ansible_failed_result.cause_kind is defined }}"
     timelock_message: >-
       {{ 'what it says is hidden (no_log)' if ansible_failed_task.no_log | default(false)
-         else ansible_failed_result.msg | default('no reason given') }}
+         else ansible_failed_result | default(none) | atlasdb.timelock.failure_reason }}
     timelock_actions_of_node:
       - atlasdb.timelock.client_config
       - atlasdb.timelock.node_offline

@@ -14,7 +14,10 @@
   ansible.builtin.import_tasks: ending/clean_up.yml
   vars:
     timelock_run_failed: true
-  when: timelock_applied_plan is defined
+  when:
+    - timelock_applied_plan is defined
+    # If the clean-up itself is refused, its failure would end the run before the reasons are shown.
+    - "'timelock_cleanup_tasks' not in timelock_first_plan.refusals | map(attribute='concerns', default='')"
 
 - name: Stop, since the plan is refused
   ansible.builtin.fail:

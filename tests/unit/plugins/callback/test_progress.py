@@ -60,7 +60,7 @@ def _said(printed, call, *arguments):
     ("told", "said"),
     [
         ({"censored": "the output has been hidden"}, ["   orders-1: FAILED: the output has been hidden"]),
-        ({}, ["   orders-1: FAILED: no reason given"]),
+        ({"reason": "no file /x.yml"}, ["   orders-1: FAILED: no file /x.yml"]),
         (
             {"msg": "non-zero return code", "stderr": "drain: no such pool\nbye", "stdout": "draining"},
             ["   orders-1: FAILED: non-zero return code", "   drain: no such pool", "   bye"],

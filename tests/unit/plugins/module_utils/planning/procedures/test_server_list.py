@@ -7,8 +7,10 @@
 from __future__ import annotations
 
 import pytest
-from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import instructions, status_of
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.instructions import list_instructions
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.outputs.status import find_way_out, status_of
 from ansible_collections.atlasdb.timelock.plugins.module_utils.planning.service_plan import ServicePlan
+from ansible_collections.atlasdb.timelock.plugins.module_utils.playbook_command import format_command
 from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
 
 LISTED = {"refusals": [], "namespaces": ["orders"], "fresh": {"orders": 3_000_000}}
@@ -39,8 +41,9 @@ def test_a_list_that_has_reached_only_some_nodes_is_finished_by_the_next_command
     read = service(fleets.SERVERS, OLD, store=fleets.invalidated(record=record), direction="migrate")
     status = status_of(ServicePlan.from_result(read))
     assert "config-nodes-disagree" in status["codes"] and status["first"] is None
-    typed = instructions(ServicePlan.from_result(read), status, after_failure=True)
-    assert [one.do for one in typed] == ["resume.yml --limit orders-1,orders-2"]
+    plan = ServicePlan.from_result(read)
+    typed = list_instructions(plan, find_way_out(plan), after_failure=True)
+    assert [format_command(one.do) for one in typed] == ["resume.yml --limit orders-1,orders-2"]
 
 
 @pytest.mark.parametrize(
