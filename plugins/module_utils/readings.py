@@ -231,7 +231,10 @@ class KnownNumbers(NamedTuple):
 
 
 class Observations(NamedTuple):
-    """What a run has read and proved, and what its operator has said. Nothing in it comes from the plan."""
+    """What a run has read and proved, and what its operator has said.
+
+    The plan adds nothing to it. It only picks, from the names that the operator has confirmed, those of this service.
+    """
 
     nodes: Readings
     proofs: Sequence[Mapping[str, Any]] = ()
@@ -239,6 +242,7 @@ class Observations(NamedTuple):
     sessions: SessionsReading = SESSIONS_NOT_READ
     bounds: Sequence[BoundReading] = ()
     confirmed_down: Sequence[str] = ()
+    """The nodes that the operator has confirmed to be down."""
     confirmed_client: str | None = None
     """The name of an unknown client that the operator has confirmed to be down."""
     accept_unproven: str | None = None

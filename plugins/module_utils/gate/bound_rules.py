@@ -104,7 +104,7 @@ def require_handover_of_bound(store: StoreReading, proofs: Proofs) -> Guard | No
     if of_run := Sources.of_run(store, guard):
         # The caller may have left a node out of its proofs. The record has them all (rule 3).
         namespace = require_timelock(proofs, store.identity, store.number)["namespace"]
-        sources = after_stop(of_run, store, {}, list_proved_stopped(proofs))
+        sources = after_stop(of_run, store, {}, list_proved_stopped(proofs, store))
         starts.require_one_source(sources, format_timelock_source(namespace))
         second_service.require_no_hidden_service(sources, store, proofs)
         return guard

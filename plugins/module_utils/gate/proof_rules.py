@@ -260,11 +260,11 @@ def require_offline(proofs: Proofs, store: StoreReading) -> None:
     of_nodes = require_each(proofs, *NODE_KINDS)
     of_connections = require_unconnected(proofs, store.identity)
     for proof in (*of_nodes, *of_connections):
-        if not _is_probe_trusted(proof, proofs, store):
+        if not is_probe_trusted(proof, proofs, store):
             raise Refusal("proof-missing", f"{name_of(proof)} does not count: it never saw the node running.")
 
 
-def _is_probe_trusted(proof: Proof, proofs: Proofs, store: StoreReading) -> bool:
+def is_probe_trusted(proof: Proof, proofs: Proofs, store: StoreReading) -> bool:
     """Return whether a ``proof`` counts. A probe that looks in the wrong place finds nothing, even if a node runs."""
     if proof["kind"] == "hold":
         return True  # It has found the hold itself, and does not rest on finding nothing.
@@ -272,7 +272,19 @@ def _is_probe_trusted(proof: Proof, proofs: Proofs, store: StoreReading) -> bool
         return True  # The same probe found the node while it ran.
     if proof["kind"] == UNCONNECTED and proof["node"] in store.record.get("sessions_seen", ()):
         return True  # A run saw the node's connections. The node forgets that when it is released; the record does not.
-    return bool(proofs.accept_unproven)
+
+    # No probe bears it out, so only the operator's word can.
+    return _is_confirmed_down(proof, store) or bool(proofs.accept_unproven)
+
+
+def _is_confirmed_down(proof: Proof, store: StoreReading) -> bool:
+    """Return whether the operator has confirmed to the run of this ``proof`` that the proof's node is down.
+
+    The gate records the confirmations when a run takes the lock, without the nodes that are seen to run. An entry of
+    another epoch is another run's, and its node may have been started since.
+    """
+    is_entry_of_run = str(store.entry.get("epoch")) == str(proof.get("epoch"))
+    return is_entry_of_run and proof.get("node") in store.entry.get("confirmed_down", ())
 
 
 def require_timelock(proofs: Proofs, identity: Identity, above: int) -> Proof:

@@ -16,7 +16,7 @@ from ..refusal import Refusal
 from ..sources import EMBEDDED, HELD, UNKNOWN, Sources
 from . import second_service, starts
 from .locking import begin
-from .proof_rules import Proofs
+from .proof_rules import Proofs, is_probe_trusted
 
 
 def update_sources(store: StoreReading, seen: Observations, guard: Guard, now: Stamp) -> Sources:
@@ -25,13 +25,13 @@ def update_sources(store: StoreReading, seen: Observations, guard: Guard, now: S
     recorded = Sources.of_run(store, guard) or begin(store, seen, is_same_cluster=True)
     proofs = Proofs.of_run(seen, guard, now)
 
-    sources = after_stop(recorded, store, seen.nodes, list_proved_stopped(proofs))
+    sources = after_stop(recorded, store, seen.nodes, list_proved_stopped(proofs, store))
     # This comes second, so that a later failure outweighs an earlier proof of a stop.
     sources = _after_failures(sources, seen.nodes)
     return _update_bounds(recorded, sources, store, seen, proofs)
 
 
-def list_proved_stopped(proofs: Proofs) -> list[str]:
+def list_proved_stopped(proofs: Proofs, store: StoreReading) -> list[str]:
     """Return the nodes that are proved to have no process, and to be unable to start one."""
     stopped = []
     for name in proofs.nodes:
@@ -39,7 +39,7 @@ def list_proved_stopped(proofs: Proofs) -> list[str]:
         if not gone or not proofs.find("hold", name):
             continue
         # A probe that never saw the node run may look in the wrong place. Then only the operator's word counts.
-        if gone.get("seen_before") or proofs.accept_unproven:
+        if is_probe_trusted(gone, proofs, store):
             stopped.append(name)
     return stopped
 

@@ -69,8 +69,6 @@ def gather_step_arguments(
     results: Result = {name: coordinator.get(RESULT_VARIABLES[name]) for name in RESULT_CLASSES}
     results.update(_gather_node_results(settings, nodes))
     stops = _collect_stop_results(settings, nodes, plan)
-    confirmed = LockResult.from_registered(results["lock"]).document.get("sides", {}).get("confirmed_down", ())
-    stops.update({node: _accept_operator_confirmed_stop(stop) for node, stop in stops.items() if node in confirmed})
     results["offline"] = [stops.get(name, stop) for name, stop in zip(settings["nodes"], results["offline"])]
     # A rollback has answered the failure, which its first step still finds among the variables.
     if not coordinator.get("timelock_has_failed"):
@@ -115,16 +113,6 @@ def _collect_stop_results(
         name: by_name[name].get("atlasdb_offline") or _build_stop_hook_failure(by_name[name])
         for name in plan.nodes_to_stop
     }
-
-
-def _accept_operator_confirmed_stop(stop: Result) -> Result:
-    """Return the ``stop`` result of a node that the operator confirmed as down, with its proofs marked as valid.
-
-    They count although no probe has seen the node running.
-    """
-    return (
-        {**stop, "proofs": [{**proof, "seen_before": True} for proof in stop["proofs"]]} if "proofs" in stop else stop
-    )
 
 
 def _list_database_logins(database: str | None, nodes: Iterable[HostVariables]) -> list[str | None]:

@@ -59,13 +59,13 @@ def collect_observations(
         timelock_proof=proofs[0] if proofs else None,
         sessions=_build_sessions_reading(inputs, sessions, ()) if sessions else SESSIONS_NOT_READ,
         bounds=_list_bounds(inputs, store or {}),
-        # The operator may have named the nodes of other services too.
+        # The operator may have named the nodes of other services too. The plan can drop a name, but add none.
         confirmed_down=[name for name in inputs.confirmed_down if name in inputs.plan.confirmed_down],
         confirmed_client=client if client in inputs.confirmed_down else None,
         accept_unproven=context.accept_unproven,
         max_proof_age=context.max_proof_age,
         servers=context.timelock["servers"],
-        repairs=bool(inputs.plan.repair_intent),
+        repairs=bool(context.repair_action),
     )
 
 

@@ -92,6 +92,7 @@ timelock_settings: >-
     'ignore_sessions': [timelock_ignore_sessions] | flatten | select | list,
     'accept_unproven': timelock_accept_unproven or none,
     'confirmed_down': timelock_confirmed_down,
+    'repair_action': timelock_asked_repair or none,
     'highest_issued': timelock_highest_issued | string if timelock_is_lost else none,
     'session_wait': 'timelock_session_wait' | atlasdb.timelock.typed,
     'store_timeout': 'timelock_store_timeout' | atlasdb.timelock.typed,

@@ -120,6 +120,21 @@ def test_a_node_is_held_on_record_only_by_this_runs_proofs_and_without_a_permit(
     assert grant.changes["sides"]["nodes"]["n1"] == source
 
 
+@pytest.mark.parametrize(("confirmed", "source"), [(["n1"], HELD), (["n2"], EMBEDDED)])
+def test_a_stop_that_no_probe_bears_out_makes_a_node_held_if_the_operator_has_confirmed_that_node(confirmed, source):
+    grant = write(store(ACTIVE, entry(each(EMBEDDED), confirmed_down=confirmed)), proofs=stops(seen_before=False))
+    assert grant.changes["sides"]["nodes"]["n1"] == source
+
+
+@pytest.mark.parametrize(
+    ("confirmed", "epoch", "code"), [(NODES, 3, None), (NODES[:2], 3, "proof-missing"), (NODES, 2, "proof-missing")]
+)
+def test_a_store_is_invalidated_on_a_confirmation_only_if_it_was_given_to_this_run(confirmed, epoch, code):
+    sides = {**entry(each(EMBEDDED), confirmed_down=confirmed), "epoch": epoch}
+    proofs = given(fresh("new", BOUND + 1))._replace(offline=stops(seen_before=False))
+    assert refusal_of(bound_rules.require_handover_of_bound, store(ACTIVE, sides), proofs) == code
+
+
 @pytest.mark.parametrize(
     ("what", "source"), [("was_told", UNKNOWN), ("is_in_doubt", UNKNOWN), ("has_failed_stop", EMBEDDED)]
 )
