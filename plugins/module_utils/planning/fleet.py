@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any, TypedDict
 
+from ..findings import Finding
 from ..identity import bound_of
 from ..printable import printable
 from ..refusal import Refusal
@@ -96,128 +97,204 @@ def plan_fleet(nodes: list[FleetNode], stores: StoreSnapshots, timelock: dict, s
 
 
 def _plan_services(nodes: list[FleetNode], stores: StoreSnapshots, timelock: dict, settings: Settings) -> FleetPlan:
-    services = inventory.services_of(nodes)
-    way_out, kept = settings.get("way_out"), settings["kept"]
-    # A way out takes only the other services' addresses from a plan file, which was made before the unfinished run.
-    binding = None if way_out and "kind" in (kept or {}) else kept
-    fleet = inventory.whole_fleet(nodes, settings["servers"], settings["server_version"])
+    """Return the plan of the fleet. Only an error in the planning of a single service is caught here."""
+    playing = [name for name, members in inventory.services_of(nodes).items() if _plays(members, settings)]
+    of_fleet = inventory.whole_fleet(nodes, settings["servers"], settings["server_version"])
+    binding = _get_binding_plan(settings)
     if binding is not None and binding.get("servers") != settings["servers"]:
-        fleet.append(Refusal("plan-stale", "The saved plan was made for other TimeLock servers than the inventory's."))
-    playing = [name for name, members in services.items() if _plays(members, settings)]
+        found = "The saved plan was made for other TimeLock servers than the inventory's."
+        of_fleet.append(Refusal("plan-stale", found))
     if settings["direction"] == RENAME and (unclear := wrong_request(settings["rename_to"], playing)):
-        fleet.append(unclear)
+        of_fleet.append(unclear)
+        # The services are still planned, for their other refusals, but not for a name that is unclear.
         settings = {**settings, "rename_to": None}
     if settings.get("repair_action") and settings["highest_issued"] and len(playing) > 1:
         found = f"timelock_highest_issued is for one service, but the run has {', '.join(playing)}."
-        fleet.append(Refusal(UNSUITABLE, found, "Select one service with --limit."))
-    identified = _identified(services, stores)
-    bounds = {name: bound for name, (_namespace, bound) in identified.items()}
-    edges = depends(services, settings["servers"], settings["resolve"])
-    choices = {name: choice_of(name, settings) for name in playing}
-    depending = {forward: dependents(edges, bounds, stores, forward) for forward in (True, False)}
-    procedures = {choice.procedure for choice in choices.values()}
-    disputed = {procedure: inventory.disputed_nodes(nodes, stores, procedure) for procedure in procedures}
-    read = {
-        name: tuple(attach_pod_sockets(Node.of(node), stores.get(name) or {}) for node in members)
-        for name, members in services.items()
-    }
-    between = (
-        inventory.shared_nodes(services),
-        inventory.shared_runtimes(services, stores),
-        inventory.shared_bounds(identified),
-        fence.shared(read, stores),
-    )
-    clients = collect_store_clients(read, stores, kept)
-    shared = find_shared_runtime_files(services)
-    is_absent = settings["is_task_file_absent"]
+        of_fleet.append(Refusal(UNSUITABLE, found, "Select one service with --limit."))
 
-    def plan_one(name: str) -> ServicePlan:
-        members, store, choice = services[name], stores.get(name) or {}, choices[name]
+    planner = _ServicePlanner(nodes, stores, timelock, settings, playing)
+    plans = {name: planner.plan_or_refuse(name)._replace(number=number) for number, name in enumerate(playing)}
+    left_out = _list_left_out(plans, settings)
+    table = [*format_plan_table(plans, is_resume_or_abort=bool(settings.get("way_out"))), *words(planner.edges)]
+    return {
+        "services": {name: plan.result() for name, plan in plans.items()},
+        "servers": settings["servers"],
+        "reasons": _list_reasons(of_fleet, plans),
+        "refusals": [refusal.result() for refusal in of_fleet],
+        "refused": bool(of_fleet) or _is_stopped_by_service(plans, left_out, settings),
+        "left_out": left_out,
+        "table": list(map(printable, table)),
+        "rehearsal_lines": list(map(printable, format_rehearsal_lines(plans))),
+        "diff_lines": format_diff_lines(plans),
+        "depends": planner.edges,
+        "clients": planner.clients,
+    }
+
+
+def _get_binding_plan(settings: Settings) -> SavedPlan | None:
+    """Return the earlier plan from which this one must not differ, if there is one."""
+    kept = settings["kept"]
+    is_plan_file = "kind" in (kept or {})
+    if settings.get("way_out") and is_plan_file:
+        # The file was made before the unfinished run. A way out takes only the other services' addresses from it.
+        return None
+    return kept
+
+
+def _list_left_out(plans: dict[str, ServicePlan], settings: Settings) -> list[str]:
+    """Return the refused services that the run skips. If every service is refused, the whole plan is instead."""
+    refused = [name for name, plan in plans.items() if plan.todo == REFUSED]
+    return refused if settings["skip_refused"] and len(refused) < len(plans) else []
+
+
+def _is_stopped_by_service(plans: dict[str, ServicePlan], left_out: list[str], settings: Settings) -> bool:
+    """Return whether the refusal of a single service keeps the whole run from beginning."""
+    if settings.get("way_out") and any(plan.todo in RUN_ACTIONS for plan in plans.values()):
+        # A way out keeps no service down because of another one. The verdict fails those that are refused.
+        return False
+    return any(plan.todo == REFUSED and name not in left_out for name, plan in plans.items())
+
+
+def _list_reasons(of_fleet: list[Refusal], plans: dict[str, ServicePlan]) -> list[str]:
+    of_services = [printable(f"{name}: {refusal['msg']}") for name, plan in plans.items() for refusal in plan.refusals]
+    return [*map(str, of_fleet), *of_services]
+
+
+class _ServicePlanner:
+    """Compares all services once, and then plans each of those that are ``playing``."""
+
+    def __init__(
+        self, nodes: list[FleetNode], stores: StoreSnapshots, timelock: dict, settings: Settings, playing: list[str]
+    ) -> None:
+        self._stores = stores
+        self._timelock = timelock
+        self._settings = settings
+        self._binding = _get_binding_plan(settings)
+        self._services = services = inventory.services_of(nodes)
+        self._choices = {name: choice_of(name, settings) for name in playing}
+        self._identified = _identified(services, stores)
+
+        self.edges = depends(services, settings["servers"], settings["resolve"])
+        bounds = {name: bound for name, (_namespace, bound) in self._identified.items()}
+        self._depending = {forward: dependents(self.edges, bounds, stores, forward) for forward in (True, False)}
+        procedures = {choice.procedure for choice in self._choices.values()}
+        self._disputed = {procedure: inventory.disputed_nodes(nodes, stores, procedure) for procedure in procedures}
+        self._read = {
+            name: tuple(attach_pod_sockets(Node.of(node), stores.get(name) or {}) for node in members)
+            for name, members in services.items()
+        }
+        self._between = (
+            inventory.shared_nodes(services),
+            inventory.shared_runtimes(services, stores),
+            inventory.shared_bounds(self._identified),
+            fence.shared(self._read, stores),
+        )
+        self.clients = collect_store_clients(self._read, stores, settings["kept"])
+        self._shared_files = find_shared_runtime_files(services)
+
+    def plan_or_refuse(self, name: str) -> ServicePlan:
+        """Return the plan of a service. An error in its planning refuses that service, and no other."""
+        try:
+            plan = self._plan(name)
+        except Exception as error:
+            refusal = internal_errors.refuse_for_exception(name, error)
+            plan = internal_errors.build_refused_plan(self._services[name], refusal)
+        return plan._replace(addresses=self.clients[name]["addresses"] if name in self.clients else [])
+
+    def _plan(self, name: str) -> ServicePlan:
+        members = self._services[name]
+        store = self._stores.get(name) or {}
         if "refusal" in store and store["refusal"].code == internal_errors.INTERNAL_ERROR:
             return internal_errors.build_refused_plan(members, store["refusal"])
-        found = [refusals[name] for refusals in (disputed[choice.procedure], *between) if name in refusals]
-        goes_forward = choice.procedure.starts_embedded and not (choice.puts_back or choice.repair_action)
-        found += depending[goes_forward].get(name, [])
-        found += inventory.disagreeing_variables(members)
-        astray = inventory.disagreeing_servers(name, members, settings["servers"])
-        found += astray
-        reasons, without = inventory.reasons_of(members[0])
-        found += without
-        record = StoredRunHistory(store.get("record") or {})
-        request = _request(members[0], settings, choice, reasons, {
-            "limit": _limit(members, binding),
-            "task_file_options": task_files.list_task_file_options(members, record, is_absent),
-            "hosts": {member["name"]: member["host"] for member in members},
-            "known_clients": tuple(settings["known_clients"] + store.get("known_clients", [])),
-            "other_clients": find_services_sharing_store(clients, name),
-            "unidentified": tuple(find_possible_duplicate_services(clients, name)),
-            "namespaces": {other: own[0] for other, own in identified.items() if other != name},
-        })  # fmt: skip
-        said = (
-            TimelockSnapshot(tuple(astray), tuple(timelock["namespaces"]), {})
-            if astray
-            else TimelockSnapshot.from_facts(timelock)
-        )
-        service = mark_nodes_that_cannot_serve(ServiceFacts(name, read[name], store, said, request))
-        service = _with_confirmation(set_aside_waiting_punches(service), members, settings)
-        taking_part = [member for member in members if member["name"] in service.node_names]
-        # The last reading of a run has the nodes that took part in place of the operator's selection.
-        split = [] if settings.get("own_run") else inventory.split_services(name, taking_part, settings["playing"])
-        service = without_timelock(service) if settings.get("is_automatic") else service
-        plan = plan_service(service, [*split, *found])._replace(**shared[name])
-        begins_outage = plan.todo in RUN_ACTIONS and not (way_out or plan.resuming or plan.down)
-        if begins_outage and (unread := inventory.refuse_unread_safeguards(members, service.is_bound_live)):
+
+        astray = inventory.disagreeing_servers(name, members, self._settings["servers"])
+        reasons, without_reason = inventory.reasons_of(members[0])
+        found = [*self._compare_with_others(name), *inventory.disagreeing_variables(members), *astray, *without_reason]
+        service = self._collect_facts(name, astray, reasons)
+        plan = plan_service(service, [*self._check_selection(service), *found])._replace(**self._shared_files[name])
+        if unread := self._check_safeguards(service, plan):
             found += unread
             plan = plan.copy_as_refused([refusal.result() for refusal in unread])
-        advice = choose_next_command(service, plan, found)
-        plan = plan._replace(next=task_files.require_files_of_advice(advice, members, record, is_absent))
-        plan = _as_way_out(service, plan, settings) if way_out else plan
-        plan = plan._replace(
-            task_files=task_files.collect_task_files(members), task_file_options=request.task_file_options
-        )
-        plan = task_files.check_no_task_file_missing(plan, members, bool(way_out), is_absent)
+
+        plan = self._add_next_command(service, plan, found)
         plan = explain_copy(service, plan)
-        plan = plan if binding is None else kept_plan.hold_to(binding, name, plan)
+        if self._binding is not None:
+            plan = kept_plan.hold_to(self._binding, name, plan)
         if plan.todo == MIGRATE:
-            left_out = [other for other in services if other not in playing]
-            notes = (
-                unseen(left_out, plan.version),
-                note_services_of_unknown_keyspace(plan.view, find_possible_duplicate_services(clients, name)),
-            )
-            plan = plan.copy_with_notes([*plan.notes_as_findings, *filter(None, notes)])
+            plan = plan.copy_with_notes([*plan.notes_as_findings, *self._note_unseen_services(name, plan)])
         # The status is made of this plan later, where an error would cost all services theirs.
         trouble(plan, status_of(plan), no_command)
         return plan
 
-    plans: dict[str, ServicePlan] = {}
-    for name in playing:
-        try:
-            plan = plan_one(name)
-        except Exception as error:
-            plan = internal_errors.build_refused_plan(services[name], internal_errors.refuse_for_exception(name, error))
-        plans[name] = plan._replace(addresses=clients[name]["addresses"] if name in clients else [], number=len(plans))
-    reasons = [refusal.result()["msg"] for refusal in fleet]
-    reasons += [printable(f"{name}: {refusal['msg']}") for name, plan in plans.items() for refusal in plan.refusals]
-    refused = [name for name, plan in plans.items() if plan.todo == REFUSED]
-    # If every service is refused, none is skipped and the whole plan is refused.
-    left_out = refused if settings["skip_refused"] and len(refused) < len(plans) else []
-    # A way out keeps no service down because of another one. The verdict fails those that are refused.
-    goes_on = way_out and any(plan.todo in RUN_ACTIONS for plan in plans.values())
-    return {
-        "services": {name: plan.result() for name, plan in plans.items()},
-        "servers": settings["servers"],
-        "reasons": reasons,
-        "refusals": [refusal.result() for refusal in fleet],
-        "refused": bool(fleet) or (len(refused) > len(left_out) and not goes_on),
-        "left_out": left_out,
-        "table": [
-            printable(line) for line in (*format_plan_table(plans, is_resume_or_abort=bool(way_out)), *words(edges))
-        ],
-        "rehearsal_lines": [printable(line) for line in format_rehearsal_lines(plans)],
-        "diff_lines": format_diff_lines(plans),
-        "depends": edges,
-        "clients": clients,
-    }
+    def _compare_with_others(self, name: str) -> list[Finding]:
+        """Return what the service shares with others and must not, and who depends on it."""
+        choice = self._choices[name]
+        shared = [found[name] for found in (self._disputed[choice.procedure], *self._between) if name in found]
+        goes_forward = choice.procedure.starts_embedded and not (choice.puts_back or choice.repair_action)
+        return [*shared, *self._depending[goes_forward].get(name, [])]
+
+    def _collect_facts(self, name: str, astray: list[Refusal], reasons: dict) -> ServiceFacts:
+        """Return all that was read of a service, with the operator's request and confirmations."""
+        members = self._services[name]
+        store = self._stores.get(name) or {}
+        settings = self._settings
+        record = StoredRunHistory(store.get("record") or {})
+        request = _request(members[0], settings, self._choices[name], reasons, {
+            "limit": _limit(members, self._binding),
+            "task_file_options": task_files.list_task_file_options(members, record, settings["is_task_file_absent"]),
+            "hosts": {member["name"]: member["host"] for member in members},
+            "known_clients": tuple(settings["known_clients"] + store.get("known_clients", [])),
+            "other_clients": find_services_sharing_store(self.clients, name),
+            "unidentified": tuple(find_possible_duplicate_services(self.clients, name)),
+            "namespaces": {other: own[0] for other, own in self._identified.items() if other != name},
+        })  # fmt: skip
+        if astray:
+            # The service's nodes name other servers than the run has asked, so their counters say nothing about it.
+            timelock = TimelockSnapshot(tuple(astray), tuple(self._timelock["namespaces"]), {})
+        else:
+            timelock = TimelockSnapshot.from_facts(self._timelock)
+        service = mark_nodes_that_cannot_serve(ServiceFacts(name, self._read[name], store, timelock, request))
+        service = _with_confirmation(set_aside_waiting_punches(service), members, settings)
+        return without_timelock(service) if settings.get("is_automatic") else service
+
+    def _check_selection(self, service: ServiceFacts) -> list[Refusal]:
+        """Return a refusal if the operator has selected only some of the nodes that the run needs."""
+        if self._settings.get("own_run"):
+            # The last reading of a run has the nodes that took part in place of the operator's selection.
+            return []
+        taking_part = [member for member in self._services[service.name] if member["name"] in service.node_names]
+        return inventory.split_services(service.name, taking_part, self._settings["playing"])
+
+    def _check_safeguards(self, service: ServiceFacts, plan: ServicePlan) -> list[Refusal]:
+        """Return the refusals for safeguards that are set where the run does not read them."""
+        may_be_down_already = self._settings.get("way_out") or plan.resuming or plan.down
+        if plan.todo not in RUN_ACTIONS or may_be_down_already:
+            # They may keep an outage from beginning, but must not prolong one.
+            return []
+        return inventory.refuse_unread_safeguards(self._services[service.name], service.is_bound_live)
+
+    def _add_next_command(self, service: ServiceFacts, plan: ServicePlan, found: list[Finding]) -> ServicePlan:
+        """Return the ``plan`` with what to type next, with the choice of a way out, and with the files of both."""
+        members = self._services[service.name]
+        is_absent = self._settings["is_task_file_absent"]
+        is_way_out = bool(self._settings.get("way_out"))
+        advice = choose_next_command(service, plan, found)
+        plan = plan._replace(next=task_files.require_files_of_advice(advice, members, service.record, is_absent))
+        if is_way_out:
+            plan = _as_way_out(service, plan, self._settings)
+        plan = plan._replace(
+            task_files=task_files.collect_task_files(members), task_file_options=service.request.task_file_options
+        )
+        return task_files.check_no_task_file_missing(plan, members, is_way_out, is_absent)
+
+    def _note_unseen_services(self, name: str, plan: ServicePlan) -> list[Finding]:
+        """Return the notes on other services that a migration might affect, and that the run cannot see."""
+        not_playing = [other for other in self._services if other not in self._choices]
+        notes = (
+            unseen(not_playing, plan.version),
+            note_services_of_unknown_keyspace(plan.view, find_possible_duplicate_services(self.clients, name)),
+        )
+        return [note for note in notes if note]
 
 
 def _with_confirmation(service: ServiceFacts, members: list[FleetNode], settings: Settings) -> ServiceFacts:

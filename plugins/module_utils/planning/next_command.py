@@ -156,7 +156,7 @@ def _advise_on_runs(service: ServiceFacts, plan: ServicePlan, findings: Sequence
         return _advise_for_after_client(service, [refusal.result() for refusal in unknown], findings)
 
     by_hand = _list_nodes_to_start_by_hand(service, outlook)
-    # Nodes that are split must not start as they are. And only a run can put an unknown client's end on record.
+    # Nodes that one election does not cover must not start. And only a run can record an unknown client's end.
     if by_hand and not (service.split_of_embedded_nodes or service.confirmed_client):
         return _advise_start_by_hand(service, by_hand, other)
 
@@ -449,19 +449,28 @@ def _list_restartable_nodes(service: ServiceFacts) -> list[Node]:
 
     A run restores only the nodes that were running. The record must have each on that source, and none may be held.
     """
-    procedure, recorded = service.record.procedure, service.recorded_timestamp_sources
-    origin, present = get_original_source(service, procedure), [node for node in service.nodes if not node.is_absent]
-    fence = service.store.get("fence")
-    is_fenced = fence and (login := fence.get("state")) and not login["enabled"]
-    is_shut_out = fence and is_fenced and any(node.config["login"] == fence["old"] for node in service.readable_nodes)
-    if is_shut_out or not service.record.has_unfinished_run:
+    if not service.record.has_unfinished_run or _is_shut_out_by_fence(service):
         return []
+    procedure = service.record.procedure
+    recorded = service.recorded_timestamp_sources
+    origin = get_original_source(service, procedure)
+    present = [node for node in service.nodes if not node.is_absent]
     if any(node.hold or recorded.get(node.name, origin) != origin for node in present):
         return []
     # A node that has joined since the run began is in nobody's way, if the service serves where it was.
     serves_at_origin = any(node.serves and node.reading.source == origin for node in service.nodes)
     joined = [node.name for node in service.nodes if serves_at_origin and node.is_absent and node.name not in recorded]
-    return [] if check_way_back(service, procedure, joined) else [node for node in present if not node.running]
+    if check_way_back(service, procedure, joined):
+        return []
+    return [node for node in present if not node.running]
+
+
+def _is_shut_out_by_fence(service: ServiceFacts) -> bool:
+    """Return whether a fence has disabled the login that a node's file has, so that its start would fail."""
+    fence = service.store.get("fence")
+    if not fence or not (login := fence.get("state")) or login["enabled"]:
+        return False
+    return any(node.config["login"] == fence["old"] for node in service.readable_nodes)
 
 
 def _build_resume_or_abort_command(service: ServiceFacts, resume_or_abort: str) -> CandidateCommand | None:

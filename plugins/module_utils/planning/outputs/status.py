@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 import re
-from typing import Any, Mapping
+from typing import Any, Mapping, Sequence
 
 from ...bound import ABSENT, ACTIVE, INVALIDATED
 from ...gate.second_service import UNKNOWN_CLIENT
@@ -80,6 +80,8 @@ _COLUMNS = {
 
 
 STATUS = STATUS_COMMAND.playbook
+
+_Findings = Sequence[Mapping[str, Any]]
 
 
 class ShownCommands:
@@ -291,29 +293,41 @@ def _state(service: ServicePlan, wrong: list, codes: list) -> str:
 
 
 def find_way_out(service: ServicePlan) -> WayOut:
-    """What must never be comes first. A node that is down comes last: the rest decides whether it may be started."""
+    """Return the part of the planner's advice that holds beside the service's alarms."""
     if _only_waits(service):
         return WayOut()
-    step = service.next
-    wrong = _list_alarm_codes(service)
-    alarms = [one for code in wrong for one in service.refusals_and_drift_findings if one["code"] == code]
+    advice = service.next
+    findings = service.refusals_and_drift_findings
+    alarms = [one for code in _list_alarm_codes(service) for one in findings if one["code"] == code]
     # A command that the plan accepts outranks what refuses a migration, such as a list that only some nodes have.
-    command = step.do or (step.again if service.refusals else None)
-    refusals = step.refusals if command else step.refusals or service.refusals_and_drift_findings
-    first = next(iter([*alarms, *sorted(refusals, key=lambda refusal: refusal["code"] == UNHEALTHY_CODE)]), None)
-    # What follows such a state depends on how it is fixed.
-    foreseen = [one for one in step.refusals if one.get("concerns") == UNKNOWN_CLIENT]
-    unforeseen = [alarm for alarm in alarms if not (foreseen and alarm.get("concerns") == UNKNOWN_CLIENT)]
-    is_open = bool(unforeseen and step.refusals and not step.repair)
+    command = advice.do or (advice.again if service.refusals else None)
+    first = _find_first_to_fix(alarms, advice.refusals if command or advice.refusals else findings)
+
+    unforeseen = _list_unforeseen(alarms, advice.refusals)
+    # What follows such a state depends on how it is fixed, unless the planner has a repair for it.
+    is_undecided = bool(unforeseen and advice.refusals and not advice.repair)
     # The way back from a TimeLock that has lost its data is the rollback without it. The other alarm is of the past.
     has_other_way = all(alarm["code"] in (BEHIND, "invalidated-after-rollback") for alarm in unforeseen)
     return WayOut(
-        first=first and {key: first[key] for key in ("code", "found", "do")},
-        then=None if is_open else command,
-        otherwise=step.otherwise if has_other_way else None,
-        again=step.again,
-        start=() if alarms else step.start,
+        first=first,
+        then=None if is_undecided else command,
+        otherwise=advice.otherwise if has_other_way else None,
+        again=advice.again,
+        start=() if alarms else advice.start,
     )
+
+
+def _find_first_to_fix(alarms: _Findings, refusals: _Findings) -> dict[str, str] | None:
+    """What must never be comes first. A node that is down comes last: the rest decides whether it may be started."""
+    in_order = [*alarms, *sorted(refusals, key=lambda refusal: refusal["code"] == UNHEALTHY_CODE)]
+    return {key: in_order[0][key] for key in ("code", "found", "do")} if in_order else None
+
+
+def _list_unforeseen(alarms: _Findings, refusals_of_advice: _Findings) -> _Findings:
+    """Return the ``alarms`` that the advice does not allow for. It may be for the time after an unknown client."""
+    if any(refusal.get("concerns") == UNKNOWN_CLIENT for refusal in refusals_of_advice):
+        return [alarm for alarm in alarms if alarm.get("concerns") != UNKNOWN_CLIENT]
+    return alarms
 
 
 def _find_due_command(service: ServicePlan, way_out: WayOut) -> PlaybookCommand | None:
