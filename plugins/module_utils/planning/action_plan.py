@@ -77,7 +77,7 @@ class ActionPlan:
 
     ``stop`` are the nodes to stop, and ``watched`` those of them whose sessions the store must show now.
     ``changes_store`` says whether the run needs rights to change the store. ``held`` and ``down`` say whether nodes may
-    already be held or down. ``turns`` is as group_into_restart_batches gives it, if the run takes one node at a time.
+    already be held or down. ``turns`` is as plan_turns gives it, if the run takes one node at a time.
     ``left_out`` are the nodes that the run will not start, each with the reason. With ``only_back`` one of them cannot
     be proved stopped, so the run can only restore the others.
     """
@@ -93,11 +93,3 @@ class ActionPlan:
     only_back: bool = False
     in_place: tuple[str, ...] = ()
     """The workloads that get their file for TimeLock back without a stop."""
-
-
-def group_into_restart_batches(down: list[str], nodes: list[str]) -> tuple[list[str], ...]:
-    """Return the batches of a rolling restart: first all nodes that are ``down``, then each other node alone.
-
-    The nodes that are down start together, so that none keeps another one down.
-    """
-    return (*([down] if down else []), *([node] for node in nodes if node not in down))

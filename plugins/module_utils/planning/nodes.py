@@ -250,10 +250,6 @@ class Node:
         return judge_serving(signs)
 
     @property
-    def up(self) -> bool:
-        return self.serving.is_up
-
-    @property
     def serves(self) -> bool:
         """Whether it is proved to serve. One that is not may serve all the same: see ``serving``."""
         return self.serving.is_proved_to_serve

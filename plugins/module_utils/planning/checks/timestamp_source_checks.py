@@ -8,18 +8,16 @@ from __future__ import annotations
 
 from typing import Iterable
 
-from ...addresses import Endpoints
 from ...bound import ACTIVE
 from ...findings import Finding, build_note
 from ...gate.numbers import is_above
 from ...node.files.rewriting import REWRITE_ADJECTIVES, UNDONE
 from ...refusal import Refusal
-from ...route import get_current_route
-from ...timelock.servers import parse_server
 from ..action_plan import ActionPlan
 from ..facts import Findings, ServiceFacts
 from ..nodes import EMBEDDED_MODES, TIMELOCK, Node
 from ..service_state import ServiceState
+from ..timelock_use import TimelockUse
 from .closed_store import find_unrecorded_invalidation, is_closed_mid_rollback, was_timelock_blocked_since_rollback
 from .configuration_checks import is_on_another_timelock
 from .manual_migration import CONFIRM_ADVICE, refuse_nodes_never_seen_running
@@ -37,38 +35,23 @@ def check_restarted_since_switch(service: ServiceFacts, _action_plan: ActionPlan
     if not service.is_bound_invalidated:
         return []
     refusals = []
-    for node in _find_nodes_older_than_config(service):
-        connected = _is_connected_to_timelock(service, node)
-        if not connected or not (service.is_fully_on_timelock or node.probe.get("as_switched")):
-            detail = "was last changed" if connected else "was written, and has no connection to TimeLock"
-            message = f"{node.name} started before its file for TimeLock {detail}."
-            refusals.append(Refusal("node-on-old-service", message, RESTART_ADVICE))
+    for node in _list_nodes_with_timelock_file(service):
+        is_connection_enough = service.is_fully_on_timelock or node.probe.get("as_switched")
+        if node.timelock_use.may_use_former_file:
+            found = f"{node.name} started before its file for TimeLock was written, and has no connection to TimeLock."
+            refusals.append(Refusal("node-on-old-service", found, RESTART_ADVICE))
+        elif node.timelock_use is TimelockUse.OLDER_AND_CONNECTED and not is_connection_enough:
+            found = f"{node.name} started before its file for TimeLock was last changed."
+            refusals.append(Refusal("node-on-old-service", found, RESTART_ADVICE))
     return refusals
 
 
 RESTART_ADVICE = "Stop it now: it may still issue embedded timestamps. Start it again once its process is gone."
 
 
-def _find_nodes_older_than_config(service: ServiceFacts) -> list[Node]:
-    """Return the nodes whose process started before their configuration for TimeLock was last changed."""
-    switched = [node for node in service.readable_nodes if node.mode == TIMELOCK]
-    return [node for node in switched if node.running and node.process.older_than_file]
-
-
-def _is_connected_to_timelock(service: ServiceFacts, node: Node) -> bool:
-    """Return whether ``node`` has a connection to a TimeLock server.
-
-    Only the port is compared if a name does not resolve here.
-    """
-    for url in service.request.servers:
-        try:
-            server = parse_server(url)
-        except ValueError:
-            return True  # unknown; another check refuses the invalid URL
-        endpoints = Endpoints(get_current_route().resolve_host(server.host), [server.port])
-        if any(pair["remote"] in endpoints for pair in node.process.sockets):
-            return True
-    return False
+def _list_nodes_with_timelock_file(service: ServiceFacts) -> list[Node]:
+    """Return the nodes whose present file is for TimeLock, which leaves out those that are held."""
+    return [node for node in service.readable_nodes if node.mode == TIMELOCK]
 
 
 def check_pending_self_migration(service: ServiceFacts, _action_plan: ActionPlan) -> Findings:
@@ -132,9 +115,8 @@ def check_store_invalidated_for_timelock(service: ServiceFacts, _action_plan: Ac
     if not _has_timelock_nodes_on_active_store(service):
         return []
     stale = _list_unrestarted_nodes(service)
-    may_serve = [
-        node for node in service.readable_nodes if node.mode == TIMELOCK and node.serves and node.name not in stale
-    ]
+    switched = _list_nodes_with_timelock_file(service)
+    may_serve = any(node.serving.is_up and node.timelock_use.is_proved for node in switched)
     if was_timelock_blocked_since_rollback(service) and not (check_no_node_epoch_above_record(service) or may_serve):
         return [refuse_live_bound_with_timelock(service, _advise_on_closed_store(service))]
     refusals: Findings = [_refuse_unrestarted_nodes(service, stale)] if stale else []
@@ -176,9 +158,7 @@ def _has_timelock_nodes_on_active_store(service: ServiceFacts) -> bool:
 
 def _list_unrestarted_nodes(service: ServiceFacts) -> list[str]:
     """Return the names of the nodes that were not restarted since their configuration was switched to TimeLock."""
-    return [
-        node.name for node in _find_nodes_older_than_config(service) if not _is_connected_to_timelock(service, node)
-    ]
+    return [node.name for node in _list_nodes_with_timelock_file(service) if node.timelock_use.may_use_former_file]
 
 
 def _may_never_have_used_timelock(service: ServiceFacts) -> bool:
@@ -324,7 +304,7 @@ def _list_rewritten_files(service: ServiceFacts) -> list[tuple[str, bool]]:
         (
             f"The last start of {node.name} by a run has rewritten {file['path']},"
             f" with {REWRITE_ADJECTIVES[file['how']]} settings",
-            file["how"] == UNDONE and not node.up,
+            file["how"] == UNDONE and not node.serving.is_up,
         )
         for node in service.nodes
         for file in node.switched.get("rewritten", [])

@@ -12,10 +12,11 @@ from ...client_config.reading import LEADER
 from ...findings import Finding, build_note
 from ...refusal import Refusal
 from ...sources import list_namespaces
-from ..action_plan import LEFT_ALONE, MIGRATE, ROLLING, ActionPlan, group_into_restart_batches
+from ..action_plan import LEFT_ALONE, MIGRATE, ROLLING, ActionPlan
 from ..checks.fence import check_no_service_behind_fence
 from ..checks.rejoining import advise_on_node_left_held
 from ..facts import Findings, ServiceFacts
+from ..turns import needs_start, plan_turns
 from . import migrate
 from .migrate import TIMELOCK_CHECKS
 
@@ -29,14 +30,12 @@ def plan_actions(service: ServiceFacts) -> ActionPlan:
     if migration.todo == MIGRATE and _is_too_late_to_rehearse(service):
         return replace(migration, todo=LEFT_ALONE)
     if migration.todo == MIGRATE and (down := _list_nodes_left_down(service)):
-        return replace(migration, stop=tuple(down), turns=(down,))
+        return replace(migration, stop=tuple(down), turns=plan_turns(service.nodes, down))
     if migration.todo != MIGRATE or service.request.rehearsal != ROLLING:
         return migration
     # Requests stall for an election whenever the leader stops. If it stops last, that happens once.
-    names = [node.name for node in sorted(service.nodes, key=lambda node: bool(node.probe.get("leads")))]
-    return replace(
-        migration, turns=group_into_restart_batches([node.name for node in service.nodes if not node.serves], names)
-    )
+    leader_last = sorted(service.nodes, key=lambda node: bool(node.probe.get("leads")))
+    return replace(migration, turns=plan_turns(leader_last, service.node_names))
 
 
 def _list_nodes_left_down(service: ServiceFacts) -> list[str]:
@@ -44,7 +43,7 @@ def _list_nodes_left_down(service: ServiceFacts) -> list[str]:
 
     The others are not restarted for them.
     """
-    record, down = service.record, [node.name for node in service.nodes if not node.serves]
+    record, down = service.record, [node.name for node in service.nodes if needs_start(node)]
     has_ended = record.has_unfinished_run and record.incomplete_rehearsal_kind and record.was_restored
     return down if has_ended and len(down) < len(service.nodes) else []
 

@@ -59,6 +59,7 @@ def test_a_node_whose_file_was_touched_is_on_timelock_by_its_own_addresses_of_th
     remote: str, resolved_by_node: list[str]
 ) -> None:
     nodes = older_than_their_files(remote, resolved_by_node)
+    assert fleets.status(nodes, fleets.invalidated(), LISTED)["services"]["orders"]["state"] == "migrated"
     assert fleets.codes(invalidate(nodes)) == []
     assert not any(Node.of(node).reading.may_use_former_file for node in nodes)
 
