@@ -14,9 +14,8 @@ import yaml
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.inventory.option_types import TYPED_OPTIONS
 
 from histories.controller import Run as SimulatedRun, simulating
-from histories.machine import PORT
 from histories.playbooks import arguments_of
-from histories.world import CLOSED, World
+from histories.world import CLOSED, PORT, World
 from lab import playbooks
 from support.fleets.fleet import Run
 

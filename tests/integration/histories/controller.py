@@ -54,7 +54,7 @@ from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions import ta
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.actions.proving_action import ProvingAction
 from ansible_collections.atlasdb.timelock.plugins.plugin_utils.output import command_line
 
-from .machine import PORT, Machine, PowerCut
+from .machine import Machine, PowerCut
 from .playbooks import Interpreter, arguments_of
 from .servers import Cassandra, Store, TimeLock, list_sockets
 from .templates import ENVIRONMENT
@@ -71,7 +71,7 @@ _LOCKING_ACTIONS = ("client_config", "node_offline", "node_online")
 _GROUPS = {CASSANDRA: "cassandra_nodes", POOLED: "postgres_poolers"}
 _INVENTORY = {
     "atlasdb_service_name": SERVICE, "atlasdb_config_path": CONFIG, "atlasdb_version": "0.905.0",
-    "atlasdb_service_ports": [PORT], "timelock_client_ssl": {"trustStorePath": "/srv/orders/trust.jks"},
+    "timelock_client_ssl": {"trustStorePath": "/srv/orders/trust.jks"},
     "timelock_report_dir": "timelock-reports", "timelock_store_timeout": 4, "timelock_session_wait": 2,
     "ansible_forks": 5,
 }  # fmt: skip
@@ -262,7 +262,9 @@ class Run(Interpreter):
     def __init__(self, world, variables, before_call):
         world.runs += 1
         name = f"{world.runs:06}"
-        common = {**_INVENTORY, "timelock_server_urls": world.servers, "lookup": lambda *_, **_named: name, **variables}
+        common = {**_INVENTORY, "timelock_server_urls": world.servers, "lookup": lambda *_, **_named: name}
+        common |= {"atlasdb_service_ports": world.named_ports, **variables}
+        world.stopped_in_turn = None
         nodes = {host.name: {**common, "ansible_host": f"127.0.1.{host.number}"} for host in world.listed}
         self._store_hosts, group = {host.name: host for host in world.store_hosts}, _GROUPS.get(world.setup)
         super().__init__(nodes, {group: list(self._store_hosts)} if group else {})
@@ -276,6 +278,8 @@ class Run(Interpreter):
             return {}
         step, arguments = value_of("timelock_step"), arguments_of(task, value_of)
         self.step = step if isinstance(step, str) else None
+        is_rolling = self.step == "node_by_node"
+        self.world.stopped_in_turn = (self.world.stopped_in_turn or []) if is_rolling else None
         if task.action in ("node_offline", "node_online"):
             return self._prove_on_node(task.action, host, arguments)
         if task.action == "kvs_sockets_info":

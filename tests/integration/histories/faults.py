@@ -28,7 +28,9 @@ from .world import (
     OLD_LOGIN,
     OPEN,
     OWN_MIGRATION,
+    PORT,
     SERVICE,
+    WRONG_PORT,
     Host,
     parse,
 )
@@ -615,6 +617,21 @@ def change_operator(world, _host, _run):
 def start(world, host, _run):
     host.is_confirmed_down = False
     world.start(host)
+
+
+@fault("atlasdb_service_ports gets one port too many", 0, BETWEEN)
+def name_a_port_too_many(world, _host, _run):
+    world.named_ports = [PORT, WRONG_PORT]
+
+
+@fault("atlasdb_service_ports gets a wrong port in place of the right one", 0, BETWEEN)
+def name_a_wrong_port(world, _host, _run):
+    world.named_ports = [WRONG_PORT]
+
+
+@fault("atlasdb_service_ports is corrected", 0, BETWEEN, lambda world, *_: WRONG_PORT in world.named_ports)
+def correct_ports(world, _host, _run):
+    world.named_ports = [PORT]
 
 
 @fault("the fence is taken out of the inventory", 0, BETWEEN, lambda world, *_: FENCE in world.options)

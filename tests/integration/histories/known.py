@@ -300,4 +300,10 @@ CASES = {
         Edit("gate/missing_nodes.py", "if not node.serves:", "if True:"),
         is_hostile=True,
     ),
+    "a port too many in the inventory does not stop a healthy service": _case(
+        [MIGRATE, Event("name_a_port_too_many"), RESUME],
+        Edit("planning/nodes.py", "self.is_verified and not self.may_be_starting"),
+        Edit("planning/turns.py", "node.serving.may_be_stopped", "not node.serves"),
+        Edit("procedures/rolling.py", 'bool(probe.get("may_be_stopped"))', 'not probe["serves"]'),
+    ),
 }  # fmt: skip

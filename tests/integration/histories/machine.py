@@ -31,9 +31,8 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.node.service impo
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import node_offline, node_online, node_stage
 
 from .screen import check_record
-from .world import CONFIG, SERVERS, SERVICE, parse
+from .world import CONFIG, PORT, SERVERS, SERVICE, parse
 
-PORT = 8080
 _TIMELOCK = SERVERS[0].removeprefix("https://")
 _OWNERSHIP = disk.Ownership(0o600, 0, 0)
 _SERVICE = Service(SERVICE, "systemd", SERVICE, [], [], "", [PORT], "http://localhost/health", 4, 8, False, {}, "", [])
@@ -180,11 +179,9 @@ class Machine(Manager):
             if self.permit and disk.sha256(self.host.content) not in self.permit["files"].values():
                 self.world.report_danger("a run starts a node with a file that is not in its permit", self.host.name)
             check_record(self.world, self.host)
-            self.world.start(self.host)
-            if self.host.client:
-                self.host.client.is_of_run = True
+            self.world.start_for_run(self.host)
         else:
-            self.host.client = None
+            self.world.stop_for_run(self.host)
         launched = launch.LaunchOptions()
         return SimpleNamespace(poll=lambda _: _ENDED_WELL, kill=_nothing, leave=_nothing, printed=str, launch=launched)
 

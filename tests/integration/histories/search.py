@@ -22,6 +22,8 @@ _OF_EMBEDDED = [*["migrate.yml"] * 8, "rehearse.yml", "rehearse.yml -e timelock_
 _OF_MIGRATED = [*["reverse.yml"] * 4, *_RENAMES[:2] * 2, "server_list.yml"]
 _OF_UNFINISHED = ["resume.yml", "abort.yml"]
 _WITHOUT_TIMELOCK = "-e timelock_lost=true -e timelock_highest_issued=NUMBER"
+_ROLLING = ["resume.yml", "server_list.yml", "rehearse.yml -e timelock_rehearse_rolling=true"]
+_SHARE_WITH_WRONG_PORTS = 0.06
 _ANYTHING = sorted({*_OF_EMBEDDED, *_OF_MIGRATED, *_OF_UNFINISHED, *_RENAMES, "repair.yml", "status.yml"})
 
 
@@ -69,6 +71,8 @@ class Draw:
         self._migrated = migrated
         self._random = chance = random.Random(seed)
         self._habits = random.Random(f"operator {seed}")
+        self._ports = random.Random(f"ports {seed}")
+        self._may_name_wrong_port = self._ports.random() < _SHARE_WITH_WRONG_PORTS
         self._faults = [name for name in FAULTS if FAULTS[name].weight and (chance.random() < 0.6 or name == "kill")]
         self._faults = [name for name in self._faults if is_hostile or name not in faults.ONLY_HOSTILE]
         [setup] = chance.choices(list(_SETUPS), _SETUPS.values())
@@ -88,6 +92,7 @@ class Draw:
             simulation.begin([Command("migrate.yml")], self._migrated)
         self._between(chance.choice((0, 0, 1, 2) if is_migrated else (0, 0, 0, 1)) + simulation.history.is_hostile)
         for _run in range(runs):
+            self._name_wrong_port()
             command, is_sabotaged = self._command(), simulation.history.is_hostile and chance.random() < 0.8
             command = command if simulation.history.is_hostile else self._plan_first(command)
             simulation.type(command, self._inside(), chance.randrange(1, 10**9) if is_sabotaged else 0)
@@ -99,6 +104,15 @@ class Draw:
                 self._remove_obstacle()
             else:
                 self._between(chance.choice((0, 0, 1, 1, 2)))
+        simulation.happen(Event("correct_ports"))
+
+    def _name_wrong_port(self):
+        """In some histories, put a wrong port into the inventory. Often a rolling procedure follows."""
+        if not self._may_name_wrong_port or self._ports.random() < 0.4:
+            return
+        self.simulation.happen(Event(self._ports.choice(("name_a_port_too_many", "name_a_wrong_port"))))
+        if self._ports.random() < 0.6:
+            self.simulation.type(self._ports.choice(_ROLLING))
 
     def _plan_first(self, command):
         """Return the ``command``, or for some migrations what a plan with the same options prints."""

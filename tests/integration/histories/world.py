@@ -22,6 +22,9 @@ SERVERS = [f"https://127.0.9.{number}:8421" for number in (1, 2, 3)]
 OPEN, CLOSED, INVALIDATED = "open", "closed", "invalidated"
 BLOCK, PUNCH_SECONDS = 1_000_000, 60
 WENT_BACK = "a timestamp went back"
+STOPS_TWO = "a rolling restart stops two nodes that serve"
+PORT, WRONG_PORT = 8080, 8081
+"""Every client listens on the first, and none on the second."""
 NO_NETWORK = "Network is unreachable"
 FENCE, OWN_MIGRATION, OPENS_STORE = "a fence", "the client's own migration", "a rollback that opens the store"
 ACCEPTS_FAILOVER = "leave to go on after a failover"
@@ -235,6 +238,10 @@ class World:
         self.highest, self.issuer, self.source, self.last_for_timelock = 0, "nobody", None, None
         self.options, self.late, self.destroyed = list(options), [], []
         self.controller = "controller-1"
+        self.named_ports = [PORT]
+        """The inventory's atlasdb_service_ports."""
+        self.stopped_in_turn = None
+        """During a rolling restart, the hosts that it has stopped while they served, and not yet brought back."""
         self.failed_starts = set()
         """The number of the host and the cause, for each start that has failed since the last run began."""
         self.has_true_record = True
@@ -414,6 +421,22 @@ class World:
             host.counts = True
         host.client = Client(configuration, self.pids, self.now, is_idle, is_waiting=bool(configuration.namespace))
         self.work()
+
+    def stop_for_run(self, host):
+        """Let a run stop the client of ``host``. Raises Violation if a rolling restart stops a second that serves."""
+        if self.stopped_in_turn is not None and self.has_true_record and self.serves(host):
+            if others := [other.name for other in self.stopped_in_turn if not self.serves(other)]:
+                raise Violation(STOPS_TWO, f"{host.name} and {', '.join(others)}")
+            self.stopped_in_turn = [host]
+        host.client = None
+
+    def start_for_run(self, host):
+        """Let a run start the client of ``host``."""
+        self.start(host)
+        if host.client:
+            host.client.is_of_run = True
+        if host in (self.stopped_in_turn or ()) and self.serves(host):
+            self.stopped_in_turn.remove(host)
 
     def _why_start_fails(self, host, configuration):
         if configuration is None:

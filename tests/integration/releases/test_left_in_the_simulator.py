@@ -15,9 +15,8 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.stores.record imp
 
 from histories.controller import simulating
 from histories.history import History
-from histories.machine import PORT
 from histories.simulation import Simulation
-from histories.world import CLOSED, CONFIG, INVALIDATED, OPEN, SERVERS, SERVICE
+from histories.world import CLOSED, CONFIG, INVALIDATED, OPEN, PORT, SERVERS, SERVICE
 from lab.by_hand import BACKUP, LIVE
 from releases.test_left_by_the_release import CLEANUP, LEFT, fill_in
 
