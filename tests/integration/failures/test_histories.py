@@ -11,6 +11,7 @@ import subprocess
 from pathlib import Path
 
 import pytest
+from ansible_collections.atlasdb.timelock.plugins.module_utils.planning import service
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.results import RESULT_VARIABLES
 from ansible_collections.atlasdb.timelock.plugins.module_utils.procedures.table import list_procedure_steps
 from ansible_collections.atlasdb.timelock.plugins.module_utils.report.patches import leave_patches
@@ -18,6 +19,7 @@ from ansible_collections.atlasdb.timelock.plugins.module_utils.report.patches im
 from histories.controller import CLOCK, Run, simulating
 from histories.history import Command, Event, History
 from histories.known import ABORT, CASES, MIGRATE, NO_TIMELOCK, ONE, RENAME, RESUME, STRAY, THREE, TWO, killed
+from histories.machine import Machine
 from histories.mutants import PLANTED, RULES, edited
 from histories.search import Draw, replay, shrink
 from histories.simulation import VOUCHING, Simulation
@@ -27,11 +29,13 @@ from histories.world import (
     CASSANDRA,
     CONFIG,
     FENCE,
+    OPEN,
     OPENS_STORE,
     OPTIONS,
     OWN_MIGRATION,
     POOLED,
     POSTGRES,
+    STOPS_TWO,
     Client,
     Host,
     parse,
@@ -68,6 +72,44 @@ def test_a_history_goes_wrong_only_without_its_mend(name):
     assert not finding, finding.story
     with edited(without_mend):
         assert replay(history)
+
+
+def test_the_oracle_sees_two_serving_nodes_stop_for_a_port_too_many_without_the_mend():
+    history, without_mend = CASES["a port too many in the inventory does not stop a healthy service"]
+    with edited(without_mend):
+        assert replay(history).kind == STOPS_TWO
+
+
+def test_a_health_url_with_a_wrong_port_costs_the_restart_of_one_node(monkeypatch):
+    simulation = after(MIGRATE)
+    before = [host.client for host in simulation.world.hosts]
+    monkeypatch.setattr(Machine, "health", lambda *_, **_login: {"ok": False, "detail": "Connection refused"})
+    Run(simulation.world, {}, lambda _run: None).play("resume.yml")
+    assert [host.client in before for host in simulation.world.hosts] == [False, True, True]
+
+
+@pytest.mark.parametrize("is_plan_obeyed", [True, False], ids=["the plan", "the gate"])
+def test_no_store_is_invalidated_under_embedded_nodes_that_use_timelocks_port_elsewhere(is_plan_obeyed, monkeypatch):
+    describe = Machine.describe
+
+    def describe_with_another_host(machine, *look):
+        seen = describe(machine, *look)
+        return {**seen, "sockets": [*seen["sockets"], {"local": "127.0.1.9:5000", "remote": "127.0.6.1:8421"}]}
+
+    simulation = after(Command("rehearse.yml"))
+    world = simulation.world
+    for host in world.hosts:
+        world.write(host, CONFIG, world.chart["orders"])
+    monkeypatch.setattr(Machine, "describe", describe_with_another_host)
+    simulation.type("status.yml")
+    assert "Leave running nodes alone" in simulation.screen.text and "repair.yml" not in simulation.screen.text
+
+    if not is_plan_obeyed:
+        monkeypatch.setattr(service, "_once", lambda _findings: [])
+    run = Run(world, {"timelock_repair_action": "invalidate"}, lambda _run: None)
+    run.play("repair.yml")
+    assert run.hostvars["localhost"]["timelock_plan"]["refused"] == is_plan_obeyed
+    assert world.store == OPEN
 
 
 # The operator takes the acceptance of a failover out of the inventory before a first run.

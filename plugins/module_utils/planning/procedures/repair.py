@@ -78,7 +78,7 @@ def needs_number(service: ServiceFacts) -> bool:
 
 
 def _has_node_on_timelock(service: ServiceFacts) -> bool:
-    return any(node.runs_on_timelock for node in service.nodes)
+    return any(node.timelock_use.is_proved for node in service.nodes)
 
 
 def _choose_number(service: ServiceFacts) -> int:

@@ -223,7 +223,7 @@ def _joins_nodes_on_timelock(service: ServiceFacts, action_plan: ActionPlan) -> 
     """Return whether an earlier run has moved the service to TimeLock, where nodes keep serving during this one."""
     stay = [node for node in service.nodes if node.name not in action_plan.stop]
     has_moved = service.is_in_between and service.is_bound_invalidated and service.request.procedure.starts_embedded
-    return has_moved and any(node.runs_on_timelock and node.serves for node in stay)
+    return has_moved and any(node.serves_on_timelock for node in stay)
 
 
 def _advise_on_uninspected_hosts(service: ServiceFacts) -> str:
