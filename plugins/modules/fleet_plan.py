@@ -293,6 +293,11 @@ services:
       description: For each node that the run will not start, the C(code), what was C(found), and what to C(do).
       type: dict
       version_added: 0.5.0
+    nodes_staying_down:
+      description: The nodes that are known not to serve after the run. It is empty if there would be no run.
+      type: list
+      elements: str
+      version_added: 1.2.0
     nodes_to_stop:
       description: The nodes that are not on TimeLock yet.
       type: list

@@ -18,7 +18,7 @@ from ..node.failed_start.kinds import PROCESS_EXITED
 from ..playbook_command import Limit, PlaybookCommand, Variable
 from ..refusal import Refusal
 from ..sources import list_namespaces
-from .action_plan import ACCEPT, NEW_SERVER_LIST, RAISE, RENAME, ROLL_BACK, ROLLING, RUN_ACTIONS
+from .action_plan import ACCEPT, NEW_SERVER_LIST, RAISE, RENAME, RESTORE_NODES, ROLL_BACK, ROLLING, RUN_ACTIONS
 from .checks.node_checks import UNHEALTHY_CODE
 from .checks.record_checks import refuse_locked_service
 from .checks.second_service import find_second_timestamp_service, suppose_client_stopped
@@ -160,7 +160,8 @@ def _advise_on_runs(service: ServiceFacts, plan: ServicePlan, findings: Sequence
     if by_hand and not (service.split_of_embedded_nodes or service.confirmed_client):
         return _advise_start_by_hand(service, by_hand, other)
 
-    left_out = outlook.plan.nodes_left_out
+    # An abort takes back the nodes that its procedure would have left held.
+    left_out = {} if outlook.plan.todo == RESTORE_NODES else outlook.plan.nodes_left_out
     return NextCommandAdvice(
         do=preferred.do,
         refusals=_list_what_to_fix(service, outlook, other, build_plan),

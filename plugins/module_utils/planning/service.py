@@ -52,6 +52,7 @@ from .restored_backup import refuse_start_on_older_store
 from .service_plan import ServicePlan
 from .sessions import foreign_sessions as other_sessions, visibility as session_visibility
 from .siblings import check_shared_config_mounts, map_workloads_sharing_config, plan_actions_for_shared_configs
+from .staying_down import list_nodes_staying_down
 
 _UNSOUND = ("bound-", "store-reactivated", "config-mixed-active", "timelock-behind", "kvs-identity")
 """The prefixes of the codes that indicate a problem with the store."""
@@ -94,7 +95,7 @@ def plan_service(service: ServiceFacts, inventory_refusals: Iterable[Finding]) -
     if todo == NEW:
         notes.append(new_service.NEW_SERVICE_NOTE)
     if todo in RUN_ACTIONS:
-        notes += node_checks.note_nodes_not_to_be_started(course) + note_confirmed_down(service)
+        notes += node_checks.note_nodes_not_to_be_started(present, course) + note_confirmed_down(service)
         notes += note_config_fix_without_outage(course)
         stopped = [node for node in service.nodes if node.name in course.stop]
         notes += node_checks.note_side_effects_of_restart(stopped) + node_checks.note_inventory_mistakes(stopped)
@@ -107,6 +108,7 @@ def plan_service(service: ServiceFacts, inventory_refusals: Iterable[Finding]) -
     plan = _seen(service)._replace(
         refusals=[refusal.result() for refusal in refusals], drifted=[one.result() for one in drifted]
     ).copy_with_notes(notes)
+    plan = plan._replace(nodes_staying_down=list_nodes_staying_down(service, present, course, todo))
     return _with_procedure(_with_run(plan, present, course, todo), service, present)
 
 
@@ -118,7 +120,9 @@ def _plan_repair(service: ServiceFacts, inventory_refusals: Iterable[Finding]) -
     findings += [finding for check in checks for finding in check(service, course)]
     refusals, notes = _once(findings), [one for one in findings if not one.is_refusal] + note_confirmed_down(service)
     plan = _seen(service)._replace(refusals=[refusal.result() for refusal in refusals]).copy_with_notes(notes)
-    return repair.complete_plan(_with_run(plan, service, course, REFUSED if refusals else course.todo), service)
+    todo = REFUSED if refusals else course.todo
+    plan = plan._replace(nodes_staying_down=list_nodes_staying_down(service, service, course, todo))
+    return repair.complete_plan(_with_run(plan, service, course, todo), service)
 
 
 def _shown_by_absent(

@@ -214,6 +214,8 @@ class ServicePlan(NamedTuple):
     """0.5.0: The fields of resume_abort.Choice, if resume.yml or abort.yml has something to do."""
     nodes_left_out: Mapping[str, dict[str, Any]] = EMPTY_DICT
     """0.5.0: The nodes that the run will not start, each with the reason as the result of a failed task."""
+    nodes_staying_down: Sequence[str] = ()
+    """1.2.0: The nodes that are known not to serve after the run, if there is one."""
     only_back: bool = False
     """0.5.0: Whether a node that is left out cannot be proved stopped, so that the run can only restore the others."""
     is_open: bool = False

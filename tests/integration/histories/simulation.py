@@ -35,7 +35,7 @@ PRINTED_COMMANDS = 2
 VOUCHING = " -e timelock_accept_unproven=checked"
 _REPEATED = re.compile(r"( -e timelock_(?:accept_unproven|take_over_run)=)(\S+)")
 _ADVICE_TO_RETIRE = (
-    "Keep one node|no election for a second node|no free place|down for good, take|Do not start a node that stays held"
+    "Keep one node|Shut .* down for good|Do not start a node that stays held"
 )
 _ADVICE_TO_GIVE_FILE = "that the others have|configuration files of|(the file for TimeLock|their embedded file) again"
 _READ_ONLY = ("plan.yml", "status.yml")
@@ -228,6 +228,7 @@ class Simulation:
             world.options.remove(ACCEPTS_FAILOVER)
         variables = {name: value for option in world.options for name, value in OPTIONS[option].items()}
         variables.update(_variables_in(text.replace("=NUMBER", f"={faults.safe_number(world)}")))
+        variables["ansible_check_mode"] = "--check" in text.split()
         if sabotage:
             return self._run_sabotaged(HostileRun(world, variables, before_call, sabotage, self.story), playbook)
         run = Run(world, variables, before_call)

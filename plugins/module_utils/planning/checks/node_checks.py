@@ -25,6 +25,7 @@ from ..sessions.visibility import list_nodes_seen_with_session, list_nodes_witho
 from ..store_snapshot import is_locked_out
 from .manual_migration import refuse_nodes_never_seen_running
 from .record_checks import check_no_other_unfinished_run
+from .rejoining import needs_leader_block_by_hand
 
 UNHEALTHY_CODE = "node-unhealthy-before"
 """The refusal code for a node that was not seen to serve before the run."""
@@ -48,8 +49,9 @@ def check_nodes_ready(service: ServiceFacts, action_plan: ActionPlan, store_ok: 
         unsafe = _check_restart_is_safe(node, action_plan)
         # Why a file is not on the host says more than that it is not.
         ignored_codes = ("config-missing",) * bool(unsafe) + _MIGRATION_ONLY_PROBLEMS.get(service.request.direction, ())
-        # A node that stays held needs no new file.
-        ignored_codes += ("config-invalid",) * (node.name in action_plan.left_out)
+        # A node that stays held needs no new file. Nor does one that is refused for want of an embedded one.
+        if node.name in action_plan.left_out or needs_leader_block_by_hand(service, node):
+            ignored_codes += ("config-invalid",)
         problems = [problem for problem in node.problems if problem.code not in ignored_codes]
         refusals += [node.refusal(problem) for problem in problems] + unsafe + _check_login_is_enabled(service, node)
         if node.config:
@@ -315,16 +317,17 @@ _KEEP_STOPPED_ADVICE = (
 )
 
 
-def note_nodes_not_to_be_started(action_plan: ActionPlan) -> list[Finding]:
+def note_nodes_not_to_be_started(service: ServiceFacts, action_plan: ActionPlan) -> list[Finding]:
     """Return notes on the nodes that the run will not start."""
     outcome = (
         "The run cannot prove that this node has stopped, so it restores the other nodes"
         if action_plan.only_back
         else "The run continues without this node, and starts the others only if that is safe. Let the run end"
     )
-    return [
-        build_note(f"{reason.found} {outcome}. {reason.do.rstrip('.')}") for reason in action_plan.left_out.values()
-    ]
+    # An abort takes back every node that it can work on, also one that its procedure would have left held.
+    restored = service.node_names if service.request.puts_back else []
+    reasons = [reason for name, reason in action_plan.left_out.items() if name not in restored]
+    return [build_note(f"{reason.found} {outcome}. {reason.do.rstrip('.')}") for reason in reasons]
 
 
 def note_held_nodes_with_old_config(service: ServiceFacts, _action_plan: ActionPlan) -> list[Finding]:

@@ -21,6 +21,7 @@ SEE_LEADER_BLOCKS = "see 'Change the leader blocks' in the runbook"
 
 _DISTRUST_HELD_FILE = "Do not follow the steps in the held file: the node's kept file may be outdated."
 _DELETE_MARKER = "Then delete the .timelock-held file beside its configuration."
+_LEAVE = "take it out of the service's group, and name it in timelock_confirmed_down"
 _DO_NOT_START = "Do not start it."
 _AWAIT_MODEL = (
     "Bring the other nodes back. If they are gone for good, destroy their machines, take them out of the service's"
@@ -31,6 +32,14 @@ _WITHOUT_MODEL = (
     f" address, and only its own file may have that as localServer. {_DELETE_MARKER} See 'A node is gone for good' in"
     " the runbook."
 )
+
+
+def needs_leader_block_by_hand(service: ServiceFacts, node: Node) -> bool:
+    """Return whether a rollback can make no file for ``node``, while another node has kept one to take it from."""
+    if not service.request.procedure.reactivates_bound or service.request.puts_back:
+        return False
+    lacks_file = node.own_mode == TIMELOCK and not node.config["former"]
+    return lacks_file and any(other.config["former"] for other in service.readable_nodes)
 
 
 def advise_on_node_left_held(service: ServiceFacts, node: Node) -> str:
@@ -47,7 +56,7 @@ def advise_on_joining_embedded_nodes(service: ServiceFacts, node: Node) -> str |
     models = [other for other in service.readable_nodes if other.mode in EMBEDDED_MODES]
     if not models:
         return None
-    steps = [f"give it the configuration files of {models[0].name}, with its own address as localServer."]
+    steps = [f"give it the configuration files of {models[0].name}, with its own addresses, also as localServer."]
     if node.hold:
         steps.append(_DELETE_MARKER)
     # An unfinished run starts the node, and asks the gate first. No run starts a node of an embedded service at rest.
@@ -63,7 +72,7 @@ def advise_on_node_held_by_rollback(service: ServiceFacts, node: Node, models: S
     if not models:
         return _AWAIT_MODEL
     copy = f"wait until {models[0].name} serves, and give {node.name} its configuration files"
-    steps = [f"{copy}, with its own address as localServer.", _DELETE_MARKER, _DO_NOT_START]
+    steps = [f"{copy}, with its own addresses, also as localServer.", _DELETE_MARKER, _DO_NOT_START]
     return _advise_on_place(service, node, models, steps)
 
 
@@ -74,7 +83,7 @@ def advise_on_node_needed_by_rollback(service: ServiceFacts, node: Node, models:
     # Its own file is edited, since a kept file has the namespace of its time, which a rename may have changed.
     steps = [
         "stop it, remove timelock and timelockRuntime from its files, and add the leader block that"
-        f" {models[0].name} has kept, with its own address as localServer.",
+        f" {models[0].name} has kept, with its own addresses, also as localServer.",
     ]
     if service.record.document.get("fence"):
         steps.append("Take the database login from that kept file too.")
@@ -92,7 +101,8 @@ def _advise_on_file_for_timelock(service: ServiceFacts, node: Node) -> str | Non
         return _advise_removal(node)
     if not models:
         return None
-    return f"Give {node.name} the configuration files of {models[0].name}. {_DELETE_MARKER} {_DO_NOT_START}"
+    copy = f"Give {node.name} the configuration files of {models[0].name}, with its own addresses."
+    return f"{copy} {_DELETE_MARKER} {_DO_NOT_START}"
 
 
 def _advise_on_place(service: ServiceFacts, node: Node, models: Sequence[Node], steps: Sequence[str]) -> str:
@@ -111,16 +121,15 @@ def _advise_on_place(service: ServiceFacts, node: Node, models: Sequence[Node], 
         lacks_place = f"the address of {node.name} is not {' or '.join(places)}"
     else:
         return f"The others' leader block has no free place for it. {_advise_removal(node)}"
-    leave = "shut it down for good, and take it out of the service's group"
-    return f"If {lacks_place}, {leave}. Otherwise {' '.join(steps)}"
+    return f"If {lacks_place}, shut it down for good, {_LEAVE}. Otherwise {' '.join(steps)}"
 
 
 def _advise_removal(node: Node) -> str:
     if node.workload:
-        return f"Delete the workload {node.name}, also from its chart, and take it out of the service's group."
+        return f"Delete the workload {node.name}, also from its chart, {_LEAVE}."
     return (
-        f"Shut {node.name} down for good, and take it out of the service's group. To keep it instead,"
-        f" {SEE_LEADER_BLOCKS} once the others serve with embedded timestamps."
+        f"Shut {node.name} down for good, {_LEAVE}. To keep it instead, {SEE_LEADER_BLOCKS} once the others serve"
+        " with embedded timestamps."
     )
 
 

@@ -131,6 +131,12 @@ def _all_nodes_serve(now: ServicePlan) -> bool:
     return all(one.state == SERVING for one in get_node_states(now).values())
 
 
+def _lacks_only_unread_nodes(now: ServicePlan) -> bool:
+    """Return whether no run is unfinished, nothing is wrong, and every node serves that could be read."""
+    are_others_up = all(one.state in (SERVING, UNKNOWN) for one in get_node_states(now).values())
+    return are_others_up and not (now.resuming or status_of(now)["alarming"])
+
+
 def _choose_remedy(now: ServicePlan, own_command: PlaybookCommand | None, after_failure: bool) -> _Remedy:
     """Return what the status offers, unless the record cannot know what the run's ``own_command`` has asked for."""
     way_out = find_way_out(now)
@@ -141,6 +147,9 @@ def _choose_remedy(now: ServicePlan, own_command: PlaybookCommand | None, after_
     if own_command and _calls(own_command, ABORT) and _calls(commands[0].do, RESUME):
         # The record does not know of an abort that has not begun, and would have the run finished.
         return _Remedy(_put_abort_first(now, own_command, commands, way_out.first))
+    if own_command and _lacks_only_unread_nodes(now) and _calls(commands[0].do, RESUME):
+        # A resume would start those nodes at most, and leave undone what was asked for.
+        return _Remedy([_build_repetition(now, own_command), *commands[1:]], way_out.first)
     if way_out.start:
         # No refusal of a playbook stands in the way of a start by hand.
         return _Remedy(commands)

@@ -30,7 +30,7 @@ from ..action_plan import (
 from ..confirmation import describe_confirmed_client, describe_confirmed_down, describe_confirmed_hosts
 from ..next_advice import STATUS_COMMAND
 from ..next_command import MIGRATE_FLEET_COMMAND, RENAME_OPTION
-from ..node_state import UNKNOWN, describe_availability, get_node_states
+from ..node_state import DOWN, NOT_SERVING, UNKNOWN, describe_availability, get_node_states
 from ..procedure import CHECK_MODE_OUTCOMES, OUTCOMES
 from ..resume_abort import ABORT
 from ..service_plan import PlanResult, RunPlan, ServicePlan, parse_service_plans
@@ -151,14 +151,29 @@ def verdict(
     lines += [warning for end in ends.values() for warning in end["warnings"]]
     for one in failed:
         ends[one.service].update(build_report_commands(one.instructions, terminal.command_for))
+    lines += commands.remind_of_options()
+    if check_mode:
+        lines += _describe_nodes_staying_down(plan)
     return {
         "run_id": plan["run_id"],
         "services": ends,
-        "lines": lines + commands.remind_of_options(),
+        "lines": lines,
         "not_migrated": [one.service for one in failed],
         "failures": {one.service: format_failed_service(one, terminal.to_type) for one in failed},
         "last_screen": format_failure_summary(failed, terminal.to_type),
     }
+
+
+def _describe_nodes_staying_down(plan: RunPlan) -> list[str]:
+    """Return the last line of a check, if the run would leave nodes of any service down."""
+    names: list[str] = []
+    for service in parse_service_plans(plan["services"]).values():
+        if service.todo in RUN_ACTIONS:
+            names += service.nodes_staying_down
+        elif service.todo != NEW:
+            # No run would touch the service, so it stays as it was read.
+            names += [name for name, node in get_node_states(service).items() if node.state in (DOWN, NOT_SERVING)]
+    return [printable(f"These nodes would stay down: {', '.join(names)}.")] if names else []
 
 
 def _without_unasked_migration(service: ServicePlan, now: ServicePlan, own_command: PlaybookCommand) -> ServicePlan:

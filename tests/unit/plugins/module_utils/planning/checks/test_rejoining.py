@@ -1,0 +1,106 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The advice for a node that has no embedded file, where the simulator has no such node: workloads, and odd blocks."""
+
+from __future__ import annotations
+
+import pytest
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning import fleets
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning.checks.test_election_checks import (
+    plan,
+)
+from ansible_collections.atlasdb.timelock.tests.unit.plugins.module_utils.planning.checks.test_workloads import (
+    planned,
+    workload,
+)
+
+URLS = [f"http://orders-{number}:1" for number in (1, 2, 3)]
+LOCAL = [f"http://localhost:{port}" for port in (1, 2, 3)]
+
+
+def block(local_server, leaders):
+    return {"local_server": local_server, "leaders": leaders, "quorum": 2}
+
+
+def roll_back(made):
+    return plan(made, fleets.invalidated(), direction="reverse")["services"]["orders"]
+
+
+def two_and_a_new_one(first, second):
+    made = fleets.nodes("timelock", "timelock", "timelock")
+    made[0]["look"]["config"].update(leader_block=first, quorum=2)
+    made[1]["look"]["config"].update(leader_block=second, quorum=2)
+    made[2]["look"]["config"]["former"] = False
+    return made
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "condition"),
+    [
+        (block(URLS[0], URLS), block(URLS[1], URLS), f"If the address of orders-3 is not {URLS[2]}, shut"),
+        (block(LOCAL[0], LOCAL), block(LOCAL[1], LOCAL), f"If the address of orders-3 is not {LOCAL[2]}, shut"),
+        (block("${1}", URLS), block("${1}", URLS), "If the others' leaders lack the address of orders-3, or another"),
+    ],
+    ids=["plain", "on one machine", "placeholder"],
+)
+def test_a_file_is_copied_only_on_the_condition_that_the_node_has_a_place_of_its_own(first, second, condition):
+    advice = roll_back(two_and_a_new_one(first, second))["nodes_left_out"]["orders-3"]["do"]
+    assert condition in advice.partition("Otherwise")[0] and "configuration files" in advice.partition("Otherwise")[2]
+
+
+@pytest.mark.parametrize(
+    ("first", "second"),
+    [
+        (block(URLS[0], URLS[:2]), block(URLS[1], URLS[:2])),
+        (block(LOCAL[0], [LOCAL[0], *URLS[1:]]), block(LOCAL[0], [URLS[0], LOCAL[0], URLS[2]])),
+        (block(LOCAL[0], [LOCAL[0], *URLS[1:]]), block(URLS[1], [LOCAL[0], *URLS[1:]])),
+    ],
+    ids=["no place", "each calls itself localhost", "one is localhost to all"],
+)
+def test_no_file_is_copied_whose_leader_block_would_not_fit_the_node(first, second):
+    advice = roll_back(two_and_a_new_one(first, second))["nodes_left_out"]["orders-3"]["do"]
+    assert "Shut orders-3 down for good" in advice and "configuration files" not in advice
+
+
+def as_workloads(made):
+    for number, node in enumerate(made, 1):
+        facts = workload(name=f"deployment/orders-{number}", replicas=1, addresses=[[f"10.0.0.{number}"]])
+        node["look"]["probe"]["workload"] = facts["look"]["probe"]["workload"]
+    return made
+
+
+def test_a_workload_that_a_rollback_leaves_held_is_deleted_and_the_others_then_roll_back():
+    made = as_workloads(two_and_a_new_one(block(URLS[0], URLS[:2]), block(URLS[1], URLS[:2])))
+    before = roll_back(made)
+    advice = before["nodes_left_out"]["orders-3"]["do"]
+    assert before["nodes_staying_down"] == ["orders-3"] and ".timelock-held" not in advice
+    after = roll_back([node for node in made if f"Delete the workload {node['name']}," not in advice])
+    assert (after["todo"], after["nodes"], after["nodes_staying_down"]) == ("reverse", ["orders-1", "orders-2"], [])
+
+
+def test_of_workloads_that_are_too_few_with_a_former_file_one_without_it_is_kept_and_rolls_back():
+    made = as_workloads(two_and_a_new_one(block(URLS[0], URLS), block(URLS[1], URLS)))
+    made[0]["look"]["config"].update(former=False, leader_block=None, quorum=1)
+    [advice] = {refusal["do"] for refusal in roll_back(made)["refusals"]}
+    after = roll_back([node for node in made if f"Remove all workloads but {node['name']} " in advice])
+    assert (after["todo"], after["nodes"], after["nodes_staying_down"]) == ("reverse", ["orders-1"], [])
+
+
+def test_a_workload_that_was_created_on_timelock_is_scaled_as_told_and_rolls_back():
+    def roll_back_with(replicas):
+        node = workload("timelock", config={"former": False}, replicas=replicas)
+        return planned(node, fleets.invalidated(), direction="reverse")
+
+    [refusal] = roll_back_with(3)["refusals"]
+    told = int(refusal["do"].removeprefix("Scale orders-1 to ").partition(",")[0])
+    assert roll_back_with(told)["todo"] == "reverse"
+
+
+def test_an_abort_leaves_no_held_workload_down():
+    held = as_workloads(fleets.nodes("held"))
+    store = fleets.store(record=fleets.record(nodes=["orders-1"]))
+    fleet = fleets.way_out(held, {"orders": store}, fleets.TIMELOCK, way_out="abort", playing=["orders-1"])
+    service = fleet["services"]["orders"]
+    assert (service["todo"], service["nodes_staying_down"]) == ("put back", [])
