@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import contextlib
+import re
 import threading
 import time
 
@@ -196,3 +197,68 @@ def test_from_a_timelock_that_is_lost_a_service_goes_back_by_a_number_that_its_o
         again = services.play("reverse.yml", *_lost(above))
         assert again.ok and again.changed == {}, again.tail
         services.assert_as_before()
+
+
+def _copy_with_own_addresses(model, node):
+    """The lab's nodes differ in their names and ports. A list of all nodes stays as it is."""
+    text = model.config_path.read_text().replace(model.name, node.name)
+    node.config_path.write_text(re.sub(rf"(?m)^(?! *- http)(.*)\b{model.port}\b", rf"\g<1>{node.port}", text))
+
+
+@pytest.mark.long("faults")
+def test_the_advice_of_a_rollback_leads_out_for_a_node_that_was_rebuilt_and_one_that_was_added(lab, tmp_path):
+    with fleet(lab, tmp_path, 4) as services:
+        (service,) = services.services
+        first, _second, rebuilt, added = service.nodes
+
+        def list_in_group(nodes):
+            service.nodes = nodes
+            services.set(timelock_quiet_seconds=1)
+
+        # The lab cannot add a node. So the service begins without its fourth.
+        service.stop()
+        list_in_group(service.nodes[:3])
+        for node in service.nodes:
+            of_three = node.config_path.read_text().replace(f"      - {added.url}\n", "")
+            node.config_path.write_text(of_three.replace("quorumSize: 3", "quorumSize: 2"))
+        service.start()
+        service.wait_healthy()
+        services.migrate()
+        for kept in rebuilt.config_path.parent.glob(".*.timelock-*"):
+            kept.unlink()
+        _copy_with_own_addresses(first, added)
+        added.start()
+        added.wait_healthy()
+        list_in_group([*service.nodes, added])
+
+        check = services.play("reverse.yml", "--check")
+        assert check.ok and check.last_screen[-1].strip() == (
+            f"These nodes would stay down: {rebuilt.name}, {added.name}."
+        ), check.tail
+
+        run, options = services.play("reverse.yml"), ""
+        for node in (rebuilt, added):
+            advice = " ".join(run.below_recap.split())
+            if steps := re.search(
+                rf"If the address of {node.name} is not (\S+), shut it down for good, take it out of the service's"
+                r" group, and name it in timelock_confirmed_down\. Otherwise wait until (\S+) serves, and give \S+ its"
+                r" configuration files, with its own addresses, also as localServer\. Then delete the (\S+) file"
+                r" beside its configuration\. Do not start it\.",
+                advice,
+            ):
+                place, model, marker = steps.groups()
+                assert place == node.url
+                _copy_with_own_addresses(lab.node(model), node)
+                next(node.config_path.parent.glob(f"*{marker}")).unlink()
+            else:
+                leave = "take it out of the service's group, and name it in timelock_confirmed_down."
+                assert f"Shut {node.name} down for good, {leave}" in advice, advice
+                list_in_group([other for other in service.nodes if other is not node])
+                options = f" -e timelock_confirmed_down={node.name}"
+            run = services.type(run.commands[0] + options)
+        assert run.ok, run.tail
+        assert added not in service.nodes and rebuilt in service.nodes
+        services.assert_as_before()
+        status = services.play("status.yml")
+        assert status.ok, status.tail
+        assert re.search(r"embedded .* 3/3 .*free .*\(rolled back\) .*migrate", status.output), status.tail

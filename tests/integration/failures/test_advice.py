@@ -1,0 +1,268 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Nodes are added, replaced or lost, and an operator follows the advice word for word until the service is whole."""
+
+from __future__ import annotations
+
+import copy
+import re
+
+import pytest
+
+from histories.controller import simulating
+from histories.history import Command, Event, History
+from histories.known import MIGRATE, ONE, RENAME, THREE, TWO, killed
+from histories.reader import Reader
+from histories.simulation import Simulation
+from histories.world import CASSANDRA, CONFIG, FENCE, INVALIDATED, Host, Violation
+
+REVERSE = "reverse.yml"
+MIGRATED = {}
+"""The first migration of many histories."""
+
+LOSSES = {
+    "lost": [Event("die", THREE)],
+    "lost and out of the group": [Event("die_and_drop", THREE)],
+    "two lost": [Event("die", TWO), Event("die", THREE)],
+    "rebuilt": [Event("rebuild", ONE)],
+    "replaced under another name": [Event("replace", THREE)],
+}
+"""What can happen to the nodes of any service."""
+CHANGES = {
+    **LOSSES,
+    "two rebuilt": [Event("rebuild", TWO), Event("rebuild", THREE)],
+    "all rebuilt": [Event("rebuild", name) for name in (ONE, TWO, THREE)],
+    "rebuilt from the old image": [Event("reimage", THREE)],
+    "added": [Event("add")],
+    "added as a clone": [Event("add_embedded")],
+    "one added and one lost": [Event("add"), Event("die", THREE)],
+    "one added and one rebuilt": [Event("add"), Event("rebuild", THREE)],
+    "one rebuilt and its clone added": [Event("rebuild", ONE), Event("add_embedded")],
+}
+"""What can happen to the nodes of a service on TimeLock, which takes any number of them."""
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _in_the_simulator():
+    with simulating():
+        yield
+
+
+def after(*entries, **shape):
+    simulation = Simulation(History((), **shape))
+    simulation.begin(entries, MIGRATED)
+    assert simulation.history.entries == entries, "a part of the history was not possible"
+    return simulation
+
+
+def follow_to_the_end(simulation, begin, comes_back=True, takes_other_way=False):
+    """Let a reader ``begin``, and settle each lost node by the runbook. Require a whole service with nothing to do."""
+    reader = Reader(simulation, takes_other_way)
+    world = simulation.world
+    try:
+        begin(reader)
+        for host in [host for host in world.hosts if not host.is_on]:
+            if comes_back and not reader.has_shut_down(host):
+                simulation.happen(Event("come_back", host.name))
+                reader.follow_runbook("A lost node comes back", host)
+            elif host.is_listed:
+                reader.follow_runbook("Remove a lost node", host)
+        # Each node must also be able to start by itself, with the file that it was given.
+        simulation.replay([Event(step, host.name) for host in world.listed for step in ("crash", "start")])
+    except Violation as violation:
+        pytest.fail("\n".join([*simulation.story, f"Wrong: {violation}"]))
+    simulation.type("status.yml")
+    story = "\n".join([*simulation.story, simulation.screen.text])
+    count = len(world.listed)
+    # To an embedded service, the status always suggests its migration.
+    row = rf"orders +(migrated .* {count}/{count} +free .* nothing|embedded .* {count}/{count} +free .* migrate.yml)"
+    assert re.fullmatch(row, simulation.screen.text.splitlines()[1]), story
+    assert all(map(world.serves, world.listed)), story
+    return reader
+
+
+_GOALS = {
+    "migration": ((), "migrate.yml", "migrated", LOSSES),
+    "rehearsal": ((), "rehearse.yml", "rehearsed", LOSSES),
+    "second migration": ((MIGRATE,), "migrate.yml", "migrated", CHANGES),
+    "rollback": ((MIGRATE,), REVERSE, "rolled back", CHANGES),
+    "rename": ((MIGRATE,), RENAME, "renamed", CHANGES),
+    "rollback after a rename": ((MIGRATE, Command(RENAME)), REVERSE, "rolled back", CHANGES),
+}
+_BEFORE_A_RUN = [
+    pytest.param(earlier, events, command, result, id=f"{goal}, {change}")
+    for goal, (earlier, command, result, changes) in _GOALS.items()
+    for change, events in changes.items()
+]
+
+
+@pytest.mark.parametrize(("earlier", "events", "command", "result"), _BEFORE_A_RUN)
+def test_the_advice_leads_a_procedure_to_its_end_whatever_has_become_of_the_nodes(earlier, events, command, result):
+    follow_to_the_end(after(*earlier, *events), lambda reader: reader.reach(command, result))
+
+
+_KILLS = {
+    "migration before its stop": ((killed("migrate.yml", "stop"),), LOSSES),
+    "migration with held nodes": ((killed("migrate.yml", "read"),), LOSSES),
+    "migration with a node on TimeLock": ((killed("migrate.yml", "restart_others"),), CHANGES),
+    "rollback before its stop": ((MIGRATE, killed(REVERSE, "quiet_stop")), CHANGES),
+    "rollback with held nodes": ((MIGRATE, killed(REVERSE, "reverse_configure")), CHANGES),
+    "rollback with a live bound": ((MIGRATE, killed(REVERSE, "reverse_start_first")), LOSSES),
+    "rename with held nodes": ((MIGRATE, killed(RENAME, "rename_read")), CHANGES),
+    "rename with a renamed node": ((MIGRATE, killed(RENAME, "restart_others")), CHANGES),
+}
+_DURING_A_RUN = [
+    pytest.param((*earlier, *events), id=f"{moment}, {change}")
+    for moment, (earlier, changes) in _KILLS.items()
+    for change, events in changes.items()
+]
+
+
+@pytest.mark.parametrize("entries", _DURING_A_RUN)
+def test_the_advice_finishes_a_killed_run_whatever_has_become_of_the_nodes(entries):
+    follow_to_the_end(after(*entries), Reader.follow)
+
+
+@pytest.mark.parametrize("change", ["lost", "rebuilt", "added", "one added and one lost"])
+def test_the_offer_to_confirm_a_node_leads_out_of_a_rollback_too(change):
+    simulation = after(MIGRATE, killed(REVERSE, "reverse_configure"), *CHANGES[change])
+    follow_to_the_end(simulation, Reader.follow, takes_other_way=True)
+
+
+@pytest.mark.parametrize("goal", ["migration", "rehearsal", "rollback", "rename"])
+@pytest.mark.parametrize("change", ["lost", "lost and out of the group"])
+def test_the_runbook_removes_a_node_that_is_gone_for_good(goal, change):
+    earlier, command, result, _changes = _GOALS[goal]
+    simulation = after(*earlier, *CHANGES[change])
+    follow_to_the_end(simulation, lambda reader: reader.reach(command, result), comes_back=False)
+    assert [host.name for host in simulation.world.listed] == [ONE, TWO]
+
+
+@pytest.mark.parametrize("change", ["lost", "rebuilt", "two rebuilt", "all rebuilt", "added"])
+@pytest.mark.parametrize("shape", [{"options": (FENCE,)}, {"setup": CASSANDRA, "waits": True}], ids=["fence", "waits"])
+def test_the_advice_leads_out_of_a_rollback_with_a_fence_and_with_nodes_that_wait(shape, change):
+    simulation = after(MIGRATE, *CHANGES[change], **shape)
+    follow_to_the_end(simulation, lambda reader: reader.reach(REVERSE, "rolled back"))
+
+
+@pytest.mark.parametrize("names_itself", [False, True], ids=["no leader block", "a block that names only itself"])
+@pytest.mark.parametrize("change", ["added", "added as a clone"])
+def test_a_second_node_of_a_service_that_ran_alone_is_told_to_leave(change, names_itself):
+    simulation = after(MIGRATE, *CHANGES[change], nodes=1, names_itself=names_itself)
+    follow_to_the_end(simulation, lambda reader: reader.reach(REVERSE, "rolled back"))
+    assert [host.name for host in simulation.world.listed] == [ONE]
+
+
+@pytest.mark.parametrize("change", ["rebuilt", "two rebuilt", "all rebuilt", "added", "added as a clone"])
+def test_a_rollback_keeps_the_three_nodes_that_have_a_place_in_the_election(change):
+    simulation = after(MIGRATE, *CHANGES[change])
+    follow_to_the_end(simulation, lambda reader: reader.reach(REVERSE, "rolled back"))
+    assert [host.name for host in simulation.world.listed] == [ONE, TWO, THREE]
+    assert simulation.world.store != INVALIDATED
+
+
+def test_the_runbook_keeps_an_added_node_that_the_rollback_has_left_held():
+    simulation = after(MIGRATE, Event("add"), Command(REVERSE))
+    heading = re.search("To keep it instead, see '(.*?)' in the runbook", simulation.screen.text)[1]
+    follow_to_the_end(simulation, lambda reader: reader.follow_runbook(heading))
+    assert len(simulation.world.listed) == 4 and simulation.world.store != INVALIDATED
+
+
+def test_a_node_that_has_missed_a_change_of_the_leader_blocks_gets_no_place_that_is_gone():
+    simulation = after(MIGRATE, Event("die", THREE), Command(f"{REVERSE} -e timelock_confirmed_down={THREE}"))
+    Reader(simulation).follow_runbook("Change the leader blocks")
+    simulation.happen(Event("come_back", THREE))
+    lost = simulation.world.host(THREE)
+    follow_to_the_end(simulation, lambda reader: reader.follow_runbook("A lost node comes back", lost))
+    assert not lost.is_listed
+
+
+@pytest.mark.parametrize("options", [(), (FENCE,)], ids=["no fence", "fence"])
+def test_the_abort_of_a_rollback_asks_nothing_of_an_added_node(options):
+    simulation = after(MIGRATE, Event("add"), killed(REVERSE, "reverse_configure"), options=options)
+    simulation.replay([killed("abort.yml", "go_back")])
+    reader = follow_to_the_end(simulation, Reader.follow)
+    assert not reader.followed and len(simulation.world.listed) == 4 and simulation.world.store == INVALIDATED
+
+
+def _bring_machine(simulation, number):
+    """Return a new machine without a configuration, which is in no group yet."""
+    host = Host("orders-9", number, is_listed=False)
+    simulation.world.write(host, CONFIG, b"")
+    simulation.world.hosts.append(host)
+    return host
+
+
+_ADDITIONS = {
+    "embedded": ((), "Change the leader blocks"),
+    "on TimeLock": ((MIGRATE,), "Add a node on TimeLock"),
+    "in a rename before its stop": ((MIGRATE, killed(RENAME, "quiet_stop")), "Add a node during a rename"),
+    "in a rename with a renamed node": ((MIGRATE, killed(RENAME, "restart_others")), "Add a node during a rename"),
+}
+
+
+@pytest.mark.parametrize(("earlier", "heading"), _ADDITIONS.values(), ids=_ADDITIONS)
+def test_the_runbook_adds_a_node(earlier, heading):
+    simulation = after(*earlier)
+    new = _bring_machine(simulation, 4)
+    follow_to_the_end(simulation, lambda reader: reader.follow_runbook(heading, new, [new]))
+    assert len(simulation.world.listed) == 4
+
+
+@pytest.mark.parametrize("earlier", [(), (MIGRATE,), (MIGRATE, Command(REVERSE))], ids=["embedded", "migrated", "back"])
+def test_the_runbook_replaces_a_lost_node(earlier):
+    simulation = after(*earlier, Event("die", THREE))
+    lost, new = simulation.world.host(THREE), _bring_machine(simulation, 3)
+    follow_to_the_end(simulation, lambda reader: reader.follow_runbook("Replace a lost node", lost, [new]))
+    assert [host.name for host in simulation.world.listed] == [ONE, TWO, new.name]
+
+
+def test_a_broken_node_is_left_out_of_a_migration_and_joins_once_it_is_repaired():
+    simulation = after(Event("break_start", THREE), Event("crash", THREE))
+    reader = follow_to_the_end(simulation, lambda reader: reader.reach("migrate.yml", "migrated"))
+    assert any("repair the node and migrate again" in advice for advice in reader.followed)
+
+
+_CONFIRM = f" -e timelock_confirmed_down={THREE}"
+_CRASHED = Event("crash", THREE)
+_RAISE = "repair.yml -e timelock_repair_action=raise -e timelock_highest_issued=900000000"
+_CHECKS = {
+    "a sound migration": ((), "migrate.yml", []),
+    "a migration without a broken node": ((_CRASHED,), "migrate.yml" + _CONFIRM, [THREE]),
+    "a migration without a dead host": ((Event("die", THREE),), "migrate.yml" + _CONFIRM, [THREE]),
+    "a migration that has nothing to do": ((MIGRATE, _CRASHED), "migrate.yml", [THREE]),
+    "a rehearsal without a broken node": ((_CRASHED,), "rehearse.yml" + _CONFIRM, [THREE]),
+    "a rollback with an added node": ((MIGRATE, Event("add")), REVERSE, ["orders-107"]),
+    "a rollback that starts a node": ((MIGRATE, _CRASHED), REVERSE, []),
+    "a rollback without a quorum": (
+        (MIGRATE, Event("destroy", TWO), Event("destroy", THREE)), f"{REVERSE}{_CONFIRM},{TWO}", [ONE],
+    ),
+    "a rename without a dead host": ((MIGRATE, Event("die", THREE)), RENAME + _CONFIRM, [THREE]),
+    "a new list that starts a node": ((MIGRATE, _CRASHED), "server_list.yml", []),
+    "a resume without a held node": ((killed("migrate.yml", "read_back"), Event("die", THREE)), "resume.yml", [THREE]),
+    "an abort that starts a node": ((MIGRATE, _CRASHED, killed(RENAME, "rename_read")), "abort.yml", []),
+    "an abort of a rollback with an added node": (
+        (MIGRATE, Event("add"), killed(REVERSE, "reverse_configure")), "abort.yml", [],
+    ),
+    "an abort with a node that was down": (
+        (_CRASHED, killed("migrate.yml" + _CONFIRM, "read")), "abort.yml", [THREE],
+    ),
+    "a raise that starts a node": ((MIGRATE, Command(REVERSE), _CRASHED), _RAISE, []),
+    "a raise with a node that was down": ((_CRASHED,), _RAISE + _CONFIRM, [THREE]),
+    "a repair that starts no node": (
+        (MIGRATE, Command(REVERSE), _CRASHED), "repair.yml -e timelock_repair_action=open", [THREE],
+    ),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(("earlier", "command", "down"), _CHECKS.values(), ids=_CHECKS)
+def test_the_last_line_of_a_check_names_the_nodes_that_the_run_then_leaves_down(earlier, command, down):
+    simulation = after(*earlier)
+    checked = copy.deepcopy(simulation)
+    checked.type(f"{command} --check")
+    last_line = checked.screen.text.splitlines()[-1]
+    assert not checked.screen.refused and checked.world.last_to_lock == simulation.world.last_to_lock
+    assert re.findall(r"^These nodes would stay down: (.*)\.$", last_line) == down
+    simulation.type(command)
+    assert [host.name for host in simulation.world.listed if not simulation.world.serves(host)] == down
