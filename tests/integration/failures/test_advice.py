@@ -169,6 +169,13 @@ def test_the_runbook_keeps_an_added_node_that_the_rollback_has_left_held():
     assert len(simulation.world.listed) == 4 and simulation.world.store != INVALIDATED
 
 
+def test_the_advice_leads_out_after_a_deployment_has_overwritten_the_hold_of_a_rebuilt_node():
+    simulation = after(MIGRATE, Event("rebuild", THREE), Command(REVERSE), Event("deploy_embedded", THREE))
+    simulation.happen(Event("crash", THREE))
+    reader = follow_to_the_end(simulation, Reader.follow)
+    assert "copy the kept file over it" in reader.followed[0] and len(simulation.world.listed) == 3
+
+
 def test_a_node_that_has_missed_a_change_of_the_leader_blocks_gets_no_place_that_is_gone():
     simulation = after(MIGRATE, Event("die", THREE), Command(f"{REVERSE} -e timelock_confirmed_down={THREE}"))
     Reader(simulation).follow_runbook("Change the leader blocks")
@@ -184,6 +191,50 @@ def test_the_abort_of_a_rollback_asks_nothing_of_an_added_node(options):
     simulation.replay([killed("abort.yml", "go_back")])
     reader = follow_to_the_end(simulation, Reader.follow)
     assert not reader.followed and len(simulation.world.listed) == 4 and simulation.world.store == INVALIDATED
+
+
+def _without_three(command):
+    return Command(f"{command} -e timelock_confirmed_down={THREE}")
+
+
+_DIES = Event("die", THREE)
+_RENAME_AGAIN = "rename_namespace.yml -e timelock_rename_to=shop"
+_ABSENCES = {
+    "a migration and its rollback": [_DIES, _without_three("migrate.yml"), _without_three(REVERSE)],
+    "a migration and a rename": [_DIES, _without_three("migrate.yml"), _without_three(RENAME)],
+    "a migration and a part of a rename": [
+        _DIES, _without_three("migrate.yml"), killed(_without_three(RENAME).text, "restart_others"),
+    ],
+    "an abort": [killed("migrate.yml", "read"), _DIES, _without_three("abort.yml")],
+    "the end of a migration": [killed("migrate.yml", "read_back"), _DIES, _without_three("resume.yml")],
+    "the end of a rollback": [MIGRATE, killed(REVERSE, "reverse_configure"), _DIES, _without_three("resume.yml")],
+    "the end of a rename": [MIGRATE, killed(RENAME, "rename_read"), _DIES, _without_three("resume.yml")],
+    "a rename and a rollback": [MIGRATE, _DIES, _without_three(RENAME), _without_three(REVERSE)],
+    "two renames": [MIGRATE, _DIES, _without_three(RENAME), _without_three(_RENAME_AGAIN)],
+    "a rename and a part of the next": [
+        MIGRATE, _DIES, _without_three(RENAME), killed(_without_three(_RENAME_AGAIN).text, "rename_read"),
+    ],
+    "a rollback and a migration with a fence": [
+        MIGRATE, Event("add_fence"), _DIES, _without_three(REVERSE), _without_three("migrate.yml"),
+    ],
+}  # fmt: skip
+
+
+@pytest.mark.parametrize("entries", _ABSENCES.values(), ids=_ABSENCES)
+def test_a_lost_node_joins_the_others_again_whatever_it_has_missed(entries):
+    simulation = after(*entries)
+    follow_to_the_end(simulation, lambda _reader: None)
+    assert len(simulation.world.listed) == 3
+
+
+def test_of_an_embedded_node_and_its_clone_only_the_clone_is_told_to_leave():
+    simulation = after()
+    clone = _bring_machine(simulation, 0)
+    simulation.world.hosts.sort(key=lambda host: host.number)
+    simulation.world.write(clone, CONFIG, simulation.world.host(ONE).content)
+    clone.is_listed = True
+    follow_to_the_end(simulation, Reader.follow)
+    assert [host.name for host in simulation.world.listed] == [ONE, TWO, THREE]
 
 
 def _bring_machine(simulation, number):

@@ -13,6 +13,7 @@ import json
 import re
 
 from .controller import CLOCK
+from .faults import kept_file
 from .history import Event
 from .playbooks import ROOT
 from .simulation import VOUCHING
@@ -215,14 +216,15 @@ class Reader:
         "Do not follow the steps in the held file: [^.]*", "The others' leader block has no free place for it",
         r"To keep it instead, see '[^']*' in the runbook[^.]*", "[Ss]ee '[^']*' in the runbook",
         r"Leave the nodes with the namespace \w+ as they are: [^.]*", "A run has closed the store, so [^.]*",
-        "Find what (restored its old file|changed its configuration, and keep it from doing so again)",
-        "it still issues embedded timestamps from memory", r"the namespace \w+ issues old timestamps",
+        "Find what (restored its old file|changed its file)",
+        "it still issues embedded timestamps from memory", r"th\w+ namespace (\w+ issues|may issue) old timestamps",
         "The run cannot check that it is down", "Without that copy, only a single node can be rolled back [^.]*",
         "Keep any one node, and add the others afterwards", "give the rest an election of their own",
         "The service's embedded node runs alone, [^.]*", "Do not restart any node",
+        "Do not start it beside another node: [^.]*", "Keep only the nodes of one election in [^.]*",
         "with its own addresses",  # Apart from localServer, the simulator's files have none.
         "With its old leader block it could elect a second leader", "--limit is not enough",
-        "The remaining node then serves alone", "migrate the service again: [^.]*",
+        "The remaining node then serves alone",
         "If it is in fact running, correct [^.]*",
         "If it is in fact healthy, correct [^.]*", "If that URL needs a login, set [^.]*",
         "Before you change any file, find out whether a node has served on TimeLock",
@@ -261,7 +263,7 @@ class Reader:
 
     # Processes and machines.
 
-    @understands(r"[Ss]top (it|that node)(?: now)?", "Stop (the node|it) if it runs")
+    @understands(rf"[Ss]top (it|that node|{_NODES})(?: now)?", "Stop (the node|it) if it runs")
     def _stop(self, names):
         for host in self._find_hosts(names):
             host.client = None
@@ -299,7 +301,7 @@ class Reader:
         self._subjects = self._world.listed
         self._start("them")
 
-    @understands(rf"[Ss]hut (it|{_NODES}) down for good", "[Dd]estroy (its|their) machines?")
+    @understands(rf"[Ss]hut (it|{_NODES}) down for good", "[Dd]estroy (its|their|the old) machines?")
     def _shut_down_for_good(self, names):
         for host in self._find_hosts(names):
             self._simulation.happen(Event("die", host.name))
@@ -327,7 +329,10 @@ class Reader:
 
     # The inventory and the command line.
 
-    @understands("[Tt]ake (?:it|them) out of the (?:service's )?group")
+    @understands(
+        "[Tt]ake (?:it|them) out of the (?:service's )?group",
+        "keep it down and out of the service's group until the service is on TimeLock",
+    )
     def _take_out_of_group(self):
         for host in self._subjects:
             host.is_listed = False
@@ -404,6 +409,11 @@ class Reader:
             self._subjects = self._newcomers
         self._copy_files("it", self._find_model().name)
 
+    @understands("Pause whatever wrote the file, [^.]*. Then copy the kept file over it, but do not start the node")
+    def _restore_kept_file(self):
+        [host] = self._subjects
+        self._write(host, kept_file(host))
+
     @understands("remove timelock and timelockRuntime from its files")
     def _remove_timelock(self):
         self._edit(self._subjects[0], r"(?m)^  timelock:\n(    .*\n)*", "")
@@ -426,6 +436,7 @@ class Reader:
 
     @understands(
         r"give the node the file with the namespace (\w+)",
+        r"If it belongs to this service, give it the others' file with the namespace (\w+)",
         rf"Give {_NODES} the file for TimeLock again, with the namespace (\w+)",
     )
     def _copy_file_with_namespace(self, namespace):
@@ -441,6 +452,11 @@ class Reader:
     )
     def _write_old_login(self):
         self._edit(self._subjects[0], NEW_LOGIN, OLD_LOGIN)
+
+    @understands(rf"Give (the node|{_NODE}) the login that the others have(?:: the fence has disabled its own)?")
+    def _copy_login(self, name):
+        [host] = self._find_hosts(name)
+        self._edit(host, "(dbLogin|username): .*", rf"\1: {parse(self._find_model().content).login}")
 
     @understands("also as localServer", "set localServer to the node's own address")
     def _set_local_server(self):

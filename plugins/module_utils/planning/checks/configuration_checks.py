@@ -18,6 +18,7 @@ from ..grouping import describe_difference, group_by_key
 from ..nodes import HELD, TIMELOCK, Node
 from ..service_record import StoredRunHistory
 from ..service_state import ServiceState
+from ..store_snapshot import is_locked_out
 from .first_start import find_nodes_to_reconfigure, has_served_on_timelock
 from .rejoining import advise_on_node_left_held
 
@@ -27,7 +28,7 @@ _KEYS_OF_A_NAMESPACE = ("namespace", "timelock_client")
 """The keys in which nodes differ while only some are renamed."""
 
 
-def check_node_configs_agree(service: ServiceFacts, _action_plan: ActionPlan) -> list[Refusal]:
+def check_node_configs_agree(service: ServiceFacts, action_plan: ActionPlan) -> list[Refusal]:
     """Return a refusal for each key in which the nodes' configurations differ, unless the run is changing it."""
     nodes, procedure = service.readable_nodes, service.request.procedure
     # check_same_timelock judges the lists of an unfinished run.
@@ -42,27 +43,36 @@ def check_node_configs_agree(service: ServiceFacts, _action_plan: ActionPlan) ->
     for key, group in compared:
         shared: dict[str, Mapping[str, object]] = {node.name: node.config["shared"] for node in group}
         if key not in ignored and (found := describe_difference(key, {name: shared[name][key] for name in shared})):
-            refusals.append(Refusal("config-nodes-disagree", found, _advise_on_difference(service, key)))
+            refusals.append(Refusal("config-nodes-disagree", found, _advise_on_difference(service, action_plan, key)))
     return refusals
 
 
-def _advise_on_difference(service: ServiceFacts, key: str) -> str | None:
-    """Return what to do about nodes that differ in ``key``; None for the usual advice."""
-    if key in _KEYS_OF_A_NAMESPACE and _has_node_missed_rename(service):
-        # Files that "agree" on the old namespace would repeat its timestamps.
-        renamed_to = service.record.document.get("namespace")
-        return f"Leave the nodes with the namespace {renamed_to} as they are: the service was renamed to it."
+def _advise_on_difference(service: ServiceFacts, action_plan: ActionPlan, key: str) -> str | None:
+    """Return what to do about nodes that differ in ``key``; None for the usual advice.
+
+    Where the record says which value is right, the nodes that have it must not be made to agree with the others.
+    """
+    if key in _KEYS_OF_A_NAMESPACE and _has_node_missed_rename(service, action_plan):
+        recorded = service.record.document.get("namespace")
+        return f"Leave the nodes with the namespace {recorded} as they are: the last run has given it to the service."
+    # A rollback enables the old login again, and may have asked for it to be written into a file.
+    if key == "service_user" and not service.request.procedure.reactivates_bound:
+        for node in service.readable_nodes:
+            if node.own_mode == TIMELOCK and is_locked_out(service.store, node.config["login"]):
+                return f"Give {node.name} the login that the others have: the fence has disabled its own."
     return _SERVICE_MIXUP_ADVICE if key in ("namespace", "kvs") else None
 
 
-def _has_node_missed_rename(service: ServiceFacts) -> bool:
-    """Return whether the nodes have just the two namespaces of a rename that has finished."""
+def _has_node_missed_rename(service: ServiceFacts, action_plan: ActionPlan) -> bool:
+    """Return whether some nodes have the recorded namespace, and others of the same store are refused for theirs."""
+    nodes = service.readable_nodes
     record = service.record
-    may_be_stale = any(node.obeyed_epoch > record.epoch for node in service.readable_nodes)
-    if may_be_stale or record.has_unfinished_run:
+    may_be_stale = any(node.obeyed_epoch > record.epoch for node in nodes)
+    has_one_store = all(node.config["shared"]["kvs"] == service.config["shared"]["kvs"] for node in nodes)
+    if may_be_stale or not has_one_store:
         return False
-    namespaces = {node.namespace for node in service.readable_nodes}
-    return namespaces == {record.document.get("renamed_from"), record.document.get("namespace")}
+    has_right_node = any(node.namespace == record.document.get("namespace") for node in nodes)
+    return has_right_node and bool(check_namespace_matches_record(service, action_plan))
 
 
 _SERVICE_MIXUP_ADVICE = (

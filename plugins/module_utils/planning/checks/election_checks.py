@@ -57,7 +57,19 @@ def find_split_election(service: ServiceFacts) -> list[Refusal]:
     if not (reason := service.split_of_embedded_nodes):
         return []
     found = f"{reason} Timestamps go back whenever two of them run."
-    return [Refusal(SECOND_SERVICE_CODE, found, advise_scaling(service.embedded_clients) or _STOP_ADVICE, ELECTION)]
+    nodes = service.embedded_clients
+    return [Refusal(SECOND_SERVICE_CODE, found, advise_scaling(nodes) or _advise_stop(nodes), ELECTION)]
+
+
+def _advise_stop(nodes: Sequence[Node]) -> str:
+    """Return which of the embedded ``nodes`` must stay down until a migration."""
+    surplus = _list_surplus([node.voter for node in nodes])
+    if not surplus:
+        return _STOP_ADVICE
+    return (
+        f"Stop {', '.join(surplus)} now, and keep it down and out of the service's group until the service is on"
+        f" TimeLock: {_SEE_RUNBOOK}"
+    )
 
 
 def list_voters_of_restore(service: ServiceFacts) -> list[Voter]:
@@ -111,15 +123,21 @@ def check_rollback_has_one_election(service: ServiceFacts, voters: Sequence[Vote
     return _check_autoscalers(service, voters) + _note_doubt(voters)
 
 
-def _advise_on_surplus(voters: Sequence[Voter]) -> str:
-    """Return which of the ``voters`` must leave, so that one election covers the rest.
+def _list_surplus(voters: Sequence[Voter]) -> list[str]:
+    """Return the ``voters`` without which one election covers the rest; empty if no such choice is known.
 
     All others stay, since a single node cannot win an election of three.
     """
     # Of a node and its clone, the one to keep is the one that the others reach under their localServer.
     in_order = sorted(voters, key=lambda voter: not _is_at_its_local_server(voter))
-    surplus = choose_one_election(in_order, ())
-    if not surplus or len(surplus) == len(voters):
+    surplus = list(choose_one_election(in_order, ()))
+    return surplus if len(surplus) < len(voters) else []
+
+
+def _advise_on_surplus(voters: Sequence[Voter]) -> str:
+    """Return which of the ``voters`` must leave before a rollback."""
+    surplus = _list_surplus(voters)
+    if not surplus:
         return _KEEP_ONE_ADVICE
     return (
         f"Shut {', '.join(surplus)} down for good, take it out of the service's group, and name it in"
@@ -171,7 +189,7 @@ def check_restore_has_one_election(service: ServiceFacts, action_plan: ActionPla
     has_workload = any(node.workload for node in nodes)
     if request.rehearsal or (starts_none and has_workload and not service.record.has_unfinished_run):
         code = _WORKLOAD_CODE if has_workload else SECOND_SERVICE_CODE
-        return [Refusal(code, reason, scale or _STOP_ADVICE, ELECTION)]
+        return [Refusal(code, reason, scale or _advise_stop(nodes), ELECTION)]
     held = f" If the migration fails, {', '.join(left_out)} stays held." if left_out else ""
     return [
         build_note(f"{reason}{held} The run goes on. Timestamps may have gone back already: {_SEE_RUNBOOK.rstrip('.')}")

@@ -306,8 +306,8 @@ _OBSTACLE_ADVICE = (
 _UNREADY_PODS_ADVICE = "Check that the workload has all its replicas, and that they are ready."
 _SERVICE_PORTS_ADVICE = "Set atlasdb_service_ports to the ports on which the service listens, or leave it out."
 _OUTSIDE_ELECTION_ADVICE = (
-    "Do not start it beside another node: they share no election, so each would issue timestamps. Keep one node in the "
-    "service's group until the service is on TimeLock."
+    "Do not start it beside another node: they share no election, so each would issue timestamps. Keep only the nodes"
+    " of one election in the service's group until the service is on TimeLock."
 )
 _DO_NOT_START_YET_ADVICE = (
     "Do not start it yet. Fix the other refusals first: with a wrong store it could issue old timestamps again."

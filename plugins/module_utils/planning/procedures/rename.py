@@ -82,7 +82,8 @@ def check_no_third_namespace(service: ServiceFacts, _course: ActionPlan) -> list
     """Refuse nodes that have neither the old nor the new namespace of an unfinished rename."""
     leaving, target = former(service), service.request.rename_to
     found = "The node {} has the namespace {}, but the rename is from {} to {}."
-    do = f"Stop that node. If it belongs to this service, set the namespace in its file to {leaving}."
+    # A rename changes more than one key, so a whole file is copied.
+    do = f"Stop that node. If it belongs to this service, give it the others' file with the namespace {leaving}."
     return [
         Refusal("config-nodes-disagree", found.format(node.name, node.namespace, leaving, target), do)
         for node in service.readable_nodes
