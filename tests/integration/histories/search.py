@@ -104,7 +104,6 @@ class Draw:
                 self._remove_obstacle()
             else:
                 self._between(chance.choice((0, 0, 1, 1, 2)))
-        simulation.happen(Event("correct_ports"))
 
     def _name_wrong_port(self):
         """In some histories, put a wrong port into the inventory. Often a rolling procedure follows."""

@@ -38,6 +38,7 @@ _ADVICE_TO_RETIRE = (
     "Keep one node|Shut .* down for good|Do not start a node that stays held"
 )
 _ADVICE_TO_GIVE_FILE = "that the others have|configuration files of|(the file for TimeLock|their embedded file) again"
+_ADVICE_BEFORE_ANY_COMMAND = "It stays held|On the host of|Correct atlasdb_service_ports"
 _READ_ONLY = ("plan.yml", "status.yml")
 _FOURTH_SERVER = "https://127.0.9.4:8421"
 
@@ -377,7 +378,7 @@ class Simulation:
                 self.type("status.yml")
             offers = [offer for offer in self.screen.offers if offer.is_a_run and self.is_honest(offer.command)]
             ready = [offer for offer in offers if not offer.needs_a_fix]
-            if (not ready or re.search("It stays held|On the host of", self.screen.text)) and self.follow_advice():
+            if (not ready or re.search(_ADVICE_BEFORE_ANY_COMMAND, self.screen.text)) and self.follow_advice():
                 continue
             if not offers or len(typed) == PRINTED_COMMANDS:
                 break
@@ -410,6 +411,8 @@ class Simulation:
         if re.search(_ADVICE_TO_RETIRE, text):
             for host in (host for host in self.world.listed if host.number > self.world.size):
                 self.happen(Event("retire", host.name))
+        if "atlasdb_service_ports" in text:
+            self.happen(Event("correct_ports"))
         if "kvs-identity" in text:
             self.happen(Event("accept_failover"))
         if "unset atlasdb_kvs_new_login" in text:
