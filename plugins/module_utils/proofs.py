@@ -104,7 +104,7 @@ def age(taken: Stamp, now: Stamp) -> float:
     return -1.0 if taken.get("boot_id") != now["boot_id"] or min(differences) < 0 else max(differences)
 
 
-def has_each(kind: str, nodes: Sequence[str | None], proofs: Sequence[dict]) -> bool:
+def has_each(kind: str, nodes: Sequence[str | None], proofs: Sequence[Mapping[str, Any]]) -> bool:
     """Whether there are ``nodes``, and each has a proof of ``kind``. None stands for the whole service."""
     return bool(nodes) and set(nodes) <= {proof.get("node") for proof in proofs if proof.get("kind") == kind}
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Decides when the bound may be invalidated, reactivated or opened, and when the fence may be lifted.
+"""Decides when the bound may be invalidated, the store opened, and the fence put up or lifted. See also live_bound.py.
 
 A waiver replaces a proof that is missing. It counts for nothing against what the store and its record show.
 
@@ -12,15 +12,15 @@ while that lock is still held (rule 1).
 
 from __future__ import annotations
 
-from ..bound import ACTIVE, INVALIDATED, StoreState, out_of_range
-from ..proofs import SERVICE_KIND, Guard
+from ..bound import ACTIVE, StoreState, out_of_range
+from ..proofs import LOCK, NAME_NODES, NODE_KINDS, ONE_RUN, SERVICE_KIND, SERVING, Guard
 from ..readings import StoreReading
 from ..refusal import Refusal
-from ..sources import EMBEDDED, Sources, format_timelock_source, list_namespaces
+from ..sources import EMBEDDED, Sources, format_timelock_source
 from . import second_service, starts
 from .epochs import Record
-from .numbers import covers, is_below_final_bound
-from .proof_rules import ANY_TIMESTAMP, Proofs, require_offline, require_timelock, require_unconnected
+from .numbers import covers
+from .proof_rules import ANY_TIMESTAMP, Proofs, require_each, require_offline, require_timelock, require_unconnected
 from .recording import after_stop, list_proved_stopped
 
 
@@ -140,84 +140,6 @@ def require_all_on_timelock(store: StoreReading, proofs: Proofs) -> Guard | None
     return guard
 
 
-def is_renewal(store: StoreReading, at_least: int) -> bool:
-    """Return whether a task only raises a restored store by one, in order to invalidate it again.
-
-    The runbook of 1.0.0 does that while the nodes serve on TimeLock. No node is to start on that bound, so it need not
-    be above TimeLock's timestamps. ``at_least`` is the bound that the task asks for.
-    """
-    if at_least != store.number + 1:
-        return False
-    # A restored store is live again, or has an older number than the final bound on record.
-    return store.is_live or is_below_final_bound(store)
-
-
-def has_moved_to_timelock(store: StoreReading) -> bool:
-    """Return whether the store is invalidated, and TimeLock may have served since. Its own number is then too low."""
-    if store.state != INVALIDATED:
-        return False
-
-    # Only TimeLock can have issued a timestamp above the invalidated bound.
-    if max([store.get_recorded("fresh"), *store.witnesses]) > store.number:
-        return True
-    # A node that is on record with a namespace may have taken some, and not have written any down.
-    return bool(list_namespaces(store.entry.get("nodes", {}).values()))
-
-
-def require_above_issued(store: StoreReading, at_least: int) -> None:
-    """Rule 5: refuse a new live bound of ``at_least`` if the store shows that higher timestamps were issued.
-
-    The gate cannot simply take the highest that it sees instead, since clients have issued more than they wrote down.
-    """
-    if is_renewal(store, at_least):
-        return
-
-    if has_moved_to_timelock(store):
-        what_happened = "The service has moved to TimeLock"
-        issued = max(store.highest, store.number + 1)  # TimeLock began above the invalidated bound.
-    else:
-        what_happened = "Clients have used the store"
-        issued = max([0, *store.witnesses])
-
-    new_bound = max(at_least, store.number)  # The bound is never lowered.
-    if not covers(new_bound, issued):
-        found = f"{what_happened}, and its timestamps have reached {issued}."
-        found += f" The task asks for a bound of only {at_least}."
-        do = "Check that the task names the right service. Then set at_least as in 'A safe number' in the runbook."
-        raise Refusal("bound-contradicted", found, do)
-
-
-def require_reactivation(store: StoreReading, proofs: Proofs, at_least: int, is_timelock_lost: bool) -> Guard | None:
-    """Refuse to make the bound live again ``at_least`` there, unless TimeLock has issued its last timestamp below that.
-
-    This write is a rollback's change of the source. If TimeLock is lost, the number is the operator's word.
-    """
-    sources = Sources.of_run(store, proofs.find_guard())
-    if sources is None:
-        # A user's own task keeps no record of the nodes, so only its proofs can be checked.
-        return require_proofs(store, proofs, above=None if is_timelock_lost else store.number)
-
-    # Rule 4. A node with a permit may have an embedded file, and serves once the bound is live. So it needs its proofs
-    # too, whether the caller has named it or not.
-    if not store.is_live:
-        proofs = proofs._replace(nodes=sorted({*proofs.nodes, *sources.permitted}))
-
-    # A TimeLock that is not even above the old bound has lost its data, and its last timestamp would be too low.
-    must_ask_timelock = list_namespaces(sources.used) and not is_timelock_lost
-    guard = require_proofs(store, proofs, above=store.number if must_ask_timelock else None)
-
-    # Rule 3: no node is left on TimeLock.
-    starts.require_one_source(sources, EMBEDDED)
-
-    # Rule 5. A lost TimeLock has no last timestamp, so only the store's own numbers are compared then.
-    askable = sources._replace(used=()) if is_timelock_lost else sources
-    issued = starts.require_last_timestamps(askable, store, proofs, EMBEDDED)
-    if not covers(at_least, issued):
-        found = f"The rollback would set the bound to {at_least}, but TimeLock has already issued {issued}."
-        raise Refusal("reverse-timelock-lost", found, "Start nothing. The next run sets a higher bound.")
-    return guard
-
-
 def require_embedded_service(store: StoreReading, guard: Guard | None) -> None:
     """Refuse to open the store or to lift the fence, unless the service is wholly on its embedded timestamps.
 
@@ -231,3 +153,33 @@ def require_embedded_service(store: StoreReading, guard: Guard | None) -> None:
     sources = Sources.of_run(store, guard)
     if sources and (refusal := starts.check_source_in_use(sources, store, {}, EMBEDDED)):
         raise refusal
+
+
+def require_serving(state: StoreState, at_least: int, proofs: Proofs) -> Guard | None:
+    """Refuse to open a closed store after a rollback, unless each node is proved to serve on a bound of ``at_least``.
+
+    A node that does not serve may be waiting with a file for TimeLock. It would migrate the open store beside the
+    embedded nodes.
+    """
+    if not covers(state.bound or 0, at_least):
+        raise Refusal("bound-moved", f"The store's bound is {state.bound}, below the required minimum {at_least}.")
+
+    if proofs.find(LOCK):
+        # A repair gives only its lock. In place of these proofs, the opening counts the clients that write to _punch.
+        return proofs.find_guard()
+
+    if not proofs.nodes and not proofs.accept_unproven:
+        # With no node named, the check below would pass.
+        raise Refusal("proof-missing", "The option nodes is empty, so no node is known to serve.", NAME_NODES)
+    require_each(proofs, SERVING)
+    return proofs.find_guard()
+
+
+def require_stopped_before_fence(proofs: Proofs, guard: Guard) -> None:
+    """Refuse to put up the fence unless the run of ``guard`` has proved each node held and gone.
+
+    The fence would cut off a node that still runs, and would hide its session from every later check.
+    """
+    if proofs.find_guard() not in (None, guard):
+        raise Refusal("operator-lock-lost", "Another run made the checks that the nodes have stopped.", ONE_RUN)
+    require_each(proofs, *NODE_KINDS)

@@ -10,10 +10,10 @@ from collections.abc import Sequence
 from contextlib import closing
 
 from ..arguments import KVS
-from ..gate.bound_rules import require_embedded_service
+from ..gate.bound_rules import require_embedded_service, require_stopped_before_fence
 from ..gate.epochs import require_guard
-from ..gate.proof_rules import Proofs, guard_of, require_each
-from ..proofs import NODE_KINDS, ONE_RUN, Guard, stamp_now
+from ..gate.proof_rules import Proofs
+from ..proofs import Guard, stamp_now
 from ..refusal import Refusal
 from ..run.operation import Caller, Result, operation
 from ..stores.bound_changes import read_for_gate
@@ -55,7 +55,7 @@ def kvs_login(
     """
     guard, enabled = Guard(run_id, epoch), state != DISABLED
     if not enabled:
-        _require_gone(nodes, node_proofs, max_proof_age, guard)
+        require_stopped_before_fence(Proofs(nodes, node_proofs, None, None, max_proof_age, stamp_now()), guard)
     with closing(open_store(kvs)) as store:
         found = store.require_login(login)
         if found.own:
@@ -69,13 +69,6 @@ def kvs_login(
             return _result(login, store.put_login(login, enabled, guard))
         before = found.counts_as_enabled(enabled)
         return _result(login, _foreseen(store, login, before, enabled, guard))
-
-
-def _require_gone(nodes: Sequence[str], proofs: Sequence[Result], max_age: float, guard: Guard) -> None:
-    """A login is not disabled while nodes still use it."""
-    if guard_of(proofs) not in (None, guard):
-        raise Refusal("operator-lock-lost", "Another run made the checks that the nodes have stopped.", ONE_RUN)
-    require_each(Proofs(nodes, proofs, None, None, max_age, stamp_now()), *NODE_KINDS)
 
 
 def _foreseen(store: Store, login: str, before: bool, enabled: bool, guard: Guard) -> LoginChange:

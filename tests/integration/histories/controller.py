@@ -18,7 +18,13 @@ from ansible_collections.atlasdb.timelock.plugins.action import client_config, c
 from ansible_collections.atlasdb.timelock.plugins.filter import calls, fleet
 from ansible_collections.atlasdb.timelock.plugins.module_utils import addresses, proofs
 from ansible_collections.atlasdb.timelock.plugins.module_utils.client_config import node_facts
-from ansible_collections.atlasdb.timelock.plugins.module_utils.gate import bound_rules, changes, epochs, recording
+from ansible_collections.atlasdb.timelock.plugins.module_utils.gate import (
+    bound_rules,
+    changes,
+    epochs,
+    live_bound,
+    recording,
+)
 from ansible_collections.atlasdb.timelock.plugins.module_utils.node import hold_check, module_base
 from ansible_collections.atlasdb.timelock.plugins.module_utils.operations import (
     fleet_plan,
@@ -77,7 +83,7 @@ _INVENTORY = {
 }  # fmt: skip
 _RULES_OF_GATE = (
     changes.decide_write, changes.check_start, recording.require_transition, epochs.require_permit,
-    bound_rules.require_handover_of_bound, bound_rules.require_reactivation, bound_rules.require_embedded_service,
+    bound_rules.require_handover_of_bound, live_bound.decide_live_bound, bound_rules.require_embedded_service,
 )  # fmt: skip
 ENVIRONMENT.filters.update(
     (f"atlasdb.timelock.{name}", function)

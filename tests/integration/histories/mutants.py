@@ -24,7 +24,7 @@ from .known import CASES, FORGETTING, NO_ONE_SOURCE, NO_SECOND_SERVICE, Edit
 from .search import Draw
 from .world import World
 
-_EPOCHS, _STARTS, _BOUND, _PROOFS = (f"gate/{name}.py" for name in ("epochs", "starts", "bound_rules", "proof_rules"))
+_EPOCHS, _STARTS, _LIVE, _PROOFS = (f"gate/{name}.py" for name in ("epochs", "starts", "live_bound", "proof_rules"))
 RULES = {
     "1: the epoch": (
         Edit(_EPOCHS, 'record and holder and Guard(holder.get("run_id", ""), record.epoch) == guard', "True"),
@@ -41,7 +41,7 @@ RULES = {
     ),
     "5: the new counter is above": (
         Edit(_PROOFS, "require_above_bound(fresh, above)", "pass"),
-        Edit(_BOUND, "not covers(at_least, issued)"),
+        Edit(_LIVE, "not covers(at_least, issued)"),
         Edit(_STARTS, "in _list_namespaces_left(sources, source):", "in ():"),
     ),
     "5: no way back to a source that was left": (

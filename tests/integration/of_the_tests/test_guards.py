@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What docs/how-it-stays-safe.md trusts, each condition taken out of the code: a test of `make test` must then fail.
 
-The gate's own rules are not listed, nor are the early refusals of the planner. The simulator takes those out.
+Most of the gate's own rules are not listed, nor are the early refusals of the planner. The simulator takes those out.
 """
 
 from __future__ import annotations
@@ -286,11 +286,11 @@ GUARDS = {
     ),
     # The closed store, which keeps a waiting client out after a rollback
     "a_bound_is_made_live_only_when_every_node_is_configured": Guard(
-        "operations/timestamp_restore.py", "require_each(proofs._replace(offline=node_proofs), CONFIGURED)",
+        "gate/live_bound.py", "require_each(of_files, CONFIGURED)",
         f"{EFFECTS}::test_a_bound_is_made_live_only_with_this_runs_proof_that_every_node_is_configured", "pass",
     ),
     "a_store_is_opened_only_when_every_node_serves": Guard(
-        "operations/timestamp_restore.py", "require_each(proofs, SERVING)",
+        "gate/bound_rules.py", "require_each(proofs, SERVING)",
         f"{EFFECTS}::test_a_store_is_opened_only_when_every_node_serves", "pass",
     ),
     "a_live_bound_is_guarded_until_all_nodes_serve": Guard(
@@ -307,8 +307,8 @@ GUARDS = {
         f"{STEPS}::test_a_live_bound_is_guarded_until_all_serve_and_is_raised_once_if_timelock_comes_near", "if False:",
     ),
     "a_live_bound_is_above_what_timelock_has_issued": Guard(
-        "operations/timestamp_restore.py", 'max(minimum, int(timelock_proof["fresh_timestamp"]))',
-        f"{MODULES}::test_the_way_back_ends_above_what_timelock_issued", "minimum",
+        "gate/live_bound.py", 'max(at_least, int(proofs.timelock["fresh_timestamp"]))',
+        f"{MODULES}::test_the_way_back_ends_above_what_timelock_issued", "at_least",
     ),
     # The plan: no probe is blind
     "the_probe_of_the_ports_must_see_the_node": Guard(

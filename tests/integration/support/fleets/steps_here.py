@@ -79,9 +79,9 @@ class Node:
     def read(self) -> NodeReading:
         held, voter = self.is_held, Voter(self.name, LeaderBlock(self.name, tuple(NODES), len(NODES)))
         return NodeReading(
-            self.source, self.hash_file(self.source), voter.as_data(), self.obeyed_epoch, has_marker=held, is_held=held,
-            is_held_and_down=held, is_down=held, is_running=not held, serves=not held, was_running=True,
-            was_on_timelock=self.was_on_timelock, taken=stamp_now(),
+            self.source, self.hash_file(self.source), voter.as_data(), obeyed_epoch=self.obeyed_epoch,
+            has_marker=held, is_held=held, is_held_and_down=held, is_down=held, is_running=not held, serves=not held,
+            was_running=True, was_on_timelock=self.was_on_timelock, taken=stamp_now(),
         )  # fmt: skip
 
 

@@ -10,6 +10,7 @@ import pytest
 from ansible_collections.atlasdb.timelock.plugins.module_utils.bound import ACTIVE, INVALIDATED
 from ansible_collections.atlasdb.timelock.plugins.module_utils.gate import bound_rules
 from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.changes import Start, decide_write
+from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.live_bound import require_reactivation
 from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.locking import begin
 from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.proof_rules import Proofs
 from ansible_collections.atlasdb.timelock.plugins.module_utils.gate.recording import require_transition
@@ -464,7 +465,7 @@ WAIVED = given(LAST, ())._replace(offline=[], accept_unproven="All are down.")
     ],
 )
 def test_a_bound_is_reactivated_only_above_each_namespace_that_was_used(sides, proofs, at_least, is_lost, code):
-    assert refusal_of(bound_rules.require_reactivation, store(INVALIDATED, sides), proofs, at_least, is_lost) == code
+    assert refusal_of(require_reactivation, store(INVALIDATED, sides), proofs, at_least, is_lost) == code
 
 
 # What a run begins with

@@ -1,0 +1,173 @@
+# Copyright: (c) 2026, the atlasdb.timelock authors
+# GNU General Public License v3.0+ (see COPYING or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Decides when a bound may be made live again or be raised, and how high it must be. Embedded nodes then serve on it.
+
+A *closed* store, which the code calls ``guarded``, refuses clients with a file for TimeLock. A rollback leaves it so.
+"""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from ..bound import ACTIVE, INVALIDATED
+from ..proofs import CONFIGURED, ONE_RUN, Guard, has_each
+from ..readings import StoreReading
+from ..refusal import Refusal
+from ..sources import EMBEDDED, Sources, list_namespaces
+from . import second_service, starts
+from .bound_rules import require_proofs
+from .numbers import covers, is_below_final_bound
+from .proof_rules import Proofs, guard_of, require_each
+
+
+class BoundRequest(NamedTuple):
+    """What a step, or a user's own task, asks of the bound."""
+
+    at_least: int
+    raise_only: bool
+    """Whether the caller has read a live bound, and only wants it higher."""
+    guarded: bool
+    """Whether the store is to be closed afterwards."""
+    is_timelock_lost: bool
+    """Whether the operator says that TimeLock cannot be asked, and vouches for ``at_least``."""
+
+    @property
+    def is_rollback(self) -> bool:
+        """Whether the write takes the service from TimeLock to a closed store. Only then may TimeLock have served."""
+        return self.guarded and not self.raise_only
+
+
+class LiveBound(NamedTuple):
+    """The gate's leave to write a live bound of ``at_least``, while the lock of ``guard`` is held."""
+
+    at_least: int
+    guard: Guard | None
+    must_watch_punches: bool
+    """Whether the caller must first watch _punch, and refuse if a client writes there."""
+
+
+def decide_live_bound(store: StoreReading, proofs: Proofs, of_files: Proofs, request: BoundRequest) -> LiveBound:
+    """Return how high the live bound must be; or refuse unless the old source is unused, and the bound above it.
+
+    ``proofs`` show the nodes offline, and have TimeLock's last timestamp. ``of_files`` show each node's new file.
+    """
+    if request.is_rollback:
+        # When the store becomes live, no node may have a file for TimeLock, not even a kept one.
+        require_each(of_files, CONFIGURED)
+
+    if store.state == ACTIVE:
+        guard = _require_raise(store, proofs, request)
+    else:
+        guard = require_reactivation(store, proofs, request.at_least, request.is_timelock_lost)
+
+    # Rule 1: another run's check of the files may have been undone since.
+    if request.guarded and guard_of(of_files.offline) not in (None, guard):
+        raise Refusal("operator-lock-lost", "Another run made the checks of the nodes' files.", ONE_RUN)
+
+    # Rule 5: the bound covers TimeLock's last timestamp, even if the caller has asked for less.
+    at_least = request.at_least
+    if proofs.timelock:
+        at_least = max(at_least, int(proofs.timelock["fresh_timestamp"]))
+    require_above_issued(store, at_least)
+
+    if not _has_moved_to_timelock(store):
+        return LiveBound(at_least, guard, must_watch_punches=False)
+
+    # A waiver may have replaced the proofs of the stops. It counts for nothing against a client that is seen to write.
+    are_stops_proved = has_each("process", proofs.nodes, proofs.offline)
+    must_watch_punches = not are_stops_proved and not _is_renewal(store, at_least)
+    return LiveBound(max(at_least, store.highest), guard, must_watch_punches)
+
+
+def _require_raise(store: StoreReading, proofs: Proofs, request: BoundRequest) -> Guard | None:
+    """Rule 4: refuse to raise a live bound unless the nodes are offline. One that ran on would keep its lower block."""
+    # Outside a rollback nobody has used TimeLock while the store is active, so a raise asks nothing of that.
+    must_ask_timelock = request.is_rollback and not request.is_timelock_lost
+    guard = require_proofs(store, proofs, above=0 if must_ask_timelock else None)
+
+    # Rule 6. A repair's new bound would hide that an unknown client has taken a block of the old one.
+    sources = Sources.of_run(store, guard)
+    is_repair = request.at_least == store.get_recorded("repair")
+    if sources and is_repair:
+        second_service.require_no_hidden_service(sources, store, proofs)
+    return guard
+
+
+def require_reactivation(store: StoreReading, proofs: Proofs, at_least: int, is_timelock_lost: bool) -> Guard | None:
+    """Refuse to make the bound live again ``at_least`` there, unless TimeLock has issued its last timestamp below that.
+
+    This write is a rollback's change of the source. If TimeLock is lost, the number is the operator's word.
+    """
+    sources = Sources.of_run(store, proofs.find_guard())
+    if sources is None:
+        # A user's own task keeps no record of the nodes, so only its proofs can be checked.
+        return require_proofs(store, proofs, above=None if is_timelock_lost else store.number)
+
+    # Rule 4. A node with a permit may have an embedded file, and serves once the bound is live. So it needs its proofs
+    # too, whether the caller has named it or not.
+    if not store.is_live:
+        proofs = proofs._replace(nodes=sorted({*proofs.nodes, *sources.permitted}))
+
+    # A TimeLock that is not even above the old bound has lost its data, and its last timestamp would be too low.
+    must_ask_timelock = list_namespaces(sources.used) and not is_timelock_lost
+    guard = require_proofs(store, proofs, above=store.number if must_ask_timelock else None)
+
+    # Rule 3: no node is left on TimeLock.
+    starts.require_one_source(sources, EMBEDDED)
+
+    # Rule 5. A lost TimeLock has no last timestamp, so only the store's own numbers are compared then.
+    askable = sources._replace(used=()) if is_timelock_lost else sources
+    issued = starts.require_last_timestamps(askable, store, proofs, EMBEDDED)
+    if not covers(at_least, issued):
+        found = f"The rollback would set the bound to {at_least}, but TimeLock has already issued {issued}."
+        raise Refusal("reverse-timelock-lost", found, "Start nothing. The next run sets a higher bound.")
+    return guard
+
+
+def _is_renewal(store: StoreReading, at_least: int) -> bool:
+    """Return whether a task only raises a restored store by one, in order to invalidate it again.
+
+    The runbook of 1.0.0 does that while the nodes serve on TimeLock. No node is to start on that bound, so it need not
+    be above TimeLock's timestamps. ``at_least`` is the bound that the task asks for.
+    """
+    if at_least != store.number + 1:
+        return False
+    # A restored store is live again, or has an older number than the final bound on record.
+    return store.is_live or is_below_final_bound(store)
+
+
+def _has_moved_to_timelock(store: StoreReading) -> bool:
+    """Return whether the store is invalidated, and TimeLock may have served since. Its own number is then too low."""
+    if store.state != INVALIDATED:
+        return False
+
+    # Only TimeLock can have issued a timestamp above the invalidated bound.
+    if max([store.get_recorded("fresh"), *store.witnesses]) > store.number:
+        return True
+    # A node that is on record with a namespace may have taken some, and not have written any down.
+    return bool(list_namespaces(store.entry.get("nodes", {}).values()))
+
+
+def require_above_issued(store: StoreReading, at_least: int) -> None:
+    """Rule 5: refuse a new live bound of ``at_least`` if the store shows that higher timestamps were issued.
+
+    The gate cannot simply take the highest that it sees instead, since clients have issued more than they wrote down.
+    """
+    if _is_renewal(store, at_least):
+        return
+
+    if _has_moved_to_timelock(store):
+        what_happened = "The service has moved to TimeLock"
+        issued = max(store.highest, store.number + 1)  # TimeLock began above the invalidated bound.
+    else:
+        what_happened = "Clients have used the store"
+        issued = max([0, *store.witnesses])
+
+    new_bound = max(at_least, store.number)  # The bound is never lowered.
+    if not covers(new_bound, issued):
+        found = f"{what_happened}, and its timestamps have reached {issued}."
+        found += f" The task asks for a bound of only {at_least}."
+        do = "Check that the task names the right service. Then set at_least as in 'A safe number' in the runbook."
+        raise Refusal("bound-contradicted", found, do)
