@@ -538,7 +538,7 @@ GUARDS = {
         "::test_a_timelock_that_gives_out_timestamps_is_not_lost_whatever_its_operator_says",
     ),
     "the_number_for_a_lost_timelock_is_above_all_that_is_known": Guard(
-        "planning/procedures/rollback.py", "above and not service.is_bound_live",
+        "planning/procedures/rollback.py", "too_high and not service.is_bound_live",
         f"{PLAN}/procedures/test_rollback.py"
         "::test_a_timelock_that_is_lost_is_replaced_by_a_number_above_everything_known",
     ),
