@@ -279,40 +279,70 @@ def _failed(
     plan: RunPlan, service: ServicePlan, end: dict, voice: dict, now: ServicePlan | None, own_command: PlaybookCommand
 ) -> FailedService:
     """What the last screen says of a service that has not gone its way."""
-    goal, refusals = service.procedure.participle, [*service.refusals, *plan["refusals"]]
-    has_arrived = (end["failure"] or {}).get("step") in AFTER_THE_STEPS
-    if end["outcome"] == REFUSED:
-        more = f" All {len(refusals)} reasons are in the report." if len(refusals) > 1 else ""
-        result = _REFUSED + more
-    elif end["outcome"] == NOT_BEGUN:
-        result = "The run ended before its turn."
-    elif end["in_part"]:
-        result = f"{end['in_part']}."
-    elif has_arrived:
-        result = f"It was {goal}, but then failed the check at the end of the run."
-    else:
-        result = f"It is not {goal}{': the run has rolled it back' if end['turned_back'] else ''}."
+    refusals = [*service.refusals, *plan["refusals"]]
+    result = _describe_result(service, end, len(refusals))
     if down := describe_downtime(service, end, now):
         result += f" {down[0].upper()}{down[1:]}."
-    # The printed command takes over the lock of a dead run, and would then meet the next refusal.
-    shown = refusals[: 2 if refusals and refusals[0]["code"] in LOCK_CODES else 1]
-    causes = [end["failure"]] if end["failure"] else [_told(one) for one in shown]
-    if "timelock_first_attempt" in voice and "timelock_failure" in voice:
-        second = _told(voice["timelock_failure"])
-        is_the_same = summarize_failure(second) == summarize_failure(causes[0])
-        why = "for the same cause." if is_the_same else f"too: {summarize_failure(second)}"
-        causes.append({**second, "cause": f"Rolling it back has failed {why}"})
-    elif not causes and end["left"]:
-        causes.append(_told({"code": "node-lost", "msg": f"{end['left']}."}))
-    again = None if any(one["code"] in _NOT_FOR_THIS_SERVICE for one in causes) else own_command
-    was_touched = bool((voice.get("timelock_intent") or {}).get("document"))
-    needs = service.rollback_needs if (voice.get("timelock_restored") or {}).get("bound") else []
-    needs = [*_describe_closed(end, now), *needs, *end["warnings"]]
-    if again == PlaybookCommand(f"{ABORT}.yml"):
-        again = build_way_out_command(ABORT, [service])
-    return FailedService.from_final_state(
-        service.service, result, causes, needs, now, None if was_touched else again, end["missing"]
-    )
+    causes = _list_causes(end, voice, refusals)
+    has_restored_bound = (voice.get("timelock_restored") or {}).get("bound")
+    needs = [*_describe_closed(end, now), *(service.rollback_needs if has_restored_bound else ()), *end["warnings"]]
+    again = _find_command_to_repeat(service, voice, causes, own_command)
+    return FailedService.from_final_state(service.service, result, causes, needs, now, again, end["missing"])
+
+
+def _describe_result(service: ServicePlan, end: dict, refusal_count: int) -> str:
+    """Return the sentence on how far the run has come with a service that has not gone its way."""
+    goal = service.procedure.participle
+    if end["outcome"] == REFUSED:
+        return f"{_REFUSED} All {refusal_count} reasons are in the report." if refusal_count > 1 else _REFUSED
+    if end["outcome"] == NOT_BEGUN:
+        return "The run ended before its turn."
+    if end["in_part"]:
+        return f"{end['in_part']}."
+    if (end["failure"] or {}).get("step") in AFTER_THE_STEPS:
+        return f"It was {goal}, but then failed the check at the end of the run."
+    if end["turned_back"]:
+        return f"It is not {goal}: the run has rolled it back."
+    return f"It is not {goal}."
+
+
+def _list_causes(end: dict, voice: dict, refusals: list) -> list[dict]:
+    """Return why a service has failed: by a step, by the plan's ``refusals``, or by the loss of its coordinator."""
+    if end["failure"]:
+        return [end["failure"], *_list_failure_of_rollback(end["failure"], voice)]
+    if refusals and refusals[0]["code"] in LOCK_CODES:
+        # The printed command takes over the lock of a dead run, and would then meet the next refusal.
+        return [_told(one) for one in refusals[:2]]
+    if refusals:
+        return [_told(refusals[0])]
+    if end["left"]:
+        return [_told({"code": "node-lost", "msg": f"{end['left']}."})]
+    return []
+
+
+def _list_failure_of_rollback(first: dict, voice: dict) -> list[dict]:
+    """Return the failure of the rollback that the run began after its ``first`` failure, if there was one."""
+    if not ("timelock_first_attempt" in voice and "timelock_failure" in voice):
+        return []
+    second = _told(voice["timelock_failure"])
+    is_the_same = summarize_failure(second) == summarize_failure(first)
+    why = "for the same cause." if is_the_same else f"too: {summarize_failure(second)}"
+    return [{**second, "cause": f"Rolling it back has failed {why}"}]
+
+
+def _find_command_to_repeat(
+    service: ServicePlan, voice: dict, causes: list[dict], own_command: PlaybookCommand
+) -> PlaybookCommand | None:
+    """Return the run's own command, if only that can ask again for what the run was to do."""
+    if (voice.get("timelock_intent") or {}).get("document"):
+        # The record has the run's intent, so the status knows how to go on.
+        return None
+    if any(one["code"] in _NOT_FOR_THIS_SERVICE for one in causes):
+        return None
+    if own_command == PlaybookCommand(f"{ABORT}.yml"):
+        # It must not undo the runs of other services, and it needs the task files of this one's.
+        return build_way_out_command(ABORT, [service])
+    return own_command
 
 
 def _correct_selection(failed: FailedService, plan: RunPlan, service: ServicePlan, terminal: Terminal) -> FailedService:
@@ -431,16 +461,44 @@ _NOT_OPENED = "timelock_reverse_opens_store does not open it afterwards: see 'A 
 
 
 def _lines(service: ServicePlan, end: dict, now: ServicePlan | None, command_for: CommandFor) -> list:
-    name, lines = service.service, []
+    """Return the verdict's lines on one service. Each begins with its name."""
     state = describe_availability(get_node_states(now)) if now and service.todo != NEW else None
-    words = [f"{name}: {describe_outcome(end['outcome'])}"]
-    if end["outcome"] == LEFT_OUT:
-        words[0] += f" ({', '.join(end['refused_for'])})"
     broken = service.broken_nodes if end["outcome"] in _done(service) else []
+    lines = [", ".join([_describe_outcome_and_state(service, end, state, broken), *_list_figures(service, end, now)])]
+    if end["failure"]:
+        lines.append(f"in step '{end['failure']['step']}': {end['failure']['msg']}")
+    if end["left"]:
+        lines.append(f"{end['left']}.")
+    lines += _describe_closed(end, now)
+    for node in broken:
+        lines.append(f"{service.nodes_left_out[node]['found']} {service.nodes_left_out[node]['do']}")
+    if end["in_part"]:
+        lines.append(f"{end['in_part']}. Nodes: {end['nodes']}.")
+    if end["watched_seconds"] is not None:
+        lines.append(f"its nodes were watched for only {end['watched_seconds']} s. Check them with status.yml.")
+    if now and end["outcome"] in _GOOD and state != "up":
+        # Only a service that has failed gets its commands on the last screen.
+        lines += trouble(now, status_of(now), command_for)
+    if end["accepted_unproven"]:
+        lines.append(f"accepted unproven: {end['accepted_unproven']}")
+    return [printable(f"{service.service}: {line}") for line in lines]
+
+
+def _describe_outcome_and_state(service: ServicePlan, end: dict, state: str | None, broken: list[str]) -> str:
+    """Return a service's outcome, and how far it is up unless the outcome implies that."""
+    words = describe_outcome(end["outcome"])
+    if end["outcome"] == LEFT_OUT:
+        words += f" ({', '.join(end['refused_for'])})"
     if broken:
-        words[0] += f", and is up on {len(service.nodes) - len(broken)} of {len(service.nodes)} nodes"
-    elif state and (end["outcome"] == FAILED or state != "up"):
-        words[0] += f", and is {state}"
+        return f"{words}, and is up on {len(service.nodes) - len(broken)} of {len(service.nodes)} nodes"
+    if state and (end["outcome"] == FAILED or state != "up"):
+        return f"{words}, and is {state}"
+    return words
+
+
+def _list_figures(service: ServicePlan, end: dict, now: ServicePlan | None) -> list[str]:
+    """Return the phrases that follow a service's outcome: its namespaces, its numbers and its downtime."""
+    words = []
     if end["outcome"] == NEW:
         words.append("nothing to migrate")
     if end["already"]:
@@ -455,20 +513,4 @@ def _lines(service: ServicePlan, end: dict, now: ServicePlan | None, command_for
         words.append(f"TimeLock's fresh timestamp {end['fresh_before_start']}")
     if down := describe_downtime(service, end, now):
         words.append(down)
-    lines.append(", ".join(words))
-    if end["failure"]:
-        lines.append(f"{name}: in step '{end['failure']['step']}': {end['failure']['msg']}")
-    if end["left"]:
-        lines.append(f"{name}: {end['left']}.")
-    lines += [f"{name}: {line}" for line in _describe_closed(end, now)]
-    for node in broken:
-        lines.append(f"{name}: {service.nodes_left_out[node]['found']} {service.nodes_left_out[node]['do']}")
-    if end["in_part"]:
-        lines.append(f"{name}: {end['in_part']}. Nodes: {end['nodes']}.")
-    if end["watched_seconds"] is not None:
-        lines.append(f"{name}: its nodes were watched for only {end['watched_seconds']} s. Check them with status.yml.")
-    if now and end["outcome"] in _GOOD and state != "up":
-        lines += [f"{name}: {line}" for line in trouble(now, status_of(now), command_for)]
-    if end["accepted_unproven"]:
-        lines.append(f"{name}: accepted unproven: {end['accepted_unproven']}")
-    return [printable(line) for line in lines]
+    return words
