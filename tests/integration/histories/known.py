@@ -300,6 +300,10 @@ CASES = {
         Edit("gate/missing_nodes.py", "if not node.serves:", "if True:"),
         is_hostile=True,
     ),
+    "a migration that could not end for a wrong port is refused": _case(
+        [killed("migrate.yml", "report"), Event("name_a_port_too_many"), RESUME],
+        Edit("planning/checks/node_checks.py", "goes_forward and node.answers_without_port"),
+    ),
     "a port too many in the inventory does not stop a healthy service": _case(
         [MIGRATE, Event("name_a_port_too_many"), RESUME],
         Edit("planning/nodes.py", "self.is_verified and not self.may_be_starting"),

@@ -16,7 +16,7 @@ from ...refusal import Refusal
 from ...serving_state import ServingState
 from ...snapshot import ConfigPathMismatch
 from ...stores.clients.sessions import NODES
-from ..action_plan import RENAME, ROLL_BACK, ActionPlan
+from ..action_plan import MIGRATE, RENAME, ROLL_BACK, ActionPlan
 from ..ansible_errors import refuse_failed_or_unreachable_host
 from ..facts import Findings, ServiceFacts
 from ..grouping import group_by_key
@@ -140,7 +140,9 @@ def _check_node_is_visibly_serving(
         found = f"{node.name} is held, and somebody has rewritten its configuration file."
         return [Refusal("hold-impossible", found, GIVE_BACK)] if rewritten else []
     stays = node.mode == TIMELOCK and not service.request.procedure.leaves_namespace
-    if stays or (action_plan.down and not node.running):
+    if stays:
+        return _check_ports_of_staying_node(service, node, action_plan)
+    if action_plan.down and not node.running:
         return []
     if node.is_down and not service.requires_healthy_nodes:
         # The stop of a suspended process would run into its timeout, which is an outage for nothing.
@@ -176,6 +178,12 @@ def _refuse_by_serving_state(service: ServiceFacts, node: Node, store_ok: bool) 
     is_slow = "timeout" in (node.probe["health"] or {})
     do = ADVICE_BY_KIND[HEALTH_TIMEOUT] if is_slow else _UNHEALTHY_ADVICE
     return _refuse_not_serving(service, node, found, store_ok, do)
+
+
+def _check_ports_of_staying_node(service: ServiceFacts, node: Node, action_plan: ActionPlan) -> list[Refusal]:
+    """Refuse a migration that could not end, since it must prove that the nodes already on TimeLock serve too."""
+    goes_forward = action_plan.todo == MIGRATE and not service.is_restored_by(action_plan)
+    return [_refuse_missing_ports(node)] if goes_forward and node.answers_without_port else []
 
 
 def _refuse_missing_ports(node: Node) -> Refusal:
