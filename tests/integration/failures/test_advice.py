@@ -237,6 +237,16 @@ def test_of_an_embedded_node_and_its_clone_only_the_clone_is_told_to_leave():
     assert [host.name for host in simulation.world.listed] == [ONE, TWO, THREE]
 
 
+def test_of_two_nodes_that_each_run_alone_the_one_that_serves_is_kept():
+    simulation = after(nodes=1)
+    second = _bring_machine(simulation, 0)
+    simulation.world.hosts.reverse()
+    simulation.world.write(second, CONFIG, simulation.world.host(ONE).content)
+    second.is_listed = True
+    follow_to_the_end(simulation, Reader.follow)
+    assert [host.name for host in simulation.world.listed] == [ONE]
+
+
 def _bring_machine(simulation, number):
     """Return a new machine without a configuration, which is in no group yet."""
     host = Host("orders-9", number, is_listed=False)

@@ -26,7 +26,7 @@ IS_ODD = int(os.environ["FIRST_SEED"]) % 2
 
 
 def outcomes(services: Fleet, run: Run) -> list[str]:
-    said = [re.match(r"(\S+): ([\w ]+)", line).groups() for line in reversed(run.verdict) if ": " in line]
+    said = [found.groups() for line in reversed(run.verdict) if (found := re.match(r"(\S+): ([\w ]+)", line))]
     return [dict(said)[service.name] for service in services.services]
 
 
@@ -63,6 +63,8 @@ def test_one_run_takes_each_service_its_own_way_and_begins_nothing(lab, tmp_path
         services.set(timelock_waves=waves, **QUICK)
         checked = services.play(playbook, "--check")
         assert checked.ok and checked.changed == {} and outcomes(services, checked) == would, checked.tail
+        left_down = [f"These nodes would stay down: {down.nodes[0].name}."] if playbook == "abort.yml" else []
+        assert [line for line in checked.verdict if "would stay down" in line] == left_down, checked.tail
         run = services.play(playbook, "-e", f"timelock_side_by_side={at_once}")
         assert run.ok and outcomes(services, run) == list(map(describe_outcome, did)), run.tail
         report, page = services.report()

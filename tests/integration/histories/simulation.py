@@ -35,7 +35,7 @@ PRINTED_COMMANDS = 2
 VOUCHING = " -e timelock_accept_unproven=checked"
 _REPEATED = re.compile(r"( -e timelock_(?:accept_unproven|take_over_run)=)(\S+)")
 _ADVICE_TO_RETIRE = (
-    "Keep one node|Shut .* down for good|Do not start a node that stays held"
+    "Keep one node|keep it down and out|Shut .* down for good|Do not start a node that stays held"
 )
 _ADVICE_TO_GIVE_FILE = "that the others have|configuration files of|(the file for TimeLock|their embedded file) again"
 _ADVICE_BEFORE_ANY_COMMAND = "It stays held|On the host of|Correct atlasdb_service_ports"

@@ -63,7 +63,8 @@ def find_split_election(service: ServiceFacts) -> list[Refusal]:
 
 def _advise_stop(nodes: Sequence[Node]) -> str:
     """Return which of the embedded ``nodes`` must stay down until a migration."""
-    surplus = _list_surplus([node.voter for node in nodes])
+    running_first = sorted(nodes, key=lambda node: not node.running)
+    surplus = _list_surplus([node.voter for node in running_first])
     if not surplus:
         return _STOP_ADVICE
     return (
