@@ -431,7 +431,7 @@ def _list_other_commands(service: ServiceFacts, is_stuck: bool) -> Iterator[Cand
     """Yield what the operator could do instead, the best proved first. Only a stuck service has more than abort."""
     yield from _list_ordinary_commands(service) if is_stuck else [_build_resume_or_abort_command(service, ABORT)]
     # A TimeLock that only the controller does not reach is not lost.
-    is_used = any(node.runs_on_timelock and node.healthy for node in service.nodes)
+    is_used = any(node.timelock_use.is_possible and node.healthy for node in service.nodes)
     if is_stuck and service.why_timelock_is_away and not (is_used or number_to_vouch_for(service)):
         yield _build_rollback_command(service, "")
         yield _build_rollback_command(service, NUMBER_PLACEHOLDER)

@@ -97,8 +97,8 @@ class NodeState(NamedTuple):
         return self.up_for if self.restarted_ago is None else self.restarted_ago
 
     @property
-    def serves(self) -> bool:
-        """Whether the node serves at all. A workload does so if at least one of its pods does."""
+    def is_available(self) -> bool:
+        """Whether the node is up, or at least one of its pods is. That is no proof: see serving_state.py."""
         return self.state in (SERVING, PARTLY_SERVING)
 
     @property
@@ -110,7 +110,7 @@ class NodeState(NamedTuple):
             return f"configuration rewritten by somebody else, and {'down' if self.state == DOWN else 'started'}"
         if self.held:
             return "down, and held" if self.state == DOWN else "running, but held"
-        if self.serves:
+        if self.is_available:
             pods = " with {} of {} pods".format(*self.pods) if self.pods and self.state == PARTLY_SERVING else ""
             pods += f" ({UNVERIFIED})" if self.is_unverified else ""
             return f"serving on TimeLock{pods}" if self.on_timelock else f"serving{pods}"
@@ -156,11 +156,11 @@ def describe_availability(states: Mapping[str, NodeState]) -> str | None:
     Returns None if no node is seen to serve, and one that was not read may.
     """
     found = [node.state for node in states.values()]
-    if not any(node.serves for node in states.values()):
+    if not any(node.is_available for node in states.values()):
         return None if UNKNOWN in found else DOWN
     if set(found) == {SERVING}:
         return "up"
-    serving, wanted = map(sum, zip(*(node.pods or (node.serves, 1) for node in states.values())))
+    serving, wanted = map(sum, zip(*(node.pods or (node.is_available, 1) for node in states.values())))
     if all(node.pods for node in states.values()):
         return f"up, and serves with {serving} of {wanted} pods"
     return f"up on {serving} of {wanted} nodes"

@@ -319,11 +319,6 @@ class Node:
         return self.serving.is_proved_to_serve and self.timelock_use.is_proved
 
     @property
-    def runs_on_timelock(self) -> bool:
-        """Whether its process may be on TimeLock, as its file says. For a proof, see ``timelock_use``."""
-        return self.timelock_use.is_possible
-
-    @property
     def may_be_on_timelock(self) -> bool:
         """Whether nothing rules out that it is on TimeLock, not even with a file or a process that was not seen."""
         if self.timelock_use is TimelockUse.NO_PROCESS:

@@ -44,7 +44,7 @@ def read_punches(
         node.name: int(node.probe["clock"] * 1000) for node in nodes if node.running and "clock" in node.probe
     }
     server_clocks = {url: now + seconds * 1000 for url, seconds in (ahead or {}).items()}
-    may_use_timelock = was_rolled_back or any(node.runs_on_timelock for node in nodes)
+    may_use_timelock = was_rolled_back or any(node.timelock_use.is_possible for node in nodes)
     used_clocks = set(server_clocks.values()) if may_use_timelock else set()
     clocks = _drop_near_duplicate_times([now, *used_clocks, *node_clocks.values()])
     step = max(_MINUTE_MS, hours * _HOUR_MS * len(clocks) // _MAX_SAMPLES)

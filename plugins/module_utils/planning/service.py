@@ -199,7 +199,7 @@ def _seen(service: ServiceFacts) -> ServicePlan:
         own_begun=service.record.client_may_self_migrate,
         migrated=service.is_fully_on_timelock or (service.request.is_new and service.all_configs_use_timelock),
         on_another_timelock=is_on_another_timelock(service),
-        uses_timelock=any(node.runs_on_timelock for node in service.nodes),
+        uses_timelock=any(node.timelock_use.is_possible for node in service.nodes),
         renamed=service.renamed_node_names,
         resuming=service.record.has_unfinished_run,
         record=service.record.document or None,

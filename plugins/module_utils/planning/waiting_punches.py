@@ -61,7 +61,7 @@ def set_aside_waiting_punches(service: ServiceFacts) -> ServiceFacts:
 def _find_since_when_nodes_serve_on_timelock(service: ServiceFacts, history: PunchHistory) -> float:
     """Return the start of the oldest node that serves on TimeLock, by TimeLock's clock; infinite without one."""
     now = min((history.get("servers") or {}).values(), default=history["now"])
-    ages = [node.up_for or 0.0 for node in service.nodes if node.runs_on_timelock and node.serving.is_up]
+    ages = [node.up_for or 0.0 for node in service.nodes if node.timelock_use.is_possible and node.serving.is_up]
     return now - 1000 * max(ages) if ages else float("inf")
 
 

@@ -222,7 +222,7 @@ def _build_session_check_rules(settings: RoleSettings, plan: ServicePlan, seen: 
     if plan.todo == MIGRATE and not plan.live:
         # One that cannot be written to may have been read, and then counts as any other that serves on TimeLock.
         states = get_node_states(plan)
-        may_serve += [node for node in plan.absent if states[node].serves and states[node].on_timelock]
+        may_serve += [node for node in plan.absent if states[node].is_available and states[node].on_timelock]
     all_are_down = len(plan.nodes_to_stop) + len(plan.absent) == len(plan.nodes) and not may_serve
     all_were_seen = set(plan.nodes_to_stop) <= set(seen)
     # On the store's hosts, a forgotten client at the address of another service counts as that service.

@@ -136,8 +136,8 @@ def _require_nodes_answering(inputs: StepInput, probed: Mapping[str, Result]) ->
     One that was down counts if the others answer.
     """
     before = get_node_states(inputs.plan)
-    do_others_answer = any(state.serves and not state.is_unverified for state in before.values())
-    counted = [node for node in probed if (not before[node].is_unverified if before[node].serves else do_others_answer)]
+    answered = [node for node, state in before.items() if state.is_available and not state.is_unverified]
+    counted = [node for node in probed if node in answered or (answered and not before[node].is_available)]
     if silent := [node for node in counted if NodeState(**probed[node]["node"]).is_unverified]:
         found = f"{', '.join(silent)} runs, but does not answer as the nodes did before this run."
         raise Refusal("node-unhealthy", found, _UNHEALTHY_NODES_ADVICE)

@@ -166,7 +166,7 @@ def check_timelock_ahead_of_store(service: ServiceFacts) -> Refusal | None:
     if service.may_have_used_rename_target:
         other = max(service.timelock.get_fresh_timestamp(name) or 0 for name in service.record.namespaces)
         fresh = highest_of_rename(fresh, other, service.store["backup"])
-    unused = bool(service.required_repair_kind) and not any(node.runs_on_timelock for node in service.nodes)
+    unused = bool(service.required_repair_kind) and not any(node.timelock_use.is_possible for node in service.nodes)
     record = service.record.document
     if service.unfinished_rename_target is not None and service.namespace == service.unfinished_rename_target:
         # The recorded numbers belong to the old namespace.

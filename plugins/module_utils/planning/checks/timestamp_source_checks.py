@@ -364,7 +364,7 @@ def _refuse_mixed_timestamp_sources(service: ServiceFacts, has_left_store: bool)
     A held node is judged by its saved original configuration.
     """
     old = {node.name: node.mode for node in service.nodes if node.runs_old}
-    new = {node.name: node.namespace for node in service.nodes if node.runs_on_timelock}
+    new = {node.name: node.namespace for node in service.nodes if node.timelock_use.is_possible}
     if not has_left_store:
         found = f"{', '.join(old)} runs with its old configuration, and {', '.join(new)} with one for TimeLock."
         return [Refusal("config-mixed-active", found)] if old and new else []

@@ -105,7 +105,7 @@ def _has_recent_punch(service: ServiceFacts, node: Node) -> bool:
     Any clock that may date the punches of ``node`` counts.
     """
     snapshot = service.store["punches"]
-    if node.runs_on_timelock and snapshot.get("servers"):
+    if node.timelock_use.is_possible and snapshot.get("servers"):
         return bool(_list_recent_timelock_punches(service, node))
     leaders = (
         [peer for peer in _list_running_nodes(service) if peer.own_mode == LEADER]
@@ -113,7 +113,7 @@ def _has_recent_punch(service: ServiceFacts, node: Node) -> bool:
         else [node]
     )
     latest = [(_get_node_clock_ms(peer), snapshot["nodes"].get(peer.name)) for peer in leaders]
-    if node.runs_on_timelock:
+    if node.timelock_use.is_possible:
         latest += [(snapshot["now"], punch) for punch in snapshot["punches"]]
     return any(punch and abs(clock - punch["at"]) <= _get_max_punch_gap_ms(node) for clock, punch in latest)
 
@@ -142,11 +142,11 @@ def _explain_missing_punch(service: ServiceFacts, node: Node) -> str | None:
         return f"runs with AtlasDB {node.config['version'] or '?'}, which may write nothing while it is idle"
     if _get_punch_interval(node) is None:
         return f"has a punchIntervalMillis that is not a number ({node.config['punch_interval']})"
-    if node.runs_on_timelock and service.timelock.refusals:
+    if node.timelock_use.is_possible and service.timelock.refusals:
         return "cannot write while TimeLock gives it no timestamps"
     if node.is_down:
         return "is not healthy"
-    if node.runs_on_timelock and service.record.has_unfinished_run and node.probe.get("as_switched"):
+    if node.timelock_use.is_possible and service.record.has_unfinished_run and node.probe.get("as_switched"):
         return "was started by an unfinished run, and may not serve yet"
     return "started too recently" if (node.up_for or 0) * 1000 <= _get_max_punch_gap_ms(node) else None
 
@@ -190,9 +190,8 @@ def check_timestamps_rose(service: ServiceFacts, _action_plan: ActionPlan) -> Fi
     beside that table.
     """
     messages, elsewhere = [], service.store.get("elsewhere") or []
-    regression = (
-        _find_current_timestamp_regression(service) if any(node.runs_on_timelock for node in service.nodes) else None
-    )
+    may_use_timelock = any(node.timelock_use.is_possible for node in service.nodes)
+    regression = _find_current_timestamp_regression(service) if may_use_timelock else None
     if regression:
         messages.append(_describe_timestamp_regression(*regression))
     moved = [
@@ -217,7 +216,7 @@ def _find_current_timestamp_regression(service: ServiceFacts) -> tuple[PunchedTi
     if not snapshot or not snapshot["punches"]:
         return None
     samples, clocks = [*snapshot.get("before", []), *snapshot["punches"]], (snapshot.get("servers") or {}).values()
-    on_timelock = [node for node in _list_running_nodes(service) if node.runs_on_timelock]
+    on_timelock = [node for node in _list_running_nodes(service) if node.timelock_use.is_possible]
     present = [punch for punch in samples if not (on_timelock and clocks) or punch["at"] <= max(clocks) + _MINUTE_MS][
         -1:
     ]

@@ -52,7 +52,7 @@ def _describe_ongoing_outage(stops: Mapping[str, str], now: ServicePlan | None) 
     since = datetime.fromisoformat(min(stops.values()))
     states = list(get_node_states(now).values()) if now else []
     read_at = max((state.read_at for state in states if state.read_at), default=None)
-    if read_at is None or any(state.serves for state in states):
+    if read_at is None or any(state.is_available for state in states):
         return f"told to stop at {since:%H:%M:%S} UTC: {abbreviate_names(list(stops))}"
     return f"outage {max(0.0, read_at - since.timestamp()):.0f} s so far, since {since:%H:%M:%S} UTC"
 

@@ -29,7 +29,7 @@ def explain_nodes_not_serving(now: ServicePlan, reasons: Mapping[str, str]) -> d
 def describe_partial_success(planned: ServicePlan, now: ServicePlan) -> str | None:
     """Return a sentence if some nodes serve on the run's target timestamp source and the rest are down, or None."""
     states, achieved = get_node_states(now), planned.procedure.partial_result
-    serving = [node for node, state in states.items() if state.serves]
+    serving = [node for node, state in states.items() if state.is_available]
     missing = {node: state for node, state in states.items() if state.state != SERVING}
     if not (achieved and serving and missing) or not all(
         _uses_target_timestamp_source(planned, now, node) for node in serving

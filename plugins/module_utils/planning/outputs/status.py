@@ -210,6 +210,7 @@ def status_of(service: ServicePlan) -> dict:
     state = _state(service, wrong, codes)
     way_out = find_way_out(service)
     conditions = {node: one.name for node, one in classify_nodes(service).items()}
+    states = get_node_states(service)
     up = list(service.up.values())
     unread = service.store is None and not record
     no_lock = UNKNOWN if unread else "free"
@@ -221,9 +222,9 @@ def status_of(service: ServicePlan) -> dict:
         "otherwise": way_out.otherwise and format_command(way_out.otherwise),
         "again": way_out.again and format_command(way_out.again),
         "start": {node: service.start_commands[node] for node in way_out.start},
-        "nodes": {node: one.state for node, one in get_node_states(service).items()},
+        "nodes": {node: one.state for node, one in states.items()},
         "conditions": conditions,
-        "unverified": [node for node, one in get_node_states(service).items() if one.serves and one.is_unverified],
+        "unverified": [node for node, one in states.items() if one.is_available and one.is_unverified],
         "configuration": _configuration(service),
         "store": _store(service),
         "timelock": _counter(service),

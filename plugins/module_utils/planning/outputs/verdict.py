@@ -242,7 +242,7 @@ def _namespace(service: ServicePlan) -> str | None:
 def _as_read(now: ServicePlan | None) -> dict:
     """The nodes that serve, and the status. Both are None if the service was not read after its steps."""
     states = get_node_states(now) if now else {}
-    serving = [node for node, one in states.items() if one.serves]
+    serving = [node for node, one in states.items() if one.is_available]
     is_known = bool(states) and bool(serving or UNKNOWN not in [one.state for one in states.values()])
     return {
         "serving": serving if is_known else None,
