@@ -170,6 +170,11 @@ class StoreReading(NamedTuple):
         return int((self.record.get("numbers") or {}).get(name, 0))
 
     @property
+    def final_bound(self) -> int:
+        """The bound that a run has recorded after it had stopped all nodes; 0 if none has."""
+        return self.get_recorded("bound")
+
+    @property
     def highest_on_record(self) -> int:
         """The highest of the store's own number and those that runs have recorded. Clients' timestamps are left out."""
         return max(self.number, *map(self.get_recorded, self.record.get("numbers") or ()), 0)

@@ -122,8 +122,8 @@ def require_all_on_timelock(store: StoreReading, proofs: Proofs) -> Guard | None
 
     The invalidation then changes no source, and only keeps embedded nodes out again.
     """
-    # Rule 5. The 1 allows for a store whose bound is raised by one before it is invalidated. Nodes that serve keep
-    # writing to _punch, so that is not compared.
+    # Rule 5: TimeLock is above the store's number and all on record. The 1 is there because a bound that has fallen is
+    # raised by one before it is invalidated. _punch is left out, since nodes that serve write later timestamps there.
     proof = require_timelock(proofs, store.identity, store.highest_on_record + 1)
     guard = proofs.find_guard()
 

@@ -35,7 +35,11 @@ class BoundRequest(NamedTuple):
 
     @property
     def is_rollback(self) -> bool:
-        """Whether the write takes the service from TimeLock to a closed store. Only then may TimeLock have served."""
+        """Whether this is a rollback's request, for which the gate also demands a proof of each node's embedded file.
+
+        A rollback asks for a closed store (``guarded``). So does a rehearsal, but that only raises a live bound
+        (``raise_only``), and changes no file. An invalidated store needs ``require_reactivation`` whoever asks.
+        """
         return self.guarded and not self.raise_only
 
 
@@ -72,7 +76,7 @@ def decide_live_bound(store: StoreReading, proofs: Proofs, of_files: Proofs, req
         at_least = max(at_least, int(proofs.timelock["fresh_timestamp"]))
     require_above_issued(store, at_least)
 
-    if not _has_moved_to_timelock(store):
+    if not _has_timelock_served(store):
         return LiveBound(at_least, guard, must_watch_punches=False)
 
     # A waiver may have replaced the proofs of the stops. It counts for nothing against a client that is seen to write.
@@ -83,11 +87,13 @@ def decide_live_bound(store: StoreReading, proofs: Proofs, of_files: Proofs, req
 
 def _require_raise(store: StoreReading, proofs: Proofs, request: BoundRequest) -> Guard | None:
     """Rule 4: refuse to raise a live bound unless the nodes are offline. One that ran on would keep its lower block."""
-    # Outside a rollback nobody has used TimeLock while the store is active, so a raise asks nothing of that.
+    # A rollback raises its bound again if TimeLock has come near it, so that needs a fresh timestamp, however low.
+    # A rehearsal or a repair raises the bound of a service that is not on TimeLock.
     must_ask_timelock = request.is_rollback and not request.is_timelock_lost
     guard = require_proofs(store, proofs, above=0 if must_ask_timelock else None)
 
-    # Rule 6. A repair's new bound would hide that an unknown client has taken a block of the old one.
+    # Rule 6. A repair's new bound would hide that an unknown client has taken a block of the old one. A repair records
+    # its number with its lock, which tells its request from any other.
     sources = Sources.of_run(store, guard)
     is_repair = request.at_least == store.get_recorded("repair")
     if sources and is_repair:
@@ -138,12 +144,17 @@ def _is_renewal(store: StoreReading, at_least: int) -> bool:
     return store.is_live or is_below_final_bound(store)
 
 
-def _has_moved_to_timelock(store: StoreReading) -> bool:
-    """Return whether the store is invalidated, and TimeLock may have served since. Its own number is then too low."""
+def _has_timelock_served(store: StoreReading) -> bool:
+    """Return whether the store is invalidated, and it or its record shows that TimeLock has served since.
+
+    The store's own number is then too low for a live bound. This is the floor for a task whose waiver has replaced the
+    last timestamp of TimeLock. A no waives nothing: ``require_reactivation`` has made its demands either way.
+    """
     if store.state != INVALIDATED:
         return False
 
-    # Only TimeLock can have issued a timestamp above the invalidated bound.
+    # Only TimeLock can have issued a timestamp above the invalidated bound. Runs record the highest that they have seen
+    # as ``fresh``, and the witnesses are those that clients have written into the store.
     if max([store.get_recorded("fresh"), *store.witnesses]) > store.number:
         return True
     # A node that is on record with a namespace may have taken some, and not have written any down.
@@ -158,7 +169,7 @@ def require_above_issued(store: StoreReading, at_least: int) -> None:
     if _is_renewal(store, at_least):
         return
 
-    if _has_moved_to_timelock(store):
+    if _has_timelock_served(store):
         what_happened = "The service has moved to TimeLock"
         issued = max(store.highest, store.number + 1)  # TimeLock began above the invalidated bound.
     else:

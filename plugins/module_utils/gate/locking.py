@@ -45,31 +45,36 @@ def _without_restored_record(store: StoreReading, seen: Observations) -> StoreRe
 def _account_for_last_block(sources: Sources, store: StoreReading, nodes: Readings) -> Sources:
     """Return the ``sources`` with the two bounds that say whether the store's last block needs a check (rule 6)."""
     if not store.is_live:
-        # Nobody can take a block, so none is the nodes' own.
+        # Nobody can take a block, so there is nothing to compare later. An ``own_bound`` of 0 says that.
         return sources._replace(bound=store.number, own_bound=0)
 
     if second_service.may_nodes_serve(sources, nodes):
-        # A block that is taken while nodes serve needs no check.
+        # Their own leader takes blocks, so nobody can tell whose the last one is, and every block so far counts as
+        # theirs. A client that runs beside them is found by its sessions, once this run has stopped them (rule 4).
         return sources._replace(bound=store.number, own_bound=store.number)
 
+    # From here on the nodes do not serve.
     is_first_run = not store.record.get("epoch")
-    if is_first_run and store.number > BUFFER:
-        # The nodes are down, and nothing shows that one of them has taken the last block. That block is in doubt.
+    has_issued_a_block = store.number > BUFFER  # A block has BUFFER timestamps, and a new store's bound is lower.
+    if is_first_run and has_issued_a_block:
+        # Nothing shows that one of the nodes has taken the last block. That block is in doubt.
         return sources._replace(bound=store.number - BUFFER, own_bound=store.number)
 
-    # The nodes have been down since the last run, for all that is known. What that run has found still holds.
+    # What the last run has found still holds, also an unknown client. Otherwise a second try would excuse its block.
     last = _recall_last_run(sources, store)
     own_bound = store.number if _may_block_be_own(sources, last, store, nodes) else last.own_bound
     recalled = sources._replace(bound=last.bound, own_bound=own_bound, is_foreign=last.is_foreign)
     if second_service.is_noted_behind_fence(store):
-        return recalled.with_bound_explained(store.number)  # The note on record keeps the fence up instead.
+        # The client is locked out, and is on record as ``fenced_service``. That keeps the fence up in place of these.
+        return recalled.with_bound_explained(store.number)
     return recalled
 
 
 def _recall_last_run(sources: Sources, store: StoreReading) -> Sources:
     """Return the record of the nodes as the last run has left it, for its two bounds.
 
-    An entry of an earlier epoch has missed that run. The bounds are then inferred from the record's other numbers.
+    An entry of an earlier epoch has missed that run, which was one of an earlier release. The bounds are then inferred
+    from the numbers that such a release has recorded. Without any, the present bound counts as explained.
     """
     is_entry_of_last_run = store.entry.get("epoch") == store.record.get("epoch")
     if is_entry_of_last_run and (recorded := Sources.on_record(store)):
@@ -77,20 +82,20 @@ def _recall_last_run(sources: Sources, store: StoreReading) -> Sources:
     return infer_bounds(store, sources.nodes)
 
 
-def _may_block_be_own(now: Sources, last: Sources, store: StoreReading, nodes: Readings) -> bool:
+def _may_block_be_own(sources: Sources, last: Sources, store: StoreReading, nodes: Readings) -> bool:
     """Return whether the nodes themselves may have taken the store's last block, since the ``last`` run's record.
 
-    Such a block is still in doubt, and needs a check of the sessions. If they cannot have, it is an unknown client's,
-    and needs a check without a gap.
+    ``sources`` is this run's record. A yes leaves the block in doubt, so a session of another client still blocks the
+    start. A no makes it an unknown client's, so the check of the sessions must also have no gap.
     """
     if not store.unfinished:
         return True  # Between two runs anybody may start the nodes.
     if not last.own_bound:
-        return True  # The last run has recorded no bound to compare with.
-    if second_service.may_nodes_elect(now, nodes):
+        return True  # The last run has recorded no live bound, so nothing shows that a block was taken since.
+    if second_service.may_nodes_elect(sources, nodes):
         return True  # Enough nodes are not held to elect a leader, which takes a block.
 
-    # The nodes are held now. But if the last run died during the stop, it has not recorded their last election. A
-    # block of which _punch shows no use is taken for that: a client that lives would have written there.
-    were_free = second_service.may_nodes_elect(last, {})
+    # The nodes are held now. But if the last run's record still has them free, that run died during the stop, and has
+    # missed their last election. The block is taken for that election's, unless _punch shows it in use or was not read.
+    were_free = second_service.may_nodes_elect(last, nodes={})
     return were_free and not store.may_have_punch_above(last.own_bound)

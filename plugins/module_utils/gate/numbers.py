@@ -44,11 +44,14 @@ def require_above_bound(fresh: int, bound: int, name: str = "bound") -> None:
 
 def is_below_final_bound(store: StoreReading) -> bool:
     """Return whether the store's number is below the final bound on record. A bound never falls, so it was restored."""
-    return not covers(store.number, store.get_recorded("bound"))
+    return not covers(store.number, store.final_bound)
 
 
 def list_not_below(known: KnownNumbers, number: int) -> list[Witness]:
-    """Return the issued timestamps that this ``number`` is not above. It is a safe place to go on only if none is."""
+    """Return the ``known`` timestamps that are at or above this ``number``.
+
+    A counter that went on from ``number`` could repeat them, so the caller refuses unless the list is empty.
+    """
     return [issued for issued in known.issued if not is_above(number, issued.number)]
 
 

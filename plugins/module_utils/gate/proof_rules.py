@@ -160,7 +160,7 @@ def find_first_reading(store: StoreReading, seen: Observations) -> BoundReading 
 
 
 def _follows_present_bound(taken: Stamp, store: StoreReading, seen: Observations) -> bool:
-    """Return whether a check was ``taken`` after the run had seen the bound at its present number.
+    """Return whether a check was ``taken`` no earlier than the run's first sight of the bound at its present number.
 
     An earlier check may have missed a client that came later and took the last block.
     """
@@ -171,7 +171,8 @@ def _follows_present_bound(taken: Stamp, store: StoreReading, seen: Observations
 def check_sessions_current(store: StoreReading, seen: Observations, now: Stamp) -> Refusal | None:
     """Return a refusal unless the sessions were read lately, and after the store was seen to have its present number.
 
-    Only then is whoever has taken the last block either among them, or gone.
+    An earlier check may have missed the client that has taken the last block. This judges only the time of the check.
+    The caller looks at who was connected, and at the check's gaps.
     """
     taken = seen.sessions.taken
     if not taken or not _follows_present_bound(taken, store, seen):

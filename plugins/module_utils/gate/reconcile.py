@@ -150,16 +150,19 @@ def _collect_voters(store: StoreReading, on_record: Iterable[str], nodes: Readin
 
 
 def _get_source_in_use(store: StoreReading, used: Sequence[str]) -> str:
-    """Return the one source on which the service serves; UNKNOWN if the ``used`` sources leave that open."""
+    """Return the source that a node would be on if somebody gave it the file of the others; UNKNOWN if that is open."""
     if store.is_live:
-        return EMBEDDED
+        return EMBEDDED  # A service on TimeLock would have an invalidated store.
     if len(used) == 1 and list_namespaces(used):
         return used[0]
-    return UNKNOWN
+    return UNKNOWN  # Several sources were used, or only the store, which no longer serves.
 
 
 def _place_by_record(store: StoreReading, used: Sequence[str], recorded: str | None, node: NodeReading) -> str:
-    """Return where the ``node`` may be by now, going only by the source that was ``recorded`` for it."""
+    """Return where the ``node`` may be by now, going by the source that was ``recorded`` for it, and not by its file.
+
+    The record was true when it was written. This allows for what people may have done since.
+    """
     if not recorded:
         return UNKNOWN  # No run has accounted for this node.
 
@@ -173,11 +176,13 @@ def _place_by_record(store: StoreReading, used: Sequence[str], recorded: str | N
     if node.source:
         return recorded  # Its file was read, and ``_place_by_reading`` compares that with the record.
 
-    # Once a run has ended, anybody may give a node that it has left behind the file of the others, and start it.
+    # Its file was not read. Once a run has ended, anybody may give a node that it has left behind the file of the
+    # others, and start it. So a HELD one no longer counts as stopped. If it has kept an embedded file instead, an
+    # invalidated store refuses its start, and its sessions would give an old process away (rule 4).
     is_left_behind = recorded in (HELD, EMBEDDED) or (recorded == UNKNOWN and not store.is_live)
     if is_left_behind:
         return _get_source_in_use(store, used)
-    return recorded
+    return recorded  # It is on a namespace, which would still serve it, or is UNKNOWN beside a live bound.
 
 
 def _place_by_reading(store: StoreReading, used: Sequence[str], recorded: str, node: NodeReading) -> str:
@@ -224,7 +229,9 @@ def _can_serve(store: StoreReading, source: str) -> bool:
 
     If it does not, the file does not explain a running process. That process may be older, and on any source.
     """
-    return source != EMBEDDED or store.is_live
+    if source == EMBEDDED:
+        return store.is_live
+    return True  # A namespace cannot be invalidated, and serves whoever asks.
 
 
 def _place_held_node(
@@ -234,19 +241,25 @@ def _place_held_node(
 
     A hold alone never makes a node HELD on record. Only this run's own proof of the stop does that (rule 2).
     """
+    # An embedded file on an invalidated store is the only one with which a node cannot serve.
     can_serve = _can_serve(store, saved_source)
 
-    is_seen_stopped = node.is_held and node.is_down
-    is_for_source_in_use = can_serve and list(used) == [saved_source]
-    if recorded == UNKNOWN and is_seen_stopped and is_for_source_in_use:
-        return saved_source  # It has no process, and a release would put it on the source that is in use anyway.
-
-    if node.is_held_and_down:
-        return recorded  # Only the record knows whether an earlier run's delayed start may still reach it.
-
-    # Its process may have outlived the hold. That process was started with the saved file, unless the record disagrees.
-    if recorded in (HELD, saved_source) and can_serve:
+    has_no_process = node.is_held and node.is_down
+    is_for_only_used_source = can_serve and list(used) == [saved_source]
+    if recorded == UNKNOWN and has_no_process and is_for_only_used_source:
+        # A release would put it on that source. So would a delayed start: any other source for which a run has given
+        # a permit, and which would serve it, would be among the used ones.
         return saved_source
+
+    # This is the stronger reading: it has no process, and nobody has touched the hold since a run made it.
+    if node.is_held_and_down:
+        return recorded  # Nothing has happened to it since, but an earlier run's delayed start may still reach it.
+
+    # A process may have outlived the hold, or have started while somebody had lifted it.
+    if not can_serve:
+        return UNKNOWN  # That process has an old block, or another file. It must be stopped before any node starts.
+    if recorded in (HELD, saved_source):
+        return saved_source  # The record knows of no other file that it could have read.
     return UNKNOWN
 
 

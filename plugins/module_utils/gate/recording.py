@@ -77,13 +77,14 @@ def _after_failures(sources: Sources, nodes: Readings) -> Sources:
     """Return the record of the nodes, widened for each node that may not be where the record says."""
     for name, node in nodes.items():
         if node.is_in_doubt:
-            # Its switch or start has failed in a way after which nobody knows what runs.
+            # The change of its file, or its start, has failed in a way after which nobody knows what runs.
             sources = sources.with_nodes([name], UNKNOWN)
         elif node.was_told and name not in sources.permitted:
             # The run has told it to start, and the record has no permit for that. So the store has lost a write.
             sources = sources.with_nodes([name], UNKNOWN)
         elif node.has_failed_stop and sources.nodes.get(name) == HELD:
-            # It was held, but its latest stop has failed. It may run again, with its own file.
+            # It was proved stopped, but this run's stop has failed, so it may run again. It has not been told to take a
+            # new file, so that would be with the file from before its hold, which names ``node.source``.
             sources = sources.with_nodes([name], node.source or UNKNOWN)
     return sources
 
@@ -91,17 +92,19 @@ def _after_failures(sources: Sources, nodes: Readings) -> Sources:
 def _update_bounds(before: Sources, after: Sources, store: StoreReading, seen: Observations, proofs: Proofs) -> Sources:
     """Return the record ``after`` this write, with what it must remember of the store's last block (rule 6).
 
-    ``before`` is the record as it stands in the store. locking.py explains ``bound`` and ``own_bound``.
+    ``before`` is the record as it stands in the store. Blocks up to its ``bound`` are explained, and those up to its
+    ``own_bound`` may be the nodes' own. ``is_foreign`` says that an unknown client has one, and may still live.
     """
     if not store.is_live:
-        # Nobody can take a block. If the bound is ever live again at a number that is not above all that is known
-        # now, the store has been restored, and ``bound`` keeps the nodes from starting on it (rule 5).
+        # Nobody can take a block, so there is none to remember. ``bound`` goes above all that is known. A rollback
+        # makes the store live above that too. A restored backup would be below it, and no node then starts (rule 5).
         return after._replace(bound=store.highest + 1, own_bound=0, is_foreign=False)
 
     if second_service.is_client_gone(store, seen, proofs.now):
         return after.with_bound_explained(store.number)  # Whoever has taken a block can no longer use it.
     if second_service.is_noted_behind_fence(store):
-        return after.with_bound_explained(store.number)  # The note on record keeps the fence up instead.
+        # The client is locked out, and is on record as ``fenced_service``. That keeps the fence up in place of these.
+        return after.with_bound_explained(store.number)
 
     updated = after._replace(own_bound=second_service.find_own_bound(before, after, store, seen, proofs))
 

@@ -39,7 +39,8 @@ _FIND_IT = (
 def may_nodes_serve(sources: Sources, nodes: Readings) -> bool:
     """Return whether the service may be serving, so that its own leader explains a new block of the bound.
 
-    Such a block is not checked: a run cannot tell whose it is, and a further node of the same election adds no leader.
+    Such a block is not checked, since a run cannot tell whose it is. That a client beside serving nodes is missed is a
+    known limit. Its sessions give it away before the source changes (rule 4).
     """
     may_run = list_nodes_that_may_run(sources, nodes)
     if 2 * len(may_run) < len(nodes):
@@ -80,18 +81,19 @@ def _find_smallest_quorum(sources: Sources) -> float:
 def find_own_bound(before: Sources, after: Sources, store: StoreReading, seen: Observations, proofs: Proofs) -> int:
     """Return the highest bound that the nodes may have set, when their record goes from ``before`` to ``after``.
 
-    A block above the result counts as an unknown client's. One up to it is at most in doubt.
+    ``before`` is the record in the store, and ``after`` has this write's stops. A block above the result counts as an
+    unknown client's. One up to it is at most in doubt, so that a session of another client still blocks a start.
     """
     if not has_foreign_block(before, store):
-        return store.number  # No block was taken since the record was written.
+        return store.number  # No block was taken above ``before.own_bound``.
     if not may_nodes_elect(before, seen.nodes):
         return before.own_bound  # The nodes were held all the time, so the new block is not theirs.
     if may_nodes_elect(after, seen.nodes):
         return store.number  # They are still free, so it may be.
 
     # The nodes have been stopped since the record was written. The block is theirs only if it is from before that.
-    # A punch is dated by its writer's clock, and each proof of a stop has the node's clock. Without that clock, no
-    # punch counts as later.
+    # ``store.punched`` is when a client last wrote a timestamp of that block into _punch, by its own clock. A proof of
+    # a stop has the time by that node's clock. If a node lacks one, the punch may be its own, and counts as no later.
     stops = [proofs.find("process", name) or {} for name in after.nodes]
     last_stop = max(stop.get("clock") or store.punched for stop in stops)
     if store.punched > last_stop:
@@ -103,32 +105,41 @@ def find_own_bound(before: Sources, after: Sources, store: StoreReading, seen: O
 
 
 def has_foreign_block(sources: Sources, store: StoreReading) -> bool:
-    """Return whether the live bound has a block that the record does not put down to the service's own nodes."""
+    """Return whether the live bound has a block that the record does not put down to the service's own nodes.
+
+    A yes keeps embedded nodes from starting, and the service from leaving the store, until that client is shown gone.
+    """
     if not store.is_live:
         return False  # The source has changed, and rule 4 has shown that no client was left.
     if sources.is_foreign:
         return True  # A run has found an unknown client, and none has shown since that it is gone.
     if not sources.own_bound:
-        return False  # There is no number to compare with.
+        return False  # No run has recorded a live bound, so nothing shows that a block was taken since.
     if store.is_as_repaired:
         return False  # A repair has raised the bound, and no client has moved it since.
     return store.has_moved_from(sources.own_bound)
 
 
 def has_unexplained_block(sources: Sources, store: StoreReading, nodes: Readings) -> bool:
-    """Return whether a block of the bound is foreign or in doubt, so that a start needs a check of the sessions."""
+    """Return whether a start needs a check of the sessions, because an unknown client may have a block of the bound.
+
+    ``sources.bound`` is the bound up to which every block is explained.
+    """
     if has_foreign_block(sources, store):
         return True
 
     if not store.is_live or not store.has_moved_from(sources.bound):
-        return False  # No block was taken since the nodes last served.
+        return False  # No further block was taken.
     if may_nodes_serve(sources, nodes):
-        return False  # Their own leader explains it.
+        return False  # Their own leader takes blocks, so a further one shows nothing.
 
-    if sources.bound == store.get_recorded("bound"):
-        return True  # It was taken after the final bound, which a run reads when all nodes have stopped.
+    # The nodes do not serve, and a further block was taken.
+    is_explained_up_to_final_bound = sources.bound == store.final_bound
+    if is_explained_up_to_final_bound:
+        return True  # So it was taken after a run had read the final bound, when all nodes had stopped.
 
-    # An election during the stop takes a block, and issues nothing from it. A client that lives writes to _punch.
+    # It was taken during the stop. An election then mostly takes one and issues nothing from it, so it counts only if
+    # _punch shows it in use, or was not read. A client that has not yet written there is a known limit.
     return store.may_have_punch_above(sources.bound)
 
 
@@ -154,7 +165,8 @@ def _list_gaps(store: StoreReading, seen: Observations) -> list[str]:
     if store.is_fenced:
         gaps.append("The fence hides a client with the old login.")
 
-    # A check that found no node while they ran may look in the wrong place. Another gap would explain that.
+    # A check that found no node while they ran may look in the wrong place. One gap is enough for the decision, so
+    # this is said only if there is no other.
     has_never_seen_node = store.record.get("sessions_seen") == []
     if has_never_seen_node and not gaps:
         gaps.append("No check has ever shown a node's session.")
