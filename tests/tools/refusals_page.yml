@@ -21,6 +21,7 @@ The inventory and the controller:
   inventory-node-missing: |
     The leader block (in a rollback, the one to be restored) lists more nodes than the inventory. A missing node would
     keep issuing timestamps. If `leaders` is a single placeholder, the plan compares only `quorumSize`.
+    Or the embedded nodes all run, and are too few to elect a leader.
   inventory-node-shared: |
     Two nodes on one host share a configuration file, unit, pid file, command or block of a runtime file. Migrating one
     would affect the other: see [two services on one machine](inventory.md#two-services-on-one-machine).
