@@ -193,6 +193,14 @@ def test_the_abort_of_a_rollback_asks_nothing_of_an_added_node(options):
     assert not reader.followed and len(simulation.world.listed) == 4 and simulation.world.store == INVALIDATED
 
 
+@pytest.mark.parametrize("step", ["reverse_configure", "reverse_start_first"])
+@pytest.mark.parametrize("change", ["two lost", "two rebuilt"])
+@pytest.mark.parametrize("new", ["added", "rebuilt"])
+def test_the_advice_leads_out_for_a_held_node_whose_models_are_gone(new, change, step):
+    simulation = after(MIGRATE, *CHANGES[new], killed(REVERSE, step), *CHANGES[change])
+    follow_to_the_end(simulation, Reader.follow)
+
+
 def _without_three(command):
     return Command(f"{command} -e timelock_confirmed_down={THREE}")
 

@@ -380,9 +380,9 @@ class Reader:
         self.follow(f"{playbook.removesuffix('.yml')}.yml")
         self._has_typed = True
 
-    @understands("Run the playbook (migrate), which [^.]*")
+    @understands("Run the playbook (migrate), which [^.]*", "(Abort) the unfinished run first: [^.]*")
     def _run_once(self, playbook):
-        self._type(f"{playbook}.yml")
+        self._type(f"{playbook.lower()}.yml")
 
     @understands(
         r"for the steps, see '([^']*)' in the runbook", r"(?:To get the others back, )?\[(change the leader blocks)\]"

@@ -78,6 +78,9 @@ def advise_on_node_held_by_rollback(service: ServiceFacts, node: Node, models: S
 
 def advise_on_node_needed_by_rollback(service: ServiceFacts, node: Node, models: Sequence[Node]) -> str:
     """Return the steps for a ``node`` without an embedded file, if the ``models`` are too few to elect a leader."""
+    if service.absent or any(other.is_absent for other in service.nodes):
+        # Those may have the files that are missing, and no abort can do without them.
+        return _AWAIT_MODEL
     if node.hold:
         return f"Abort the unfinished run first: {node.name} is held, so its file cannot be edited."
     # Its own file is edited, since a kept file has the namespace of its time, which a rename may have changed.
